@@ -1,15 +1,15 @@
-/* The lifecycle and the turn of one replica.
+/* Creates and destroys one replica, and runs its work in each event loop iteration.
  *
  * The path of a write:
- *   1. core_message.c validates it and adds its packed bytes to the batch.
- *   2. At the end of the turn, leader.c submits the batch as one or more log entries. While STORE_PIPELINE entries
- *      are uncommitted, the batch keeps growing instead (group commit).
+ *   1. core_message.c validates the request and adds its packed bytes to a batch of pending writes.
+ *   2. At the end of the iteration, leader.c submits the batch as one or more Raft log entries. While STORE_PIPELINE
+ *      entries are uncommitted, the batch keeps growing instead (group commit).
  *   3. The kv's writer thread syncs the entry, and Raft commits it on a majority.
  *   4. store_fsm_apply applies it on every replica.
- *   5. The leader sends each response to the router that is waiting for that position in the entry.
+ *   5. For each request in the entry, the leader responds to the router that sent it.
  *
  * Other cases:
- *   - A replica without data waits until it can found or join a group (store/replica/group.h).
+ *   - A replica without data waits until it can create or join a group (store/replica/group.h).
  *   - A follower rejects requests and names the leader.
  *   - A new leader rejects all requests with FAULT_UNAVAILABLE until its first entry is applied. Until then its rows
  *     may be missing acknowledged writes, and a read could return stale data.
@@ -107,12 +107,11 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* If the log is longer than the size kept for lagging replicas, flush the rows now instead of up to a second
-     * later. Only entries whose rows are durable can be compacted, so the flush allows an immediate compaction.
+    /* The log can be compacted only as far as the applied rows are on disk, which can take up to a second. If the log
+     * exceeds the size kept for lagging replicas, write the rows to disk now.
      *
-     * Without the flush, other replicas would compact further than this store during that second. If one of them then
-     * became the leader, a snapshot fetched from this store would end before the leader's log starts, and the receiver
-     * would need a second snapshot. */
+     * This keeps the store from falling behind the other replicas' compaction. Otherwise a snapshot from this store
+     * could end before a new leader's log starts, and its receiver would need a second snapshot. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_request_flush(core->kv, core->sample_ticket);
     }
@@ -137,8 +136,8 @@ static void on_send(void *arg, uint64_t to, const char *to_address, const Mesh__
     }
 }
 
-/* Starts Raft on the database. If the database is new and `found` is set, this replica creates a new single-member
- * group. If it is new and `found` is not set, the replica waits to be added to an existing group. */
+/* Starts Raft on the database. `found` means "create a group" and matters only for a new database. If it is true, this
+ * replica creates a single-member group. Otherwise the replica waits to be added to an existing group. */
 static mesh_err open_consensus(store_core *core, bool found, char *why, size_t why_size)
 {
     char address[STORE_GROUP_ADDRESS];

@@ -39,13 +39,14 @@ typedef struct store_core store_core;
 typedef struct store_core_conf {
     const mesh_conf *conf; /* borrowed; must outlive the core */
     mesh_peer self;
-    uint64_t seed;            /* seeds the election jitter, and a new database's Raft ID and history ID (era) */
-    const char *path;         /* directory of the kv, copied; if NULL, this replica cannot fetch snapshots */
-    bool lost;                /* this replica's data was quarantined, and it has not become a voter since */
+    uint64_t seed;    /* random seed for election jitter and for the IDs that the core generates */
+    const char *path; /* directory of the kv, copied; if NULL, this replica cannot fetch snapshots */
+    /* This replica's data was moved aside as unusable, and the replica has not rejoined as a voter yet. */
+    bool lost;
     store_kv_options options; /* options for the temporary database that receives a snapshot */
     mesh_stats *stats; /* from store_metrics_new, borrowed so that counters survive a reopen; NULL creates new ones */
-    /* The feature level that each peer has reported, or NULL if peers report none. Borrowed, so that it survives a
-     * reopen. */
+    /* The feature level (mesh/version.h) that each peer's release supports, or NULL if peers report none. Borrowed, so
+     * that the levels survive when the core is destroyed and created again. */
     const mesh_peer_levels *peers;
 } store_core_conf;
 
@@ -86,7 +87,7 @@ bool store_core_votes(const store_core *core);            /* true if this replic
 /* Rejects all waiting requests with FAULT_NOT_LEADER. Call it before destroying the core. */
 void store_core_refuse_all(store_core *core, mesh_out *out);
 void store_core_leave(store_core *core); /* transfers leadership before the process stops */
-/* Reports whether free disk space is above the low-space threshold. */
+/* Sets whether the disk has enough free space, that is, more than the low-space threshold. */
 void store_core_set_space(store_core *core, bool enough);
 mesh_err store_core_error(const store_core *core); /* MESH_OK, or the error that stopped the core */
 /* Returns true if the process can stop: no write or read is pending and no leadership transfer remains. */

@@ -22,9 +22,8 @@
 /* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
 #define REANNOUNCE_MS 100
 
-/* Returns the highest feature level that all voters are known to support. It is the higher of two values: the lowest
- * level that the voters report now, and the level recorded in the Raft log. A voter that is down therefore cannot lower
- * a recorded level. */
+/* Returns the feature level that all voters are known to support. The voters' current reports count only if they exceed
+ * the level recorded in the Raft log, so a voter that is down cannot lower the result. */
 static uint32_t known_level(const store_core *core)
 {
     uint32_t reported = store_group_level(core->group, core->cons);
@@ -41,8 +40,9 @@ static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
     }
     mesh_wide_value wide = { 0 };
     if (mesh_ring_level(core->fsm->ring) < STORE_GROUP_LEVEL_REFERENCES && mesh_wide_values_find(msg, true, &wide)) {
-        /* The request has a value that only a higher cluster level allows. Either a node still runs an older
-         * release, or this store has not received the ring that raises the level yet. */
+        /* The request has a value that every node must support before it is accepted. The ring records the feature
+         * level that all nodes support, and that level is too low. Either a node still runs an older release, or this
+         * store's ring is outdated. */
         return FAULT_UNAVAILABLE;
     }
     if (!type->essential && !core->enough_space) {
@@ -112,8 +112,8 @@ static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh
 
 /* Returns the request in the form in which it is written to the Raft log. The leader decides here which optional
  * features the request uses, so that every replica applies it in the same way. It enables only features that all voters
- * support; for example, it converts an attach to the idempotent attach_once. An attach also carries the voters' common
- * feature level, which takes effect when the attach is applied. */
+ * support. For example, an attach request becomes its idempotent variant, attach_once. An attach also carries the
+ * voters' feature level, so that applying it makes that level take effect on every replica. */
 static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
     Mesh__Msg form = *msg;
@@ -122,9 +122,9 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__InboxAck ack;
     Mesh__Begin begin;
     uint32_t level = store_group_level(core->group, core->cons);
-    /* Enable delivery and read receipts (`marks`) if all voters support them. `level`, the feature level that the
-     * voters report, is 0 while any voter is unreachable. The level recorded in the Raft log therefore counts too, so
-     * that receipts keep working during such an outage. */
+    /* Enable delivery and read receipts (`marks`) if all voters support them. `level` drops to 0 while any voter is
+     * unreachable. To keep receipts working then, also check core->fsm->level, which was recorded in the Raft log
+     * earlier. */
     bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
@@ -162,8 +162,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
 
 /* Returns true if the request can be acknowledged without a Raft log entry. There are two such requests:
  *   - An inbox acknowledgement that changes nothing.
- *   - A daily quota charge while some voter runs a release without quotas. The charge is skipped so that the user is
- *     not blocked. */
+ *   - A request to count usage against a daily quota, if a voter's release does not support quotas yet. The usage is
+ *     not counted, so that the user is not blocked. */
 static bool needs_no_entry(const store_core *core, const Mesh__Msg *msg)
 {
     return (msg->body_case == MESH__MSG__BODY_INBOX_ACK &&
@@ -201,9 +201,9 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     }
 }
 
-/* Returns true if the message carries a ring epoch that is implausibly far ahead of this store's ring. After an
- * attach request, the store rejects all lower epochs for the user's slot. Accepting a far too high epoch would
- * therefore lock out every legitimate router. */
+/* Returns true if the message's ring version (epoch) is implausibly far ahead of this store's. Once the store accepts
+ * an attach request, it rejects requests for that slot that have a lower epoch than the attach. One far too high epoch
+ * would therefore lock out every legitimate router. */
 static bool has_implausible_epoch(const store_core *core, const Mesh__Msg *msg)
 {
     const mesh_ring *ring = core->fsm->ring;
@@ -212,9 +212,9 @@ static bool has_implausible_epoch(const store_core *core, const Mesh__Msg *msg)
            (msg->body_case == MESH__MSG__BODY_SLOT_ROWS && mesh_ring_is_epoch_jump(ring, msg->slot_rows->fence));
 }
 
-/* Drops a request that a router addressed to an earlier Raft term. The router may have missed this replica's leader
- * announcement, so the announcement is repeated, which makes the router resend its pending requests. Announcements are
- * rate limited, because there may be thousands of late requests. */
+/* Drops a request that a router addressed to an earlier Raft term. The router may not know the current term, so this
+ * replica announces its leadership again. The router then resends its pending requests. Announcements are rate limited,
+ * because there may be thousands of late requests. */
 static void on_late(store_core *core, mesh_peer from)
 {
     mesh_stats_add(core->stats, STORE_M_LATE, 1);
@@ -272,7 +272,8 @@ static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     if ((!hook && msg->body_case != MESH__MSG__BODY_PUSH_FATES) || !store_message_type_check_fields(msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
-        /* Only a leader that is ready to serve handles the result. Otherwise the next leader assigns the job again. */
+        /* A push node reports the result of a webhook or push notification job. If this replica is not a ready leader,
+         * it can drop the result, because the next leader assigns the job again. */
         hook ? store_core_webhooks_response(core, from, msg) : store_core_push_results(core, from, msg);
     }
 }
@@ -322,7 +323,7 @@ static void on_reports(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
     store_reports_read(core->fsm, core->arena, msg->reports_read, &answer);
     store_core_response(core, from, msg, msg->corr, &answer);
-    /* The read may have found corrupt rows and failed the database, so check the leader state again. */
+    /* The read may have found a corrupt row, which makes the database unusable. Check the leader state again. */
     store_leader_check(core);
 }
 

@@ -1,6 +1,6 @@
-/* Connects push notifications to the Raft log. Two things are logged: the delivery results from push nodes, and the
- * suspension of notifications for a user whose job crashes push nodes. store/push/pusher.c decides which users to
- * notify and when. */
+/* Writes push notification events to the Raft log. There are two kinds: a push node reports delivery results, or a
+ * user's notifications are suspended because they repeatedly crash push nodes. store/push/pusher.c decides which users
+ * to notify and when. */
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 #include "store/core_state.h"

@@ -112,8 +112,8 @@ static void send_watcher(store_core *core, const store_presence_update *news, me
     Mesh__Permit permit = MESH__PERMIT__INIT;
     char *user = news->user;
     permit.user = user;
-    /* The watcher list serves as a flag here: a non-empty list means that the change only lets more users see this
-     * user's presence. The router then knows that no watcher has lost access. */
+    /* The router checks only whether `watchers` is empty. A non-empty list means that no watcher has lost access to
+     * this user's presence. */
     permit.watchers = &user;
     permit.n_watchers = news->only_widened ? 1 : 0;
     MESH_MSG(msg, PERMIT, permit, &permit);

@@ -47,34 +47,37 @@ struct store_core {
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_tail_request tail;
-    /* The range of the log tail that is stored in `kv`. The tail (store/replica/tail.h) consists of the committed
-     * entries that were fetched after a snapshot. tail_first is at most the index in the key of the tail's first row,
-     * and is 0 if no tail is stored. tail_end is the index of the tail's last entry. */
+    /* The log tail holds the committed entries that were fetched after a snapshot (store/replica/tail.h). Its rows in
+     * `kv` are keyed by log index. tail_first is where the deletion of applied rows resumes: no row has a lower key. It
+     * is 0 if no tail is stored. tail_end is the index of the tail's last entry. */
     uint64_t tail_first, tail_end;
     store_log_retention *retain;
     /* True if a lagging replica asked this store to keep its log, and the request was dropped because the log
      * exceeded the size limit. */
     bool retain_dropped;
-    /* The counters of sent snapshots as of the last update of `stats`. The next update adds only the increase. */
+    /* The values of the snapshot sender's counters when `stats` was last updated. The next update adds only the
+     * increase. */
     store_transfer_counts transfer_counts;
     store_fetch_counts fetch_counts;
     store_verdict verdict;
     mesh_rand rand;
-    mesh_arena *arena; /* scratch memory for one message or turn */
+    mesh_arena *arena; /* scratch memory for one message or event loop iteration */
     uint64_t *up;      /* boot ID by peer; 0 if the link is down */
-    /* Indexed by router: when this store last announced its leadership in response to a request for an earlier term. */
+    /* Indexed by router: when this store last repeated its leader announcement because the router used an outdated Raft
+     * term. */
     mesh_ms *announced_at;
     bool enough_space, leaving, lost_logged;
     mesh_ms next_handover;
     store_balance balance;
     /* log compaction */
     uint64_t safe_applied; /* the rows written by log entries up to this index are on disk */
-    /* A pending durability check: once the kv write sample_ticket is durable, so are the rows up to log index
-     * sample_applied. */
+    /* The next candidate for safe_applied. sample_applied is an applied log index, and sample_ticket identifies the
+     * database write that holds its rows. Once that write is durable, safe_applied advances to sample_applied. */
     uint64_t sample_applied, sample_ticket;
     uint64_t trimmed; /* the index passed to the last store_consensus_trim */
-    /* If the end of the Raft log was lost, the leader starts a new inbox history (era) with a log entry; see
-     * store/lost_tail.h. new_era_due: that entry has not been appended yet. new_era_applied: it was just applied. */
+    /* If the end of the Raft log may have been lost, the leader appends a Genesis entry that makes all devices resync
+     * (store/lost_tail.h). new_era_due is set until the entry is queued. new_era_applied is set briefly after the
+     * entry is applied. */
     bool new_era_due, new_era_applied;
     mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;
@@ -90,8 +93,8 @@ struct store_core {
     /* The time since which fully delivered outbox rows have been waiting for deletion; MESH_NEVER if there are none.
      * They wait so that the deletion can share a log entry with other writes. */
     mesh_ms done_since;
-    /* Background work on inboxes and copies (store/apply/user/inbox_sweep.h) advances only when a Raft log entry is
-     * applied. The leader appends the next no-op entry for that work at this time; 0 if no work is pending. */
+    /* When the leader next appends a no-op Raft log entry to advance the background work on inboxes; 0 if no work is
+     * pending. That work runs only when a log entry is applied (store/apply/user/inbox_sweep.h). */
     mesh_ms sweep_due;
     store_batch *batch;
     store_outbox *outbox;
@@ -104,11 +107,13 @@ struct store_core {
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;
     size_t reads_bytes;
-    /* the voters' feature level when this leader added the list of webhooks to the Raft log; 0 if it has not */
+    /* 0 until this leader writes the list of webhooks to the Raft log, then the feature level that the voters supported
+     * at that time. If an upgrade raises the level, the list may have to be written again. */
     uint32_t hooks_logged;
-    /* this leader has queued the Raft log entry that records the feature level STORE_GROUP_LEVEL_CONVERSATION */
+    /* This leader has already queued the Raft log record that all voters support STORE_GROUP_LEVEL_CONVERSATION. */
     bool level_logged;
-    /* On shards other than 0: the epoch of the newest ring that the leader has added to the batch. */
+    /* The highest ring version (epoch) that this leader has queued for the Raft log. Unused on shard 0, which creates
+     * the ring itself. */
     uint64_t ring_logged;
     /* The current time and the queue of outgoing messages. Both are valid only during store_core_message and
      * store_core_turn. */
@@ -125,12 +130,12 @@ void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
-/* Reports changes in who may see a user's presence (store/apply/user/presence.h), which another user's request can
- * cause. Each change goes to `from`, the router that sent the request, and also to the affected user's router if that
- * is a different one. Call it before responding to `from`. */
+/* Notifies routers of changes in who may see a user's presence (store/apply/user/presence.h). A request from one user
+ * can change this for another user. Each change therefore goes both to `from`, the router that sent the request, and to
+ * the affected user's router. Call it before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
-/* Call after applying a Raft log entry that this leader submitted. Sends the routers the state feed updates that the
- * entry caused. */
+/* Call after applying a Raft log entry that this leader submitted. If the entry changed a user's state feed, sends the
+ * changes to that user's router. */
 void store_core_send_state_updates(store_core *core);
 /* Serves a read immediately. The caller has confirmed that this replica is still the leader. */
 void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);
@@ -157,9 +162,11 @@ void store_leader_check(store_core *core);
 void store_leader_refuse(store_core *core); /* rejects all waiting requests with FAULT_NOT_LEADER */
 /* The store_committed callback. Applies the entry, and sends the responses if it was submitted by this replica. */
 void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own);
-/* Adds the store's internal messages to the batch and submits it. Returns the next deadline. */
+/* Submits the queued writes to the Raft log, together with the leader's own writes, such as deletions of delivered
+ * outbox rows. Returns the next deadline. */
 mesh_ms store_leader_turn(store_core *core);
-/* On shards other than 0: takes a ring that was received from a router and writes it to the Raft log. */
+/* Writes a ring received from a router to the Raft log, if it is newer than this shard's ring. Does nothing on shard 0,
+ * which creates the ring itself. */
 void store_leader_ring(store_core *core, const Mesh__Ring *ring);
 void store_leader_cancel_peer(store_core *core, mesh_peer peer); /* cancels all responses to a peer that is down */
 

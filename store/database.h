@@ -1,5 +1,5 @@
-/* Manages the lifecycle of a store's database and of the core that runs on it: opening, disk space monitoring,
- * quarantine and reopening.
+/* Manages the lifecycle of a store's database and of the replica logic that runs on it (store/core.h): opening, disk
+ * space monitoring, quarantine and reopening.
  *
  * Failure handling:
  *   - The disk is full: close the database, release the reserve (store/reserve.h), reject all requests, and try to
@@ -10,7 +10,7 @@
  *   - One of several replicas has corrupt or stale data: quarantine it (store_kv_quarantine) and start empty. The
  *     other replicas have all the data.
  *
- * The output that the core queued during the turn in which it failed is discarded. */
+ * After a failure, the outgoing messages that were queued in the same event loop iteration are discarded. */
 #ifndef STORE_DATABASE_H
 #define STORE_DATABASE_H
 
@@ -45,8 +45,8 @@ const char *store_database_path(const store_database *database);
 /* Returns true if the disk is full or has less than `store.free_min_mib` free. */
 bool store_database_lacks_space(const store_database *database);
 
-/* The next three functions forward messages and link up and down events to the core. A core that is opened later is
- * notified of the links that are already up.
+/* The next three functions notify the core that a message has arrived, that a peer has connected, or that a peer has
+ * disconnected. A core that is opened later is notified of the peers that are already connected.
  *
  * While the database is closed, all requests are rejected, including reads. If this is the shard's only store, it
  * responds with FAULT_DISK_FULL. Otherwise it responds with FAULT_NOT_LEADER, so that routers try the other stores. */

@@ -103,7 +103,8 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     }
     mesh_stats_set(d->stats, STAT_OPEN, 1);
     d->opens++;
-    /* Delete the reserve file if it is sparse and so reserves no space. check_space then recreates it. */
+    /* Called for its side effect: it deletes a sparse reserve file (store/reserve.h), which holds no disk space for
+     * emergencies. check_space then recreates the file. */
     (void)store_reserve_load(d->path);
     check_space(d, now);
     for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* tell the new core which links are already up */
@@ -221,8 +222,8 @@ static void fail(store_database *d, int status)
 }
 
 /* Like open_once, but handles corrupt data. If the shard has other replicas, quarantines the data and opens an empty
- * database. If this is the shard's only store, tries instead to open the database without its damaged Raft log file.
- * Also returns MESH_FULL if there are too many quarantines (logged). */
+ * database. If STORE_QUARANTINES_MAX is already reached, logs an error and returns MESH_FULL instead. If this is the
+ * shard's only store, tries to open the database without its damaged Raft log file. */
 static mesh_err open_or_quarantine(store_database *d, mesh_time now, char *why)
 {
     mesh_err err = open_once(d, now, why);
@@ -280,8 +281,8 @@ static void stop_at_entry(store_database *d)
     fail(d, 2);
 }
 
-/* Returns the reason to log for corrupt data, with the name of the unreadable file if it is known. why must hold
- * WHY_SIZE bytes. */
+/* Returns a description of the corruption for the log, with the name of the unreadable file if it is known. `why` is a
+ * buffer of WHY_SIZE bytes. */
 static const char *describe_corruption(const store_database *d, char *why)
 {
     return store_kv_unreadable(d->path, why, WHY_SIZE) ? why : "a row cannot be read";
@@ -336,8 +337,8 @@ static void check_verdict(store_database *d, mesh_time now)
     open_again(d, now);
 }
 
-/* Removes the marker that records a quarantine, once the replica is a voter again. At that point it has recovered all
- * the data that its group relies on. */
+/* Clears the on-disk marker that says that this replica has lost its data, once the replica is a voter again. The
+ * leader promotes a replica only after it has caught up, so the data is back by then. */
 static void check_lost(store_database *d)
 {
     if (d->lost && d->core != NULL && store_core_votes(d->core)) {

@@ -29,10 +29,12 @@ struct store_database {
     bool space_low;
     bool released; /* this process has deleted the file that reserves disk space (store/reserve.h) */
     mesh_stats *stats;
-    mesh_stats *core_stats; /* the core's metrics; kept here so that they survive a reopen */
+    /* Metrics of the store_core. They are kept here because reopening the database creates a new store_core. */
+    mesh_stats *core_stats;
 };
 
-/* Closes the database for the last time, and restores the disk space reserve if this process has released it. */
+/* Closes the database for the last time. If this process deleted the file that reserves disk space (store/reserve.h),
+ * creates the file again. */
 void store_database_stop(store_database *database);
 
 #endif

@@ -1,11 +1,12 @@
-/* Tracks and persists the confirmed index of each replica (see store_confirmed). Replicas exchange these indexes to
- * detect a disk that was rolled back (store/replica/group.h).
+/* Tracks each replica's confirmed index: how far that replica is known to have stored the committed log (see
+ * store_confirmed). Replicas exchange these indexes to detect a disk that was rolled back (store/replica/group.h).
  *
- *   \0C   Store__ConfirmedRow   Raft ID and confirmed index of each member
+ * The list of indexes is saved in one row, with the key \0C. Its value is a Store__ConfirmedRow, which holds the Raft
+ * ID and confirmed index of each member.
  *
  * The row is written at most once per STORE_CONFIRMED_SAVE_MS and may lag. An outdated index is still correct, because
  * confirming an index also confirms all lower ones. The row is local to this replica and is not part of a snapshot. A
- * replica that installs a snapshot writes its own list to the new database. */
+ * replica that installs a snapshot writes the row to the new database itself. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>

@@ -78,9 +78,8 @@ static void notes_cut_tail(consensus_notes *notes, uint64_t from)
     }
 }
 
-/* Drops the in-memory metadata items (notes) for log indexes below `first`. Set `cover` for a list in which each
- * item describes all entries up to the next item, such as the list of terms. The last item below `first` is then
- * kept, and its index is changed to `first`. */
+/* Drops the notes for log indexes below `first`. Set `cover` if a note also applies to the entries that follow it, as
+ * in the list of terms. The note that applies to entry `first` is then kept and moved to that index. */
 static void notes_cut_head(consensus_notes *notes, uint64_t first, bool cover)
 {
     size_t n = 0;
@@ -372,8 +371,8 @@ void consensus_log_clear(store_kv *kv, store_kv_batch *batch)
 {
     store_kv_iter *it = store_kv_iter_new(kv, KEY(log_prefix));
     log_key lowest = key_of(1), highest = key_of(UINT64_MAX);
-    /* Also delete the lowest and the highest possible log key. The kv treats a deletion of that whole range as clearing
-     * the log, and starts a new log file even if the log had no entries. */
+    /* The storage layer clears the log when a batch's lowest and highest deleted keys span the whole log. Delete the
+     * lowest and the highest possible key, so that it starts a new log file even if the log has no entries. */
     store_kv_batch_delete(batch, KEY(lowest.bytes));
     for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
         store_kv_batch_delete(batch, store_kv_iter_key(it));

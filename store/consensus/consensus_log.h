@@ -7,9 +7,11 @@
  *   \0I              empty; exists while the applied index may exceed the last log index after a snapshot install
  *   \0C              Store__ConfirmedRow: see store/consensus/consensus_confirmed.c
  *
- * The in-memory metadata ("notes") records where each term starts, which entries are configurations (with their
- * payloads), and size marks that allow compacting the log by bytes. This module does not depend on libraft. It is
- * private to store/consensus/, except that salvage and backup also use it. */
+ * The in-memory metadata ("notes") records where each term starts and which entries are configurations (with their
+ * payloads). It also records the log's size at regular intervals, so that compaction can keep a given number of bytes.
+ *
+ * This module does not depend on libraft. It is private to store/consensus/, except that salvage and backup also use
+ * it. */
 #ifndef STORE_CONSENSUS_LOG_H
 #define STORE_CONSENSUS_LOG_H
 
@@ -35,7 +37,8 @@ typedef struct consensus_entry {
     mesh_slice payload;
 } consensus_entry;
 
-typedef struct consensus_note { /* one item of in-memory metadata about a log entry */
+/* In-memory metadata about one log entry. consensus_log, below, keeps three lists of these notes. */
+typedef struct consensus_note {
     uint64_t index;
     /* In the lists `terms` and `changes`: the entry's term. In `marks`: the value of consensus_log.bytes before the
      * entry. */
@@ -50,10 +53,11 @@ typedef struct consensus_notes {
 
 typedef struct consensus_log {
     uint64_t first, last; /* indexes; the log is empty when last = first - 1 */
-    uint64_t bytes;       /* total size of the entries loaded or appended; never decreases */
+    uint64_t bytes;       /* running total of entry sizes since consensus_log_init; deletions do not lower it */
     uint64_t trail;       /* bytes of log retained for lagging replicas */
-    /* In-memory lists of, respectively: the first entry of each term, the configuration entries, and the positions
-     * at which the log's size was recorded. */
+    /* `terms` has a note for the first entry of each term.
+     * `changes` has a note for each configuration entry.
+     * `marks` samples `bytes` at regular intervals, so that compaction can convert a size to a log index. */
     consensus_notes terms, changes, marks;
 } consensus_log;
 
@@ -79,9 +83,9 @@ MESH_MUST mesh_err consensus_ahead_get(store_kv *kv, bool *ahead_p); /* Errors: 
 bool consensus_log_is_empty(store_kv *kv);                     /* true if there are no entries and no snapshot */
 void consensus_log_clear(store_kv *kv, store_kv_batch *batch); /* deletes all entries */
 /* Scans all entries and reads the snapshot metadata. Entries up to `applied` or the snapshot index, whichever is
- * higher, may be missing from the start of the log. Raft needs every entry after the snapshot, so it passes 0. A repair
- * passes the applied index. Errors: MESH_CORRUPT if the log has a gap, a decreasing term or an unreadable row;
- * MESH_IO. */
+ * higher, may be missing from the start of the log. To start Raft, set `applied` to 0, because Raft needs every entry
+ * after the snapshot. For a repair, set it to the applied index. Errors: MESH_CORRUPT if the log has a gap, a
+ * decreasing term or an unreadable row; MESH_IO. */
 MESH_MUST mesh_err consensus_log_load(store_kv *kv, uint64_t applied, consensus_log *log, consensus_snapshot *snapshot,
                                       char *why, size_t why_size);
 /* Reads one entry. entry points into row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */

@@ -17,7 +17,7 @@ static uint64_t get_u64le(const uint8_t *p)
     return mesh_get_u32le(p) | (uint64_t)mesh_get_u32le(p + 4) << 32;
 }
 
-/* Returns the encoded size of the member at the start of rest, or 0 if it is invalid. */
+/* Returns the encoded size of the first member in `rest`, or 0 if that member is invalid. */
 static size_t check_server(mesh_slice rest)
 {
     if (rest.size < 11 || get_u64le(rest.data) == 0) {
@@ -194,8 +194,8 @@ static size_t steps(const store_consensus *cons, const store_replica_role *list,
             return SIZE_MAX;
         }
         if (r == NULL || (int)r->role != s->role) {
-            /* Count a change to the leader itself as two changes, so that it is rejected. The leader must transfer
-             * leadership first. */
+            /* The leader must transfer leadership before its own role changes. Only one difference is allowed, so
+             * counting the leader twice rejects the change. */
             differ += s->id == cons->raft.id ? 2 : 1;
         }
     }
@@ -208,8 +208,8 @@ static size_t steps(const store_consensus *cons, const store_replica_role *list,
             differ++;
         }
     }
-    /* If the change leaves only one voter, allow it only if that voter is the current leader. Any other replica that
-     * became the sole voter would elect itself without starting a new term. */
+    /* If only one voter remains, it must be the current leader. A sole voter elects itself without starting a new term,
+     * so any other replica would become a second leader in the same term. */
     const store_replica_role *own = find(list, n, cons->raft.id);
     bool stays = voters > 1 || (own != NULL && own->role == STORE_VOTER);
     return differ <= 1 && stays ? differ : SIZE_MAX;

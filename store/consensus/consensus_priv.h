@@ -72,8 +72,9 @@ struct store_consensus {
     /* Leader only: when the entry at this index has been applied, all entries of earlier leaders have been applied
      * too. */
     uint64_t ready_at;
-    bool led; /* this replica was the leader after the last event */
-    /* Raft ID of a member that already had the whole log when its catch-up was requested; 0 if there is none. */
+    bool led; /* this replica was the leader when the last raft_step call returned */
+    /* Raft ID of a member that already had the whole log when store_consensus_catch_up was called for it, or 0. It is
+     * recorded here because libraft would report the member as caught up only after a new entry. */
     uint64_t caught_up;
     bool needs_snapshot;
     consensus_snapshot wanted; /* metadata of the snapshot to install */
@@ -120,7 +121,7 @@ void consensus_send_messages(store_consensus *cons); /* sends the messages in co
 void consensus_confirmed_put(const store_consensus *cons, store_kv_batch *batch);
 MESH_MUST mesh_err consensus_confirmed_load(store_consensus *cons); /* Errors: MESH_CORRUPT, MESH_IO */
 mesh_ms consensus_confirmed_due(const store_consensus *cons);       /* when consensus_confirmed_save must be called */
-/* writes the confirmed indexes to disk if that is due */
+/* Saves the list of how far each replica has stored the committed log (`confirmed`), if a save is due. */
 void consensus_confirmed_save(store_consensus *cons, mesh_time now);
 
 /* ---- consensus_members.c ---- */

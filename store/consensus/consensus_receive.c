@@ -1,15 +1,15 @@
-/* Validates messages from other replicas and passes them to the Raft core.
+/* Validates messages from other replicas and passes them to libraft.
  *
- * The core trusts its peers: it asserts on invalid messages and on some that are merely late. Every message is
+ * libraft trusts its peers: it asserts on invalid messages and on some that are merely late. Every message is
  * therefore validated here first, and some cases are adjusted:
  *
  *   - Entries known to be committed are not passed again. An AppendEntries that starts below the commit index is
  *     changed to start at the commit index.
- *   - A follower's rejection of an index is dropped if the follower has since acknowledged that index.
- *   - The core supports only one uncommitted configuration, so the previous one is committed and delivered before
- *     the core receives the next.
+ *   - A follower's rejection of an AppendEntries is dropped if the follower has since acknowledged the rejected index.
+ *   - libraft supports only one uncommitted configuration entry. Before it receives the next one, it is notified that
+ *     the previous one is committed.
  *   - This replica votes even if its own log says that it is not a voter, because its log may be outdated.
- *   - This file responds to a leader of an earlier term itself, because the core's response has an unset field.
+ *   - A deposed leader gets its response from this file, because libraft's response would have an unset field.
  *   - An InstallSnapshot is rejected while a log compaction is being written. */
 #include <string.h>
 
@@ -167,7 +167,7 @@ static mesh_err check(const store_consensus *cons, const Mesh__Raft *msg)
     }
 }
 
-/* ---- passing messages to the core ---- */
+/* ---- passing messages to libraft ---- */
 
 static mesh_err feed(store_consensus *cons, const Mesh__Raft *msg, struct raft_message *m, mesh_time now)
 {
@@ -225,17 +225,16 @@ static mesh_err feed_entries(store_consensus *cons, const Mesh__Raft *msg, uint6
     }
     mesh_err err = feed(cons, msg, &m, now);
     if (batch != NULL && (cons->update.flags & (unsigned)(RAFT_UPDATE_ENTRIES)) != 0) {
-        /* Free the payloads only if libraft accepted the entries, because the log then has its own copy. If libraft
+        /* libraft accepted the entries and the log has copied them, so `batch` is no longer needed. When libraft
          * rejects the entries, it frees `batch` itself. */
         raft_free(batch);
     }
     return err;
 }
 
-/* Commits and delivers this replica's uncommitted configuration entry before the next configuration is appended.
- * Committing it is safe, because a leader proposes a configuration only after the previous one is committed. This
- * replica cannot rely on the commit index that the leader reports: on a newly started leader, that index may still be
- * below the previous configuration's index. */
+/* Commits the pending configuration entry, if any, and reports it to libraft before the next configuration is appended.
+ * This is safe, because a leader proposes a configuration only after the previous one is committed. Using the leader's
+ * commit index is not enough: on a newly started leader, that index may still be below the pending entry. */
 static mesh_err commit_pending_configuration(store_consensus *cons, const Mesh__Raft *msg, uint64_t from, mesh_time now)
 {
     struct raft_message m = append_from(cons, msg, from);
@@ -256,8 +255,8 @@ static mesh_err on_append(store_consensus *cons, const Mesh__Raft *msg, mesh_tim
     if (change && from > 0) {
         mesh_err err = commit_pending_configuration(cons, msg, from, now);
         if (err != MESH_OK || consensus_term_of(cons, from) != msg->index_term) {
-            /* commit_pending_configuration passed libraft this AppendEntries without its entries, and libraft rejected
-             * it. libraft would reject the full message too. */
+            /* libraft has just rejected an empty version of this AppendEntries, so it would reject the full message
+             * too. */
             return err;
         }
     }

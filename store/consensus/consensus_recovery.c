@@ -45,9 +45,10 @@ static void read_members(const consensus_log *log, const consensus_snapshot *sna
     raft_configuration_close(&c);
 }
 
-/* Returns the highest index that the log alone proves to be committed. That is the index of the second-to-last
- * configuration, because a leader appends a configuration only after the previous one is committed. Without such a
- * configuration it is 1, if the log still has entry 1, which is committed by definition. */
+/* Returns the highest index that the log alone proves to be committed, or 0. A leader appends a configuration only
+ * after the previous one is committed, so the second-to-last configuration is committed. If the log has fewer than two,
+ * only entry 1 is certain, provided it is still in the log. Entry 1 is the initial configuration, which is identical on
+ * all replicas. */
 static uint64_t proven_by_log(const consensus_log *log)
 {
     const consensus_notes *changes = &log->changes;
@@ -60,8 +61,8 @@ static mesh_err read_log(store_kv *kv, uint64_t applied, store_raft_summary *sum
     consensus_snapshot snapshot = { 0 };
     consensus_log_init(&log, STORE_LOG_TRAIL);
     mesh_err err = consensus_log_load(kv, applied, &log, &snapshot, why, why_size);
-    /* An applied index beyond the end of the log is valid, because only committed entries are applied. It occurs after
-     * a snapshot install or after a damaged log tail was truncated. */
+    /* Check only the lower bound of the applied index. The index may exceed the end of the log after a snapshot install
+     * or after a damaged log tail was truncated. That is safe, because only committed entries are applied. */
     if (err == MESH_OK && applied < snapshot.index) {
         snprintf(why, why_size, "applied index %llu is inconsistent with log %llu..%llu and snapshot %llu",
                  (unsigned long long)applied, (unsigned long long)log.first, (unsigned long long)log.last,

@@ -1,11 +1,11 @@
-/* Converts the Raft core's outgoing messages to Mesh__Raft messages and passes them to the send callback.
+/* Converts libraft's outgoing messages to Mesh__Raft messages and passes them to the send callback.
  *
- * The core produces one AppendEntries for all pending entries. This file splits it into self-contained messages of up
- * to STORE_APPEND_SOFT_MAX bytes. A configuration always starts a new message, because the receiving core computes
- * the wrong index for a configuration in any other position.
+ * libraft produces one AppendEntries for all pending entries. This file splits it into self-contained messages of up
+ * to STORE_APPEND_SOFT_MAX bytes. An entry that changes the group's membership (RAFT_CHANGE) must come first in its
+ * message. Otherwise libraft on the receiver computes the wrong log index for that entry.
  *
  * Entries beyond STORE_APPEND_BURST bytes are not sent. The resulting gap makes the receiver reject the next
- * AppendEntries, and the core then resends the missing entries. */
+ * AppendEntries, and libraft then resends the missing entries. */
 #include <string.h>
 
 #include "store/consensus/consensus_priv.h"
@@ -26,8 +26,8 @@ static size_t put_entries(store_consensus *cons, Mesh__Raft *msg, uint64_t n, si
     while (k < n && k < STORE_APPEND_ENTRIES) {
         consensus_entry entry;
         if (consensus_entry_get(cons, msg->index + 1 + k, &row, &entry) != MESH_OK) {
-            /* The entry is no longer in the log because of a compaction, so send only the entries before it. The
-             * follower's response tells libraft how many arrived. */
+            /* The entry cannot be read, for example because compaction has deleted it. Send the entries collected so
+             * far, which may be none. The follower's response tells libraft how many arrived. */
             break;
         }
         if (k > 0 && (entry.type == RAFT_CHANGE || bytes + entry.payload.size > STORE_APPEND_SOFT_MAX)) {

@@ -1,5 +1,4 @@
-/* Passes one event to the Raft core, executes the resulting update, and delivers committed entries to the state
- * machine.
+/* Passes one event to libraft, executes the resulting update, and delivers committed entries to the state machine.
  *
  * An update is executed in this order:
  *   1. The term and vote are written and synced (blocking).
@@ -8,9 +7,9 @@
  *   4. A snapshot to install is recorded.
  *
  * consensus_deliver then delivers committed entries, using two cursors:
+ *   - `passed` is the last committed entry processed. It also moves over entries that are already applied, because
+ *     libraft must be notified of every committed configuration, or the membership could never change again.
  *   - `applied` is the last entry applied to the rows. It is ahead of `passed` after a restart or a snapshot install.
- *   - `passed` is the last committed entry processed. It also moves over entries that are already applied, because the
- *     core must be notified of every committed configuration, or the membership could never change again.
  *
  * Locally submitted payloads wait in `own` until they are delivered. All others are read from the cache or the log. */
 #include <assert.h>

@@ -31,8 +31,8 @@ void store_key_applied(store_key *key);
 void store_key_shard(store_key *key);
 void store_key_ring(store_key *key);
 void store_key_fence(store_key *key, mesh_slot slot);
-/* Builds the key prefix of all fence rows, which hold each slot's lowest accepted ring epoch. The other functions
- * with plural names also build prefixes. */
+/* Builds the prefix shared by the keys of store_key_fence. In this file, a function with a plural name builds a key
+ * prefix. */
 void store_key_fences(store_key *key);
 void store_key_chat(store_key *key, mesh_slot slot, const char *chat);
 void store_key_entry(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
@@ -84,7 +84,8 @@ void store_key_user_ban(store_key *key, mesh_slot slot, const char *user);
 void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat); /* the group's list of peers */
 /* Builds the key of the user's copy of the group's list of peers. */
 void store_key_user_peers(store_key *key, mesh_slot slot, const char *user, const char *chat);
-/* Records that `peer` is a peer of `user` in `chat`. An empty `chat` gives the prefix of these rows for all chats. */
+/* Builds the key of the row that says that `user` and `peer` see each other's presence through the group `chat`. An
+ * empty `chat` gives the prefix of these rows for all groups. */
 void store_key_user_peer(store_key *key, mesh_slot slot, const char *user, const char *peer, const char *chat);
 void store_key_note(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_own_note(store_key *key, mesh_slot slot, const char *chat, uint64_t seq, const char *user);

@@ -5,7 +5,8 @@
  * store_kv_durable has reached its ticket.
  *
  * Raft log: log entries are rows whose key is \0L plus an index. They are stored in separate files and reach the disk
- * before all other rows. An acknowledgement waits only for store_kv_logged.
+ * before all other rows. A replica can acknowledge a log entry as soon as that entry is on disk (store_kv_logged),
+ * without waiting for the other rows.
  *
  * Reads see every queued write, durable or not.
  *
@@ -16,8 +17,8 @@
  * repairs is the torn last write that a crash leaves.
  *
  * A snapshot from another replica can replace the whole database. The sender reads its rows through a view, the
- * receiver writes them to an incoming database next to its live one, and a switch then replaces the live database. All
- * three are declared below.
+ * receiver writes them to an incoming database next to its live one, and a switch then replaces the live database. See
+ * store_kv_view, store_kv_incoming and store_kv_switch below.
  *
  * store/kv/kv*.c implement this interface and are the only code that uses LevelDB. tests/simulator/kv_mem.c implements
  * it on a simulated disk. The implementation is selected at link time. */
@@ -58,9 +59,9 @@ typedef struct store_kv_options {
     uint64_t block_cache;  /* size of LevelDB's block cache, in bytes */
     int max_open_files;
     uint64_t purge_rate_max; /* maximum bytes per second that store_kv_purge rewrites; 0 for no limit */
-    /* If NULL, store_kv_open rejects damaged Raft log files. Otherwise it describes the damage in this struct, and
-     * loads only the last unbroken sequence of intact entries. If damage was found, the caller must delete the whole
-     * log before it appends an entry. */
+    /* If NULL, store_kv_open rejects damaged Raft log files. Otherwise store_kv_open reports the damage in *log_damage
+     * and loads only the last unbroken sequence of intact entries. If damage was found, the caller must delete the
+     * whole log before it appends an entry. */
     store_kv_log_damage *log_damage;
 } store_kv_options;
 
@@ -118,8 +119,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync);
 void store_kv_request_flush(store_kv *kv, uint64_t ticket);
 /* Returns the highest ticket such that its batch and all earlier batches are synced to disk. */
 uint64_t store_kv_durable(store_kv *kv);
-/* Returns the highest ticket up to which all Raft log entries are on disk. Other rows of these batches may not be
- * durable yet. After a crash they must be rebuilt from the log. */
+/* Like store_kv_durable, but considers only the Raft log entries in each batch. The batches' other rows may not be on
+ * disk yet. After a crash, those rows must be rebuilt from the log. */
 uint64_t store_kv_logged(store_kv *kv);
 
 /* store_kv_log_begun returns true if the Raft log files have been initialized. store_kv_log_begin initializes them,
@@ -143,11 +144,11 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes);
  * store_kv_batch_needs_purge. The record of what to purge is stored on disk and survives a crash. */
 bool store_kv_purge_pending(const store_kv *kv); /* true if deleted text may still be in a file */
 /* Starts or continues a background compaction of the SSTables that contain deleted text. Call it about once per
- * second until it returns true. The result covers every batch that was marked with store_kv_batch_needs_purge before
- * the first call: no file still contains a value that such a batch replaced.
+ * second until it returns true. By then, no file contains a value that a marked batch (store_kv_batch_needs_purge) has
+ * replaced. This holds only for batches that were marked before the first call.
  *
- * The compaction starts once the rows are durable and no view (store_kv_view) exists, because a view keeps old data
- * alive. It finishes within within_ms if the disk and store_kv_options.purge_rate_max allow it. */
+ * The compaction starts once those batches are durable and no view (store_kv_view) exists, because a view keeps old
+ * data alive. It takes at most `within_ms` if the disk and store_kv_options.purge_rate_max allow it. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms);
 
 bool store_kv_full(const store_kv *kv);
@@ -177,7 +178,7 @@ typedef struct store_kv_view store_kv_view;
  * LevelDB retains the files that it needs. */
 store_kv_view *store_kv_view_new(store_kv *kv);
 void store_kv_view_destroy(store_kv_view **view_p);
-/* Like store_kv_get, but an error does not fail the handle. Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
+/* Like store_kv_get, but the store_kv remains usable after an error. Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out);
 /* Appends the rows with keys greater than `after` to rows, in ascending order and in the format of store/kv/kv_rows.h.
  * An empty `after` starts at the first key. Stops before exceeding max_bytes, but appends at least one row if any
@@ -190,9 +191,9 @@ MESH_MUST mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, siz
 
 typedef struct store_kv_incoming store_kv_incoming;
 
-/* Opens the incoming database, including any rows written by an earlier process, or creates an empty one. path is the
- * directory of the live database. Errors: MESH_CONFLICT if the incoming database is already finished; MESH_CORRUPT,
- * MESH_IO, MESH_NO_SPACE. */
+/* Opens or creates the database that receives a snapshot. Rows written by an earlier process are kept. path is the
+ * directory of the live database. Errors: MESH_CONFLICT if store_kv_incoming_finish has already completed this
+ * database; MESH_CORRUPT, MESH_IO, MESH_NO_SPACE. */
 MESH_MUST mesh_err store_kv_incoming_open(const char *path, const store_kv_options *options, store_kv_incoming **in_p,
                                           char *why, size_t why_size);
 void store_kv_incoming_close(store_kv_incoming **in_p); /* keeps the rows on disk */
@@ -207,9 +208,9 @@ MESH_MUST mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows,
 MESH_MUST mesh_err store_kv_incoming_put_local(store_kv_incoming *in, mesh_slice key, mesh_slice value);
 mesh_slice store_kv_incoming_note(const store_kv_incoming *in);     /* empty if none; valid until the next put */
 mesh_slice store_kv_incoming_last_key(const store_kv_incoming *in); /* empty if none; valid until the next put */
-/* Completes the incoming database: deletes the note, adds the rows of extra, syncs, and marks the database as finished.
- * extra may contain any keys and is empty on return. The handle is closed even on error. Errors: MESH_IO,
- * MESH_NO_SPACE, MESH_CORRUPT. */
+/* Completes the database that has received a snapshot. Deletes the progress note saved by store_kv_incoming_put, adds
+ * the rows of `extra`, syncs, and marks the database as finished. `extra` may contain any keys and is empty on return.
+ * The handle is closed even on error. Errors: MESH_IO, MESH_NO_SPACE, MESH_CORRUPT. */
 MESH_MUST mesh_err store_kv_incoming_finish(store_kv_incoming **in_p, store_kv_batch *extra);
 /* Deletes the incoming database, finished or not. It must not be open. Errors: MESH_IO. */
 MESH_MUST mesh_err store_kv_incoming_discard(const char *path);
@@ -246,9 +247,9 @@ bool store_kv_unreadable(const char *path, char *why, size_t why_size);
 
 #define STORE_QUARANTINES_MAX 3 /* maximum quarantined databases per path; they are never deleted automatically */
 
-/* Moves the database in path to <path>/quarantine-<stamp> without reading or modifying it, and writes the new name to
- * kept. Files that a switch left in <path>/outgoing are also kept; <path>/incoming is deleted. No handle may be open.
- * If a crash interrupts the move, the next open restores path to its previous state.
+/* Moves the database in path to <path>/quarantine-<stamp> without reading or modifying it. Returns the new name in the
+ * buffer `kept`. Any files that store_kv_switch left in <path>/outgoing are preserved too; <path>/incoming is deleted.
+ * No handle may be open. If a crash interrupts the move, the next open restores path to its previous state.
  *
  * store_kv_is_lost returns true from this call until store_kv_clear_lost. This lets a store with an empty database
  * distinguish data loss from a first start.

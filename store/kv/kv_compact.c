@@ -62,8 +62,8 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes)
 
 /* ---- the thread ---- */
 
-/* To compact a key range, LevelDB rewrites whole files, even those that only overlap the ends of the range. A step
- * spans several files to keep that overhead small. */
+/* Returns how many bytes to compact at a time. LevelDB rewrites whole files, even those that only overlap the ends of
+ * the key range. Compacting several files at a time keeps that overhead small. */
 uint64_t store_kv_compact_step(const store_kv *kv)
 {
     return mesh_max(KV_COMPACT_BYTES, 4 * kv->base.table_bytes);

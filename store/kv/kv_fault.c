@@ -44,8 +44,8 @@ void store_kv_fault_mark(const char *file)
     }
 }
 
-/* Reads the marker in the directory `path`, and sets `file` to the full path of the unreadable file. Returns false if
- * there is no marker. */
+/* Sets `file` to the full path of the file that store_kv_fault_mark recorded as unreadable in the directory `path`.
+ * Returns false if no file is recorded. */
 static bool read_mark(const char *path, char file[NAME_SIZE])
 {
     mesh_buf name = { 0 };
@@ -104,7 +104,8 @@ static void read_hex(uintptr_t *number, char c)
 static void take_char(map_line *line, char c)
 {
     if (line->size == 0 && (c == ' ' || (c == '-' && line->field == 0))) {
-        /* Advance to the next field. Each padding space before the file name also counts as a field. */
+        /* Advance to the next field. The spaces that pad the line before the file name also advance the count, so any
+         * field from 6 onward is the file name. */
         line->field++;
     } else if (line->field == 0) {
         read_hex(&line->from, c);

@@ -21,7 +21,7 @@ typedef struct store_kv_files_found {
     uint64_t records;    /* complete logical records before the first bad one */
     uint64_t good_end;   /* offset just past the last complete record */
     bool bad;            /* there is a bad record; the fields below describe it */
-    uint64_t bad_offset; /* offset of the bad physical record */
+    uint64_t bad_offset; /* offset of the bad record, or of its bad fragment if it spans blocks */
     const char *reason;  /* static text */
     bool cut;            /* the file ends inside the bad record, which LevelDB treats as a normal end of file */
     bool valid_after;    /* a later record, or its first fragment, has a valid checksum */

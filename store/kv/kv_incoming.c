@@ -37,7 +37,8 @@ static void keep(mesh_buf *buf, mesh_slice bytes)
     }
 }
 
-/* Loads the last key and the progress note written by an earlier process. */
+/* Loads how far an earlier process got with the snapshot: the last key that it wrote, and the note that it passed to
+ * store_kv_incoming_put. */
 static mesh_err load(store_kv_incoming *in)
 {
     char *message = NULL;

@@ -12,11 +12,13 @@
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
-enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES }; /* ordered from newest to oldest */
+/* The sources of rows, newest first: the write buffer that receives new rows, the write buffer that is being flushed,
+ * the Raft log, and LevelDB. */
+enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES };
 
 struct store_kv_iter {
     store_kv *kv;
-    store_omap *maps[2]; /* the two write buffers, indexed by FILLING and LEAVING; NULL if absent */
+    store_omap *maps[2]; /* the rows not yet in LevelDB, indexed by FILLING and LEAVING; NULL if absent */
     const store_omap_node *nodes[2];
     bool with_log;
     uint64_t entry; /* log index at the cursor; 0 if the cursor is not valid */
@@ -28,7 +30,7 @@ struct store_kv_iter {
     mesh_buf past;   /* the smallest key above all keys with the iterator's prefix; empty if there is none */
     mesh_buf turned; /* the key at which the direction changed */
     bool backward;
-    unsigned at; /* which of the four sources holds the current row */
+    unsigned at; /* the source of the current row: FILLING, LEAVING, LOG or DB */
 };
 
 /* ---- the log's cursor ---- */
@@ -61,9 +63,9 @@ static void seek_entry(store_kv_iter *it, mesh_slice key)
     } else if (store_omap_compare(key, key_of_entry(last, bytes)) > 0) {
         set_log_cursor(it, it->backward ? last : 0);
     } else {
-        /* `key` lies between the first and last log keys, but may be longer or shorter than a log key. Pad or truncate
-         * it to get an entry index. Padding gives an entry after `key`, and truncating gives one before it. Move by one
-         * entry if the seek needs the other side. */
+        /* `key` lies between the first and last log keys, but its length may differ from theirs. Pad or truncate it to
+         * get an entry index. A key sorts after its own prefix, so a padded key is greater than `key` and a truncated
+         * key is smaller. Move by one entry if the result is on the wrong side of `key` for the seek direction. */
         memset(bytes, 0, sizeof bytes);
         memcpy(bytes, key.data, mesh_min(key.size, sizeof bytes));
         uint64_t index = mesh_get_u64be(bytes + 2);
@@ -72,7 +74,7 @@ static void seek_entry(store_kv_iter *it, mesh_slice key)
     }
 }
 
-/* ---- the cursor of any source ---- */
+/* ---- cursor operations for a write buffer, the log or LevelDB ---- */
 
 static bool cursor_valid(const store_kv_iter *it, unsigned source)
 {

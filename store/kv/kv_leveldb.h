@@ -40,7 +40,7 @@ typedef struct kv_pending { /* one queued batch */
  * immutable once the flush starts. */
 typedef struct kv_part {
     struct kv_part *next;
-    store_omap *map;      /* the latest version of each row */
+    store_omap *map;      /* maps each key written to this buffer to its latest value */
     kv_pending *batches;  /* the batches that own the rows in the map */
     size_t bytes;         /* total size of these batches */
     uint64_t first, last; /* tickets (see store_kv_write) of the first and last batch; 0 if empty */
@@ -158,7 +158,7 @@ void store_kv_wake_loop(store_kv *kv); /* wakes the loop thread; call with the l
 /* Returns how many bytes of SSTables one compaction step should cover. */
 uint64_t store_kv_compact_step(const store_kv *kv);
 void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix);
-/* Compacts the key range from prefix first through prefix last. A prefix is KV_COMPACT_PREFIX bytes long. */
+/* Compacts all keys whose prefix is between `first` and `last`, inclusive. A prefix is KV_COMPACT_PREFIX bytes long. */
 void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last);
 uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approximate size of the range on disk */
 

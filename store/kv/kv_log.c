@@ -201,8 +201,8 @@ mesh_err kv_log_sync(kv_log *log)
 }
 
 /* Prepares to append the entry with this index. A frame holds consecutive entries, so if the index does not continue
- * the frame being built, that frame is synced and a new one is started. Each frame needs its own sync, because a
- * crash could otherwise leave a torn frame followed by a complete one. */
+ * the frame being built, that frame is synced and a new one is started. Without that sync, a crash could leave a torn
+ * frame followed by a complete one, which the next open would reject as corruption. */
 static mesh_err continue_at(kv_log *log, uint64_t index)
 {
     if (log->frame.size > 0 && index != log->head.index + log->head.count) {

@@ -48,9 +48,9 @@ typedef struct kv_log_place {
     uint32_t at, size;    /* at: file offset of the entry's header. size: size of its payload. */
 } kv_log_place;
 
-/* Verifies all existing log files. Opening the database calls this before LevelDB modifies anything. Missing files are
- * detected later, because the number of the first file is stored in LevelDB. Errors: MESH_CORRUPT, MESH_IO; why
- * contains the file name. */
+/* Verifies all existing log files. Opening the database calls this before LevelDB modifies anything. It cannot detect
+ * missing files, because the number of the first file is stored in LevelDB, which is not open yet. Errors:
+ * MESH_CORRUPT, MESH_IO. On error, the file name is written to `why`. */
 MESH_MUST mesh_err kv_log_check(const char *dir, char *why, size_t why_size);
 
 /* kv_log_open calls this before it removes an incomplete last frame. The callback must durably record that entries may

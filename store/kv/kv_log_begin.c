@@ -1,9 +1,9 @@
 /* Initializes the Raft log files, once per database. Older versions stored log entries as LevelDB rows; these are
  * migrated to the files.
  *
- * The row \0F holds the number of the first log file. Without it, all log files are ignored. The write that adds this
- * row is therefore the commit point: after a crash before it, the database is unchanged and the migration starts
- * over. */
+ * The LevelDB row with the key \0F holds the number of the first log file. All log files are ignored until this row
+ * exists, so writing the row commits the migration. After an earlier crash, the database is unchanged and the
+ * migration starts over. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -12,7 +12,9 @@
 #include "mesh/log.h"
 #include "store/kv/kv_leveldb.h"
 
-#define SYNC_BYTES (1024u * 1024) /* the migration syncs after this many payload bytes */
+/* While Raft log entries are moved from LevelDB to the log files, sync each time this many payload bytes are
+ * written. */
+#define SYNC_BYTES (1024u * 1024)
 
 static const uint8_t file_key[2] = { 0, 'F' };
 

@@ -29,7 +29,8 @@ typedef struct loader {
 
 static void take_frame(loader *l, const kv_log_head *head)
 {
-    /* Damaged frames were skipped. They may have replaced any entry loaded so far, so discard those entries. */
+    /* Damaged frames were skipped. A frame overwrites all entries from its first index onward, and the skipped frames'
+     * indexes are unknown. Any entry loaded so far may therefore be obsolete, so discard them all. */
     if (l->gap) {
         kv_log_places_cut_head(l->places, kv_log_places_last(l->places) + 1);
         l->gap = false;
@@ -274,9 +275,9 @@ mesh_err kv_log_load(const kv_log_source *source, const store_kv_crc *crc, kv_lo
                      l.file.size);
         }
     }
-    /* An empty file, number l.number, must follow the last used file. If it is missing but file l.number + 1 exists,
-     * the missing file had entries. If both are missing, file l.number was probably still empty, although both files
-     * may have been lost. */
+    /* The writer always keeps one empty file after the file in use, so file l.number should exist. If it is missing,
+     * check the next file. If that file exists, the writer had already moved on to the missing file, so entries are
+     * lost. Otherwise the missing file was probably still empty, although both files may have been lost. */
     bool intact_end = !l.gap && used >= source->first && !exists(dir, l.number + 1);
     if (err == MESH_OK) {
         err = kv_log_path(l.path, dir, l.number) ? load_file(&l, false) : MESH_IO;

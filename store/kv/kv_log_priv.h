@@ -16,8 +16,8 @@ typedef struct kv_log_head {
     uint32_t count;
 } kv_log_head;
 
-/* Verifies the frame at the start of bytes and reads its header. Returns false if the frame is corrupt, truncated or
- * belongs to another file. */
+/* Verifies the first frame in `bytes` and reads its header. Returns false if the frame is corrupt, truncated or belongs
+ * to another file. */
 bool kv_log_frame_read(const store_kv_crc *crc, uint64_t number, mesh_slice bytes, kv_log_head *head);
 void kv_log_frame_write(const store_kv_crc *crc, uint8_t *frame, const kv_log_head *head);
 
@@ -31,10 +31,11 @@ typedef struct kv_log_end { /* the position at which appending resumes */
     uint64_t number;        /* the last non-empty file; 0 if none */
     size_t at;              /* offset after its last complete frame, which may be before the end of the file */
     mesh_buf frame;         /* a copy of that frame; empty if the file has none */
-    char lost[512];         /* why entries may be missing after that frame; "" if none are */
+    char lost[512];         /* why entries may be missing from the end of the log; "" if none are */
 } kv_log_end;
 
-/* Loads the files without changing them. The caller frees end->frame, even on error. Errors: as kv_log_open. */
+/* Loads the Raft log files in source->dir without changing them. The caller frees end->frame, even on error. Errors: as
+ * kv_log_open. */
 MESH_MUST mesh_err kv_log_load(const kv_log_source *source, const store_kv_crc *crc, kv_log_places *places,
                                kv_log_end *end, char *why, size_t why_size);
 

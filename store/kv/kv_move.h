@@ -4,8 +4,9 @@
  * Instead, all of its files are renamed one by one; subdirectories stay. A marker file lets the next open resume after
  * a crash (store/kv/kv_plan.h).
  *
- * Marker names end in .log so that an older version of parley mistakes a marker for a data file. If a move has left
- * the directory without CURRENT, that version then reports corruption instead of creating a new database.
+ * An interrupted move can leave the directory without LevelDB's file CURRENT. An older version of parley must not
+ * create a new database there. Marker names therefore end in .log: that version takes the marker for a data file and
+ * reports corruption.
  *
  * Errors: MESH_IO, MESH_NO_SPACE; errno holds the reason. */
 #ifndef STORE_KV_MOVE_H
@@ -23,9 +24,9 @@ MESH_MUST mesh_err store_kv_move_out(const char *path);
 /* Renames the marker file to record that files now move in (KV_ARRIVING) instead of out (KV_LEAVING). Call it after
  * all old files have been moved out. */
 MESH_MUST mesh_err store_kv_move_reverse(const char *path);
-/* Moves all files from the subdirectory `from` into `path`, and deletes the marker file. The state becomes KV_STILL.
- * Unless this call resumes an interrupted move, `path` must contain no data files; if it does, the result is
- * MESH_CORRUPT. */
+/* Moves all files from the subdirectory `from` into `path`, then deletes the marker file that records a move in
+ * progress. When it starts a new move, it returns MESH_CORRUPT if `path` already has data files. When it resumes an
+ * interrupted move, it skips that check. */
 MESH_MUST mesh_err store_kv_move_in(const char *path, const char *from);
 MESH_MUST mesh_err store_kv_move_stop(const char *path); /* deletes the marker files */
 

@@ -1,4 +1,5 @@
-/* Opens a LevelDB database, live or incoming, with the store's options and integrity checks. */
+/* Opens a LevelDB database with the store's options and integrity checks. Used for both the live database and the one
+ * that receives a snapshot. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>

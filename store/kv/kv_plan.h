@@ -1,6 +1,6 @@
-/* Crash recovery for store_kv_switch. Given the state of a store's directory at open, chooses the next step that
- * completes or rolls back an interrupted switch. Private to the two implementations of store/kv/kv.h, which inspect the
- * disk and execute the steps. */
+/* Crash recovery for store_kv_switch, which replaces the database with a received snapshot. Given the state of a
+ * store's directory, chooses the next step that completes or rolls back the replacement. Private to the two
+ * implementations of store/kv/kv.h, which inspect the disk and execute the steps. */
 #ifndef STORE_KV_PLAN_H
 #define STORE_KV_PLAN_H
 
@@ -8,7 +8,7 @@
 
 typedef enum kv_moving { /* the direction of the move in progress, as recorded by a marker file */
                          KV_STILL,
-                         KV_LEAVING, /* from path to <path>/outgoing; CURRENT moves first */
+                         KV_LEAVING, /* database files move to <path>/outgoing, LevelDB's file CURRENT first */
                          KV_ARRIVING /* from <path>/incoming to path; CURRENT moves last */
 } kv_moving;
 
@@ -21,7 +21,7 @@ typedef struct kv_places {
 } kv_places;
 
 typedef enum kv_step {
-    KV_SETTLED,       /* nothing to do: open path */
+    KV_SETTLED,       /* no recovery step remains; the database can be opened */
     KV_DROP_OLD,      /* delete <path>/outgoing */
     KV_DROP_INCOMING, /* delete <path>/incoming */
     KV_MOVE_OUT,      /* path -> <path>/outgoing; the state becomes KV_ARRIVING */

@@ -2,9 +2,11 @@
  *
  * LevelDB keeps an overwritten or deleted value until a compaction merges it with the newer version or tombstone, and
  * it compacts only key ranges that receive new writes. The loop thread therefore records the slots in which text was
- * replaced or deleted. The compaction thread (store/kv/kv_compact.c) then compacts these slots in every table that can
- * hold text. Whole slots are compacted because the text may also be in rows that the deleting batch does not touch,
- * such as a draft or a previously deleted inbox row.
+ * replaced or deleted.
+ *
+ * A key starts with its table (the kind of row) and its slot. The compaction thread (store/kv/kv_compact.c) compacts
+ * the recorded slots in every table that can hold text. It compacts whole slots because the same text may also be in
+ * other rows, such as a draft or a previously deleted inbox row.
  *
  * The row with the key \0D stores the bitmap of these slots until their compaction completes. After a crash, the
  * compaction is repeated.
@@ -24,17 +26,17 @@
 
 /* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-keys.md). */
 #define TEXT_TABLES "HSXYchikmopqxz"
-/* The tables that hold copies of chat entries from other shards. The purge compacts these tables for all slots, because
- * it cannot know which slots hold deleted copies. A copy is stored under the slot of its chat, not of the inbox that
- * refers to it. Trimming the inbox deletes the copy without marking the chat's slot for purging. A later batch that
- * moves or expires the inbox does not mark the chat's slot either. */
+/* The tables that hold copies of chat entries from other shards. The purge compacts every slot of these tables, because
+ * it cannot know which slots hold deleted copies. A copy is stored under its chat's slot, but is deleted when an inbox
+ * is trimmed, and trimming does not mark the chat's slot for purging. Neither does moving or expiring the inbox
+ * later. */
 #define COPY_TABLES "XY"
 /* Key prefix of the outbox table. Outbox keys contain no slot, but the two bytes after the prefix are zero, so the
  * purge treats them as slot 0. */
 #define OUTBOX 'o'
 
-/* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the
- * deadline. store_kv_options.purge_rate_max caps the rate, even if the deadline is then missed. */
+/* The default purge rate in bytes per second. It is low to leave disk bandwidth for writes. The purge runs faster only
+ * to finish within the time passed to store_kv_purge, and never faster than store_kv_options.purge_rate_max. */
 #define KV_PURGE_RATE (4u * 1024 * 1024)
 
 #define KV_TABLE_TRIES 1000
@@ -145,8 +147,9 @@ static void end_merge(store_kv *kv)
     store_kv_batch_destroy(&batch);
 }
 
-/* A view (LevelDB snapshot) that was created during the compaction may have kept files with deleted text on disk. In
- * that case this function starts the compaction again instead of reporting success. */
+/* Starts the compaction that purges deleted text, or checks whether it has finished. If a view (LevelDB snapshot) was
+ * created while the compaction ran, the view may have kept files with deleted text on disk. The compaction is then
+ * repeated. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     kv_merge state = merge_state(kv);
@@ -169,7 +172,7 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
     return false;
 }
 
-/* Returns the number of LevelDB's current write-ahead log. */
+/* Returns the number in the file name of LevelDB's current write-ahead log. */
 static uint64_t current_wal(const store_kv *kv)
 {
     uint64_t newest = 0;
@@ -248,7 +251,7 @@ typedef struct key_range { /* the key prefixes of one compaction step */
 
 static void add_range(store_kv *kv, mesh_buf *ranges, uint32_t first, uint32_t last)
 {
-    /* Include the SSTables at both ends of the range, because LevelDB rewrites them in full. */
+    /* Add two SSTables to the size estimate, because LevelDB rewrites the files at both ends of the range in full. */
     key_range range = { first, last, store_kv_size(kv, first, last) + 2 * kv->base.table_bytes };
     mesh_buf_put(ranges, &range, sizeof range);
 }
@@ -256,7 +259,9 @@ static void add_range(store_kv *kv, mesh_buf *ranges, uint32_t first, uint32_t l
 /* Appends the steps of the purge to `ranges`, an array of key_range. It appends at least one step. */
 static void plan(store_kv *kv, mesh_buf *ranges)
 {
-    uint32_t first = 0, last = 0; /* 0 if the next range has no prefix yet */
+    /* The first and last key prefix (table and slot) of the range being built. `first` is 0 while that range is
+     * empty. */
+    uint32_t first = 0, last = 0;
     for (const char *table = TEXT_TABLES; *table != '\0'; table++) {
         for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {
             uint32_t prefix = (uint32_t)*table << 16 | slot;
@@ -308,10 +313,10 @@ void store_kv_purge_compact(store_kv *kv)
     }
     if (more) {
         rewrite_range(kv, ranges[n - 1].first, ranges[n - 1].last);
-        /* Also rewrite the rows in which a rebuild saved Raft log entries (store/replica/tail.h). */
+        /* Also rewrite the rows that hold Raft log entries fetched along with a snapshot (store/replica/tail.h). */
         rewrite_range(kv, STORE_KEY_TAIL << 8, STORE_KEY_TAIL << 8);
-        /* Flush again, which makes LevelDB delete obsolete files that an iterator was still using during the
-         * compaction. */
+        /* LevelDB could not delete obsolete files that a reader still had open during the compaction. It deletes unused
+         * files after each flush, so flush once more. */
         flush_memtable(kv);
     }
     mesh_buf_fini(&planned);
