@@ -77,8 +77,9 @@ static store_batch_entry *entry_new(store_batch *batch)
 void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed)
 {
     store_batch_entry *entry = zlistx_tail(batch->open);
-    /* Use the small limit, STORE_ENTRY_EARLY, only while the pipeline has room for another entry. Otherwise the newest
-     * entry keeps collecting messages, so that a slow disk writes a few large entries. */
+    /* batch->pipeline limits how many log entries may be uncommitted at a time. Below that limit, start a new entry
+     * after only STORE_ENTRY_EARLY messages. At the limit, a new entry would have to wait, so let the newest entry
+     * grow. A slow disk then writes a few large entries. */
     bool early = zlistx_size(batch->open) + zlistx_size(batch->submitted) < batch->pipeline;
     if (entry == NULL || entry->n + entry->more + waiter.more >= (early ? STORE_ENTRY_EARLY : STORE_ENTRY_OPS) ||
         (entry->n > 0 && entry->payload.size + packed.size > STORE_ENTRY_SOFT_MAX)) {

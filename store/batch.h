@@ -7,12 +7,13 @@
 #include "mesh/conf/conf.h"
 #include "mesh/wire.h"
 
-#define STORE_ENTRY_SOFT_MAX (256u * 1024)  /* target size of a log entry; a larger message gets its own entry */
-#define STORE_BATCH_MAX (16u * 1024 * 1024) /* limit on unsubmitted bytes; further writes get FAULT_BUSY */
+#define STORE_ENTRY_SOFT_MAX (256u * 1024) /* target size of a log entry; a larger message gets its own entry */
+/* Maximum bytes waiting to be submitted to Raft. Further writes get FAULT_BUSY. */
+#define STORE_BATCH_MAX (16u * 1024 * 1024)
 
-/* Maximum number of messages in a Raft log entry, as long as another entry can be submitted right after it. The leader
- * sends the results of each entry before it applies the next one, so small entries let routers and edges work in
- * parallel with the leader. */
+/* Maximum number of messages in a Raft log entry while Raft is keeping up. Once entries have to wait, they may grow
+ * larger. The leader sends the results of each entry before it applies the next one, so small entries let routers and
+ * edges work in parallel with the leader. */
 #define STORE_ENTRY_EARLY 64
 
 typedef struct store_batch store_batch;
@@ -27,7 +28,7 @@ typedef struct store_waiter {
 typedef struct store_batch_entry {
     mesh_buf payload; /* the log entry's bytes: a timestamp, then a frame with the packed messages */
     size_t n, cap;
-    size_t more;           /* sum of store_waiter.more over all requests in the entry */
+    size_t more;           /* chat messages in the entry's send_many requests, not counting the first of each request */
     store_waiter *waiters; /* one per message, in the order of the messages in the frame */
 } store_batch_entry;
 
@@ -40,16 +41,16 @@ size_t store_batch_bytes(const store_batch *batch); /* size of the unsubmitted m
 bool store_batch_waits(const store_batch *batch);   /* true if an entry waits to be submitted to Raft */
 bool store_batch_empty(const store_batch *batch);   /* true if there is no open or submitted entry */
 
-/* Removes timed-out messages from the oldest open entry. If that empties the entry, drops it and continues with the
- * next one. Returns the number of messages removed. */
+/* Removes timed-out messages from the oldest entry that is not yet submitted to Raft. If no message remains, discards
+ * that entry and continues with the next one. Returns the number of messages removed. */
 size_t store_batch_expire(store_batch *batch, mesh_ms now);
-/* Marks the oldest open entry as submitted and sets its timestamp. The returned payload is valid until the entry is
- * committed. */
+/* Takes the oldest entry that is not yet submitted to Raft, marks it as submitted and sets its timestamp. The returned
+ * payload is valid until the entry is committed. */
 mesh_slice store_batch_submit(store_batch *batch, mesh_ms wall);
 /* Undoes the last store_batch_submit after Raft has rejected the entry. It becomes the oldest open entry again. */
 void store_batch_recall(store_batch *batch);
-/* Removes the oldest open entry without submitting it, or returns NULL if there is none. Release it with
- * store_batch_done. */
+/* Removes and returns the oldest entry that is not yet submitted to Raft, or returns NULL if there is none. Release the
+ * entry with store_batch_done. */
 store_batch_entry *store_batch_drop(store_batch *batch);
 /* Removes the oldest submitted entry, which has committed, or returns NULL if there is none. Release it with
  * store_batch_done. */

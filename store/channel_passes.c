@@ -1,5 +1,5 @@
-/* Schedules the notification passes of channels, which send notices of new posts to subscribers. It finds the
- * channels whose pass is due, and divides each step's budget of subscribers among them. */
+/* Schedules notification passes. A pass notifies a channel's subscribers of new posts. The work is done in small steps,
+ * each limited to STORE_PASS_STEP_USERS subscribers across all channels that are due. */
 #include "store/channel_passes.h"
 
 #include <string.h>
@@ -39,8 +39,8 @@ static uint32_t share_of(store_fsm *fsm, mesh_arena *arena, const char *chat, ui
     return visits_all ? left : (uint32_t)mesh_min(left, mesh_max(queue->added - queue->taken, 1));
 }
 
-/* Examines the channels with a scheduled pass, starting at `it`, and adds a message to `steps` for each one that is
- * due. Returns the number of messages. Leaves `it` at the first row that it has not examined. */
+/* Finds the channels that are due to notify their subscribers, starting at the iterator `it`. Adds one ChannelPass
+ * request to `steps` for each, and returns the number added. Leaves `it` at the first row that was not examined. */
 static size_t collect(store_channel_passes *p, store_fsm *fsm, mesh_time now, mesh_arena *arena, store_kv_iter *it,
                       Mesh__ChannelPass *steps)
 {

@@ -9,24 +9,27 @@
 
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_PASS_STEP_USERS 32   /* subscribers per step, in all channels together */
+/* Subscribers are notified in small steps. This is the maximum per step, in all channels together. */
+#define STORE_PASS_STEP_USERS 32
 #define STORE_PASS_STEP_MS 10      /* minimum time between two steps */
 #define STORE_PASS_STEP_ROWS 200   /* channels examined per step, whether due or not */
-#define STORE_PASS_OUTBOX_MAX 4096 /* passes pause while the outbox has this many items */
+#define STORE_PASS_OUTBOX_MAX 4096 /* No subscribers are notified while the outbox holds at least this many items. */
 
 /* The scheduler's in-memory state. A new leader starts with all fields zero. */
 typedef struct store_channel_passes {
-    /* The key at which the current round over the due channels continues. Empty at the start of a round. */
+    /* In each round, the scheduler scans all channels that have notifications scheduled. This is the key at which the
+     * scan resumes. It is empty at the start of a round. */
     store_key next;
-    uint64_t counted; /* channels with a scheduled pass found in this round */
-    mesh_ms earliest; /* earliest time at which the next round has a channel to process */
+    uint64_t counted; /* number of such channels that the current scan has found */
+    mesh_ms earliest; /* earliest time at which one of those channels may notify its subscribers */
     mesh_ms due;      /* time of the next step */
     mesh_ms last;     /* time of the last step */
     size_t logged;    /* number of ChannelPass messages that are in the log but not applied yet */
 } store_channel_passes;
 
-/* Runs a step if one is due. Fills `steps` with at most STORE_PASS_STEP_USERS messages, which the caller must append to
- * the log, and returns their number. They borrow from arena. Sets fsm->error if a row is unreadable. */
+/* Chooses the channels that notify subscribers next, if it is time to do so. Fills `steps` with one ChannelPass request
+ * per channel, at most STORE_PASS_STEP_USERS, and returns their number. The caller must append the requests to the Raft
+ * log. The requests borrow from arena. Sets fsm->error if a row is unreadable. */
 size_t store_channel_passes_turn(store_channel_passes *p, store_fsm *fsm, mesh_time now, uint64_t outbox_items,
                                  mesh_arena *arena, Mesh__ChannelPass *steps);
 mesh_ms store_channel_passes_deadline(const store_channel_passes *p);

@@ -64,8 +64,8 @@ static bool check_send(const char *key, const Mesh__Send *m)
            attachments(m->attachments, m->n_attachments);
 }
 
-/* A send_many only imports into an existing chat. None of its messages may set `peer`, because that would create a
- * direct chat. */
+/* A send_many request imports a batch of messages into a chat that must already exist. No message may set `peer`,
+ * because that field creates a direct chat. */
 bool store_validate_send_many(const Mesh__Msg *msg)
 {
     const Mesh__SendMany *m = msg->send_many;
@@ -165,8 +165,8 @@ static bool check_claim(const Mesh__Marks *m, const char *to)
            (m->claim->user[0] == '\0' || mesh_qid_valid(m->claim->user)) && mesh_id_valid(m->claim->device);
 }
 
-/* Validates an erasure notice. If `user` is set, the notice goes to a chat. Otherwise it goes to a user, and may
- * identify a chat. */
+/* Validates a notice that shards exchange while they erase a user. A notice to a chat names that user in `user`. A
+ * notice to a user leaves `user` empty, and may name a chat. */
 static bool check_erasing(const Mesh__Marks *m, const char *to)
 {
     return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && m->sweep == NULL &&
@@ -182,8 +182,9 @@ static bool check_channel_notice(const Mesh__Marks *m, const char *to)
            m->channel_notice->roster_version > 0 && short_string(m->channel_notice->name, NAME_MAX_BYTES);
 }
 
-/* Validates a notice addressed to `to`. A notice to a chat must name the user who sent it. A notice to a user must name
- * a chat or another user, or continue a scan. */
+/* Validates an update between shards (a notice) that is addressed to `to`. A notice to a chat must name the user who
+ * sent it. A notice to a user must name a chat or another user, unless it only starts the next batch of a scan over the
+ * user's chats (`sweep`). */
 static bool check_notice(const Mesh__Marks *m, const char *to)
 {
     /* `chat` and `person` can become part of a row key, so check their length even for notice types that do not

@@ -13,8 +13,9 @@ static bool is_moderated(const Mesh__Send *m)
     return m->request_hash != 0 || m->refused;
 }
 
-/* A plain `send` message must not use fields that were added later, because replicas running an older release would
- * ignore them. A request with such fields needs a newer message type, such as send_more, or send_past for past_ms. */
+/* Returns true if the request uses only the fields that every release understands. Only such a request may have the
+ * message type `send`, because an older replica would ignore the other fields. Other requests need a newer type, such
+ * as send_more. One that sets past_ms needs send_past. */
 static bool is_plain(const Mesh__Send *m)
 {
     return m->reply_to == 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && m->past_ms == 0 &&
@@ -161,7 +162,8 @@ mesh_fault store_validate_content_chat_edit_more(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_chat_edit(const Mesh__Msg *msg)
 {
-    /* EDIT_ROLE and later operations must be sent as chat_edit_more. */
+    /* Older nodes do not know the operations numbered EDIT_ROLE and above. These need the newer message type
+     * chat_edit_more, which an older node drops as a whole. */
     return msg->chat_edit->op >= MESH__EDIT_OP__EDIT_ROLE ? FAULT_INVALID : store_validate_content_chat_edit_more(msg);
 }
 
@@ -177,8 +179,8 @@ mesh_fault store_validate_content_chat_join(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_user_add(const Mesh__Msg *msg)
 {
-    /* Check the name only if it comes with a profile (`card`). Otherwise it comes from a token and is accepted as it
-     * is. */
+    /* Validate the name only if the request includes a profile (`card`). Without a profile, the name is from the user's
+     * token, and is accepted unchanged. */
     bool valid = msg->user_add->card == NULL || (name_or_none(msg->user_add->name, MESH_USER_NAME_MAX) &&
                                                  mesh_content_metadata(msg->user_add->card->metadata));
     return valid ? FAULT_NONE : FAULT_INVALID;

@@ -95,11 +95,12 @@ static void report_trimmed(store_consensus *cons, mesh_time now)
     assert(err == MESH_OK || consensus_failed(cons));
 }
 
-/* Returns when libraft needs its next timeout event, which may be in the past.
+/* Returns the time of libraft's next timeout event, which may be in the past.
  *
- * On a leader, the result is at least one heartbeat interval after the previous timeout. libraft computes a leader's
- * deadline from all members, including those to which it sends nothing, so that deadline may never advance. Without
- * the minimum interval, timeouts would fire continuously and libraft would treat slow followers as unreachable. */
+ * On a leader, the result is at least one heartbeat interval after the previous timeout. libraft derives a leader's
+ * deadline from the member that has gone longest without a message. If libraft stops sending to a member, the deadline
+ * stays in the past. Without the minimum interval, timeouts would then fire continuously, and libraft would treat slow
+ * followers as unreachable. */
 static mesh_ms due(const store_consensus *cons)
 {
     bool leads = store_consensus_leader(cons);
@@ -167,10 +168,11 @@ static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
     cons->snapshot_ticket = store_kv_write(cons->kv, cons->batch, true);
 }
 
-/* Returns the snapshot index for a log compaction: `applied`, but at most the last log index minus n.
+/* Returns a snapshot index that leaves room for n more log compactions: `applied`, but at least n entries before the
+ * end of the log.
  *
- * An idle store still has to compact its log to purge deleted text. libraft requires a higher snapshot index for each
- * compaction, and an idle log does not grow. Staying n entries behind the end leaves room for n more compactions. */
+ * Each compaction uses up an index, because libraft requires a higher snapshot index every time. An idle log gains no
+ * new indexes, but must still be compacted to purge deleted text. */
 static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 {
     return mesh_min(applied, cons->log.last - mesh_min(n, cons->log.last));
@@ -179,8 +181,9 @@ static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now)
 {
     (void)now;
-    /* Keep the snapshot index two entries below the end of the log. libraft needs a higher index for each compaction,
-     * and store_consensus_cut may have to compact again, without new entries, to purge deleted text. */
+    /* Leave room for two more compactions, which store_consensus_cut may need to purge deleted text while the log is
+     * idle. libraft requires a higher snapshot index for each compaction, so this one must stay two entries before the
+     * end of the log. */
     applied = spare(cons, 2, applied);
     if (!may_cut(cons, applied)) {
         return;
@@ -212,11 +215,11 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
     if (first <= cons->log.first) {
         return true;
     }
-    /* Keep the snapshot index below the last entry. libraft needs a higher index for each compaction, and another one
-     * may be needed before the log grows, because the entries after `first` can also contain deleted text.
+    /* The entries after `first` can also contain deleted text, so another compaction may be needed before the log
+     * grows. libraft requires a higher snapshot index each time, so leave the last index unused.
      *
      * If the last entry is a membership change, the snapshot must include it, so `applied` is used unchanged. The
-     * next compaction then has to wait for a new entry, which is written within an hour. */
+     * next compaction then has to wait for a new entry. Even an idle leader logs a Tick once an hour. */
     uint64_t spared = first < cons->log.last ? spare(cons, 1, applied) : applied;
     applied = may_cut(cons, spared) ? spared : applied;
     if (first > applied || !may_cut(cons, applied)) {

@@ -36,7 +36,8 @@
 #define STORE_DELIVER_MAX (8u * 1024)
 #define STORE_HEARTBEAT_MS 50 /* heartbeat interval of the leader */
 #define STORE_MEMBERS_MAX 16  /* maximum members of a group, including non-voters */
-/* Minimum interval between disk writes of the replicas' confirmed indexes (see store_confirmed). */
+/* Each replica records how much of the log every replica has stored, to detect a rolled-back disk (store_confirmed).
+ * This is the minimum interval between disk writes of that record. */
 #define STORE_CONFIRMED_SAVE_MS 1000
 #define STORE_ADDRESS_SIZE 256 /* buffer size for a replica's address, including the NUL */
 /* Maximum payload size. A message with one such entry still fits in MESH_MSG_MAX. */
@@ -120,18 +121,20 @@ MESH_MUST mesh_err store_consensus_receive(store_consensus *cons, const Mesh__Ra
  * it when the database has completed a write, and at the time that store_consensus_deadline returns. */
 void store_consensus_step(store_consensus *cons, mesh_time now);
 mesh_ms store_consensus_deadline(const store_consensus *cons);
-/* Compacts the log, but not beyond the index `applied`, whose rows must be durable. It keeps at least
- * store_consensus_conf.trail bytes of log for lagging replicas. Call it often: it does nothing until more than 4096
- * entries or more than `trail` bytes can be removed, and it removes at most 16384 entries per call. */
+/* Compacts the log, but not beyond the index `applied`. All changes made by entries up to that index must already be on
+ * disk. Keeps at least store_consensus_conf.trail bytes of log for lagging replicas. Call it often: it does nothing
+ * until more than 4096 entries or more than `trail` bytes can be removed, and it removes at most 16384 entries per
+ * call. */
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now);
 
-/* First of two steps that purge deleted text from the log (store/purge.h). Writes the last entry again, at the start
- * of a new log file, and returns its index. store_consensus_cut can then delete all earlier files. Returns 0 and
- * changes nothing if the log has no suitable entry after index `above` yet. */
+/* First of two steps that purge deleted text from the log (store/purge.h). Writes the last entry again at the start of
+ * a new log file, and returns its index. The log can then begin in that file, so store_consensus_cut can delete all
+ * earlier files. Returns 0 and changes nothing if that is not possible yet, for example if the last index is not
+ * greater than both `above` and the snapshot index. */
 uint64_t store_consensus_rewrite_last(store_consensus *cons, uint64_t above);
 /* Second of two steps that purge deleted text from the log, after store_consensus_rewrite_last. Deletes all entries
- * before index `first`, even those that are normally kept for lagging replicas. `applied` is an index whose rows are
- * durable. Returns false if the log cannot be compacted yet, or not at this index. */
+ * before index `first`, even those that are normally kept for lagging replicas. All changes made by entries up to index
+ * `applied` must already be on disk. Returns false if the log cannot be compacted yet, or not at this index. */
 bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied);
 
 /* ---- status ---- */
@@ -168,9 +171,9 @@ uint64_t store_consensus_min_catch_up_index(const store_consensus *cons);
 uint64_t store_consensus_log_bytes(const store_consensus *cons, uint64_t index);
 /* Returns the total size in bytes of the entries that were loaded or appended since store_consensus_open. */
 uint64_t store_consensus_log_written(const store_consensus *cons);
-/* Returns true if the entries after index exceed the size that is kept for lagging replicas
- * (store_consensus_conf.trail). Compaction would then delete the oldest of them, unless a replica has asked to keep
- * them. */
+/* Returns true if the log after `index` is larger than store_consensus_conf.trail, the amount kept for lagging
+ * replicas. Compaction would then delete entries that a replica at `index` still needs, unless a replica has asked to
+ * keep those entries. */
 bool store_consensus_log_is_long(const store_consensus *cons, uint64_t index);
 /* Returns true if this replica is the leader, or has caught up with its leader's commit index at least once since
  * store_consensus_open. */
@@ -179,8 +182,8 @@ bool store_consensus_follows(const store_consensus *cons);
  * state machine or, like a membership change, handled by this module. The result equals the commit index when
  * nothing is left to apply. */
 uint64_t store_consensus_done(const store_consensus *cons);
-/* Returns the match index of a replica: the last entry of this leader's log that it has acknowledged. Returns 0 if it
- * is unknown or this replica is not the leader. */
+/* On the leader, returns the match index of replica raft_id: the last log entry that the replica has acknowledged.
+ * Returns 0 if that index is unknown, or if called on a non-leader. */
 uint64_t store_consensus_match(const store_consensus *cons, uint64_t raft_id);
 
 /* ---- confirmed indexes: detecting a rolled-back disk ---- */
@@ -204,8 +207,8 @@ size_t store_consensus_confirmed_all(const store_consensus *cons, store_confirme
 void store_consensus_learn(store_consensus *cons, uint64_t raft_id, uint64_t index);
 void store_consensus_update_confirmed(
     store_consensus *cons); /* leader only: updates the confirmed index of every member */
-uint64_t
-store_consensus_confirmed_version(const store_consensus *cons); /* increases whenever a confirmed index changes */
+/* Returns a counter that increases whenever the record of how much log each replica has stored changes. */
+uint64_t store_consensus_confirmed_version(const store_consensus *cons);
 /* Returns true if this replica's log is missing committed entries that it is known to have stored before. It must
  * then neither vote nor acknowledge entries. */
 bool store_consensus_lost_entries(const store_consensus *cons);
@@ -258,22 +261,23 @@ typedef struct store_manifest {
 
 /* Returns true if this replica needs a snapshot because the leader has compacted entries that it is missing. In this
  * state, the replica rejects messages and runs no timers. The caller must do one of the following:
- *   - If the applied index is at least manifest->index, only the log is missing. Write the rows of
- *     store_consensus_install_put to the current database, then close and reopen the store_consensus.
+ *   - If the applied index is at least manifest->index, only the log is missing. Fill a batch with
+ *     store_consensus_install_put, write it to the current database, then close and reopen the store_consensus.
  *   - Otherwise, fetch the shard's rows (store/replica/transfer.h) from a replica whose applied index is at least
- *     manifest->index. Add the rows of store_consensus_install_put to the last batch. Then close the store_consensus
- *     and open it on the new database.
+ *     manifest->index. Fill a batch with store_consensus_install_put, and include it in the fetch's final write to the
+ *     new database. Then close the store_consensus and open it on that database.
  *   - If the fetch fails, close the store_consensus and reopen it on the old database, which clears this state. */
 bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest *manifest, const char **leader_address);
-/* Adds to batch the rows that turn a snapshot into this replica's database: its Raft ID, term and vote, the snapshot
- * metadata, and an empty log. For a fetched snapshot, pass NULL as `own`. If the replica keeps its own rows, pass
- * its database as `own`; the batch then also deletes the old log. store_consensus_needs_snapshot must be true. Write
- * the batch with sync. */
+/* Adds to `batch` the Raft state that this replica needs to restart from a snapshot: its Raft ID, term and vote, the
+ * snapshot metadata, and an empty log. If the snapshot was fetched into a new database, pass NULL as `own`. If the
+ * current database was recent enough to keep, pass it as `own`, and the batch also deletes the old log.
+ * store_consensus_needs_snapshot must be true. Write the batch with sync. */
 void store_consensus_install_put(const store_consensus *cons, store_kv *own, store_kv_batch *batch);
 
-/* Returns true while the rows may be ahead of the log: from the installation of a snapshot until the log reaches the
- * applied index. If store_consensus_needs_snapshot is also true, the caller may apply committed entries that it has
- * fetched outside Raft (store/replica/tail.h). */
+/* Returns true from the installation of a snapshot until the log reaches the applied index. The snapshot's data can
+ * include entries that this replica's log does not have yet. If the replica needs yet another snapshot in this state
+ * (store_consensus_needs_snapshot), the caller may apply committed entries that it has fetched outside Raft
+ * (store/replica/tail.h). */
 bool store_consensus_is_ahead(const store_consensus *cons);
 
 typedef struct store_command {
@@ -289,9 +293,9 @@ MESH_MUST mesh_err store_consensus_next_command(store_consensus *cons, uint64_t 
 
 /* ---- disaster recovery: founding a new group and inspecting an old one ---- */
 
-/* Adds the rows that turn existing data without a log into the database of a new single-voter group, using
- * conf->raft_id, conf->address and conf->cluster. index and term identify the last applied entry and must both be above
- * 0. The group starts in a later term. */
+/* Founds a new single-voter group on a database that has data but no Raft log. Adds the group's initial Raft state to
+ * `batch`, using conf->raft_id, conf->address and conf->cluster. `index` and `term` identify the last applied entry,
+ * and must both be above 0. The group starts in a later term. */
 void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index, uint64_t term, store_kv_batch *batch);
 /* The Raft state found in the database of a stopped replica. The commit index is not stored on disk, so one replica's
  * database gives only a lower bound for it. The exact value would require a majority of the replicas. */

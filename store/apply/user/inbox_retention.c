@@ -10,9 +10,9 @@
 #define DAY_MS (24 * HOUR_MS)
 #define KEEP_DAYS ((uint32_t)(STORE_INBOX_KEEP_MS / (int64_t)DAY_MS))
 
-/* Returns the time of the oldest inbox row. If that row has no content, uses the next one: an expired row can remain
- * without content because it was once the inbox's last row (store/apply/chat/message_retention.h). Rows written by the
- * current log entry are not readable yet, and count as written now. */
+/* Returns the time of the oldest inbox row, or of the next row if the oldest has no content. When an inbox's last row
+ * expires, it only loses its content and is not deleted, so it can be much older than the other rows. Rows written by
+ * the current Raft log entry are not readable yet, and count as written now. */
 static uint64_t first_row_ms(store_fsm *fsm, const store_user *user)
 {
     for (uint64_t seq = user->trimmed + 1;; seq++) {
@@ -54,8 +54,9 @@ static void drop_ended(store_fsm *fsm, store_user *user)
     }
 }
 
-/* Inserts a retention period into the user's list, which is sorted shortest first. If the list is full, the new rule
- * is merged with a neighbor. The merged rule has the shorter period and the earlier start time. */
+/* Adds a retention rule to the user's list, which is sorted by `days`, shortest first. The rule takes effect at `from`,
+ * and covers the rows written before `until`. If the list is full, the rule is merged with a neighbor, keeping the
+ * smaller `days` and the earlier `from`. */
 static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t from)
 {
     size_t at = 0;
@@ -78,9 +79,10 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* Makes the entry's retention period apply to all inbox rows that are written up to the end of the day. Rounding up to
- * a day avoids rewriting the user's row for every message. An hour is added before rounding, because the entry's
- * timestamp may come from a shard whose clock is ahead. */
+/* An inbox is trimmed only from its oldest row, so the entry's retention period must cover all earlier rows too. The
+ * period's end time, `until`, is stored in the user's row. It is rounded up to the end of the day, so that not every
+ * message rewrites that row. An hour is added first, because the entry's timestamp may come from a shard whose clock is
+ * ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;

@@ -1,4 +1,5 @@
-/* Writes, releases and expands the inbox rows that reference chat entries. */
+/* Writes inbox rows that reference chat entries, maintains the entries' reference counts, and looks up the entry that a
+ * row references. */
 #include "store/apply/user/inbox_row.h"
 
 #include "mesh/version.h"
@@ -46,8 +47,8 @@ void store_inbox_row_link(mesh_buf *row, uint64_t before)
     mesh_put_u32le(at + 4, (uint32_t)(before >> 32));
 }
 
-/* If the entry's content could not be found, `entry` is still a bare reference (`missing` below). The reference counts
- * are then increased as usual, but nothing is merged into the copies. */
+/* If the chat entry could not be found (`missing` below), `entry` only identifies it and has no content. The new inbox
+ * rows are still counted, but the content of this shard's copies is not updated. */
 void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t rows)
 {
     Mesh__Quote quote;
@@ -55,7 +56,8 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
     Mesh__Entry target = store_copy_merge_target(entry);
     target.id = fsm->level >= STORE_GROUP_LEVEL_CHANNELS ? entry->id : 0;
     bool missing = entry->reference || entry->body_elsewhere;
-    /* keep the names in the copy, because only the chat's shard can look them up */
+    /* This shard's copy of the entry must keep the display names of the users that the entry lists. Only the chat's
+     * shard can look them up. */
     own.n_user_names = entry->n_user_names;
     store_copy_add(fsm, entry->chat, entry->seq, missing ? NULL : &own, rows);
     if (target.seq != 0) {
@@ -64,9 +66,9 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
     store_erase_names_schedule(fsm, entry);
 }
 
-/* Returns true if the row is a complete entry without user content: it is not a message, edit or deletion, and it
- * has no names or attachments. Below STORE_GROUP_LEVEL_REFERENCES, erasing a user reduces the last row of their
- * inbox to this form. */
+/* Returns true if the row itself holds an event with no user content: no message, edit, deletion, names or attachments.
+ * Before the feature level STORE_GROUP_LEVEL_REFERENCES, erasing a user reduces the last row of their inbox to this
+ * form. */
 static bool is_bare_event(const Mesh__Entry *row)
 {
     return row->kind != MESH__ENTRY_KIND__ENTRY_TEXT && !store_copy_merge_is_change(row) && !row->body_elsewhere &&
@@ -80,8 +82,9 @@ bool store_inbox_row_is_blank(const Mesh__Entry *row)
            (!row->reference && row->sender_name[0] == '\0' && (row->deleted || is_bare_event(row)));
 }
 
-/* A blank row (store_inbox_row_is_blank) is stored as it is, and is not merged into the shard's copy of the entry. Such
- * a row can look like a deleted message, so merging it would delete the message for every inbox on this shard. */
+/* A row without content (store_inbox_row_is_blank) is stored unchanged. Unlike other rows, it must not update this
+ * shard's copy of the chat entry. It can look like a deleted message, and would then delete the message for every inbox
+ * on this shard. */
 void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry *entry)
 {
     Mesh__Entry row = *entry;
@@ -148,7 +151,8 @@ static mesh_err resolve(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Updates the entry from a legacy inbox row with the edits and deletions made since that row was last written. */
+/* `entry` was read from an old-format inbox row, and may be outdated. Applies the edits and deletions made since that
+ * row was last written. */
 static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
 {
     Mesh__Entry *current;
@@ -206,9 +210,9 @@ mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *use
     }
     entry->ref_seq = entry->reference && !store_copy_merge_is_change(entry) ? 0 : entry->ref_seq;
     entry->reference = entry->counted = entry->body_elsewhere = false;
-    /* The entry is missing, so only the inbox row can be returned. Turn the row into a tombstone, unless it is a
-     * message that has not expired. Without its content, a change or a membership entry would be misread. For example,
-     * a deletion for one member would look like a deletion for all. */
+    /* The chat entry was not found, so `entry` holds only the fields of the inbox row. An unexpired message is returned
+     * like that. Anything else becomes a tombstone, because the client would misread it without its content. For
+     * example, a deletion for one member would look like a deletion for all. */
     if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || expired) {
         store_retention_rules_tombstone(entry);
     }

@@ -1,5 +1,5 @@
-/* Runs the background work on inboxes and entry copies in bounded steps. Also converts legacy inbox rows, which contain
- * message text, to references. */
+/* Runs two background tasks in bounded steps. One converts old-format inbox rows, which contain message text, to rows
+ * that only reference the chat entry. The other removes the names of erased users. */
 #include "store/apply/user/inbox_sweep.h"
 
 #include <string.h>
@@ -86,7 +86,7 @@ static void convert(store_fsm *fsm, store_sweep_budget *left)
     while (fsm->sweep.phase < STORE_SWEEP_DONE && store_fsm_sweep_may_continue(fsm, left)) {
         run_phase(fsm, left);
     }
-    /* Log the start and the end, but only for a conversion that takes more than one step. */
+    /* Log when the conversion of old-format inbox rows starts and ends, unless it finishes in a single step. */
     if (resumed == (fsm->sweep.phase == STORE_SWEEP_DONE)) {
         mesh_log(MESH_INFO, "inbox_conversion", "shard=%u state=%s", fsm->shard, resumed ? "finished" : "started");
     }
@@ -112,8 +112,8 @@ static bool log_shows_other_shards(const store_fsm *fsm)
 {
     bool other = fsm->shard != 0;
     for (mesh_slot slot = 0; slot < MESH_SLOTS && !other; slot++) {
-        /* A slot that is still being copied also proves that there is another shard. Its inboxes have already created
-         * copies of chat entries on that shard. */
+        /* `online` means that this shard still serves the slot, but is already sending its rows to another shard. That
+         * counts too, because the inbox rows that arrived there have already created copies of chat entries. */
         const store_slot *s = &fsm->slots[slot];
         other = s->state != STORE_SLOT_BY_MAP || s->online || mesh_ring_shard(fsm->ring, slot) != 0;
     }
@@ -138,8 +138,8 @@ bool store_inbox_sweep_pending(const store_fsm *fsm)
            (fsm->sweep.phase < STORE_SWEEP_DONE || fsm->sweep.has_name_jobs);
 }
 
-/* The jobs that remove erased users' names run only after all legacy inbox rows are converted. Otherwise converting a
- * legacy row could bring back a name that was already removed. */
+/* Erased users' names are removed only after all old-format inbox rows are converted to references. An old row can
+ * contain a name, so converting it later could restore a name that was already removed. */
 void store_inbox_sweep_step(store_fsm *fsm)
 {
     store_sweep *sweep = &fsm->sweep;

@@ -8,13 +8,13 @@
 
 typedef struct store_inbox_tail {
     uint64_t from, upto; /* the tail covers the rows after `from` up to `upto` */
-    uint64_t seq;        /* chat seq of the row `upto` */
+    uint64_t seq;        /* seq of the chat entry in the tail's last row */
     uint64_t rewrites;   /* fsm->inbox_rewrites when the tail began */
     /* fsm->applied when the last row was appended; identifies the log entry that appended it */
     uint64_t applied;
-    /* The value of `upto` before the log entry `applied`. The rows up to this value are committed. */
+    /* The inbox_seq of the last row that was already committed when the tail's most recent Raft log entry began. */
     uint64_t committed;
-    /* one bit per row, indexed by inbox_seq: the row is a message from another user */
+    /* One bit per row, indexed by inbox_seq. A bit is set if its row is a message from another user. */
     uint8_t received[STORE_INBOX_TAIL_ROWS / 8];
     char chat[];
 } store_inbox_tail;

@@ -28,20 +28,24 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: the next two limits affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+/* Danger: STORE_PUSH_LOG_MAX and STORE_PUSH_ENTRIES affect how log entries are applied. To change one, follow rule 6 in
+ * proto/README.md. */
 #define STORE_PUSH_LOG_MAX 100
-/* A push job examines at most this many of the newest inbox entries. An ack does not trim those entries while they
- * still await a notification. */
+/* A push job examines at most this many of the newest inbox entries. Entries that devices have acked are normally
+ * trimmed from the inbox, but these entries are kept while they await a notification. */
 #define STORE_PUSH_ENTRIES 500
 
 #define STORE_PUSH_LOG_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
 /* If there is nothing to send, a device's notified_upto is advanced only when it is this many entries behind the
  * inbox. */
 #define STORE_PUSH_BEHIND 100
-#define STORE_PUSH_REFERENCED 100   /* maximum long messages that one job reads to check for deletion */
+/* A push job reads each message to check that it was not deleted. Long messages are expensive to read, so the job stops
+ * checking after this many of them. */
+#define STORE_PUSH_REFERENCED 100
 #define STORE_PUSH_CHATS 20         /* maximum chats per job; those with the newest messages are chosen */
 #define STORE_PUSH_BADGE_CHATS 1000 /* chats counted for the badge */
-/* minimum interval between silent pushes that clear a device's notification */
+/* Once the user has read everything, a silent push removes the outdated notification from a device. This is the minimum
+ * interval between such pushes to one device. */
 #define STORE_PUSH_CLEAR_MS (30 * 60 * 1000)
 #define STORE_PUSH_PREVIEW 500 /* bytes of the newest message's text, if previews are enabled */
 

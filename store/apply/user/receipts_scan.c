@@ -1,6 +1,7 @@
-/* Scans all of a user's chats and sends each chat a notice. The notice carries a read receipt, a delivery receipt, the
- * user's setting for hiding read receipts, or the user's new name. One log entry handles one batch. Each batch queues a
- * notice to the user that triggers the next batch, so the outbox resumes the scan after any crash. */
+/* Sends an update to each of a user's chats: a read receipt, a delivery receipt, the user's setting for hiding read
+ * receipts, or the user's new name. One Raft log entry handles one batch of chats. It then queues a notice in the
+ * outbox, addressed to the same user, and that notice starts the next batch. The outbox is durable, so the scan resumes
+ * after any crash. */
 #include <stdio.h>
 #include <string.h>
 
@@ -21,8 +22,8 @@ static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *ch
     }
 }
 
-/* Fills in the notice that the scan sends to one of the user's chats, with the receipts, setting or name that `sweep`
- * asks for. Returns false if there is nothing to send. */
+/* Fills in `marks`, the update for one of the user's chats. `sweep` selects what to send: receipts, the setting that
+ * hides read receipts, or the user's new name. Returns false if there is nothing to send. */
 static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
                         Mesh__Marks *marks)
 {
@@ -42,9 +43,9 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
         const store_state_item *item = store_state_feed_chat(fsm, user, marks->to);
         marks->read_seq = item != NULL && item->row.chat->read_seq < position->last_seq ? position->last_seq : 0;
         if (position->news_seq > 0 && position->news_seq >= position->last_seq) {
-            /* The user is a channel subscriber, and this shard knows the channel only up to its last notice. There may
-             * be later posts, so also send the time of the request. The channel marks those posts as read too, unless
-             * one of them is newer than that time. */
+            /* The user subscribes to this channel, which may have posts after news_seq that it has not reported to this
+             * shard. Also send the current time. If the channel's latest post is no newer than that time, the whole
+             * channel is marked as read. Otherwise it is marked as read only up to news_seq. */
             marks->read_seq = position->news_seq;
             marks->read_ms = fsm->stamp;
         }

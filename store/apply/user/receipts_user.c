@@ -81,8 +81,9 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
     }
 }
 
-/* Applies a read position to the user's row for the chat, and returns that row in *position. `state` is NULL for a
- * user who has never attached a device. Returns false on failure (see fsm->error). */
+/* Applies a read position to the user's row for the chat, and returns that row in *position. `state` is the chat's item
+ * in the state feed. It is NULL if the user has never attached a device, because such a user has no feed. Returns false
+ * on failure (see fsm->error). */
 static bool read_in_row(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks, const Mesh__ChatState *state,
                         Store__UserChatRow *position)
 {
@@ -128,8 +129,9 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     set_mentions(item, &position);
 }
 
-/* Removes an unread mention of a subscriber, after the post was edited or deleted. The post's seq is recorded in
- * `withdrawn`, because the notice that reports the mention may still arrive and must then be ignored. */
+/* Removes an unread mention after the channel post that mentioned this user was edited or deleted. The channel's report
+ * of the original mention may still arrive later. The post's seq is recorded in `withdrawn`, so that such a report is
+ * ignored. */
 static void withdraw_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq)
 {
     if (position->n_withdrawn == STORE_MENTIONS_MAX) {
@@ -140,8 +142,9 @@ static void withdraw_mention(store_fsm *fsm, Store__UserChatRow *position, uint6
     set_mention(fsm, position, seq, false);
 }
 
-/* Applies a notice that corrects the unread counts: a recount of deleted messages, or a withdrawn mention. `item` is
- * NULL for a user who has never attached a device. */
+/* Applies a correction of the unread counts from the chat's shard. It either gives the number of deleted unread
+ * messages, or withdraws a mention. `item` is the chat's item in the state feed, or NULL if the user has no feed
+ * yet. */
 static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks, store_state_item *item)
 {
     if ((marks->recount_seq == 0 && marks->withdrawn_seq == 0) || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
@@ -156,8 +159,8 @@ static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh_
     }
     if (!store_entry_user_has_chat(&position)) {
         if (item != NULL && marks->recount_deleted > 0 && !item->row.chat->early_recount) {
-            /* The recount has arrived before the user's row for the chat exists, so it is discarded. Set a flag, so
-             * that store_unread_on_arrival requests a new recount. */
+            /* The chat's shard has sent the number of deleted unread messages, but the user has no row for the chat to
+             * store it in yet. Set a flag, so that store_unread_on_arrival requests the number again. */
             item->row.chat->early_recount = item->changed = true;
         }
         return;
@@ -176,11 +179,11 @@ static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh_
     }
 }
 
-/* Converts a placeholder to a regular user if the notice must be recorded in a state feed, which a placeholder lacks.
- * There are two such notices:
+/* A user who has never attached a device has no state feed. Converts such a user to a regular user if this update from
+ * the chat's shard must be recorded in the feed. There are two such updates:
  * - A read receipt. A user who wrote over HTTP or through the backend must see it when their first device attaches.
- * - A count of deleted unread messages (a recount) that arrives before the user has the chat. The feed records that the
- *   recount must be requested again (see store_unread_on_arrival). */
+ * - The number of deleted unread messages, if it arrives before the user's row for the chat exists. The number is then
+ *   discarded, and the feed records that it must be requested again (see store_unread_on_arrival). */
 static void wake_for_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
 {
     bool receipt = marks->others_read_seq > 0 && fsm->level >= STORE_GROUP_LEVEL_CHANNELS;
@@ -197,7 +200,7 @@ static void wake_for_notice(store_fsm *fsm, store_user *user, const Mesh__Marks 
         store_placeholder_user_wake(user, fsm->rows);
     } else if (recount && !store_entry_user_has_chat(&position)) {
         store_placeholder_user_wake(user, fsm->rows);
-        /* Save the user's row. Otherwise a user without any chat would be loaded as a placeholder again. */
+        /* Save the user's row. Otherwise a user without any chat would again have no state feed when next loaded. */
         store_user_save(user, fsm->rows);
     }
 }
@@ -230,7 +233,7 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
     store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, marks->chat);
     if (item == NULL) {
         apply_correction(fsm, user, marks, NULL);
-        return; /* a placeholder user has no state feed */
+        return; /* a user who has never attached a device has no state feed */
     }
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
     raise_to(&item->row.chat->others_read_seq, marks->others_read_seq, &item->changed);
@@ -277,7 +280,8 @@ static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char 
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.hide = item->row.settings->hide;
-        /* Queue the notice, so that it is applied after the entry has been appended to all inboxes. */
+        /* The chat entry that added the user is still being appended to the members' inboxes. Queue this update, so
+         * that the chat applies it only afterwards. */
         store_notice_enqueue(fsm, &marks);
     }
 }
@@ -324,7 +328,8 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
     if (!mentioned && !comes_back && position->n_mentions == 0) {
         return;
     }
-    /* Mentions are tracked for placeholder users too, because their first chat list shows them. */
+    /* Track mentions even for a user who has never attached a device, so that their first device shows them in the chat
+     * list. Such a user has no state feed, so only `position` is updated. */
     store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, entry->chat);
     const Mesh__ChatState *state = item != NULL ? item->row.chat : NULL;
     if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
@@ -430,9 +435,9 @@ static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from,
     return err;
 }
 
-/* Returns the chat's message request counter, which is odd while the user has not accepted the request. The chat's
- * shard must not pass on delivery receipts during that time. A receipt can overtake the notice that marks the chat as a
- * message request, so each receipt includes the counter too. */
+/* Returns a counter that is odd while the chat is a message request: a stranger started it, and the user has not
+ * accepted it. During that time, the chat's shard must not pass on the user's delivery receipts. A receipt can reach
+ * that shard before the shard learns of the message request, so every receipt carries this counter. */
 static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *chat)
 {
     Store__UserChatRow row;

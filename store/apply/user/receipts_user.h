@@ -5,7 +5,7 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Applies a notice that is addressed to a user on this shard. */
+/* Applies an update from a shard, such as a receipt or a block, that is addressed to a user on this shard. */
 void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Sends delivery receipts for the inbox entries after `from` up to `upto`, which a device has received. */
@@ -16,8 +16,8 @@ void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t fr
 void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
                                   Store__UserChatRow *position);
 
-/* Writes the chat's number of unread mentions to the state feed. Needed after a placeholder user's first attach,
- * because mentions were counted before the user had a state feed. */
+/* Writes the chat's number of unread mentions to the state feed. Needed when a user attaches a device for the first
+ * time. Until then, mentions are counted, but the user has no state feed to publish them in. */
 void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *chat,
                                   const Store__UserChatRow *position);
 

@@ -167,8 +167,9 @@ static mesh_err open_chat(change *c, char *chat)
     return err;
 }
 
-/* Runs the next step of the scan that builds the user's stored unread sums. Unless `chat` is NULL, also takes that
- * chat's counts out of the sums, because its rows are about to change (totals.h calls this opening the chat). */
+/* Maintains the stored sums of the user's unread counts in two ways. If the sums are incomplete, adds the next batch of
+ * chats. If `chat` is not NULL, subtracts that chat's counts, because its rows are about to change. The counts are
+ * added back later (see totals.h). */
 static mesh_err update(store_fsm *fsm, const char *id, char *chat)
 {
     store_user *user;
@@ -186,7 +187,8 @@ static mesh_err update(store_fsm *fsm, const char *id, char *chat)
     change c = { .fsm = fsm, .user = user };
     err = store_totals_get(fsm, fsm->arena, user->slot, id, &c.sums);
     bool loads = !c.sums.loaded && first && fsm->totals_budget > 0;
-    /* `chat` can be the name of a state feed item that is not a chat, such as the settings. Skip such names. */
+    /* `chat` comes from the key of the row being written. A state feed key can also name other things, such as the
+     * user's settings, so check that it is a chat ID. */
     bool opens = chat != NULL && !is_open(&c.sums, chat) && mesh_qid_chat_valid(chat);
     err = err == MESH_OK && loads ? load_step(&c) : err;
     err = err == MESH_OK && opens ? open_chat(&c, chat) : err;
@@ -211,8 +213,8 @@ void store_totals_before_write(void *arg, const store_key *key)
 
 /* ---- loading on request ---- */
 
-/* Returns false if the row with the sums is unreadable. The `unread` request later reads the same row and reports the
- * error. */
+/* Returns true if the user's stored unread sums still have to be built. A read error gives false: the `unread` request
+ * then reads the same row and reports the error. */
 bool store_totals_need_loading(store_fsm *fsm, mesh_arena *arena, const char *user)
 {
     Store__TotalsRow sums;

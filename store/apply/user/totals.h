@@ -1,14 +1,15 @@
-/* Stored sums of a user's unread counts, from STORE_GROUP_LEVEL_OPERATIONS on. They bound the number of rows that an
- * `unread` request reads. A user with few chats has no stored sums, because reading all of the chats is cheap.
+/* Stored sums of a user's unread counts over all chats. They bound the number of rows that an `unread` request reads. A
+ * user with few chats has no stored sums, because reading all of the chats is cheap. Requires
+ * STORE_GROUP_LEVEL_OPERATIONS.
  *
  * Rows:
  *   'T' user       -> store.TotalsRow
- *   'T' user, chat -> empty; the chat is in the sums, and its counts are unsure
+ *   'T' user, chat -> empty; marks a chat whose counts are included in the sums, but are only estimates
  *
- * The sums leave out a few recently changed chats, called open chats. A request counts those from their own rows. A
- * chat is opened before its 'u' or 'k' row is written. If too many chats are then open, the one that was opened first
- * is added back to the sums. As a result, the rows of a chat never change while it is in the sums, and a message in an
- * open chat writes no additional row.
+ * The sums leave out a few recently changed chats, called open chats. A request counts those from their own rows.
+ * Before the user's row ('u') or state feed item ('k') for a chat is written, the chat's counts are subtracted and the
+ * chat becomes open. If too many chats are then open, the oldest open chat is added back. As a result, a chat's rows
+ * never change while the sums include it, and a message in an open chat writes no additional row.
  *
  * The user's existing chats are added to the sums once, in steps. A write to one of the user's chats runs a step, and
  * so does an `unread` request. */
@@ -23,8 +24,8 @@ typedef struct store_totals_counts {
 } store_totals_counts;
 
 /* Computes a chat's unread counts from the user's row for the chat and from the state feed. The user is in `slot`.
- * Danger: the stored sums are built from these counts. A release that changes the result for the same rows must rebuild
- * the sums. Errors: MESH_CORRUPT. */
+ * Danger: each user's counts are summed over all chats and stored on disk. If a new version of this function gives a
+ * different result for the same rows, those sums must be rebuilt. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_totals_count(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
                                       const char *chat, store_totals_counts *counts);
 void store_totals_add(Store__TotalsRow *sums, store_totals_counts counts);
@@ -41,15 +42,17 @@ typedef mesh_err store_totals_visit(void *arg, const char *chat);
 MESH_MUST mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *after, size_t *left_p,
                                      store_totals_visit *visit, void *arg, bool *done_p);
 
-/* Call before writing a user's row for a chat ('u') or a state feed item ('k'). Takes the chat's counts out of the
- * user's stored sums, because the write may change them. `arg` is the store_fsm. See store_rows_watch. */
+/* Call before writing a 'u' row (a user's row for a chat) or a 'k' row (a state feed item). The write may change the
+ * chat's unread counts, so this subtracts them from the user's stored unread sums. They are added back once enough
+ * other chats have changed. `arg` is the store_fsm. See store_rows_watch. */
 void store_totals_before_write(void *arg, const store_key *key);
 
-/* Returns true if the user should have stored unread sums, but they are not complete yet. The leader then writes the
- * user's unread_ask request to the Raft log as unread_load, which continues to build the sums. */
+/* Returns true if the user should have stored unread sums, but they are not complete yet. Building them writes rows,
+ * which a read request (unread_ask) cannot do. The leader therefore puts an unread_load request in the Raft log
+ * instead. */
 bool store_totals_need_loading(store_fsm *fsm, mesh_arena *arena, const char *user);
-/* Applies unread_load: runs one step of building the user's stored unread sums, and tells the edge to repeat its
- * `unread` request. */
+/* Handles an unread_load request, which adds the next batch of the user's chats to the stored sums of unread counts.
+ * The response tells the edge to repeat its `unread` request. */
 store_fsm_handler store_totals_apply_load;
 
 #endif

@@ -9,9 +9,9 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 
-/* Takes the highest of the positions in the row and in the state feed, because marking a chat as read normally updates
- * only the feed. The exception is a chat with deleted unread messages. There, the feed's read_count is the position
- * plus the number of those messages, so only the row is used. */
+/* The read position is stored both in the user's row for the chat and in the state feed. Use the highest, because
+ * marking a chat as read normally updates only the feed. But if unread messages were deleted, the feed's read_count
+ * includes them and is too high, so use only the row. */
 uint64_t store_unread_position(const Store__UserChatRow *row, const Mesh__ChatState *state)
 {
     uint64_t in_feed = state != NULL && row->deleted_unread == 0 ? state->read_count : 0;
@@ -93,8 +93,9 @@ bool store_unread_advance(Store__UserChatRow *row, uint64_t count)
         row->n_deleted_counts -= passed;
     }
     row->read_count = count;
-    /* Recompute the number of deleted messages after the new position. deleted_counts lists only the newest
-     * deletions, so its length can be too low. Use at least the value that keeps store_unread_seen from decreasing. */
+    /* Recompute the number of deleted messages after the new position. deleted_counts lists only the newest deleted
+     * messages, so there may be more. The position plus this number must never decrease, which gives a second lower
+     * bound. */
     row->deleted_unread = mesh_max(row->n_deleted_counts, seen - mesh_min(seen, count));
     return true;
 }
@@ -117,15 +118,15 @@ void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh_
         return;
     }
     list_deleted(arena, row, state, count);
-    /* A message that no longer fits into deleted_counts can be counted twice: once when it is deleted for this user,
-     * and again when it is deleted for everyone. Never count more deletions than there are messages after the read
-     * position, or a future message would not show as unread. */
+    /* A message can be deleted twice: for this user, and then for everyone. deleted_counts detects the repeat, but it
+     * lists only the newest deleted messages, so an older one can be counted twice. Never count more deletions than
+     * there are messages after the read position, or a future message would not show as unread. */
     row->deleted_unread += row->read_count + row->deleted_unread < row->count ? 1 : 0;
 }
 
 /* ---- recounts ---- */
 
-/* Returns true if deleted_counts may lack a deleted message after the read position. */
+/* deleted_counts lists the positions of deleted unread messages. Returns true if that list may be incomplete. */
 static bool is_incomplete(const Store__UserChatRow *row)
 {
     return row->recounting || row->deleted_unread > row->n_deleted_counts;
@@ -190,7 +191,8 @@ static void apply_deletion(store_fsm *fsm, const store_user *user, const Mesh__E
         store_unread_delete(fsm->arena, row, state, entry->ref_count);
         return;
     }
-    /* true if the last recount from the chat's shard already includes this deletion */
+    /* The chat's shard sometimes reports the total number of deleted unread messages. `counted` is true if its last
+     * report already includes this deletion. */
     bool counted = entry->seq <= row->deleted_seq;
     bool may_be_counted = entry->ref_hidden && is_incomplete(row);
     row->deleted_seq = mesh_max(row->deleted_seq, entry->seq);
@@ -209,15 +211,16 @@ void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
 {
     bool deletes = store_unread_is_deletion(entry, user->id);
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES) {
-        /* A subscriber's inbox can start with a role or rule entry, so this entry may create the user's row for the
-         * chat. */
+        /* A subscriber's inbox does not receive the channel's posts. Its first entry from the channel can be a change
+         * of role or of the chat's rules, and the user's row for the chat is then created now. */
         store_unread_on_arrival(fsm, user, entry->chat, row);
     }
     if (!row->has_position && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
         row->has_position = row->last_seq == 0 || store_unread_is_cleared_by(entry, user->id);
     }
-    /* Move the read position to this entry. For the user's own message, the caller already does that by setting
-     * own_count, so advance here only if the list of deleted unread messages must be cleared. */
+    /* Some entries mark the whole chat as read. If the entry is the user's own message, the caller records its position
+     * in own_count, which also counts as a read position. The call below is then needed only to drop the record of
+     * deleted unread messages. */
     if (store_unread_is_cleared_by(entry, user->id) &&
         (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || row->deleted_unread > 0)) {
         (void)store_unread_read(fsm, user, entry->chat, row, entry->count);

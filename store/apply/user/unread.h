@@ -1,17 +1,18 @@
 /* Unread counts on the user's shard. docs/reference/derived-state.md has the rules.
  *
- * Every entry carries `count`, the running total of the chat's messages, so a new message needs no extra write. The
- * unread count is the `count` of the last entry minus `seen`. `seen` is the `count` at the read position plus the
- * number of deleted messages after that position.
+ * Every chat entry carries `count`, the running total of the chat's messages, so a new message needs no extra write.
+ * The unread count is the last entry's `count` minus `seen`. `seen` is the number of messages that need no reading: all
+ * messages up to the read position, plus the deleted ones after it.
  *
  * `seen` never decreases. Clients derive some of its increases from the entries that they receive. For all other
- * increases, the state feed publishes the new value as `read_count`. The user's row for the chat lists the deleted
- * messages, so that they are not subtracted twice when the read position passes them.
+ * increases, the state feed publishes the new value as `read_count`.
  *
- * The list can be incomplete, because its length is limited and a subscriber receives no deletions. If the list may
- * lack a deletion, the user's shard keeps a lower bound for `seen` and asks the chat for a recount
- * (store/apply/common/deleted_index.h). The user's shard accepts the recount only if it is for the current read
- * position and includes every deletion that the row has counted. Otherwise the shard asks again.
+ * The user's row for the chat lists the deleted unread messages, so that they are not counted again when the read
+ * position passes them. This list can be incomplete: its length is limited, and a channel does not send deletions to
+ * its subscribers' inboxes. `seen` may then be too low, so the user's shard asks the chat's shard to count the deleted
+ * messages (store/apply/common/deleted_index.h). The result, a recount, can be outdated when it arrives. It must be for
+ * the current read position, and include every deletion that the row has counted. Otherwise the user's shard asks
+ * again.
  *
  * In all functions, `state` is the chat's item in the state feed, or NULL if there is none. */
 #ifndef STORE_UNREAD_H
@@ -19,8 +20,9 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Maximum deleted unread messages whose position is remembered per user and chat. Older ones are only counted. Danger:
- * this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* A user's row for a chat lists the positions of unread messages that were deleted. This is the list's maximum length.
+ * Older messages are only counted. Danger: this value affects how log entries are applied. To change it, follow rule 6
+ * in proto/README.md. */
 #define STORE_UNREAD_DELETED_MAX 100
 
 /* Returns the number of the chat's messages up to the user's read position. */
@@ -38,24 +40,25 @@ bool store_unread_contains(const Store__UserChatRow *row, const Mesh__ChatState 
 
 /* Moves the read position forward to `count`. Returns true if the row changed. */
 bool store_unread_advance(Store__UserChatRow *row, uint64_t count);
-/* Like store_unread_advance. If the row may not list all deleted unread messages, also asks the chat's shard to count
- * them (a recount). */
+/* Like store_unread_advance. Deleted messages must not count as unread, so the row lists them. If that list might be
+ * incomplete, this also asks the chat's shard to count them. */
 bool store_unread_read(store_fsm *fsm, const store_user *user, const char *chat, Store__UserChatRow *row,
                        uint64_t count);
-/* Applies a recount: the number of deleted messages after the user's read position, as counted by the chat's shard. An
- * outdated recount is ignored, and a new one is requested if needed. The caller saves the row. */
+/* Applies a recount from the chat's shard. A recount reports how many messages after the user's read position were
+ * deleted, and so must not count as unread. An outdated recount is ignored, and a new one is requested if needed. The
+ * caller saves the row. */
 void store_unread_on_recount(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
                              const Mesh__ChatState *state, Store__UserChatRow *row);
-/* Call before applying a notice or entry that may create a subscriber's row for the chat. A recount (the number of
- * deleted unread messages, from the chat's shard) is discarded if it arrives before that row exists. If a recount was
- * discarded, this function requests a new one. The caller saves the row. */
+/* Asks the chat's shard again for the number of deleted unread messages, if an earlier report was discarded. That
+ * happens when the report arrives before the subscriber has a row for the chat. Call this before any update that may
+ * create the row. The caller saves the row. */
 void store_unread_on_arrival(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *row);
 /* Records the deletion of the message at position `count`. Does nothing if the message was read or its deletion is
  * already recorded. The row borrows from arena. */
 void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh__ChatState *state, uint64_t count);
 
-/* Applies an entry that is appended to the user's inbox. The caller saves the row. Requires
- * STORE_GROUP_LEVEL_REFERENCES. */
+/* Updates the read position and the count of deleted unread messages when a chat entry is appended to the user's inbox.
+ * `row` is the user's row for the chat, and the caller saves it. Requires STORE_GROUP_LEVEL_REFERENCES. */
 void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *row);
 
 #endif

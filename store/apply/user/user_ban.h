@@ -1,8 +1,8 @@
 /* Bans of users from their tenant. A ban is a 'J' row in the user's slot.
  *
- * A ban is handled like a token revocation (store/apply/model/revoked_tokens.h). It arrives in a Revoke, which makes
- * the user's sessions attach again, and the store checks it wherever it checks a token. Unlike a revocation, it applies
- * to all tokens, and the tokens become valid again when the ban ends.
+ * A ban is handled like a token revocation (store/apply/model/revoked_tokens.h), and uses the same request, Revoke.
+ * That request forces the user's sessions to attach again, and the store checks for a ban wherever it checks a token.
+ * Unlike a revocation, a ban applies to all tokens, and the tokens become valid again when the ban ends.
  *
  * The row of a ban that has ended stays until the user is banned again, the ban is lifted, or the user is erased. */
 #ifndef STORE_USER_BAN_H
