@@ -10,10 +10,11 @@
  * router. After a rejection, it is retried after the delay given in the fault. A move is never abandoned, because a
  * slot that has left its source shard must reach the target.
  *
- * Shard 0 may be salvaged from an old copy (store/recovery/salvage.h) whose map still assigns a slot to its former
- * shard. The former shard considers the move complete and will not correct the map. The leader of the slot's current
- * shard therefore checks the map every STORE_SLOT_MOVE_MAP_MS, and sends shard 0 a MapSet if the map is outdated. Each
- * MapSet carries the number of its move, so a MapSet from an earlier move has no effect. */
+ * The slot map can become outdated: if shard 0 is recovered from an old copy of its data (store/recovery/salvage.h),
+ * the map may assign a moved slot to its source shard again. The source shard has finished the move and will not
+ * correct the map. Each leader therefore checks the map every STORE_SLOT_MOVE_MAP_MS for the slots that have moved to
+ * its shard, and sends shard 0 a correction (a MapSet message) if needed. A correction carries the number of its move,
+ * so one from an earlier move has no effect. */
 #ifndef STORE_SLOT_MOVE_H
 #define STORE_SLOT_MOVE_H
 
@@ -21,7 +22,7 @@
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_SLOT_MOVE_TRY_MS 2000 /* timeout of a request to another shard */
-/* interval at which the leader checks that slots that moved to this shard are assigned to it in the slot map */
+/* How often the leader checks that the slot map lists this shard as the owner of each slot that has moved here. */
 #define STORE_SLOT_MOVE_MAP_MS 5000
 #define STORE_SLOT_MOVE_MAPS 64 /* maximum corrections of the slot map (MapSet messages) sent per check */
 

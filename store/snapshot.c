@@ -1,10 +1,11 @@
 /* Coordinates snapshot transfers for replicas that need entries which the log no longer contains.
  *
- * Sending (store/replica/transfer.h): any replica can send a snapshot. The sender retains the log after the snapshot.
+ * Sending (store/replica/transfer.h): any replica can send a snapshot. During the transfer, the sender retains the log
+ * entries that are newer than the snapshot.
  *
  * Receiving (store/replica/fetch.h): Raft requests a snapshot and pauses. The snapshot is written to a separate
  * "incoming" database. When the fetch ends, core->verdict selects the next action of store/database_lifecycle.c:
- *   STORE_SWITCH        the snapshot is complete: close the core and the database, and open the snapshot instead
+ *   STORE_SWITCH        the snapshot is complete: shut down this replica and reopen it on the new database
  *   STORE_REOPEN_LATER  the disk cannot store the snapshot: reopen the old database, and the fetch starts over
  *
  * store/snapshot_tail.c handles the entries that are committed during the fetch. */
@@ -49,8 +50,8 @@ static void begin(store_core *core)
         return;
     }
     if (core->fsm->applied >= manifest.index) {
-        /* This replica's rows are already as recent as the offered snapshot, so nothing needs to be fetched. Replace
-         * only its log. */
+        /* The rows already include everything in the offered snapshot, so there is nothing to fetch. Only the Raft log
+         * is behind. Replace it with an empty log that starts after the snapshot's index. */
         store_kv_batch *batch = store_kv_batch_new();
         store_consensus_install_put(core->cons, core->kv, batch);
         mesh_err err = store_kv_wait(core->kv, store_kv_write(core->kv, batch, true));
@@ -102,13 +103,13 @@ static uint64_t needed_log(const store_core *core, bool *copies_p)
     *copies_p = false;
     if (core->cons != NULL && store_consensus_needs_snapshot(core->cons, &manifest, &leader)) {
         *copies_p = true;
-        /* The replica needs the log after the offered snapshot's index, even if the fetched rows turn out to be
-         * newer. */
+        /* Raft resumes at the index of the snapshot that the leader offered, even if the source sends newer rows. The
+         * replica therefore needs the log entries after that index. */
         return manifest.index;
     }
-    /* Ask the other stores to retain the log until this replica has caught up with its leader. Ask even if this
-     * replica's own Raft configuration does not list it: that configuration may come from a snapshot taken before the
-     * replica joined. The other stores verify that the sender belongs to the shard. */
+    /* Until this replica has caught up with its leader, it needs the entries that follow its own log. Do not check its
+     * membership here, because its Raft configuration may come from a snapshot taken before it joined. The other stores
+     * verify that it belongs to the shard. */
     bool none = core->cons == NULL || store_consensus_follows(core->cons);
     return none ? 0 : store_consensus_last_index(core->cons);
 }
@@ -156,9 +157,9 @@ uint64_t store_snapshot_retain(store_core *core)
     store_log_hold holds[MESH_REPLICAS_MAX];
     uint64_t first = store_consensus_min_catch_up_index(core->cons), dropped = STORE_LOG_RETENTION_NONE;
     size_t n = store_log_retention_holds(core->retain, first, core->now, holds);
-    /* A replica that is receiving a snapshot may not have asked this store to retain the log yet, so each running
-     * transfer also retains the log. Only a replica's own request says which entries it can do without. Therefore only
-     * requests, and never transfers, are reported in `dropped`. */
+    /* Retain the log for each snapshot being sent, because its receiver may not have asked for that yet. If that log is
+     * too large to keep, do not warn: the receiver may have stored the entries itself, which only its own request
+     * reveals. `dropped` therefore tracks only the requests that this store cannot satisfy. */
     uint64_t kept = store_transfer_oldest(core->transfer);
     kept = kept != STORE_TRANSFER_NONE && kept >= first && may_keep(core, kept) ? kept : STORE_LOG_RETENTION_NONE;
     for (size_t i = 0; i < n; i++) {
@@ -166,7 +167,8 @@ uint64_t store_snapshot_retain(store_core *core)
         if (may_keep(core, index)) {
             kept = mesh_min(kept, index);
         } else if (store_consensus_log_is_long(core->cons, index)) {
-            /* Report the request as dropped only if it needs more log than normal compaction keeps anyway. */
+            /* Warn only if compaction will delete entries that the replica needs. It always keeps the newest
+             * entries. */
             dropped = mesh_min(dropped, index);
         }
     }

@@ -2,12 +2,14 @@
  *
  * While the snapshot is being fetched, the tail is written to the same new database as the snapshot. After the store
  * has switched to that database, there are two cases:
- *   - The leader still has the log after the snapshot. Raft sends those entries, and the tail is deleted unused.
- *   - The leader offers a newer snapshot, which pauses Raft. The store applies the tail and fetches more entries until
- *     its rows reach the newer snapshot's index. store/snapshot.c then only has to replace the log. This case may
- *     repeat, with fewer entries to catch up.
+ *   - The leader still has the entries that follow the snapshot. Raft sends them, and the tail is deleted unused.
+ *   - The leader has compacted those entries. It offers a newer snapshot, and Raft pauses on this replica. Instead of
+ *     fetching that snapshot, the store applies the tail and keeps fetching entries until it has applied everything
+ *     that the newer snapshot contains. store/snapshot.c then restarts the Raft log at that snapshot's index. This case
+ *     may repeat, with fewer entries to catch up.
  *
- * Only a replica whose rows may be ahead of its log (store_consensus_is_ahead) applies entries outside Raft. */
+ * A replica applies entries outside Raft only after it has installed a snapshot, and only until its Raft log has
+ * reached its applied index (store_consensus_is_ahead). */
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"

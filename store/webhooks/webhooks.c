@@ -34,8 +34,8 @@ static struct hook_list *list_of(hook_queue *q, const hook_chat *chat)
     }
 }
 
-/* Changes a chat's state and moves it to the matching list. All transitions use this function. `due` is the end of the
- * backoff for HOOK_WAITS, and the response deadline for HOOK_OUT. */
+/* Changes a chat's state and moves the chat to the list for that state. All transitions use this function. `due` is the
+ * end of the backoff after a failure (HOOK_WAITS), or the deadline for the push node's response (HOOK_OUT). */
 static void move(hook_queue *q, hook_chat *chat, hook_state state, mesh_ms due)
 {
     struct hook_list *list = list_of(q, chat);
@@ -207,9 +207,9 @@ static void recover(hook_queue *q)
     q->paused_until = 0;
 }
 
-/* Ends the webhook's pause and makes its waiting chats ready at once. The failure count is kept, so a webhook that was
- * paused by repeated failures sends only one job, to probe the backend. If that job fails, the backoff keeps growing
- * from its previous value. */
+/* Retries the webhook now: cancels its pause and the backoff of each of its chats. The failure count is kept. A webhook
+ * that was paused therefore still sends only one delivery at a time until one succeeds, and another failure increases
+ * the backoff from its previous value. */
 void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;
@@ -224,8 +224,9 @@ void store_webhooks_retry(store_webhooks *h, const char *name)
 
 /* Returns true if this failed delivery counts toward pausing the whole webhook.
  *
- * While the webhook is not paused, every failure counts, with one exception: the backend has again rejected a chat that
- * was already failing. That says nothing about the other chats.
+ * Each delivery carries the events of one chat. While the webhook is not paused, every failure counts, unless the
+ * backend responded with an error and the chat's previous delivery also failed. The cause may then be that chat's
+ * events, which says nothing about the other chats.
  *
  * While the webhook is paused, only the failure of the job that probes the backend counts. Failures of jobs that were
  * sent before the pause are ignored. */
@@ -364,7 +365,7 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
     mesh_stats_add(h->fsm->stats, STORE_M_HOOK_JOBS, 1);
 }
 
-/* Sends the first ready chat's job to the node if the chat has pending events. */
+/* Takes the first chat in the ready list and sends its pending events, if any, to the push node `to`. */
 static void assign_job(store_webhooks *h, hook_queue *q, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     hook_chat *chat = TAILQ_FIRST(&q->ready);

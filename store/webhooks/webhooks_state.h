@@ -32,8 +32,8 @@ typedef struct hook_queue {                     /* the state of one webhook */
     mesh_table *chats;                          /* owns the chats, keyed by ID */
     struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
     size_t n_out;
-    /* Consecutive failures that count toward pausing the webhook: the backend did not respond, or it rejected different
-     * chats. counts() in webhooks.c has the exact rule. */
+    /* Consecutive failed deliveries; too many pause the webhook. If the backend keeps rejecting the events of one chat,
+     * that counts only once. counts() in webhooks.c has the exact rule. */
     unsigned failures;
     mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */

@@ -213,8 +213,9 @@ TEST(shard_does_not_bootstrap_after_all_replicas_lose_their_data)
             char store[32];
             snprintf(store, sizeof store, "store%u", i);
             sim_kill(s, store);
-            /* Wipe store1 in the second round only, and corrupt the other disks. store1 is the first store in the
-             * config, so it is the one that would bootstrap a new Raft group. */
+            /* The first round corrupts all three disks. The second round wipes store1's disk instead of corrupting it.
+             * That is the riskier case: as the first store in the config, an empty store1 could bootstrap a new Raft
+             * group. */
             if (i <= wiped) {
                 sim_disk_wipe_at(s, store);
             } else {

@@ -1,4 +1,5 @@
-/* Channels on a simulated cluster: retries by former subscribers, and restore from a backup. */
+/* Tests channels on a simulated cluster: restoring from a backup, and retrying a request after the sender was removed
+ * from the channel. */
 #include "scenario.h"
 
 static sim_client *connect_user(sim *s, const char *user)
@@ -65,17 +66,19 @@ TEST(restore_keeps_subscribers_bans_and_invites_and_notifies_again)
         WITHIN(s, 20000, !c->channels || (sim_live(c) && c->resyncs == 2));
     }
     sim_run(s, 12000);
-    /* after the restore, each of the two subscribers gets one notice of its membership */
+    /* After the restore, bob and cyd each get one inbox entry that says that they are subscribed. */
     assert_int_equal(notices_sent(s), 2);
     assert_true(lists(waiting, chat) && lists(notified, chat) && !lists(late, chat));
 
-    /* A notified subscriber normally gets no further `news` notice until its next read, and only one of these two read
-     * before the backup. After the restore, both must be notified of the first post anyway. */
+    /* A subscriber who was notified of a post normally gets no further notification before reading the channel. At the
+     * time of the backup, bob had read the channel and cyd had not. Both must still be notified of the first post after
+     * the restore. */
     assert_int_equal(scenario_acked(s, sim_post(ann, chat, "after"), 10000)->seq, seq + 1);
     WITHIN(s, 12000, has_notice(waiting, news, seq + 1) && has_notice(notified, news, seq + 1));
     assert_false(has_notice(late, news, seq + 1) || has_notice(banned, news, seq + 1));
     finished(sim_join(banned, invite), OP_REFUSED);
-    finished(sim_join(late, invite), OP_DONE); /* the invite link allows one use, and the restore undid that use */
+    /* The single-use invite link works again, because the restore undid eve's earlier join. */
+    finished(sim_join(late, invite), OP_DONE);
     finished(sim_join(connect_user(s, "fay"), invite), OP_REFUSED);
     assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);

@@ -1,5 +1,5 @@
-/* Tests the cluster level: the feature level that all nodes support. It rises once every node runs this release,
- * reaches every node, and never falls. */
+/* Tests the cluster level: the feature level that all nodes support. The level rises once every node runs this release.
+ * Every node must learn the new level, and the level must never fall. */
 #include "scenario.h"
 
 #include "edge/common/close_codes.h"
@@ -39,8 +39,8 @@ TEST(first_ring_of_a_new_cluster_has_the_level)
 {
     sim *s =
         sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .replicas = 3, .seed = 62, .warm_later = true });
-    /* A store that has not started delays the cluster's first ring (the assignment of slots to routers and shards). It
-     * must not lower the cluster level that this ring carries. */
+    /* The cluster's first ring is delayed because store6 has not started. That ring must still carry this release's
+     * feature level: the missing store must not lower it. */
     sim_kill(s, "store6");
     WITHIN(s, 10000, sim_epoch(s, "edge1") > 0);
     assert_int_equal(scenario_edge_metric(s, "edge1", "parley_edge_cluster_level"), STORE_GROUP_LEVEL);
@@ -66,8 +66,9 @@ TEST(one_old_node_of_any_role_keeps_the_level_down_until_it_is_upgraded)
     }
 }
 
-/* Every shard learns the cluster level (the feature level that all nodes support) from the ring, and records it in its
- * Raft log. The level therefore also rises in a cluster that serves only HTTP requests. */
+/* The cluster level (the feature level that all nodes support) must reach each shard's Raft log even if no device
+ * attaches, as in a cluster that serves only HTTP requests. Attach requests record a level in the log, but so does the
+ * ring. */
 TEST(every_shard_applies_the_level_although_no_device_attaches)
 {
     sim *s = cluster("edge2");

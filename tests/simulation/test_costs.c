@@ -9,7 +9,8 @@
 #define USERS 20
 #define INTERVAL_MS 2
 #define DRAIN_MS 1500 /* long enough for all acks and background flushes */
-/* a suggested new budget is the measured count times this, because unrelated changes shift the simulated timing */
+/* On failure, the test suggests a new budget: the measured count multiplied by this factor. The margin is needed
+ * because unrelated changes shift the simulated timing. */
 #define MARGIN 1.06
 /* A budget that exceeds the measured count by more than this factor is too loose to catch regressions. */
 #define STALE 1.25

@@ -161,8 +161,8 @@ TEST(other_shards_keep_serving_messages_and_new_devices)
     }
 }
 
-/* While shard 0 is unavailable, the ring cannot change. The users of that shard cannot connect, but they get no
- * incorrect response. */
+/* While shard 0 is unavailable, the ring cannot change, so a crashed router stays in it. A user on shard 0 cannot
+ * connect during the outage, but must get connected once the shard recovers. */
 TEST(crashed_router_stays_in_the_ring_until_shard_0_recovers)
 {
     for (uint64_t seed = 0; seed < 3; seed++) {

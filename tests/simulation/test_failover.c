@@ -174,7 +174,8 @@ TEST(deposed_router_is_fenced_off)
     other->sticky = true;
     sim_hello(other, "edge2");
     sim_run(s, 3000);
-    assert_false(sim_live(other)); /* edge2 still routes to router1, whose attach the store rejects */
+    /* The laptop cannot connect. edge2 still uses router1, and the store rejects router1's outdated ring epoch. */
+    assert_false(sim_live(other));
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     scenario_acked(s, sim_send(ann, bob_id, "hi"), 1000);
     WITHIN(s, 12000, bob->n_got == 1);

@@ -159,7 +159,7 @@ TEST(read_count_reaches_devices_with_the_chat_open)
              (unsigned long long)seq);
     sim_run(r.s, 1000);
     const char *heard = sim_saw(r.ann);
-    /* the reads may arrive as one update or as two */
+    /* ann may see the read count rise to 1 and then to 2, or directly to 2. */
     assert_string_equal(heard, strcmp(heard, want[1]) == 0 ? want[1] : want[0]);
     sim_client *laptop = scenario_connect(r.s, "ann", "laptop", "edge1");
     sim_focus(laptop, r.chat, true); /* a device that opens the chat later gets the count too */

@@ -1,11 +1,11 @@
-/* If one device sends two hellos, the session of the later hello stays connected. This holds even if the attach request
- * for the earlier hello is still on its way to the store. */
+/* If a device connects twice, the session of its later hello (the request that opens a session) must stay connected.
+ * This holds even if the router's attach request for the earlier hello is still on its way to the store. */
 #include "edge/core/core.h"
 #include "scenario.h"
 
-/* The attach request (inbox subscription) for the phone's first hello is lost on its way to the shard's leader. The
- * phone sends a second hello, the clock jumps, and the leader crashes. The router must not resend the lost attach,
- * because the next leader could not tell which hello came first. */
+/* The attach request for the phone's first connection is lost on its way to the leader. The phone connects again, and
+ * then the leader crashes. The router must not resend the lost request, because the next leader could let it replace
+ * the newer session. A clock jump of `jump` ms must not change the result. */
 static void lost_attach_meets_the_next_leader(mesh_ms jump, uint64_t seed)
 {
     char leader[32];
@@ -46,9 +46,10 @@ TEST(superseded_attach_is_not_resent_after_a_forward_clock_jump)
     lost_attach_meets_the_next_leader(300000, 92);
 }
 
-/* The attach request for the phone's first hello is stuck in a cut link to the leader. Leadership moves to another
- * store, which handles the resent attach and then a second hello. Leadership moves back, and the stuck request finally
- * arrives. The hellos omit the client's connection attempt number, so only their order distinguishes them. */
+/* An old attach request must not replace a newer session. The request for the phone's first connection is held up on
+ * the link to the leader. Another store becomes the leader, and handles first the retry and then the phone's second
+ * connection. The original leader takes over again and finally receives the old request. The phone does not number its
+ * connection attempts, so only their order distinguishes them. */
 TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
 {
     char leader[32];
@@ -79,10 +80,10 @@ TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
     scenario_end(&s);
 }
 
-/* A router is paused while the phone sends two hellos, and then receives both attach requests at once. The hellos omit
- * the client's connection attempt number. The second socket waits longer for its hello than the first, so the ages of
- * the sockets suggest the wrong order. A large `slow` delays the link from the first edge, so that the first hello
- * arrives last. */
+/* The phone connects twice while the router is paused, and the second connection must win. The phone does not number
+ * its connection attempts, so the router must compare the socket ages that the edges report. These ages mislead: edge2
+ * is paused before it reads the hello, so it reports the newer socket as older. A large `slow` delays the link from
+ * edge1, so that the first connection's request arrives last. */
 static void two_hellos_wait_in_a_paused_router(unsigned slow, mesh_ms jump, uint64_t seed)
 {
     sim *s = scenario_new(2, 1, seed);

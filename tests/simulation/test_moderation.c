@@ -76,7 +76,8 @@ static void run_with_crashes(const char *node, unsigned replicas, uint64_t seed)
     }
     for (unsigned i = 0; i < 30; i++) {
         WITHIN(s, 60000, ops[i]->state != OP_WAITING);
-        assert_int_equal(ops[i]->state, OP_DONE); /* a retry with a different rewritten text is not a conflict */
+        /* A retry must succeed, even though the moderation webhook gave it a different text than the first attempt. */
+        assert_int_equal(ops[i]->state, OP_DONE);
     }
     WITHIN(s, 60000, bob->n_got == 30);
     assert_int_equal(count(bob, SIM_CHANGED), 0);

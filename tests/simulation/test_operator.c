@@ -66,9 +66,9 @@ TEST(leadership_is_transferred_to_the_named_store)
     sim_destroy(&s);
 }
 
-/* A store closes its database when its disk is full, but its links stay up. When it reopens the database, its peers
- * therefore do not announce themselves again. If the store later becomes the leader, it must still be able to add peers
- * to the Raft group. */
+/* A store closes its database while its disk is full, but its links stay up. After reopening the database, it therefore
+ * gets no new link-up events from its peers. It must still treat them as connected, so that as the leader it can add
+ * them to the Raft group. */
 TEST(leader_can_add_stores_after_reopening_its_database)
 {
     sim *s = three();

@@ -35,8 +35,8 @@ static void keep(sim *s, sim_client *owner, const char *chat, uint32_t days)
     scenario_acked(s, sim_rules(owner, chat, rules), 5000);
 }
 
-/* Triggers another retention scan by advancing the clock two hours. The previous scan was already running when sim_age
- * added the last day, and scans are an hour apart. */
+/* Triggers a fresh retention scan. The previous scan may have missed messages, because it was already running when
+ * sim_age added the last day. Scans are an hour apart, so advancing the clock two hours makes the next one due. */
 static void trigger_scan(sim *s)
 {
     sim_run(s, 5000);

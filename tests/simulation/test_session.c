@@ -279,8 +279,8 @@ TEST(hello_delayed_by_a_stalled_edge_does_not_replace_a_later_one)
     scenario_end(&s);
 }
 
-/* A delayed hello arrives after a later hello from the same device. The router does not know of the later hello, so the
- * store must reject the delayed one. */
+/* A delayed hello arrives after a later hello from the same device. The router no longer has the later session, because
+ * its link to that session's edge is down. The store must therefore reject the delayed hello. */
 TEST(store_rejects_a_delayed_hello_that_the_router_cannot_detect)
 {
     sim *s = scenario_new(2, 1, 27);
@@ -345,7 +345,8 @@ TEST(session_heads_are_sent_at_the_configured_interval)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .seed = 23, .trace = true });
     scenario_connect(s, "ann", "phone", "edge1");
-    sim_run(s, 100); /* waits until the extra device that the checker uses for ann has disconnected */
+    /* The simulator briefly connects a second device for each user, for its final check. Wait until it is gone. */
+    sim_run(s, 100);
     const char *text = sim_trace_text(s);
     size_t before = strlen(text);
     sim_run(s, 4 * ROUTER_HEADS_MS);

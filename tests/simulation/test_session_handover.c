@@ -1,5 +1,5 @@
-/* A router leaves the ring, drops its sessions and rejoins. The edge of those sessions misses the ring version without
- * the router, so to the edge the same router appears to have owned the sessions all along. */
+/* A router leaves the ring, drops its sessions and rejoins. The edge never receives the ring update that removed the
+ * router. To the edge, the router therefore appears to have owned the sessions all along. */
 #include "scenario.h"
 
 #include "edge/session/core_state.h"

@@ -79,8 +79,8 @@ TEST(offline_users_receive_long_texts_from_any_shard)
     scenario_end(&s);
 }
 
-/* A store closes its database while its disk is full, but its links stay up. No router reconnects when it reopens the
- * database, and the store must learn the ring anyway. */
+/* A router sends a store the ring when their link comes up. Links stay up while a full disk keeps the store's database
+ * closed, so that does not happen when the database reopens. The store must learn the ring anyway. */
 TEST(reopened_store_learns_the_ring)
 {
     sim *s = shards_new(2, 1, 930);

@@ -25,8 +25,8 @@ static const char *group_of(sim *s, sim_client *owner, const char *members)
     return scenario_acked(s, sim_create(owner, "a group", members, false), 1000)->chat;
 }
 
-/* Moves the slot of `id`, retrying until a leader accepts the request. Returns when the ring has changed and the old
- * shard has cleaned up. */
+/* Moves the slot of `id`, retrying until a leader accepts the request. Then waits until the slot belongs to shard `to`
+ * and the old shard has cleaned up. */
 static void move(sim *s, const char *id, uint32_t to)
 {
     if (shard_of(s, id) == to) {
@@ -141,8 +141,8 @@ TEST(offline_user_moves_without_a_resync)
     scenario_end(&s);
 }
 
-/* When a chat and an inbox share a shard, only the chat stores a long text. When the chat or the inbox moves to another
- * shard, the inbox needs its own copy. */
+/* If an inbox is on the same shard as the chat, it refers to a long text in the chat instead of storing it again. Once
+ * either of them moves to another shard, the inbox needs its own copy. */
 TEST(long_texts_stay_readable_when_chat_or_user_moves)
 {
     static char text[3000];
@@ -175,8 +175,8 @@ TEST(long_texts_stay_readable_when_chat_or_user_moves)
     }
 }
 
-/* For a long text, an inbox holds only a reference to the chat's copy. The reference must still resolve after an edit
- * has shortened the text or the message has been deleted. */
+/* A long text is stored in the chat's rows, and the inbox only refers to it. That reference must still resolve after an
+ * edit has shortened the text or the message has been deleted. */
 TEST(edited_or_deleted_long_texts_stay_readable_when_the_chat_moves)
 {
     static char text[3000];

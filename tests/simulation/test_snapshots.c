@@ -323,9 +323,9 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
         sim_send(ann, "bob", text_of(BIG));
         sim_run(s, 10);
     }
-    /* Each of the two other stores retains Raft log entries for the lagging replica, and drops them when they exceed
-     * log_hold_mib. A store does so at most twice: first the entries after the snapshot that the leader offered, and
-     * then the entries after the possibly newer snapshot that the replica fetched. */
+    /* Each of the two other stores gives up retaining its Raft log for the lagging replica once or twice, because the
+     * log exceeds log_hold_mib. It first gives up the entries after the snapshot that the leader offered. If the
+     * replica fetched a newer snapshot, the entries after that one may exceed the limit too. */
     assert_in_range(sum(s, behind, "parley_store_log_holds_dropped_total"), 2, 4);
     install_without_tail(s, ann, behind);
     keep_writing(s, ann, behind, 8000, 40000);

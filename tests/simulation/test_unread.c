@@ -156,7 +156,8 @@ TEST(group_receipts_wait_for_all_members)
     scenario_end(&s);
 }
 
-/* The inbox ack is lost when its router crashes. */
+/* bob's device acks a message, but the router crashes before the ack reaches the store. ann must still get the delivery
+ * receipt when the device attaches again. */
 TEST(lost_inbox_ack_is_recovered_at_the_next_attach)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 545 });

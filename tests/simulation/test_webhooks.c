@@ -1,4 +1,4 @@
-/* Webhooks: the backend receives every subscribed event in order despite failures, and never delays messages. The
+/* Tests that webhooks deliver every subscribed event in order despite failures, and never delay chat messages. The
  * simulated backend (tests/simulator/webhook.c) reports gaps, and scenario_end reports events that never arrived. */
 #include "scenario.h"
 
@@ -84,7 +84,8 @@ TEST(webhook_events_wait_for_a_push_node)
     scenario_end(&s);
 }
 
-/* Crashes a node repeatedly while messages are sent. The backend reports any gap. */
+/* Crashes a node repeatedly while messages are sent. The simulated webhook receiver fails the test if an event is
+ * skipped. */
 static void run_with_crashes(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, 2, seed);

@@ -44,7 +44,8 @@ void sim_age(sim *s, unsigned days)
 {
     s->settling = false;
     for (sim_client *c = s->clients; c; c = c->next) {
-        /* A resync is now allowed, because entries that the device has not yet received may expire. */
+        /* Entries may expire before the device receives them, so the server may now tell it to discard its state and
+         * reload. */
         c->resync_fine = true;
     }
     /* advances one day at a time, because stores treat larger jumps as a clock error */

@@ -249,8 +249,8 @@ static void check_devices_of(check *k, const check_chat *chat, const check_view 
 
 /* ---- inboxes and devices ---- */
 
-/* Checks a user's inbox after a restore has replaced it. Older messages may be missing; only messages sent after the
- * checker's device first connected to the restored cluster are required. */
+/* Checks a user's inbox after a restore from a backup. Older messages may be missing. The inbox must contain every
+ * message that was sent after the device that reads it (k->reader[u]) first connected to the restored cluster. */
 static void check_since(check *k, size_t u)
 {
     const sim_client *c = k->reader[u];

@@ -25,9 +25,10 @@ typedef struct check_chat {
     bool direct;
     /* indexes of a direct chat's users; in a chat with oneself, both are equal and n_people is 1 */
     size_t people[2], n_people;
-    /* By user: set if the user may have left this direct chat or blocked the other user at some point. No entry records
-     * such an absence. The checker therefore derives `entitled` from the history that the user sees, and verifies only
-     * the entries that are known to be required or forbidden. */
+    /* By user: set if the user may have left this direct chat or blocked the other user at some point. Neither action
+     * creates a chat entry, so the checker cannot always tell which entries the user must receive. It fills `entitled`
+     * from the history that the user sees, and verifies only the entries that the user certainly must or must not
+     * have. */
     bool unsure[SIM_CHECK_USERS + 1];
     check_view *views;
     size_t n_views;
@@ -36,9 +37,9 @@ typedef struct check_chat {
 typedef struct check {
     sim *s;
     const char *users[SIM_CHECK_USERS];
-    /* For each user, an extra device through which the checker has read the whole inbox. If the user connected late,
-     * this device has only the entries after inbox_seq reader->first. Earlier entries appear only in the chat list and
-     * in history. */
+    /* For each user, an extra device through which the checker reads the inbox. If the inbox already had entries when
+     * this device first connected, the device has only those after inbox_seq reader->first. The earlier entries appear
+     * only in the chat list and in history. */
     sim_client *reader[SIM_CHECK_USERS];
     size_t n_users;
     check_chat *chats;

@@ -77,8 +77,9 @@ static void check_unread(check *k, const check_chat *chat, size_t u, const Clien
         sim_violation(k->s, "%s has %" PRIu64 " unread and %u mentions in %s, not %" PRIu64 " and %" PRIu64,
                       k->users[u], sum->unread, sum->mentions, chat->id, unread, mentions);
     }
-    /* A user has no state feed before the first connection. If the user already had messages by then, the derived count
-     * may be too high. For those messages, the client takes the unread count from the chat list instead. */
+    /* `derived` is the unread count that a client computes itself. It may be too high if the user had messages before
+     * first connecting, because the state feed has no read markers from that time. For those messages, a client takes
+     * the unread count from the chat list instead. */
     bool late = k->reader[u]->first > 0 && derived > sum->unread;
     if ((derived != sum->unread && !late) || in_feed != sum->mentions) {
         sim_violation(k->s, "%s derives %" PRIu64 " unread and %u mentions in %s, but lists %" PRIu64 " and %u",

@@ -1,7 +1,7 @@
 /* Determines the members of a chat and the entries that each of them must receive.
  *
- * A group's entries record its membership. In a direct chat, a user who blocks the other or leaves is absent without an
- * entry, so absences are derived from the user's requests. */
+ * A group's entries record who joined and left. In a direct chat, leaving or blocking the other user creates no entry,
+ * so these events are derived from the user's requests. */
 #include "tests/simulator/check.h"
 
 #include "mesh/id.h"

@@ -1,9 +1,9 @@
 /* Checks push notifications against an independent count based on the clients' requests and responses. sim_check runs
  * it at the end.
  *
- * - A message that the user certainly has not seen triggered a notification on each device that was registered before
- *   it.
- * - A notification counts no message that was certainly read.
+ * - If the user has certainly not seen a message, each device must have been notified of it. This applies only to
+ *   devices that were registered before the message was sent.
+ * - A notification must not count a message that was certainly read.
  *
  * Uncertain cases are not checked: a message that was eventually read may have triggered a notification first. */
 #include "tests/simulator/check.h"
@@ -138,7 +138,7 @@ static bool all_notified(check *k, bool say)
     return true;
 }
 
-/* ---- no notification counts a message that was read ---- */
+/* ---- notifications must not count messages that were read ---- */
 
 static void check_notification(check *k, const sim_notification *ring)
 {

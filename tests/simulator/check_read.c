@@ -188,8 +188,8 @@ static void put_together(check *k, check_chat *chat, const Client__Message *m, c
 }
 
 /* Returns true if `chat` is in the user's chat list. If `chat` is NULL, adds all chats in that list to the model
- * instead. The list is needed for a user who connected late, whose reader lacks the start of the inbox. No other user's
- * inbox mentions that user's chat with themselves. */
+ * instead. The list reveals chats that the checker would miss if it could not read the start of the user's inbox. For
+ * example, a user's chat with themselves appears in no other inbox. */
 static bool is_listed(check *k, size_t user, const char *chat)
 {
     for (uint64_t before = 0;;) {

@@ -1,5 +1,6 @@
-/* A short, independent model of the group permissions in store/apply/model/permissions.h. Every entry must have been
- * permitted when it was created, and the resulting roles must match those in the member and chat lists. */
+/* A short, independent model of the group permissions in store/apply/model/permissions.h. It checks that the author of
+ * each chat entry had permission for that action at the time. It also checks that member lists and chat lists show the
+ * resulting roles. */
 #include "tests/simulator/check.h"
 
 #include <inttypes.h>

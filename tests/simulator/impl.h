@@ -52,7 +52,7 @@ typedef struct sim_node {
     /* The disk has failed since the node started. Stays set if the disk is repaired before the node notices. */
     bool disk_broke;
     mesh_out *out;
-    mesh_out *hints;           /* outgoing hint frames; routers only */
+    mesh_out *hints;           /* routers only: outgoing updates that may be lost, such as typing indicators */
     struct mesh_table *opened; /* an edge's sockets by session, including closed ones */
     struct sim_input *inputs, **inputs_end;
     sim_us wake;       /* time of the next turn, or SIM_NEVER */
@@ -64,7 +64,8 @@ typedef struct sim_node {
     uint64_t *peer_boot;
 } sim_node;
 #define SIM_NEVER INT64_MAX
-#define SIM_READER "reader" /* device ID of the checker's device for each user */
+/* Every user has an extra device with this ID, through which sim_check reads the user's inbox. */
+#define SIM_READER "reader"
 
 typedef enum sim_input_kind {
     IN_FRAME,
@@ -89,7 +90,8 @@ typedef struct sim_side {
     bool up, timer;
     uint64_t span, tag;
 } sim_side;
-typedef struct sim_hint sim_hint; /* a hint frame in flight; defined in net.c */
+/* A frame in flight with updates that may be lost, such as typing indicators. Defined in net.c. */
+typedef struct sim_hint sim_hint;
 
 typedef struct sim_link {
     sim *s;
@@ -231,8 +233,8 @@ void sim_node_plan_sync(sim_node *n); /* schedules a store's disk sync if writes
 void sim_net_init(sim *s);
 void sim_net_fini(sim *s);
 void sim_net_send(sim_node *from, mesh_peer to, mesh_buf *frame); /* takes ownership of the bytes */
-/* Sends a frame of hints over its separate channel (mesh/link/hint_socket.h). Frames are neither buffered nor retried,
- * and may be reordered. */
+/* Sends a frame of updates that may be lost, such as typing indicators. These frames use a separate channel
+ * (mesh/link/hint_socket.h). They are neither buffered nor retried, and may be reordered. */
 void sim_net_hint(sim_node *from, mesh_peer to, mesh_buf *frame);
 void sim_net_started(sim_node *n);
 void sim_net_died(sim_node *n);

@@ -74,7 +74,7 @@ struct sim_disk {
 struct store_kv {
     sim_disk *disk; /* NULL after a crash */
     uint64_t next_ticket, logged, durable;
-    uint64_t wanted; /* highest ticket passed to store_kv_request_flush */
+    uint64_t wanted; /* sequence number of the newest write batch passed to store_kv_request_flush */
     mesh_err error;
     unsigned iterators, views;
     store_kv_counts counts;
@@ -260,9 +260,9 @@ bool sim_disk_has_pending(const sim_disk *disk)
            (last_synced(disk) > disk->open->logged || last_wanted(disk) > 0);
 }
 
-/* Simulates the data loss of a crash: keeps a random number of the oldest queued batches and rolls back the rest. A
- * real store keeps the Raft log in separate files, so a batch of Raft log entries may survive even if an older batch of
- * other rows does not. Raft log batches whose ticket (sequence number) is at most `logged` always survive. */
+/* Simulates the data loss of a crash by rolling back a random number of the newest queued writes. Writes to the Raft
+ * log may survive even if older writes of other rows do not, because a real store keeps that log in separate files.
+ * Raft log writes with a sequence number (ticket) up to `logged` always survive. */
 static void lose_tail(sim_disk *disk, mesh_rand *rand, uint64_t logged)
 {
     uint64_t n = 0, known = 0;

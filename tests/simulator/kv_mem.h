@@ -65,7 +65,7 @@ uint64_t sim_disk_digest(const sim_disk *disk);
 /* Returns the hash of the row with this key, or 0 if it does not exist. */
 uint64_t sim_disk_row_hash(const sim_disk *disk, mesh_slice key);
 /* sim_disk_watch calls `fn` after each batch that writes `key`. The key is copied, and an empty key stops watching.
- * `fn` must not use the handle. */
+ * `fn` must not use the store_kv that is open on this disk. */
 typedef void sim_disk_wrote(void *arg, mesh_slice value);
 void sim_disk_watch(sim_disk *disk, mesh_slice key, sim_disk_wrote *fn, void *arg);
 

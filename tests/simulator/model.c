@@ -76,11 +76,10 @@ static const char *client_msg_id(const Client__Request *r)
     }
 }
 
-/* Returns the seq of the entry that the request created, or 0 if it created none. Two kinds of response do not show
- * whether an entry was created:
- * - An ack with `dup` can answer a retry, or a request that had no effect.
- * - A retry may be rejected although the first attempt was delayed and stored.
- * In both cases, the function searches the sender's device for an entry with the request's client_msg_id. */
+/* Returns the seq of the entry that the request created, or 0 if it created none. Two responses leave this open. An ack
+ * with `dup` set means either that the request was a retry or that it had no effect. A rejection may be for a retry
+ * whose delayed first attempt was stored. In both cases, the function looks for the request's client_msg_id among the
+ * entries that the sender has received. */
 static uint64_t created_entry(const sim_op *op, const char **chat_p)
 {
     const Client__Sent *sent = sim_sent(op);
@@ -254,8 +253,8 @@ static bool was_replaced(const model_chat *chat, uint64_t seq, uint64_t version,
     return false;
 }
 
-/* Returns the message's text from the first of the always-connected devices that received it with a text. Returns "" if
- * none did. */
+/* Returns the text of a message as the users' always-connected devices received it. Uses the first non-empty text
+ * found, or "" if there is none. */
 static const char *received_text(const model *m, const char *chat, uint64_t seq)
 {
     for (size_t user = 0; user < m->n_users; user++) {

@@ -20,7 +20,8 @@ extern const char *const sim_model_reactions[MODEL_REACTIONS];
 /* Creates a user and returns the user's connected device. A second device registers and then stays offline until
  * sim_model_check. Run the simulation until both have connected before sending requests. */
 sim_client *sim_model_user(sim *s, const char *user);
-/* Call after sim_settle. Reports every difference as a violation. */
+/* Compares the devices and the stores with the model, and reports every difference as a violation. Call after
+ * sim_settle. */
 void sim_model_check(sim *s);
 
 /* ---- the rest is private to the model*.c files ---- */

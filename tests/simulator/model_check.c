@@ -8,7 +8,7 @@
 
 #define ANSWER_MS 10000
 #define ERASE_MS 60000
-#define STATE_MS 1000 /* time for the state feed to catch up once the inbox has arrived */
+#define STATE_MS 1000 /* time for a device's state feed to catch up after it has received its whole inbox */
 
 sim_client *sim_model_user(sim *s, const char *user)
 {

@@ -55,8 +55,8 @@ static bool moves_read_position(const model *m, size_t user, const Client__Messa
     return entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(entry->sender, m->connected[user]->user) == 0;
 }
 
-/* Computes the unread count as a client does. The inputs are the chat list that the device received at its resync, the
- * device's per-user state, and its inbox. */
+/* Computes the unread count as a client does, from the chat list that the device loaded at its last full reload, the
+ * user's read markers, and the inbox. */
 static uint64_t unread_on_device(const model *m, size_t user, const sim_client *c, const char *chat)
 {
     uint64_t count = 0, seen = sim_state(c, chat)->read_count;

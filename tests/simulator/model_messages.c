@@ -1,5 +1,6 @@
-/* Compares the messages on a device with the reference model. The always-connected device and the device that was
- * offline build their messages from inbox entries. The new device reads history instead. */
+/* Compares the messages on each of a user's three devices with the reference model. One device was always connected,
+ * and one was offline until the check; both build their messages from inbox entries. The third device is new and reads
+ * history instead. */
 #include "tests/simulator/model.h"
 
 #include <inttypes.h>

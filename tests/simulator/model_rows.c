@@ -7,7 +7,7 @@
 #include "store/core_state.h"
 #include "tests/simulator/impl.h"
 
-#define TAG_MAX 16 /* MODEL_TAG, the number and "]" */
+#define TAG_MAX 16 /* maximum length of the tag that identifies a test message, such as "[text 123]" */
 
 static bool is_current(const model *m, const char *tag, size_t size)
 {
@@ -22,8 +22,8 @@ static bool is_current(const model *m, const char *tag, size_t size)
     return false;
 }
 
-/* Reports each deleted or replaced text in the row as a violation. Returns the number of tagged texts (MODEL_TAG) in
- * the row. */
+/* Reports a violation if the row still contains the old text of a deleted or edited message. Texts are recognized by
+ * their tag, such as "[text 123]". Returns the number of tags in the row. */
 static size_t check_row(const model *m, const char *store, char table, mesh_slice value, const char *when)
 {
     const char *at = (const char *)value.data, *end = at + value.size;

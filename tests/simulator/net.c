@@ -5,8 +5,8 @@
  * and replies; the dialer is up when it receives the reply. A frame is valid only in the span in which it was sent.
  *
  * Cutting a link holds its frames back, as TCP does. If the cut heals before a timeout, the frames arrive late but in
- * order. A side receives nothing while its peer is crashed, paused or cut off, or considers the link down. Such a side
- * goes down within LINK_DEAD_MS and loses its queued frames. */
+ * order. A side receives nothing if its peer has crashed, is paused or is cut off, or if the peer considers the link
+ * down. A side that receives nothing goes down within LINK_DEAD_MS and loses its queued frames. */
 #include "tests/simulator/impl.h"
 
 #include "mesh/link/link.h"

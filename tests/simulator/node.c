@@ -102,8 +102,8 @@ static void die_of_disk(sim_node *n, const char *what)
 {
     sim_trace(n->s, "%s: %s", n->name, what);
     sim_node_die(n);
-    /* Normally the test restarts the node, which repairs the disk. If the test has already repaired the disk, it will
-     * not restart the node, so do that here. */
+    /* A failed disk is repaired when the test restarts the node. If the test has instead repaired the disk directly, it
+     * expects the node to keep running and will not restart it. Restart the node here in that case. */
     if (!n->disk_broken) {
         sim_node_boot(n);
     }

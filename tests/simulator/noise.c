@@ -39,8 +39,9 @@ typedef struct rule {
  * - state_news from a store: a loss is detected only when the link goes down (router/inbox/state_feed.h).
  * - focus, watch, activity: sent once per change, and the order matters.
  * - detach: sent once; if it is lost, the user stays online.
- * - replica: reports the sender's log length, which the receiver compares with the length that the sender has confirmed
- *   (store/replica/group.h). A later Raft message, which could confirm more, must therefore not overtake it.
+ * - replica: a store's status, including the length of its Raft log. It must not arrive after a later Raft message in
+ *   which the store acknowledges more entries. The receiver would conclude that the store has lost those entries
+ *   (store/replica/group.h).
  * - ring from a router to an edge: sent once, when the ring changes or the link comes up, so it must not be lost. A
  *   store, by contrast, is sent the current ring again if the epoch that it uses is outdated.
  *

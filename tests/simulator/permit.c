@@ -12,7 +12,7 @@
 
 /* After a visibility change is acked, an outdated presence update may still arrive for LATE_MS. */
 #define LATE_MS 300
-/* A change to the watcher's own settings may take OTHERS_LATE_MS to affect what the watcher sees. */
+/* After a user changes their own visibility settings, what they see of other users may lag by this long. */
 #define OTHERS_LATE_MS 15000
 #define MINUTE_MS 60000
 
@@ -39,7 +39,7 @@ static const void *row(sim *s, store_fsm *fsm, const store_key *key, const Proto
     return message;
 }
 
-/* Returns the item of the user's state feed whose key is `name` followed by `person`. */
+/* Looks up an item in the user's state feed. The item's key is `name` followed by `person`. */
 static const Mesh__StateItem *item(sim *s, store_fsm *fsm, const char *user, const char *name, const char *person)
 {
     static const Mesh__StateItem none = MESH__STATE_ITEM__INIT;

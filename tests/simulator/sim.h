@@ -53,7 +53,7 @@ typedef struct sim_conf {
      * n. */
     unsigned balance_leaders_s;
     uint64_t seed;
-    bool trace;      /* record a readable trace (slow); the hash is always computed */
+    bool trace;      /* record a readable trace (slow); sim_hash works without it */
     bool echo;       /* also print the trace as it is recorded */
     bool warm_later; /* sim_new returns without waiting for the ring */
     /* Omit the extra device that the checker registers for each user. Stores can then trim inboxes, but sim_check
@@ -95,9 +95,10 @@ const char *sim_violations(const sim *s);
     })
 
 /* ---- fault injection; nodes are identified by name ---- */
-void sim_kill(sim *s, const char *node);    /* like kill -9; a store also loses a random part of its unsynced writes */
-void sim_start(sim *s, const char *node);   /* restarts the node with a new boot ID and the same disk */
-void sim_upgrade(sim *s, const char *node); /* upgrades the stopped node sim_conf.old_node to this release */
+void sim_kill(sim *s, const char *node);  /* like kill -9; a store also loses a random part of its unsynced writes */
+void sim_start(sim *s, const char *node); /* restarts the node with a new boot ID and the same disk */
+/* Upgrades `node` to this release. It must be stopped, and must be the node named in sim_conf.old_node. */
+void sim_upgrade(sim *s, const char *node);
 bool sim_alive(sim *s, const char *node);
 void sim_pause(sim *s, const char *node, mesh_ms ms); /* stops the node's event loop for `ms` */
 void sim_busy(sim *s, const char *node, mesh_ms ms);  /* each message takes `ms` to process; 0 turns this off */
@@ -140,14 +141,14 @@ void sim_disk_keep_at(sim *s, const char *store); /* saves an image of the disk 
 /* Replaces a stopped store's disk with the image that sim_disk_keep_at saved. Returns false if there is no image. */
 bool sim_disk_stale_at(sim *s, const char *store);
 /* Restarts the store on its saved disk image, provided that one of two conditions holds:
- * - All other replicas are running and know that the store has confirmed log entries that the image lacks. In this
- *   case, it is a violation if the store does not quarantine the stale data.
+ * - The image lacks log entries that the store once acknowledged, and all other replicas are running and know of that
+ *   acknowledgement. The store must then quarantine its stale data, or a violation is reported.
  * - All replicas are in sync.
  *
  * If neither holds, returns false without restarting the store. */
 bool sim_disk_old_at(sim *s, const char *store);
-/* Returns how many replicas of this store's shard have intact data: not corrupt, not stale, and not still recovering
- * from a quarantine. */
+/* Returns how many replicas of this store's shard have intact data. Excludes replicas that are corrupt or stale, or are
+ * still being rebuilt after setting such data aside. */
 unsigned sim_disk_sound(sim *s, const char *store);
 bool sim_replicas_in_sync(sim *s, const char *store);        /* all replicas of its shard are running and in sync */
 unsigned sim_disk_quarantines_at(sim *s, const char *store); /* how often the store has quarantined its data */
@@ -187,8 +188,9 @@ void sim_age(sim *s, unsigned days);
 void sim_pass_hours(sim *s, unsigned hours);
 /* The final check of a run that called sim_age. Call it after sim_settle, instead of sim_check. */
 void sim_check_aged(sim *s);
-void sim_disconnect_user(sim *s, const char *user);   /* permanently disconnects the user's devices */
-void sim_check_logs(sim *s, mesh_ms ms);              /* checks that texts deleted so far leave all logs within `ms` */
+void sim_disconnect_user(sim *s, const char *user); /* permanently disconnects the user's devices */
+/* Checks that the text of every message deleted so far is erased from all Raft logs within `ms`. */
+void sim_check_logs(sim *s, mesh_ms ms);
 void sim_check_user_erased(sim *s, const char *user); /* after sim_erased: checks that the user's texts are gone */
 /* Counts the rows on running stores that contain `text`. Raft logs are not searched. */
 size_t sim_rows_with(sim *s, const char *text);

@@ -66,8 +66,8 @@ static void end(opened *o)
     run("rm -r", o->path);
 }
 
-/* With a full disk, the store waits between attempts to open the database, so that it can do other work in the
- * meantime. */
+/* On a full disk, a failed attempt to open the database can take seconds. The delay before the next attempt must count
+ * from the end of the failed one, so that the store has time for other work. */
 TEST(slow_failed_open_is_retried_after_a_delay)
 {
     opened o;

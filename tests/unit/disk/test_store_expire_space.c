@@ -18,7 +18,8 @@
 #define DAY_MS (24LL * 3600 * 1000)
 #define FREE_S 120 /* seconds of real time to wait for the space to be freed */
 
-/* Returns the size of LevelDB's files. The Raft log is excluded, because trimming frees it. */
+/* Returns the size of LevelDB's files. Excludes the Raft log, whose space is freed by log trimming and not by message
+ * expiry. */
 static uint64_t size_of(const trio *t, size_t i)
 {
     char path[160], file[512];

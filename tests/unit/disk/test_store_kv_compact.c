@@ -21,8 +21,8 @@ static void fill(store_kv *kv, unsigned first, unsigned last, size_t bytes)
     free(value);
 }
 
-/* An automatic compaction may follow the requested one, but it only moves a file to the next level, which is empty. The
- * resulting files therefore do not depend on timing. */
+/* LevelDB may run an automatic compaction after the requested one. It would only move a file to the next, empty level
+ * without rewriting it. The number and sizes of the files are therefore the same whether or not it has run. */
 TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
 {
     char why[256];
@@ -38,7 +38,8 @@ TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
     shell("test $(find %s -name '*.ldb' -size +32M -size -35M | wc -l) = 1", path);
 }
 
-/* An unmodified LevelDB merges two small overlapping tables after 100 reads that consult both. */
+/* Reads must not trigger a compaction. By default, LevelDB merges two small overlapping tables after 100 reads that
+ * consult both; store/kv/kv_overrides.c disables that. */
 TEST(reads_of_missing_keys_start_no_compaction)
 {
     const char *path = kv_steps_dir_named("missing_keys");
@@ -61,7 +62,8 @@ TEST(new_tables_wait_at_level_0_to_be_merged_together)
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("level_0"));
     for (unsigned table = 0; table < 3; table++) {
         fill(kv, 1, 9, 10);
-        store_kv_compact_range(kv, PREFIX('Z'), PREFIX('Z')); /* the range is empty, so this only writes a new table */
+        /* Write a new table. LevelDB flushes its memtable before compacting, and this range has nothing to compact. */
+        store_kv_compact_range(kv, PREFIX('Z'), PREFIX('Z'));
     }
     char *tables = leveldb_property_value(kv->base.db, "leveldb.num-files-at-level0");
     assert_string_equal(tables, "3");

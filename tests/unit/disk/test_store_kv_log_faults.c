@@ -158,7 +158,8 @@ TEST(entry_cut_short_by_a_full_disk_is_discarded)
         atomic_store(&disk.room, -1);
         kv = kv_steps_open_ok(path);
         kv_log_steps_expect_range(kv, 1, 1);
-        /* The entry must not be recorded as lost log data, because that could make every device of the shard resync. */
+        /* The failed write must not be mistaken for an acknowledged entry that the disk lost. A shard with one voter
+         * reacts to such a loss by making all its devices discard their state and reload. */
         assert_false(store_lost_tail_noted(kv));
     }
     assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 2, 2, "fits")), MESH_OK);

@@ -105,8 +105,9 @@ TEST(purge_removes_the_log_tail_of_a_rebuild)
         store_kv_compact_range(kv, 0, (uint32_t)'z' << 16);
     }
     put(kv, 0, STORE_KEY_TAIL << 8, NULL, false);
-    /* The canary is in a row of the log tail (store/replica/tail.h). Filler rows keep that row out of the LevelDB files
-     * that hold message text. */
+    /* The deleted row with the CANARY text held Raft log entries that were saved during a rebuild
+     * (store/replica/tail.h). Filler rows sort between that row and the message rows, which puts them in different
+     * LevelDB files. Purging only the files with messages would therefore miss the text. */
     fill(kv, 'A', 1, 6, KV_COMPACT_BYTES / 16);
     put(kv, 'm', 7, "deleted", true);
     assert_true(files_with(path, CANARY) > 0);
@@ -115,14 +116,15 @@ TEST(purge_removes_the_log_tail_of_a_rebuild)
     store_kv_close(&kv);
 }
 
-/* Inbox rows refer to a shard's copy of a message, which is stored in the slot of the message's chat. Trimming an inbox
- * deletes the copy without a purge. If the inbox later moves to another shard or expires, the batch that requests the
- * purge touches only the user's slot. The purge must still remove the copy from the files. */
+/* A purge must erase deleted copies of chat entries in every slot. A copy is stored under its chat's slot, and trimming
+ * an inbox deletes the copy without requesting a purge. Moving or expiring the inbox later does request one, but only
+ * for the user's slot. */
 TEST(purge_removes_deleted_copies_of_any_slot)
 {
     const char *path = kv_steps_dir_named("copies");
     store_kv *kv = kv_log_steps_new(path);
-    /* The filler rows around the canary row keep it in separate LevelDB files. */
+    /* Write the row with the CANARY text, and then delete it. The filler rows on both sides keep it out of the LevelDB
+     * files that hold other tables. */
     for (unsigned deletes = 0; deletes < 2; deletes++) {
         fill(kv, 'X', 10, 25, KV_COMPACT_BYTES / 16);
         put(kv, 'X', 26, deletes ? NULL : CANARY, false);
