@@ -198,8 +198,8 @@ TEST(idle_store_purges_within_the_deadline)
     begin(&k, "store.forget_s", "12");
     send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
     send_text(&k, (char[]){ "m2" }, (char[]){ "this stays" }, 10);
-    /* Wait for the leader's first retention scan. After it, an idle leader appends a log entry with the time only once
-     * an hour. */
+    /* Wait for the leader's first retention scan, which appends the current time to the Raft log. An idle leader then
+     * appends nothing for an hour. */
     advance(k.t, STORE_RETENTION_SCAN_FIRST_MS + 1000);
     uint64_t last = trio_stat(k.t, 0, STORE_M_LAST);
     advance(k.t, FORGET_S * 1000);
@@ -279,9 +279,9 @@ static bool has_renewed(const trio *t)
     return has;
 }
 
-/* A second text is deleted in the middle of a purge: the followers have chosen the entry at which their compacted logs
- * will start, but the leader has not. The test runs twice: with no write after the deletion, and with one more
- * message. */
+/* Deletes one message, then deletes another in the middle of the resulting purge. At that point the followers have
+ * chosen where to cut their Raft logs, but the leader has not. The test runs twice: with no write after the second
+ * deletion, and with one more message. */
 TEST(text_deleted_during_a_purge_is_purged_in_time)
 {
     for (unsigned more = 0; more < 2; more++) {
@@ -289,7 +289,8 @@ TEST(text_deleted_during_a_purge_is_purged_in_time)
         begin(&k, "store.forget_s", "12");
         send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
         send_text(&k, (char[]){ "m2" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
-        /* Wait for the first retention scan, so that the leader's next periodic log entry is an hour away. */
+        /* Wait for the first retention scan, which appends the current time to the Raft log. The next such append is
+         * then an hour away. */
         advance(k.t, STORE_RETENTION_SCAN_FIRST_MS + 1000);
         change(&k, (char[]){ "m3" }, 1, (char[]){ "" });
         while (!has_renewed(k.t)) {

@@ -1,5 +1,6 @@
-/* Tests how a restore reconciles shards that were backed up at different times: inboxes that are ahead of or behind
- * their chats, moving slots, and the era (the ID of an inbox's history). */
+/* Tests how a restore reconciles shards that were backed up at different times. An inbox may then have entries that its
+ * chat lacks, or the reverse. Also covers slots that were moving during the backup, and the era (the ID of an inbox's
+ * history). */
 #include "mesh/msg/ring.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"
@@ -347,15 +348,17 @@ TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fi
         assert_string_equal(shard->cluster, "there");
         store_key_slot(&key, MESH_SLOTS - 1);
         const Store__SlotRow *moved = get(kv, &key, &store__slot_row__descriptor, arena);
-        /* An era of 0 means that the slot uses the era of its shard. */
+        /* The restore resets the slot's era (the ID of its inbox history) to 0, so the slot uses the shard's new
+         * era. */
         assert_true(i == 0 || (moved->state == STORE_SLOT_HELD && moved->era == 0));
         store_key_ring(&key);
         const Mesh__Ring *row = get(kv, &key, &mesh__ring__descriptor, arena);
-        /* The restored epoch equals the highest fence of any slot, so the next ring epoch will exceed every earlier
-         * epoch and fence. */
+        /* Each slot has a fence: the lowest ring version (epoch) that it accepts. The restored ring takes the highest
+         * fence as its epoch, so the next ring will exceed every earlier epoch and fence. */
         assert_int_equal(row->epoch, FENCE);
         assert_int_equal(row->n_routers, 0);
-        assert_int_equal(row->n_map, 1); /* slots outside all ranges belong to shard 0 */
+        /* the map lists only shard 1's range, because unlisted slots belong to shard 0 */
+        assert_int_equal(row->n_map, 1);
         store_key_applied(&key);
         const Store__AppliedRow *applied = get(kv, &key, &store__applied_row__descriptor, arena);
         assert_int_equal(applied->index, INDEX);

@@ -50,10 +50,11 @@ TEST(intact_database_is_salvaged_completely)
     assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
     assert_false(found.bad);
     assert_int_equal(found.good_end, found.size);
-    assert_int_equal(found.records, 1 + MESSAGES); /* one for the bootstrap and one per message */
+    assert_int_equal(found.records, 1 + MESSAGES); /* one record initializes the Raft log, and each message adds one */
     assert_int_equal(salvage_fixture_salvage(path, "room 1\nroom 40\ndefault/room 7\n"), MESH_OK);
     salvage_fixture_expect_report(
-        /* 41 log entries, 40 rows in each of the tables m, i and d, and the four rows H, F, A and u */
+        /* 41 Raft log entries, 3 rows for each of the 40 messages (chat entry, inbox entry, deduplication), and 4
+         * single rows (Raft hard state, first log file, applied index, the user's chat) */
         "salvaged: 165 rows, 0 missing\n");
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), MESSAGES);
     assert_int_equal(store_salvage_run(path, salvage_fixture_at_root("to"), NULL, NULL, NULL, stdout), MESH_CONFLICT);
@@ -124,8 +125,8 @@ TEST(garbage_in_the_last_record_is_cut_off)
                 salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
                 refused++;
             } else {
-                /* The database opened. LevelDB treats zeros right after a record as padding, and a length past the end
-                 * of the file as truncation. */
+                /* LevelDB can open a torn file in two cases. It treats zeros right after a record as padding, and a
+                 * record length past the end of the file as truncation. The scan must find no other damage. */
                 if (found.bad && strstr(found.reason, "truncated") == NULL) {
                     fail_msg("opened, but %s (keep %u, zero %d)", found.reason, keep, zero);
                 }
@@ -186,13 +187,14 @@ TEST(torn_multi_block_record_is_cut_off)
     store_kv_files_found found;
     assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
     assert_true(found.bad);
-    assert_false(found.valid_after); /* only middle and last fragments follow */
+    assert_false(found.valid_after); /* the rest of the torn record follows, but no new record starts */
     assert_int_equal(found.good_end, from);
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
     salvage_fixture_expect_report("0 missing");
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 3);
 
-    /* Create the same gap, but follow the long record with a complete, acknowledged one. */
+    /* Zero the start of a multi-block record again, but this time a complete, acknowledged record follows it. Salvage
+     * must fail. */
     shell("cp %s %s.torn", salvage_fixture_log_file, salvage_fixture_log_file);
     path = salvage_fixture_image(3);
     assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);

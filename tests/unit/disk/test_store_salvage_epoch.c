@@ -55,7 +55,8 @@ static void ring_of(store_kv *kv, uint64_t *epoch, size_t *routers, size_t *rang
     mesh_buf_fini(&value);
 }
 
-/* Writes a ring of epoch 7 with one router and one slot range. Also writes a fence of epoch 8 for slot 9. */
+/* Writes a ring with version (epoch) 7, one router and one slot range. Also sets the fence of slot 9, the lowest epoch
+ * that the slot accepts, to 8. */
 static void put_rows(store_kv *kv)
 {
     Mesh__RingNode router = MESH__RING_NODE__INIT;
@@ -167,7 +168,7 @@ TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
     uint64_t copied = epoch_after_lease(t, 11);
     trio_settle(t);
     trio_stop(t, 2);
-    uint64_t lost = epoch_after_lease(t, 12); /* the same router after a restart */
+    uint64_t lost = epoch_after_lease(t, 12); /* a new boot ID, as if router1 had restarted */
     assert_true(copied > 0 && lost == copied + 1);
     trio_stop(t, 0);
     trio_stop(t, 1);
@@ -194,8 +195,9 @@ TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
     trio_destroy(t);
 }
 
-/* A sole voter never trims its log, so a joining replica could replay all of it. After a salvage, the replica must get
- * a snapshot instead, because salvage changes the era and the epoch without log entries. */
+/* A sole voter never trims its Raft log, so a joining replica could replay all of it. But salvage, which recovers a
+ * damaged store, changes the era (the ID of the inbox history) and the ring epoch without writing to that log. The
+ * joining replica must therefore get a snapshot. */
 TEST_WITH(replica_joining_a_salvaged_sole_voter_gets_its_rows, setup, teardown)
 {
     char from[160], to[128];

@@ -1,5 +1,5 @@
-/* Tests the result of a salvage. The store gets a new era, which invalidates the cursors of devices, and the replica
- * becomes a Raft group with a single voter. */
+/* Tests the state of a store that salvage has recovered from damaged data. Its inbox history gets a new ID (era), which
+ * invalidates the cursors of devices. The replica becomes a Raft group with a single voter. */
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/consensus/consensus.h"
@@ -46,7 +46,7 @@ TEST(salvage_calls_the_replay_callback)
         MESH_IO);
 }
 
-/* Returns the database's era, or 0 if it has none. */
+/* Returns the database's era, the ID of its inbox history, or 0 if it has none. */
 static uint64_t era_at(const char *path)
 {
     char why[512] = "";
@@ -122,7 +122,8 @@ static mesh_err salvage_replica(const char *from, bool cut)
     return err;
 }
 
-/* Dumps the state machine's rows as hex lines, except for the row that holds the era. */
+/* Dumps the state machine's rows as hex lines. Omits the shard row, because salvage changes the inbox history ID (era)
+ * in that row. */
 static char *rows_of(const char *path)
 {
     char why[512] = "", *text = NULL;
@@ -298,7 +299,8 @@ TEST(unproven_entries_are_applied_or_cut_as_requested)
 }
 
 /* The database contains only the Raft data, as if the machine had crashed before the state machine wrote any row.
- * Salvage can still tell that early entries are committed, because a configuration entry follows them in the log. */
+ * Salvage can still prove that the early log entries are committed, because a leader appends a Raft configuration only
+ * after the previous one is committed. */
 TEST(salvage_rebuilds_rows_from_the_log)
 {
     trio *t = make_trio();

@@ -180,7 +180,8 @@ TEST_WITH(an_edge_without_descriptors_leaves_the_port, setup, teardown)
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &old), 0);
     assert_false(edge_listener_accepts(f->full));
     assert_int_equal(dial(f), -1);
-    assert_int_equal(ask(f, fd), 0); /* a reset, so that the client can try another edge immediately */
+    /* The waiting connection gets a TCP reset instead of a response, so the client can try another edge immediately. */
+    assert_int_equal(ask(f, fd), 0);
     for (mesh_ms give_up = mesh_clock_now().mono + WAIT_MS; !edge_listener_accepts(f->full);) {
         assert_true(mesh_clock_now().mono < give_up);
         turn(f);

@@ -33,7 +33,8 @@ static void end(void *arg)
 
 static place *begin(world *w)
 {
-    /* The collector reads the clock for its query deadline, which must not depend on the machine's uptime. */
+    /* Freeze the monotonic clock at the test's time. The garbage collector computes its query deadline from that clock,
+     * so the deadline would otherwise depend on the machine's uptime. */
     fake_clock_stop((mesh_time){ w->now.mono, mesh_clock_now().wall });
     place *p = mesh_alloc(sizeof *p);
     strcpy(p->path, "/tmp/parley-media-XXXXXX");
@@ -240,7 +241,8 @@ EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
     assert_true(is_marked);
 }
 
-/* A host without a battery-backed clock starts in 1970 and may share its directory with other edges. */
+/* A host without a battery-backed clock starts in 1970. If other edges share its media directory, a new file must get
+ * the later time that they have recorded there. */
 EDGE_TEST(new_file_uses_the_shared_clock_if_the_local_one_is_behind)
 {
     world *w = *state;

@@ -281,7 +281,7 @@ TEST(every_error_has_a_name)
 
 TEST(error_codes_are_distinct_and_complete)
 {
-    /* sections[i] is one past the last error code from i * 100 to i * 100 + 99. */
+    /* Error codes are grouped by hundreds. sections[i] is the first unused code in the group that starts at i * 100. */
     static const unsigned sections[] = { 0, 108, 208, 304, 405, 503 };
     unsigned rows = 0;
     const mesh_fault_info *row;

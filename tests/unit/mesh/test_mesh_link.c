@@ -230,7 +230,8 @@ TEST(operator_commands_run_concurrently)
     TURN_UNTIL(late, &router, stat_of(router.link, REFUSED_FULL) > 0);
     assert_int_equal(late->ups + router.downs, 0);
     stop(&ops[7]);
-    router.skew += LINK_DEAD_MS; /* times out all links now; the running ones reconnect */
+    /* Advance the router's clock so that all its links time out. The nodes that are still running reconnect. */
+    router.skew += LINK_DEAD_MS;
     TURN_UNTIL(late, &router, late->ups == 1);
     for (unsigned i = 0; i <= MESH_OPERATOR_LINKS; i++) {
         if (i != 7) {

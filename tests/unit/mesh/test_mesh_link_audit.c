@@ -5,7 +5,8 @@
 #include "mesh/os_user.h"
 #include "tests/fixtures/mesh/link.h"
 
-#define MOVES 300 /* above the per-second limit for ordinary log events */
+/* Number of slot move commands. It exceeds the log's per-second rate limit, which must not apply to audit events. */
+#define MOVES 300
 
 static node router, ops;
 static char log_text[65536];

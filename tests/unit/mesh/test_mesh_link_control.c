@@ -65,9 +65,8 @@ TEST(control_messages_are_sent_first_in_their_own_frame)
     mesh_out_destroy(&out);
 }
 
-/* A lease, which is a control message, must overtake 250 queued frames. The receiver is slowed so that handling all of
- * them would take longer than the test's timeout, WAIT_MS. Frames are therefore still queued even if the lease arrives
- * late. */
+/* A lease, which is a control message, must overtake 250 queued frames. The receiver is slowed so that it cannot handle
+ * them all within the test's timeout, WAIT_MS. However late the lease arrives, there are still frames to overtake. */
 TEST(busy_receiver_handles_control_messages_first)
 {
     static node edge, router;
@@ -164,7 +163,8 @@ TEST(nothing_overtakes_a_mixed_frame)
     }
     send_frame(edge, "l");
     TURN_UNTIL(&router, &router, router.lease_at > 5);
-    assert_in_range(router.lease_at, 6, 255); /* priority applies again after the mixed frame */
+    /* Once the frame with both kinds of message has been handled, a lease overtakes ordinary messages again. */
+    assert_in_range(router.lease_at, 6, 255);
     raw_close(edge);
     stop(&router);
 }

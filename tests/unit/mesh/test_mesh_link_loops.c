@@ -14,8 +14,8 @@ typedef struct looped {
     mesh_peer self, to;
     uint64_t rounds;
     bool up;
-    /* The time passed to the link. It stops once the link is up, so that a paused thread cannot cause a peer
-     * timeout. */
+    /* The current time as the link sees it. This clock is frozen once the link is up, so that a paused thread cannot
+     * cause a peer timeout. */
     mesh_time now;
     atomic_bool done;
 } looped;

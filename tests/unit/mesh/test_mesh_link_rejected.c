@@ -49,7 +49,8 @@ TEST(known_key_cannot_impersonate_another_node)
     void *s = raw_dialer("edge1.00000000000000c8.1", &keys);
     raw_hello(s, "edge1", 200, "parley");
     TURN_UNTIL(&router, &edge, stat_of(router.link, REFUSED_NAME) == 1);
-    raw_hello(s, "edge10", 200, "parley"); /* its own name, but another node's routing ID */
+    /* The name now matches the key, but the socket's ZeroMQ routing ID still names edge1. */
+    raw_hello(s, "edge10", 200, "parley");
     TURN_UNTIL(&router, &edge, stat_of(router.link, REFUSED_NAME) == 2);
     raw_deliver(s, "", 0);
     TURN_UNTIL(&router, &edge, stat_of(router.link, DROPPED_IN) == 1);

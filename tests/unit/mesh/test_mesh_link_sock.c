@@ -48,8 +48,8 @@ static void close_sockets(void *arg)
     mesh_loop_destroy(&s->loop);
 }
 
-/* Returns a pair of sockets whose listener is idle. A frame is waiting for the listener, but the event loop has not
- * polled since the frame was sent. */
+/* Returns a connected pair of sockets. A frame has been sent to the listening socket, but that socket still counts as
+ * idle because the event loop has not polled since. */
 static sockets *with_unnoticed_frame(const char *endpoint, mesh_loop_turn *turn)
 {
     static sockets s;
@@ -95,13 +95,13 @@ static mesh_ms receive_in_turn(void *arg, mesh_time now)
     return now.mono;
 }
 
-/* A process can be suspended between the poll and the turn, and frames can arrive in the meantime. After a pause, the
- * turn must therefore also read the sockets that the poll found idle. */
+/* A process can be suspended after the event loop polls and before it runs its callback. Frames can arrive in the
+ * meantime. After such a pause, the callback must also read the sockets that the poll found idle. */
 TEST(first_turn_after_a_pause_reads_idle_sockets)
 {
     sockets *s = with_unnoticed_frame(ENDPOINT "3", receive_in_turn);
     poll(NULL, 0, MESH_LOOP_PAUSE_MS + 1);
-    run_once(s); /* the turn precedes the poll */
+    run_once(s); /* the loop calls receive_in_turn before it polls the sockets */
     assert_true(received_in_turn);
     close_sockets(s);
 }

@@ -199,8 +199,8 @@ TEST(map_assigns_slots_to_shards)
     mesh_conf_destroy(&conf);
 }
 
-/* Every slot is in exactly one range, and range sizes differ by at most one. A ring with this map assigns each range to
- * the expected shard. */
+/* mesh_ring_even_map splits the slots into one range per shard. Every slot must be in exactly one range, and range
+ * sizes must differ by at most one. A ring built from these ranges must assign each to the expected shard. */
 TEST(even_map_divides_the_slots_equally)
 {
     mesh_conf *conf = conf_new(false);
@@ -236,8 +236,8 @@ TEST(even_map_divides_the_slots_equally)
     mesh_conf_destroy(&conf);
 }
 
-/* In a cluster with several shards, only the first RingSet includes a slot map. Later ones must not redistribute the
- * slots, because stored data stays on its shard. */
+/* In a cluster with several shards, only the first ring update (RingSet) assigns slots to shards. A later update must
+ * not reassign them, because the stored data would not move with the slots. */
 TEST(only_the_first_ring_has_the_map)
 {
     mesh_conf *conf = conf_new(false); /* two shards */

@@ -7,7 +7,7 @@
 #include "tests/fixtures/mesh/wire_reference.h"
 #include "tests/fixtures/test.h"
 
-#define MESSAGES_PER_TYPE 8  /* in addition to MESSAGES_PER_FIELD */
+#define MESSAGES_PER_TYPE 8  /* base number of random messages per protobuf type */
 #define MESSAGES_PER_FIELD 4 /* larger types get more messages */
 #define MUTATIONS 12         /* per message */
 #define COUNT(array) (sizeof(array) / sizeof *(array))

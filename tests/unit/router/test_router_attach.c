@@ -95,15 +95,15 @@ TEST_WITH(later_hello_cancels_an_earlier_attach, setup, router_teardown)
     hello(f, EDGE2, 2, 0);
     const Mesh__Replaced *replaced = router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced;
     assert_int_equal(replaced->session, 1);
-    /* The earlier session gets a retryable error, because the store may still reject the later session's token as
-     * revoked. */
+    /* The earlier session gets a retryable error so that it can attach again. It may yet be the device's only session,
+     * because the store can still reject the later one for a revoked token. */
     assert_int_equal(replaced->code, FAULT_BUSY);
     change_store(f);
     assert_int_equal(router_only(f, STORE2, MESH__MSG__BODY_ATTACH)->attach->session, 2);
 }
 
-/* Two sockets of one device attach with similar ages. Either attach may have been delayed in transit, so the router
- * cannot tell which socket is newer. */
+/* One device attaches over two sockets that were opened at about the same time. Each attach reports its socket's age,
+ * but either may have been delayed in transit, so the router cannot tell which socket is newer. */
 TEST_WITH(sockets_of_similar_age_must_attach_again, setup, router_teardown)
 {
     fixture *f = *state;
@@ -113,7 +113,8 @@ TEST_WITH(sockets_of_similar_age_must_attach_again, setup, router_teardown)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_BUSY);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
     router_advance(f, 100);
-    hello(f, EDGE2, 2, 400); /* This age agrees with the first attach, which reported 300 ms and arrived 100 ms ago. */
+    /* Socket 2 attaches again. It was 300 ms old 100 ms ago, so it now reports an age of 400 ms. */
+    hello(f, EDGE2, 2, 400);
     Mesh__Attached accepted = MESH__ATTACHED__INIT;
     MESH_MSG(response, ATTACHED, attached, &accepted);
     response.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;

@@ -1,8 +1,9 @@
-/* Tests how the router adds the avatars of peers on other shards to a resync. */
+/* Tests the avatars in the chat list that a device loads when it must resync. If the other user of a direct chat is on
+ * another shard, the router fetches that user's avatar. */
 #include "tests/fixtures/router/shards.h"
 
-/* Attaches a session that must resync. The user's only chat is on shard 1, and its peer is on shard 0. Returns the
- * router's request for the peer's avatar. */
+/* Attaches a session that must reload its chat list. The user's only chat is on shard 1, and the other user in that
+ * chat is on shard 0. Returns the router's request for that user's avatar. */
 static const Mesh__Msg *begin_resync(fixture *f)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;

@@ -199,8 +199,8 @@ TEST_WITH(resent_request_keeps_the_list_of_app_users, shards_fixture_setup, rout
     assert_string_equal(again->begin->apps[0], app);
 }
 
-/* A retry has the same quota request ID as the original, so the user's store counts it once. A request with different
- * members has a different ID. */
+/* The router sends an ID with each charge to a user's daily quota. A retry must have the same ID as the original, so
+ * that the store charges it only once. A request that adds other members must have a different ID. */
 TEST_WITH(retried_request_has_the_same_quota_request_id, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -239,7 +239,8 @@ TEST_WITH(exhausted_daily_quota_fails_the_request, shards_fixture_setup, router_
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.invitations = 2;
     people p = create_within(f, &begin);
-    refuse(f, p.others, 0); /* no chat limit check is needed for any member */
+    /* The store asks the router for the quota checks, but lists no member whose chat limit needs checking. */
+    refuse(f, p.others, 0);
     expect_spend(f, &p, MESH__SPEND_KIND__SPEND_PEOPLE, 3, 2);
     answer_spend(f, FAULT_RATE_LIMITED);
     const Mesh__Msg *answer = router_only(f, EDGE, MESH__MSG__BODY_FAULT);
@@ -272,7 +273,8 @@ TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardow
     entry.seq = 1;
     entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
     entry.attachments = mesh_arena_alloc(f->arena, MESH_WIRE_ELEMENTS * sizeof *entry.attachments);
-    while (entry.n_attachments < MESH_WIRE_ELEMENTS - 2) { /* The page and the entry are the other two elements. */
+    /* Fill the response to its limit of protobuf elements. The page and the entry count as one each. */
+    while (entry.n_attachments < MESH_WIRE_ELEMENTS - 2) {
         entry.attachments[entry.n_attachments++] = &file;
     }
     Mesh__Page page = MESH__PAGE__INIT;

@@ -125,7 +125,8 @@ TEST_WITH(requests_expire_at_their_own_deadlines, steps_setup, router_teardown)
     assert_true(router_core_turn(f->core, f->now, f->out) > f->now.mono);
 }
 
-/* An edge retries an attach after two seconds. The router must keep the first attach in flight beyond that time. */
+/* An edge retries an attach after two seconds. The router must not fail the first request at that point, and the retry
+ * must not send a second request to the store. */
 TEST_WITH(attach_outlives_the_edge_timeout, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -188,7 +189,7 @@ TEST_WITH(pending_deliveries_are_limited_in_bytes, steps_setup, router_teardown)
         full = count(f, MESH__MSG__BODY_DELIVERED) > 0;
         corr = full ? corr : router_only(f, STORE1, MESH__MSG__BODY_APPEND)->corr;
     }
-    /* each delivery counts slightly more than its body size */
+    /* One delivery fewer fits than the body sizes suggest, because the limit counts the whole encoded request. */
     assert_int_equal(fits, ROUTER_DELIVER_BYTES_MAX / size - 1);
     Mesh__Delivered *refused = router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered;
     assert_true(refused->retry && refused->item == fits + 1);
@@ -349,13 +350,15 @@ TEST_WITH(socket_age_decides_if_attempts_are_equal_or_absent, steps_setup, route
     hello(f, EDGE1, 3, 0, 0, 0);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 3, 10, 10, false);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_REPLACED)->replaced->session, 2);
-    /* Session 3 has no attempt number, so the router compares socket ages. Session 3 has reported its age only once,
-     * and its socket may really be older. The router therefore makes session 4 retry its attach. */
+    /* Session 4 now attaches with an older socket than session 3. Session 3 has no attempt number, so only the socket
+     * ages can show which is newer. Its age was reported only once, and a delay would have made it look too young. The
+     * router therefore makes session 4 retry. */
     hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0);
     expect_fault(f, EDGE2, 504, FAULT_BUSY);
     hello(f, EDGE1, 3, 0, 100, 3);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 3, 10, 10, false);
-    /* Both sockets have now reported their age twice, so the router trusts the ages. */
+    /* Each socket's age has now been reported twice, so the router can use the less delayed reports. It rejects session
+     * 4 as the older one. */
     hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0);
     expect_fault(f, EDGE2, 504, FAULT_REPLACED);
 }

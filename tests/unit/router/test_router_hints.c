@@ -53,8 +53,8 @@ static size_t membership_checks(fixture *f, mesh_ms ms)
     return count(f, MESH__MSG__BODY_MEMBERS);
 }
 
-/* Advances the clock, running the hint timer whenever it is due. Returns the number of hint frames, which stay in
- * f->sent. */
+/* Advances the clock and lets the router send its hints, such as typing indicators, whenever they are due. Returns the
+ * number of hint frames sent, which stay in f->sent. */
 static size_t hints(fixture *f, mesh_ms ms)
 {
     mesh_ms end = f->now.mono + ms;
@@ -110,7 +110,7 @@ TEST_WITH(membership_check_is_cached, steps_setup, router_teardown)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_HINTS)->hints->n_typing, 0);
     uint64_t corr = ask->corr;
     send_members(f, corr, 3);
-    for (int i = 0; i < 10; i++) { /* the edge repeats the focus after a lost frame */
+    for (int i = 0; i < 10; i++) { /* after a lost frame, the edge subscribes to the chat again */
         send_focus(f, EDGE1, 1, "default/ann", false);
         assert_int_equal(membership_checks(f, 0), 0);
         assert_int_equal(hints(f, ROUTER_HINTS_MS), 1);
@@ -240,7 +240,7 @@ TEST_WITH(typing_is_hidden_while_a_message_request_is_pending, steps_setup, rout
     assert_int_equal(typing_updates(f, EDGE1, &typing), 0);
     send_typing(f, EDGE1, 1, "default/ann", false);
     hints(f, ROUTER_HINTS_MS);
-    /* While the message request is pending, bob does not see ann's typing either. */
+    /* Until bob accepts the chat, typing is hidden in both directions, so he does not see ann typing. */
     assert_int_equal(typing_updates(f, EDGE2, &typing), 0);
     send_typing(f, EDGE1, 1, "default/ann", true);
     send_members(f, corr, 2);
@@ -460,7 +460,7 @@ static void send_follow(fixture *f, mesh_peer edge, bool off)
     router_feed(f, edge, &msg);
 }
 
-/* Sends a channel post through the router, and acknowledges it as the store with this seq. */
+/* Sends a channel post through the router. Then plays the store and confirms the post with sequence number `seq`. */
 static void post(fixture *f, uint64_t seq)
 {
     Mesh__Send send = MESH__SEND__INIT;

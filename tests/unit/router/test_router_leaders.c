@@ -156,7 +156,7 @@ TEST_WITH(the_lease_follows_the_leader, retry_fixture_setup, router_teardown)
     retry_fixture_refuse(f, S1, corr, "s2");
     router_advance(f, FIRST_PAUSE);
     retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE);
-    retry_fixture_set_ring(f, S2, 1, corr); /* the usual response, with an unchanged ring */
+    retry_fixture_set_ring(f, S2, 1, corr); /* the store responds to the lease renewal with an unchanged ring */
     retry_fixture_expect_none(f, MESH__MSG__BODY_RING);
     retry_fixture_announce_leader(f, S3, 0, 5);
     router_advance(f, 0);
@@ -201,16 +201,16 @@ TEST_WITH(lease_moves_on_from_an_unresponsive_store, retry_fixture_setup, router
     assert_int_equal(to_s2, 1);
 }
 
-/* A router that receives an outdated ring from a store responds with the current ring. A store that reopens its
- * database while its link stays up has no other way to learn the ring. */
+/* A store can miss a ring while it reopens its database. Its link stays up, so no reconnect makes the router resend the
+ * ring. The router must therefore respond to an outdated ring with the current one. */
 TEST_WITH(a_store_with_an_old_ring_gets_the_new_one, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     up(f, LONE);
     retry_fixture_set_ring(f, S1, 7, 0);
     retry_fixture_set_ring(f, LONE, 6, 0);
-    /* The router sends the current ring every time, without a rate limit, because the store may have reopened its
-     * database again. */
+    /* The router resends the current ring every time, without a rate limit. The store may have missed the previous one
+     * too, by reopening its database again. */
     retry_fixture_set_ring(f, LONE, 6, 0);
     assert_int_equal(router_only(f, LONE, MESH__MSG__BODY_RING)->ring->epoch, 7);
     retry_fixture_set_ring(f, LONE, 7, 0);

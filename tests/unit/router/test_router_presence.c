@@ -95,7 +95,8 @@ typedef struct updates {
     uint64_t number; /* number of the last frame */
 } updates;
 
-/* Advances the clock, running turns whenever they are due. Returns a summary of the hints sent to this edge. */
+/* Advances the clock and runs the router whenever it has work due. Returns a summary of the presence updates sent to
+ * `edge`. */
 static updates updates_within(fixture *f, mesh_peer edge, mesh_ms ms)
 {
     updates t = { .last = MESH__PERSON_NOW__INIT };
@@ -259,8 +260,9 @@ TEST_WITH(visibility_change_suspends_updates, steps_setup, router_teardown)
     assert_int_equal(t.people, 0);
 }
 
-/* bob's first message to ann lets her see his presence. While he is offline, she has nothing new to learn. The router
- * therefore asks her edge to subscribe again only when he comes online. */
+/* bob's first message to ann lets her see his presence, but her edge must subscribe again to get that permission. While
+ * he is offline, she has nothing new to see. The router therefore asks for the new subscription only when he comes
+ * online. */
 TEST_WITH(first_message_of_an_offline_user_defers_the_resubscription, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -452,9 +454,9 @@ TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
     router_collect(f);
 }
 
-/* Each subscription records the edge's connection count, so a reconnect makes it invalid. The count wraps around after
- * ROUTER_LINK_GENERATIONS reconnects. An old subscription that has not been cleaned up yet must not become valid
- * again. */
+/* The router counts each edge's reconnects. A subscription is valid only while the count has the value that the
+ * subscription recorded. The count wraps around after ROUTER_LINK_GENERATIONS reconnects, which must not revive an old
+ * subscription that has not been cleaned up yet. */
 TEST_WITH(edge_must_resubscribe_after_its_run_counter_wraps, steps_setup, router_teardown)
 {
     fixture *f = *state;

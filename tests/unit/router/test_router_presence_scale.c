@@ -36,8 +36,9 @@ TEST_WITH(frame_lists_the_slots_gained_since_the_previous_frame, steps_setup, ro
     }
     steps_set_ring(f, false);
     assert_gained(f, of_router2);
-    /* Between two frames, the slots move to another router and back. This router dropped their subscriptions in the
-     * meantime, so it must report the slots as gained. */
+    /* The slots move to another router and back before this router sends its next frame to the edge. It dropped the
+     * presence subscriptions in those slots, so it must list the slots as newly gained. The edge then subscribes
+     * again. */
     steps_set_ring(f, true);
     steps_set_ring(f, false);
     steps_set_ring(f, false);

@@ -217,8 +217,8 @@ TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, rou
 {
     fixture *f = *state;
     const size_t size = 500 * 1024;
-    /* The bytes available to one shard: the half of the limit that all shards share, plus this shard's eighth of the
-     * other half. */
+    /* The bytes available to one shard. Half of the limit is a common pool, and the other half is reserved in equal
+     * parts for the 8 shards: 1/2 + 1/16 = 9/16. */
     const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9;
     uint64_t n = 0;
     uint64_t first = 0;
@@ -369,8 +369,8 @@ TEST_WITH(every_request_type_is_retried, retry_fixture_setup, router_teardown)
     append_pull_and_ack(*state);
 }
 
-/* The store numbers a device's sessions (the generation), and each attempt of an attach may raise that number. The
- * response to an earlier attempt may therefore have an outdated generation. */
+/* The store gives each session of a device a number, the generation. Each time the router resends an attach, the store
+ * may raise that number. Only the response to the last try is sure to have the current generation. */
 TEST_WITH(attach_uses_the_response_to_its_last_attempt, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;

@@ -92,7 +92,8 @@ static void page(fixture *f, uint64_t corr, uint64_t from, uint64_t to)
     router_feed(f, STORE1, &msg);
 }
 
-/* The edge missed some entries and attaches again from an earlier position while the next page is in flight. */
+/* The router is reading a page of the inbox from the store. Meanwhile the edge, which missed some entries, attaches
+ * again from an earlier position. */
 TEST_WITH(page_of_an_earlier_attach_is_ignored, setup, router_teardown)
 {
     fixture *f = *state;
@@ -159,7 +160,7 @@ TEST_WITH(moved_session_is_notified_after_the_new_ring, setup, router_teardown)
     Mesh__Replaced *told = router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced;
     assert_int_equal(told->session, SESSION);
     assert_int_equal(told->code, FAULT_NOT_OWNER);
-    set_ring(f, true); /* the router regains the slot but not the session */
+    set_ring(f, true); /* the user's slot returns to this router, but the session stays closed */
     assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0);
     router_advance(f, ROUTER_HEADS_MS);
     assert_int_equal(count(f, MESH__MSG__BODY_SESSION_HEADS), 0);
@@ -178,8 +179,9 @@ static size_t rings_sent_after_message(fixture *f, mesh_peer from, uint64_t epoc
     return f->n_sent;
 }
 
-/* A store can miss the ring if it had no database when the ring arrived. Its leader announcement may be lost too, so
- * the router checks the epoch of the store's other messages. */
+/* A store misses the ring if it has no database when the ring arrives. The router resends the ring when the store
+ * announces itself as leader, but that announcement can be lost. The router therefore also checks the ring version
+ * (epoch) in the store's other messages. */
 TEST_WITH(store_with_an_old_epoch_is_sent_the_ring, setup, router_teardown)
 {
     fixture *f = *state;

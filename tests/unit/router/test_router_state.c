@@ -70,8 +70,9 @@ TEST_WITH(state_update_is_sent_once_per_edge, steps_setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 0); /* the user has no sessions */
 }
 
-/* Runs one round of the router's periodic head reports, and returns the state head reported for the session. *unsure
- * counts how often the router tells the edge to read the state because it may have missed an update. */
+/* Advances the clock by one interval of the router's periodic session reports. Returns the latest state feed position
+ * reported for `session`. *unsure counts the reports that tell the edge to read the state feed because an update may
+ * have been lost. */
 static uint64_t round_of_heads(fixture *f, uint64_t session, unsigned *unsure)
 {
     uint64_t head = 0;
@@ -112,8 +113,8 @@ TEST_WITH(session_heads_include_the_state_head, steps_setup, router_teardown)
     assert_int_equal(unsure, 0);
 }
 
-/* Counts how often the router asks the edge to read the state for session 1. Runs two rounds, because the router waits
- * ROUTER_STATE_SETTLE_MS after a ring or leader change before it asks. */
+/* Counts how often the router asks the edge to read the state feed of session 1. Covers two report intervals, because
+ * the router waits ROUTER_STATE_SETTLE_MS before it asks after a change of ring or of leader. */
 static unsigned two_rounds(fixture *f)
 {
     unsigned one, two;
@@ -126,7 +127,8 @@ TEST_WITH(edges_read_the_state_when_updates_may_be_lost, steps_setup, router_tea
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", true);
-    two_rounds(f); /* skip the state reads that the new ring causes */
+    /* The setup installed a ring, which makes the router ask for a state feed read. Skip that request. */
+    two_rounds(f);
     assert_int_equal(two_rounds(f), 0);
     leading(f, 7);
     assert_int_equal(two_rounds(f), 1);

@@ -178,7 +178,7 @@ EDGE_TEST(posts_wait_while_all_viewers_are_checked_again)
     respond_from(w, ROUTER1, read, post_at(6));
     assert_post(w, id, 6);
 
-    announce(w, 7); /* a change of the rules can revoke access to an open room */
+    announce(w, 7); /* new chat rules can revoke access to a channel that was open to all users */
     respond(w, page_with(7, MESH__ENTRY_KIND__ENTRY_RULES));
     respond(w, denying_alice(page_with(7, MESH__ENTRY_KIND__ENTRY_RULES)));
     assert_string_equal(read_output(w, id), ENDED);

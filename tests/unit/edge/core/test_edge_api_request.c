@@ -432,8 +432,9 @@ EDGE_TEST(http_requests_count_against_the_user_rate_limit)
     assert_int_equal(count_limited(w, 600, "", w->token), 101);
 }
 
-/* An API key's own user, "app", may send messages to all users, so only the tenant's rate limit applies to it. A
- * request that names another user in `as` is subject to that user's rate limit. */
+/* An API key acts as its own user, "app", unless the request's `as` field names another user. The backend may need to
+ * message every user, so "app" is exempt from the per-user rate limit. The tenant's limit still applies. Other users
+ * are limited as usual. */
 EDGE_TEST(app_user_is_exempt_from_the_user_rate_limit)
 {
     world *w = *state;

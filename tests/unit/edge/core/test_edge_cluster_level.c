@@ -73,7 +73,8 @@ static void make_key(world *w, bool admin, char key[EDGE_API_KEY_MAX + 1])
     edge_core_set_api_keys(w->core, &keys);
 }
 
-/* The cluster level of a ring never falls, so this function replaces the ring. */
+/* Lowers the cluster's feature level to just below the level that channels require. A ring update can only raise the
+ * level, so the edge's ring is replaced first. */
 static void lower_level(world *w)
 {
     Mesh__RingNode router = MESH__RING_NODE__INIT, *routers = &router;

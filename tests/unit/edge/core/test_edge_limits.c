@@ -12,7 +12,7 @@ static void ping_of(world *w, edge_session_id id, uint64_t request, size_t n)
 {
     mesh_buf line = { 0 };
     mesh_buf_printf(&line, "{\"type\":\"ping\",\"id\":%llu,\"x\":[0", (unsigned long long)request);
-    for (size_t i = 4; i < n; i++) { /* the prefix has a brace, two commas and a bracket */
+    for (size_t i = 4; i < n; i++) { /* the text so far counts as 4 elements: `{`, two commas and `[` */
         mesh_buf_puts(&line, ",0");
     }
     mesh_buf_puts(&line, "]}");
@@ -81,7 +81,8 @@ EDGE_TEST(hello_strings_and_features_are_limited)
     assert_non_null(strstr(read_output(w, id), "{\"type\":\"welcome\",\"id\":1"));
 }
 
-/* Creates a token whose name has this many 4-byte characters. Returns the length in bytes of the accepted name. */
+/* Creates and verifies a token whose name consists of `characters` 4-byte characters. Returns the length in bytes of
+ * the name in the verified claims, or 0 if the name was ignored. */
 static size_t name_taken(size_t characters)
 {
     char name[EDGE_NAME_MAX + 5] = "";
@@ -153,7 +154,8 @@ EDGE_TEST(group_size_is_limited)
 
 enum { PAGE_ENTRIES = 4 };
 
-/* Responds to a history request with a total of `size` control characters, each of which takes six bytes in JSON. */
+/* Responds to a history request. The message bodies in the response total `size` control characters, each of which
+ * takes six bytes in JSON. */
 static void answer_page(world *w, uint64_t corr, size_t size)
 {
     uint8_t *body = mesh_alloc(size / PAGE_ENTRIES);
@@ -204,7 +206,8 @@ EDGE_TEST(large_reads_are_paced_by_backpressure)
         assert_int_equal(closed_with(w, id, &queued), 0);
         assert_int_equal(queued, 0); /* one response alone fills the send queue, so no other was queued */
     }
-    /* every read except the first was sent twice, because the send queue was full when its first response arrived */
+    /* The send queue was full when the responses to all but the first read arrived. The edge dropped those responses
+     * and repeated each of those reads once. */
     assert_int_equal(asked, 2 * READS - 1);
     assert_mesh_idle(w);
     /* with an empty queue, a request is forwarded immediately */

@@ -7,7 +7,7 @@
 typedef struct last { /* the client's position after its last poll */
     char session[17];
     uint64_t answer, inbox_seq;
-    uint64_t held; /* highest inbox_seq that the client has received but not stored yet */
+    uint64_t held; /* highest inbox_seq that the client has received; `inbox_seq` is the highest that it has stored */
 } last;
 
 static void poll(world *w, uint64_t caller, const char *token, const char *frames)
@@ -55,7 +55,7 @@ static bool output_has(const world *w, const char *part)
     return strstr((const char *)w->output.data, part) != NULL;
 }
 
-/* Starts a session at inbox entry 10 and reads the response to caller 1. */
+/* Opens a session at inbox entry 10 with a first poll, and reads that poll's response. */
 static edge_session_id begin(world *w, last *has)
 {
     poll(w, 1, w->token,
@@ -180,7 +180,8 @@ EDGE_TEST(poll_and_idle_session_time_out)
     advance_clock(w, 1500);
     assert_int_equal(reply(w, 0, NULL), 0);
     assert_int_equal(edge_core_sessions(w->core), 0);
-    size_t n = edge_collect(w); /* includes repeated attaches, because the test sends no inbox heads */
+    /* The test's router never reports on the session, so the edge has also attached again several times. */
+    size_t n = edge_collect(w);
     assert_int_equal(w->sent[n - 1].msg->body_case, MESH__MSG__BODY_DETACH);
 }
 

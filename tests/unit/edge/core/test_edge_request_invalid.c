@@ -331,9 +331,9 @@ static mesh_ms flood(world *w, const char *device, unsigned times)
 EDGE_TEST(sustained_flood_is_closed)
 {
     world *w = *state;
-    /* The rate limit allows 1 frame per 10 ms step. At 5 frames per step, the burst of 500 lasts 125 steps. Each later
-     * step adds 4 rejected frames to a count that decays by 1 per step. The session is closed when that count exceeds
-     * 1,000. */
+    /* The rate limit's token bucket holds 500 frames and gains 1 per 10 ms step. At 5 frames per step, it loses 4 per
+     * step and is empty after 125 steps. Each later step adds 4 rejected frames to a count that decays by 1 per step.
+     * The session is closed when that count exceeds 1,000. */
     assert_in_range(flood(w, "b", 5), 4000, 5000);
     assert_in_range(flood(w, "c", 10), 1500, 2000);
     assert_in_range(flood(w, "d", 100), 100, 200);

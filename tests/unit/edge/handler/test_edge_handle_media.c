@@ -129,8 +129,8 @@ EDGE_TEST(attachment_must_match_its_upload)
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
 }
 
-/* Removes the next pending usage mark from the queue and returns it. A usage mark records that a message uses a file.
- * Also reports to the core that the mark was written to disk. */
+/* Simulates the disk write that marks a file as used by a message. Takes the next pending write from the queue, reports
+ * it to the core as complete, and returns it. */
 static edge_media_pending_use mark(world *w)
 {
     edge_media_pending_use named;
@@ -255,15 +255,15 @@ EDGE_TEST(later_messages_do_not_overtake_an_attachment)
     assert_int_equal(edge_collect(w), 2);
     assert_int_equal(w->sent[0].msg->send->n_attachments, 1);
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "nice");
-    /* The disk stalls, so the second attachment's usage mark is never written. The message behind that attachment is
-     * sent when the attachment's request times out. */
+    /* The disk stalls, so the file of the second attachment is never marked as used. That request times out, and the
+     * edge then sends the text that was queued after it. */
     assert_true(edge_handle_media_next(w->core, &lost));
     (void)advance_clock(w, w->core->ttl_ms);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
 }
 
-/* The queue of pending usage marks is limited. If it fills because the disk stalls, further messages with files are not
- * sent to the store. */
+/* A message with a file waits until the file is marked as used on disk. The queue of these disk writes is limited. If a
+ * stalled disk fills the queue, further messages with files are not sent to the store. */
 EDGE_TEST(pending_marks_are_limited)
 {
     world *w = *state;
@@ -311,7 +311,8 @@ static void send_forward(world *w, edge_session_id id)
               "\"forward\":{\"chat\":\"c2\",\"seq\":9}}");
 }
 
-/* Responds as the store with the original of a forwarded message, which has this file. */
+/* Plays the store and returns the message that is being forwarded. Its attachments are an external URL and the file
+ * `ref`. */
 static void respond_with_original(world *w, char *ref)
 {
     Mesh__Attachment file = MESH__ATTACHMENT__INIT, own = MESH__ATTACHMENT__INIT, *files[] = { &own, &file };
@@ -400,7 +401,8 @@ EDGE_TEST(file_usage_is_checked_at_the_store)
     }
 }
 
-/* Requests the file of message 7. The store responds with entry `seq`, whose attachment is `has`. */
+/* Asks to download the file `ref` of message 7, then plays the store for the edge's lookup of that message. The
+ * parameters `seq` and `has` set the sequence number and the file reference in the store's response. */
 static void download(world *w, edge_session_id id, const char *ref, uint64_t seq, const char *has)
 {
     send_json(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"seq\":7,\"ref\":\"%s\"}", ref);

@@ -77,8 +77,9 @@ static bool is_note_moderated(world *w, const char *user, unsigned token_flags)
     return has_call(w);
 }
 
-/* Test messages that a probe user sends to itself skip moderation. An end user who chooses a probe's user ID must not
- * get this exemption, because that user could forward the unmoderated message to other chats. */
+/* The command `parley probe` sends test messages to its own user, and these skip moderation. An end user who chooses
+ * the same user ID must not get this exemption, because that user could forward the unmoderated message to other
+ * chats. */
 TEST_WITH(end_user_with_a_probe_id_is_moderated, setup, world_teardown)
 {
     assert_true(is_note_moderated(*state, MESH_PROBE_USER ":a:edge1:7", 0));
@@ -138,7 +139,8 @@ TEST_WITH(webhook_can_reject_with_a_reason, setup, world_teardown)
     respond(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "No advertising, please.");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED);
     assert_true(msg->send->refused && msg->send->body.len == 0 && msg->send->request_hash != 0);
-    /* The store confirms the rejection, because the message is not a retry of one that it has already stored. */
+    /* Even a rejected message goes to the store, because it may be a retry of a message that is already stored. This
+     * one is not, so the store confirms the rejection. */
     fault(w, ROUTER1, msg->corr, FAULT_REFUSED);
     const char *output = read_output(w, id);
     assert_non_null(strstr(output, "\"code\":206,\"name\":\"refused\",\"message\":\"No advertising, please.\""));

@@ -293,7 +293,7 @@ TEST(origin_is_checked_behind_proxies)
     }
 }
 
-/* Load balancer health checks may use HTTP/1.0 without Host, an absolute URL or OPTIONS. */
+/* A load balancer's health check may use the OPTIONS method, an absolute URL, or HTTP/1.0 without a Host header. */
 TEST(unusual_health_check_requests_are_accepted)
 {
     assert_int_equal(status_of("GET /healthz HTTP/1.0\r\n\r\n", ""), 200);

@@ -54,7 +54,8 @@ static void page(world *w, uint64_t corr, const change *changes, size_t n, uint6
     answer(w, ROUTER1, corr, &msg);
 }
 
-/* Asserts that the only mesh message is a state read after this state_seq. Returns its correlation ID. */
+/* Asserts that the edge sent exactly one mesh message: a request for the state changes since `after`. Returns its
+ * correlation ID. */
 static uint64_t reads_after(world *w, uint64_t after)
 {
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_READ);
@@ -183,10 +184,11 @@ EDGE_TEST(session_heads_reveal_lost_updates)
     fault(w, ROUTER1, corr, FAULT_UNAVAILABLE);
     assert_mesh_idle(w);
     read_output(w, id);
-    state_heads(w, id, 5, false); /* the router's next periodic report of the state head triggers a retry */
+    /* the edge retries the failed read when the router next reports the latest state_seq */
+    state_heads(w, id, 5, false);
     corr = reads_after(w, 4);
     advance_clock(w, 6000);
-    assert_string_equal(read_output(w, id), ""); /* the client gets no error when the read times out */
+    assert_string_equal(read_output(w, id), ""); /* the retry times out too, but the client gets no error */
     edge_collect(w);
     state_heads(w, id, 5, false);
     page(w, reads_after(w, 4), (change[]){ { 5, "default/a", 1 } }, 1, 5, false);

@@ -126,8 +126,8 @@ TEST(unreferenced_file_is_deleted_after_a_day)
     expect_file(p, "cat");
 }
 
-/* A usage file lists the messages that reference a file. Earlier releases added a "?" line when they sent such a
- * message. They then added a "-" line if the message was rejected, or its chat and seq if it was stored. */
+/* A usage file lists the messages that reference a file. Earlier releases wrote two lines per message. The first,
+ * written on sending, was "?". The second was "-" for a rejected message, or the chat and seq for a stored one. */
 TEST(usage_records_of_earlier_releases_are_honored)
 {
     edge_media_metadata file;

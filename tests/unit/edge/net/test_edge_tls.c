@@ -1,4 +1,5 @@
-/* Tests TLS termination. The test acts as both the OpenSSL client and the edge behind the relay. */
+/* Tests TLS termination. A relay thread passes data between a TLS client and the edge's plaintext socket. The test
+ * plays both ends: the OpenSSL client and the edge. */
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>
@@ -142,7 +143,8 @@ TEST(an_edge_that_reads_late_gets_everything)
             continue;
         }
         struct pollfd room = { .fd = f->outside, .events = POLLOUT };
-        if (sent < LARGE_SIZE && poll(&room, 1, was_full ? 0 : 200) == 1) { /* the relay has read some data */
+        /* the TLS thread has read some data, so there is room to send more */
+        if (sent < LARGE_SIZE && poll(&room, 1, was_full ? 0 : 200) == 1) {
             continue;
         }
         was_full = was_full || sent < LARGE_SIZE;
@@ -230,7 +232,8 @@ TEST(shutdown_times_out_for_stalled_clients)
     tls_fixture *f = open_pair(0);
     uint8_t *much = make_large_buffer();
     assert_int_equal(SSL_connect(f->client), 1);
-    /* Shrink the send buffer toward the client, so that the relay cannot pass on all of the edge's data. */
+    /* Shrink the send buffer toward the client, so that the TLS thread cannot deliver everything that the edge writes
+     * next. */
     assert_int_equal(setsockopt(f->accepted, SOL_SOCKET, SO_SNDBUF, &(int){ 1 }, sizeof(int)), 0);
     assert_true(send(f->inside, much, LARGE_SIZE, MSG_NOSIGNAL) > 32768);
     close(f->inside);
@@ -295,8 +298,9 @@ TEST(slow_client_can_read_the_remaining_data)
 {
     enum { FLUSH_MS = 2000 };
     const slow_fixture *f = open_slow(FLUSH_MS);
-    /* The test advances the fake clock after each read. Two reads of this size empty the socket, so the test must wait
-     * for the relay to write more before the clock can reach the relay's deadline. */
+    /* The TLS thread gives up if the client accepts no data for FLUSH_MS. The fake clock advances only after a
+     * successful read, and two reads of this size empty the socket. The clock therefore cannot reach the deadline
+     * before the thread has written more. */
     uint8_t piece[4096];
     size_t size, got = 0;
     fake_clock_stop(mesh_clock_now());
@@ -315,8 +319,9 @@ TEST(slow_client_can_read_the_remaining_data)
     close(fd);
 }
 
-/* After the edge closes a connection, the relay keeps its descriptor open until the client has read the remaining data.
- * The edge no longer counts these descriptors, so the relay must limit them. */
+/* After the edge closes a connection, the TLS thread keeps the client's socket open until the client has read the
+ * remaining data. Such sockets no longer count toward the edge's socket limit, so the thread needs a limit of its
+ * own. */
 TEST(slow_closing_connections_are_limited)
 {
     enum { MORE = 5 };

@@ -10,7 +10,7 @@ typedef struct frame_of {
     uint64_t boot, number, first, epoch;
 } frame_of;
 
-/* Sends a hint frame to the sessions `to`, in which `user` is typing in the chat. If `user` is NULL, no one is
+/* Plays the router and tells the sessions `to` that `user` is typing in the chat. If `user` is NULL, no one is
  * typing. */
 static void hint(world *w, mesh_peer from, frame_of as, const uint64_t *to, size_t n, const char *user,
                  uint64_t session)
@@ -132,8 +132,8 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
     assert_int_equal(edge_metric(w, "parley_edge_hints_missed_total"), 1);
     frame.number = 9;
-    /* Frame 8 is lost too. The edge has just resent the focus, so it waits EDGE_HINTS_RESUBSCRIBE_MS before resending
-     * it again. */
+    /* Frame 8 is lost too. The edge has just renewed its subscription to the open chat, so it waits
+     * EDGE_HINTS_RESUBSCRIBE_MS before renewing it again. */
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
     advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS - 1);
     assert_mesh_idle(w);
@@ -150,7 +150,8 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     assert_int_equal(edge_metric(w, "parley_edge_hints_late_total"), 3);
     frame.boot--;
     frame.epoch++;
-    hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* in a new epoch, the router may have lost the focus */
+    /* The ring has changed, so the router may have lost the subscription to the open chat. */
+    hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
     advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
 }

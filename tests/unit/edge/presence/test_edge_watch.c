@@ -125,7 +125,8 @@ EDGE_TEST(new_watch_list_replaces_the_old_one)
     watch = w->sent[0].msg->watch; /* cyd is unsubscribed */
     assert_string_equal(watch->user, "default/cyd");
     assert_int_equal(watch->n_watchers + watch->n_users + watch->left.len, 0);
-    /* This frame grants permissions for the previous watch list, so the edge ignores the grant. */
+    /* This frame carries the permissions for watch list 1, but the current list is 2. The edge ignores them, so the
+     * client does not see dan yet. */
     hint(w, (frame){ 2, "default/dan", ONLINE, 0, id, 1, ALL, NULL });
     assert_string_equal(read_output(w, id), "");
     hint(w, (frame){ .number = 3, .session = id, .list = 2, .may = ALL });
@@ -200,7 +201,8 @@ EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
     edge_core_closed(w->core, ids[0], w->now, w->out);
     advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
     assert_int_equal(edge_collect(w), 2);
-    const Mesh__Watch *watch = w->sent[1].msg->watch; /* the remaining watchers may not see that bob is online */
+    /* The remaining watchers are allowed to see at most bob's last-seen time, not whether he is online. */
+    const Mesh__Watch *watch = w->sent[1].msg->watch;
     assert_int_equal(watch->left.len, 1);
     assert_int_equal(watch->left.data[0], PRESENCE_MAY_LAST_SEEN);
 }
@@ -226,7 +228,7 @@ EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
     assert_string_equal(read_output(w, ids[1]), "");
     hint(w, (frame){ .number = 5, .session = ids[1], .list = 1, .may = ALL });
     assert_non_null(strstr(read_output(w, ids[1]), "\"away\""));
-    /* Frame 6 is lost. It may have reported a visibility change in its `again` field, so the edge subscribes again. */
+    /* Frame 6 is lost. It may have reported that bob changed who can see his presence, so the edge subscribes again. */
     edge_collect(w);
     hint(w, (frame){ .number = 7, .user = "default/bob", .state = ONLINE });
     advance_clock(w, EDGE_WATCH_TICK_MS);
@@ -240,8 +242,9 @@ EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
     assert_string_equal(read_output(w, ids[0]), "");
 }
 
-/* The watched user changes their visibility twice in quick succession. The router's new permissions after the first
- * change are outdated before the edge can apply them to the client. */
+/* bob changes who can see his presence twice in quick succession. The permissions for the first change arrive together
+ * with the news of the second, so the edge cannot use them. The client must still be updated when the same permissions
+ * arrive again. */
 EDGE_TEST(undelivered_permission_change_is_sent_with_the_next_result)
 {
     world *w = *state;
@@ -408,8 +411,8 @@ EDGE_TEST(watched_user_needs_at_most_64_bytes)
     assert_true(each > 16 && each <= 64);
 }
 
-/* After a lost frame, all clients subscribe again within a second. Each tick sends a limited number of
- * subscriptions. */
+/* When a frame of presence updates from the router is lost, the edge cannot tell which clients it concerned. The edge
+ * renews all their subscriptions within a second, but only a limited number per tick. */
 EDGE_TEST(resubscription_after_a_lost_frame_is_paced)
 {
     world *w = *state;
@@ -431,8 +434,8 @@ EDGE_TEST(resubscription_after_a_lost_frame_is_paced)
     assert_int_equal(asked, CLIENTS);
 }
 
-/* Sends a hint frame from router1 with a new ring epoch. Returns the number of subscriptions that the edge then
- * renews. */
+/* Plays router1 after a ring change. `gained` is the bitmap of the slots that router1 has taken over. Returns the
+ * number of presence subscriptions that the edge renews as a result. */
 static size_t renewed_by_epoch(world *w, uint64_t number, uint8_t *gained, size_t size)
 {
     Mesh__Hints hints = MESH__HINTS__INIT;
@@ -461,7 +464,8 @@ EDGE_TEST(new_epoch_renews_only_the_slots_that_the_router_gained)
     assert_int_equal(renewed_by_epoch(w, 3, gained, sizeof gained), 1);
     assert_string_equal(w->sent[0].msg->watch->user, "default/cyd");
     assert_true(w->sent[0].msg->watch->again);
-    /* A router of an earlier release does not report which slots it gained, so the edge renews all subscriptions. */
+    /* A router of an earlier release does not report which slots it has taken over. Any watched user may have moved to
+     * that router, so the edge renews all subscriptions. */
     assert_int_equal(renewed_by_epoch(w, 4, NULL, 0), 3);
     assert_int_equal(renewed_by_epoch(w, 5, gained, 1), 3);
 }

@@ -83,8 +83,9 @@ EDGE_TEST(a_held_refresh_holds_the_requests_behind_it)
     assert_int_equal(w->close_code, 4300);
 }
 
-/* The client refreshes its token while an attach is pending, and the edge repeats the attach. The router responds with
- * the result of the first attach, which carried the old token. That result does not verify the new token. */
+/* The store checks a session's token for revocation during an attach. Here the client refreshes its token while an
+ * attach is pending, and the edge retries the attach. The response belongs to the first try, which carried the old
+ * token, so the new token still needs its own check. */
 EDGE_TEST(a_repeated_attach_does_not_verify_a_new_token)
 {
     world *w = *state;

@@ -80,8 +80,9 @@ TEST(a_deletion_sends_nothing_to_a_subscriber_who_has_read_the_post)
     assert_int_equal(read_count(&c), 2);
 }
 
-/* The roster notice reports bob's new subscription to his shard. It travels through a router, which drops it here. The
- * recount arrives first: bob is on the channel's shard, so the recount needs no router. */
+/* Two updates about bob arrive out of order. The notice that he has subscribed always travels through a router, even
+ * within one shard, and the router drops it here. The count of his deleted unread posts (a recount) needs no router,
+ * because bob is on the channel's shard. It arrives first, is discarded, and must be requested again. */
 TEST(a_recount_that_overtakes_the_roster_notice_is_repeated)
 {
     for (unsigned promoted = 0; promoted < 2; promoted++) {
@@ -165,7 +166,8 @@ TEST(a_deletion_or_an_edit_withdraws_a_mention)
     delete_post(&c, 5);
     audience_post_as(c.chats, "ann", c.bob, 0); /* seq 11 */
     delete_post(&c, 11);
-    c.p->lost = 3; /* lost confirmations make the mention arrive again after it was withdrawn */
+    /* Drop three delivery confirmations. The outbox retries, so the mention arrives again after it was withdrawn. */
+    c.p->lost = 3;
     pair_settle(c.p);
     assert_int_equal(audience_listed(&c)->unread, 1);
     assert_int_equal(audience_listed(&c)->mentions, 0);
@@ -196,7 +198,8 @@ TEST(recounts_are_paced_and_survive_a_restart_and_a_slot_move)
     delete_post(&c, 2);
     fixture_sleep(c.chats, 2 * STORE_PASS_STEP_MS);
     assert_in_range(audience_metric(c.chats, STORE_M_MARKS_OWED) - before, 1, 3 * STORE_PASS_STEP_USERS);
-    delete_post(&c, 3); /* the running pass has already visited some subscribers */
+    /* Some subscribers have already been updated for the first deletion, so they must be updated again. */
+    delete_post(&c, 3);
     unsigned shard = c.chats == c.p->shards[0] ? 0 : 1;
     pair_restart(c.p, shard);
     pair_move(c.p, NEWS, 1 - shard);
@@ -208,7 +211,8 @@ TEST(recounts_are_paced_and_survive_a_restart_and_a_slot_move)
     assert_int_equal(fixture_rows(c.chats, "N") + fixture_rows(c.bobs, "N"), 0);
 }
 
-/* A restore can return users' rows to a state from before their deleted unread posts were recounted. */
+/* A restore can roll back a user's count of deleted unread posts. The scan after the restore must therefore count them
+ * again. */
 TEST(the_scan_after_a_restore_repeats_the_recounts)
 {
     audience c = audience_new();
@@ -246,7 +250,8 @@ static const Store__NoticeQueueRow *queue_of(const audience *c)
     return store_notice_queue_get(fsm, c->chats->arena, mesh_id_slot(fsm->hash_key, NEWS), NEWS);
 }
 
-/* The test advances the wall clock to simulate a large channel, whose recounts outlast the interval between passes. */
+/* In a large channel, recounting every subscriber's deleted unread posts can last until the next round of notifications
+ * is due. The test simulates this by advancing the wall clock in the middle of the recount. */
 TEST(notices_do_not_wait_for_recounts_and_do_not_stop_them)
 {
     audience c = audience_new();
