@@ -1,5 +1,5 @@
-/* Tests how a request's API key affects the store: admin access, receipts for the key's user, and chats to which the
- * key added a user (assigned chats). */
+/* Tests how the store handles requests that use an API key. Covers admin access and the receipts of the key's user.
+ * Also covers assigned chats, which are chats that a user was added to with an API key. */
 #include "tests/fixtures/store/blocks.h"
 
 #include "store/core_state.h"

@@ -9,7 +9,8 @@
 
 enum { MANY = STORE_RECENT_LIST_MAX + 3000 };
 
-/* Sends a message that the edge has flagged as being from or to an app user. */
+/* Sends a direct message in which the edge has marked the user "app" as an app user: the user that an API key acts
+ * as. */
 static Mesh__Msg *send_with_app(harness *r, const char *from, const char *to)
 {
     char *app = fixture_qualify(r, "app");
@@ -23,8 +24,8 @@ static Mesh__Msg *send_with_app(harness *r, const char *from, const char *to)
     return fixture_call(r, &msg);
 }
 
-/* Adds `chats` chats (c0, c1, ...) to the app user's inbox. The app user itself created the first
- * STORE_USER_CHATS_MAX. */
+/* Adds `chats` chats (c0, c1, ...) to the inbox of the user "app". That user starts the first STORE_USER_CHATS_MAX
+ * chats, and ann starts the rest. */
 static void fill(harness *r, unsigned chats)
 {
     for (unsigned i = 0; i < chats; i++) {
@@ -91,8 +92,8 @@ TEST(app_user_has_no_chat_limit)
     assert_newest_first(r, MANY + 2);
     assert_in_range(rows_read(r), 1, MANY);
 
-    /* The cached chat list is full. This chat is not recent and sorts last by ID, so the list omits it until the
-     * chat gets a new message. */
+    /* The cached chat list is full and omits the chat c9999. A new message must put that chat at the top of the list
+     * without reading more rows. */
     char *before = fixture_qualify(r, "c9999");
     uint64_t rows = rows_read(r);
     Mesh__Entry entry = fixture_entry(r, before, 2, "ann", "again");

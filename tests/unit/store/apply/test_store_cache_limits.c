@@ -23,7 +23,8 @@ typedef struct cache {
     mesh_stats *stats;
 } cache;
 
-/* Creates a state machine and uses its caches, because the state machine reads the cache limits from the settings. */
+/* Creates the caches through a state machine rather than directly, because the state machine reads their limits from
+ * the settings. */
 static cache cache_new(void)
 {
     cache c = { .r = fixture_ready(), .stats = store_metrics_new() };
@@ -79,7 +80,8 @@ static void save_chat(cache *c, unsigned n)
     store_chat_rename(chat, CHANGED);
 }
 
-/* Only saved chats have rows, so an unsaved chat is found only while it is cached. */
+/* Returns true if a lookup finds chat n in the cache or in the database. For a chat that was never saved, the result
+ * shows whether the chat is still cached. */
 static bool has_chat(cache *c, unsigned n)
 {
     char id[32];
@@ -317,7 +319,8 @@ TEST(row_cache_evicts_beyond_its_limit)
     assert_true(is_hot(fsm->rows, 3, false));
     (void)store_rows_commit(fsm->rows);
     for (unsigned i = 0; i < 4; i++) {
-        /* Row 2 is cached too, but is_hot returns false because the row was reloaded with the value from disk. */
+        /* is_hot checks for the value that put_hot wrote. Row 2 is cached again, but with the different value from
+         * disk, so is_hot returns false. */
         assert_int_equal(is_hot(fsm->rows, i, false), i != 2);
     }
     assert_true(is_hot(fsm->rows, CACHE_ROWS, false));

@@ -82,8 +82,8 @@ TEST(wide_values_are_not_logged_below_cluster_level_6)
     fixture_destroy(r);
 }
 
-/* If the store accepted an impossibly high ring epoch, the user would be locked out, because only a router with that
- * epoch could then serve the user. */
+/* The store remembers the highest ring epoch (the ring's version number) of any attach, and rejects attaches with a
+ * lower one. Accepting an impossibly high epoch would therefore lock bob out. */
 TEST(implausible_epoch_is_rejected)
 {
     harness *r = fixture_ready();
@@ -91,7 +91,7 @@ TEST(implausible_epoch_is_rejected)
     ASSERT_FAULT(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), FAULT_MALFORMED);
     r->epoch = 1;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
-    /* `parley store salvage` on shard 0 raises the epoch, so a large jump can be genuine. */
+    /* A large but plausible increase of the epoch is accepted, because `parley store salvage` on shard 0 causes one. */
     r->epoch = 1 + MESH_RING_EPOCH_JUMP_MAX;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     fixture_destroy(r);
@@ -187,7 +187,8 @@ TEST(oversized_text_is_delivered_truncated)
     fixture_destroy(r);
 }
 
-/* A single oversized row would prevent every snapshot transfer and every move of its slot. */
+/* Even if the log contains an oversized text, the stored row must fit in one transfer message. Snapshots and slot moves
+ * never split a row, so a larger row would make them fail every time. */
 TEST(oversized_text_fits_in_snapshots_and_slot_moves)
 {
     harness *r = fixture_ready();
@@ -246,8 +247,8 @@ TEST(invalid_utf8_is_replaced)
     fixture_destroy(r);
 }
 
-/* Only a faulty leader writes invalid messages to the log. If it does, every replica has them, so they must not stop a
- * store. */
+/* A store must skip an invalid message in the log, which only a faulty leader writes. Every replica applies the same
+ * log, so stopping at that message would stop the whole shard. */
 TEST(invalid_log_messages_are_skipped)
 {
     harness *r = fixture_ready();

@@ -1,4 +1,5 @@
-/* Tests boundary cases: page sizes, the per-user chat limit, what former members see, and cursors from another era. */
+/* Tests boundary cases: page sizes, the per-user chat limit, what former members see, and device cursors that belong to
+ * a different history of the inbox (another era). */
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
 #include "store/core_state.h"
@@ -47,7 +48,7 @@ static Mesh__History after(uint64_t seq)
     return h;
 }
 
-/* ---- responses that a receiver can decode (the fixture applies the same limits) ---- */
+/* ---- responses must stay within the decoding limits of mesh/wire.h ---- */
 
 /* Creates a group with 21 entries that list 900 users each. */
 static void create_large_group(harness *r)
@@ -231,7 +232,7 @@ TEST(own_message_clears_the_unread_count)
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(head(r, "bob", chat)->unread, 2);
-    /* Bob's reply clears his unread count, even though the reply has not reached his inbox yet. */
+    /* Sending a reply clears Bob's unread count immediately, before the outbox delivers anything to his inbox. */
     fixture_send_direct(r, "bob", "ann", "three");
     assert_int_equal(head(r, "bob", chat)->unread, 0);
     /* Ann's own messages count as unread here. Only her inbox records which messages are her own, and it is empty. */
@@ -367,7 +368,8 @@ TEST(inbox_keeps_no_rows_for_an_absent_device)
     const Mesh__Attached *back = fixture_hello(r, "bob", "tab", era, 0)->attached;
     assert_true(back->resync);
     assert_int_equal(back->after, 640);
-    receive_on_phone(r, 1280); /* the tab has returned, so the inbox keeps its rows again */
+    /* The device "tab" has reconnected, so the inbox must keep the rows that this device has not acknowledged. */
+    receive_on_phone(r, 1280);
     assert_false(fixture_hello(r, "bob", "tab", era, 640)->attached->resync);
     fixture_destroy(r);
 }
@@ -391,7 +393,8 @@ TEST(chats_per_user_are_limited)
     harness *r = fixture_ready();
     fixture_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    /* Stops two short of bob's chat limit. The chat "bobs" above and g1 below are the last two. */
+    /* Together with the chat "bobs" above, this loop leaves bob one chat below his limit. Creating g1 then reaches the
+     * limit. */
     for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "x%u", i);
@@ -410,7 +413,8 @@ TEST(chats_per_user_are_limited)
     ASSERT_KIND(fixture_post_text(r, "bob", "bobs", "what is there goes on"), SENT);
     ASSERT_KIND(fixture_edit(r, "bob", "bobs", "e", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     ASSERT_KIND(fixture_edit(r, "ann", "old", "b", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
-    append(r, "late", 1, "bob"); /* a delivery is accepted even beyond bob's chat limit */
+    /* The chat limit restricts only requests. bob's inbox still accepts an entry from a new chat. */
+    append(r, "late", 1, "bob");
 
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_qualify(r, "bob");

@@ -103,7 +103,7 @@ TEST(history_skips_missing_entries)
     at.around = 3;
     at.limit = 3;
     assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", chat, at)->page), "1 4");
-    change_entry(r, chat, 1, NULL); /* also at the start of the history */
+    change_entry(r, chat, 1, NULL); /* A missing first entry is skipped too. */
     down.before = 4;
     assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", chat, down)->page), "");
     assert_true(missing_count(r) >= 1);
@@ -298,7 +298,8 @@ TEST(unreadable_entry_stops_the_store)
     }
 }
 
-/* An append must know whether a long entry is stored on this shard. If that lookup fails, no row is written. */
+/* An inbox row omits a long message body if this shard already stores the chat entry, so an append first looks up that
+ * entry. If the entry is unreadable, the append must write no row. */
 TEST(append_writes_nothing_if_the_entry_lookup_fails)
 {
     const char *chat;

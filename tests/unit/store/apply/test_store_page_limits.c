@@ -334,7 +334,8 @@ TEST(send_fields_are_limited)
     fixture_destroy(r);
 }
 
-/* The limit applies both to the member list of a request and to the recipient list of an append. */
+/* A list of users may have at most MESH_GROUP_MAX + 1 elements; a longer list is malformed. The test checks the members
+ * of a new group, and the recipients of an entry that is appended to inboxes. */
 TEST(user_lists_are_limited)
 {
     harness *r = fixture_ready();

@@ -54,7 +54,8 @@ static uint64_t post_send(harness *r, const char *user, const char *peer, const 
 
 /* ---- outbox backlog ---- */
 
-/* Writes n outbox items for the chat's first entry, under log indexes far in the future. */
+/* Writes n outbox items for the chat's first entry. Outbox rows are keyed by Raft log index, so the function uses high
+ * indexes that the test's real log entries never reach. */
 static void seed_outbox(harness *r, char *chat, size_t n)
 {
     static Store__OutboxItem items[STORE_ENTRY_OPS];
@@ -170,7 +171,7 @@ TEST(gap_is_filled_one_page_at_a_time)
             assert_in_range(bytes, 0, STORE_PAGE_BYTES - 1); /* the page was not full before this entry */
             bytes += r->seen[i].msg->deliver->entry->body.len;
         }
-        /* Every page is full except the last, which ends with entry N, the original delivery. */
+        /* Every page is full except the last. The last page ends with entry N, whose delivery reported the gap. */
         assert_true(next > N || bytes >= STORE_PAGE_BYTES - SIZE);
         assert_true(r->n_seen > 0);
     }
@@ -411,7 +412,8 @@ TEST(salvage_report_limits_the_lines_per_gap)
     harness *r = fixture_ready();
     assert_int_equal(report_of(r, LINES, &missing), LINES);
     assert_int_equal(missing, LINES);
-    assert_int_equal(report_of(r, LINES + 1, &missing), LINES + 1); /* the last line gives the end of the gap */
+    /* The report lists at most LINES missing rows of one gap. One extra line says where the gap ends. */
+    assert_int_equal(report_of(r, LINES + 1, &missing), LINES + 1);
     assert_int_equal(missing, LINES + 1);
     assert_int_equal(report_of(r, UINT64_C(1) << 60, &missing), LINES + 1);
     assert_int_equal(missing, UINT64_C(1) << 60);

@@ -1,4 +1,5 @@
-/* Tests the limit on the outbox backlog at the start of a slot move, which reads the whole backlog in one step. */
+/* Tests that a slot move cannot start while the outbox backlog is too large. The limit exists because starting a move
+ * reads the whole backlog in one step. */
 #include <time.h>
 
 #include "store/apply/model/slot_move_state.h"

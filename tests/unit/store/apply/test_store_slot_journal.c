@@ -162,8 +162,8 @@ TEST(inbox_rows_that_are_deleted_during_the_copy_release_their_copies)
     pair_destroy(c.p);
 }
 
-/* Deleting a message or erasing a user adds no row to a former member's inbox, and so writes nothing to the slot that
- * is being copied. The copy of that inbox must still lose the deleted text or the erased name. */
+/* A former member's inbox is being copied to another shard when a message is deleted or its sender is erased. The text
+ * or name must also disappear from the copied inbox, even though neither action writes to the former member's slot. */
 TEST(copied_inbox_of_a_former_member_loses_deleted_text_and_erased_names)
 {
     for (int erases = 0; erases < 2; erases++) {

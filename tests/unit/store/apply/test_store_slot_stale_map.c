@@ -1,5 +1,6 @@
-/* Tests a stale slot map. A slot starts moving from shard 1 to shard 2. Then shard 0, salvaged from older data, claims
- * the slot in a ring with a later epoch. */
+/* Tests an outdated slot map, which is the ring's assignment of slots to shards. A slot starts moving from shard 1 to
+ * shard 2. Then shard 0 is recovered from older data. It publishes a ring that has a higher version number (epoch) but
+ * assigns the slot to shard 0. */
 #include "store/apply/model/slot_move_state.h"
 #include "store/core_state.h"
 #include "store/kv/kv_rows.h"
@@ -71,7 +72,7 @@ TEST(repeated_ring_is_logged_once)
 {
     harness *r = fixture_of_shard_1();
     uint64_t before = store_consensus_last_index(r->core->cons);
-    for (int i = 0; i < 3; i++) { /* three copies arrive before the first is applied */
+    for (int i = 0; i < 3; i++) { /* The same ring arrives three times before the store has applied it. */
         give_ring(r, 7, 1);
         fixture_turn(r);
     }

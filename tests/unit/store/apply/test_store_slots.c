@@ -131,8 +131,8 @@ TEST(leaving_slot_rejects_requests)
     fixture_destroy(r);
 }
 
-/* A placeholder user has no inbox rows (store/apply/model/placeholder_user.h). The destination shard may have voters of
- * an older version that do not support placeholders. */
+/* A user who has never connected has no inbox rows (store/apply/model/placeholder_user.h). A slot move must first
+ * create the user's rows, because the destination shard may run an older release that requires them. */
 TEST(placeholder_user_gets_full_rows_before_a_move)
 {
     harness *r = sharded();
@@ -328,8 +328,8 @@ TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
     fixture_destroy(r);
 }
 
-/* A slot has arrived and the source shard updated the slot map, but shard 0 lost that update. The destination must
- * announce the slot until the map is correct. */
+/* A slot has moved to this shard, but the slot map, which shard 0 maintains, has lost that change. This shard must keep
+ * sending a correction (MapSet) until the map is right. */
 TEST(arrived_slot_is_announced_until_the_map_has_it)
 {
     harness *r = sharded();
@@ -349,7 +349,8 @@ TEST(arrived_slot_is_announced_until_the_map_has_it)
         assert_true(set->map_set->slot == slot && set->map_set->shard == 0 && set->map_set->move == 3);
     }
     fixture_clear_seen(r);
-    fixture_lease(r, FIXTURE_R2, 22, false); /* A new ring that lacks the move triggers an announcement at once. */
+    /* A new ring whose slot map is still wrong triggers a correction at once. */
+    fixture_lease(r, FIXTURE_R2, 22, false);
     fixture_run(r);
     fixture_sleep(r, 100);
     assert_non_null(last_sent(r, MESH__MSG__BODY_MAP_SET));
@@ -364,7 +365,8 @@ TEST(arrived_slot_is_announced_until_the_map_has_it)
     fixture_destroy(r);
 }
 
-/* Uses more slots than are announced in one round. */
+/* Each periodic check of the slot map sends at most STORE_SLOT_MOVE_MAPS corrections. The next check must cover the
+ * remaining slots. */
 TEST(many_arrived_slots_are_announced_in_rounds)
 {
     harness *r = sharded();

@@ -152,7 +152,8 @@ TEST(gap_is_filled_before_the_delivery_is_retried)
 {
     harness *r = fixture_ready_remote();
     relay y = { 0 };
-    for (int i = 0; i < 300; i++) { /* Send more entries than one round of gap filling covers. */
+    /* The outbox resends at most 256 missing entries at a time, so this gap needs two rounds. */
+    for (int i = 0; i < 300; i++) {
         fixture_send_direct(r, "ann", "bob", "hi");
     }
     confirm_without_appending(r, &y);
@@ -325,7 +326,8 @@ TEST(ring_change_does_not_resend_unmoved_deliveries)
         sprintf(names + strlen(names), "u%03d ", i);
     }
     fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
-    /* A delivery with a single recipient cannot be split between routers. */
+    /* Also test deliveries with a single recipient. When the ring changes, each of these either stays with router1 or
+     * moves entirely to router2. */
     fixture_send_direct(r, "ann", "ann", "a note");
     fixture_send_direct(r, "u000", "u000", "another");
     fixture_send_direct(r, "u001", "u001", "another");
@@ -347,7 +349,7 @@ TEST(ring_change_does_not_resend_unmoved_deliveries)
     }
     assert_true(moved > 0);
     assert_int_equal(again, 0); /* deliveries already in flight to router1 are not resent */
-    /* The group's delivery is not resent to router1, although some of its users moved to router2. */
+    /* Some group members moved to router2. That must not cause a new delivery to router1 for the remaining members. */
     assert_int_equal(group, 0);
     y.deaf[FIXTURE_R1] = false;
     y.at = 0;

@@ -57,7 +57,8 @@ TEST(full_router_shortens_the_health_timeout)
     static char text[8001];
     memset(text, 'x', sizeof text - 1);
     post *p = post_new(false);
-    /* One confirmed delivery comes first, so that the route may have more deliveries in flight. */
+    /* Complete one delivery first. Once all deliveries to a shard are confirmed, the outbox lifts its initial limit on
+     * their number, so the burst below is not throttled. */
     post_message(p, true, 0);
     post_work(p);
     p->by_shard[1] = SILENT;
@@ -100,8 +101,8 @@ TEST(in_flight_deliveries_are_limited)
     post_destroy(p);
 }
 
-/* Each step of this test is one round trip. If the recovered route (a router and destination shard) kept sending only
- * probe deliveries, clearing its backlog would take hundreds of steps. */
+/* While a shard does not respond, the outbox keeps only STORE_OUTBOX_PROBES deliveries to it in flight. That limit must
+ * grow once the shard recovers. Otherwise the backlog would take hundreds of steps, each of which is one round trip. */
 TEST(recovered_route_returns_to_full_speed)
 {
     const unsigned n = 3000;
@@ -207,15 +208,15 @@ TEST(reconnected_router_gets_its_backlog_immediately)
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_pass(p, 500);
     assert_int_equal(p->sent[1], 1500);
-    /* sent[0] counts deliveries to users on this shard. Their inboxes already hold every entry, so one delivery per
-     * user is enough to make the router read the inbox. */
+    /* sent[0] counts deliveries to users on this shard. Their inboxes were written when the messages were applied, so a
+     * delivery only makes the router read the inbox. One delivery per user is enough for that. */
     assert_int_equal(p->sent[0], USERS);
     post_assert_all_there(p);
     post_destroy(p);
 }
 
-/* After the router reconnects, its route to each shard is assumed to be healthy. However, a route must not use the
- * router's whole in-flight limit at once. */
+/* After the router reconnects, the store does not know whether the shards behind it respond. It must start with
+ * STORE_OUTBOX_START deliveries per shard, so that a silent shard cannot use up the router's in-flight limit. */
 TEST(route_starts_slowly_after_a_reconnect)
 {
     post *p = post_new(false);
@@ -254,7 +255,9 @@ TEST(deferred_deliveries_survive_a_restart)
     fixture_clear_seen(r);
     p->at = 0;
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
-    post_pass(p, 3000); /* reloads all rows; only the last entry per local inbox is resent */
+    /* The store reloads the whole outbox. Inboxes on this shard already hold their entries, so each of those users
+     * needs only the last delivery again. */
+    post_pass(p, 3000);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ASIDE), n - STORE_OUTBOX_PROBES);
     assert_in_range(p->confirmed[0], n, n + USERS);
     unsigned here = p->confirmed[0];

@@ -1,5 +1,6 @@
-/* Tests deferred deliveries (see test_store_outbox_deferred.c) while users move between routers and shards. A route is
- * a pair of one router and one destination shard. */
+/* Tests deliveries that wait for an unresponsive router or shard (see test_store_outbox_deferred.c) while their
+ * recipients move to another router or another shard. The outbox keeps one queue per route, which is a pair of a router
+ * and a destination shard. */
 #include "mesh/version.h"
 #include "store/core_state.h"
 #include "store/outbox/outbox_state.h"
@@ -34,7 +35,8 @@ TEST(unresponsive_router_delays_only_its_own_users)
     uint64_t aside = post_metric(p, STORE_M_OUTBOX_ASIDE);
     assert_in_range(aside, 1000, 5000);
     assert_int_equal(backlog_to(p, 1), 3000 - p->confirmed[1]);
-    /* For local inboxes, delivering a chat's last entry also covers its earlier entries. */
+    /* The backlog for this shard can be smaller than the number of unconfirmed messages. The outbox skips a delivery if
+     * the inbox is on this shard and already has a later entry of the chat. */
     assert_in_range(backlog_to(p, 0), 1, 3000 - p->confirmed[0]);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), backlog_to(p, 0) + backlog_to(p, 1));
     unsigned before[2] = { p->sent[0], p->sent[1] };
@@ -45,7 +47,8 @@ TEST(unresponsive_router_delays_only_its_own_users)
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) >= aside);
     post_pass(p, 2000);
     assert_int_equal(p->sent[1] - before[1], owed);
-    assert_in_range(p->sent[0] - before[0], 1, USERS); /* the last entry of each local inbox */
+    /* Each user on this shard needs at most one delivery, for the last entry. */
+    assert_in_range(p->sent[0] - before[0], 1, USERS);
     post_assert_all_there(p);
     post_destroy(p);
 }
@@ -132,8 +135,8 @@ TEST(backlog_follows_a_slot_away_from_a_failed_shard)
     post_assert_whole(p, p->there[who], p->said[USERS + who]);
     post_pass(p, 3000);
     assert_int_equal(backlog_to(p, 0), 0);
-    /* The backlog count of shard 1 still includes the moved user's deliveries. The route to shard 1 discards these
-     * deliveries only when it loads them from disk. */
+    /* The backlog of shard 1 still counts the moved user's deliveries. The outbox notices that their recipient has left
+     * shard 1 only when it reads them from disk to send them. */
     assert_int_equal(backlog_to(p, 1), 2400);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), 2400);
     assert_in_range(post_metric(p, STORE_M_OUTBOX_WINDOW), 1, STORE_OUTBOX_PROBES);
@@ -154,8 +157,9 @@ static void send_to(post *p, const unsigned *users, size_t n_users, unsigned n)
     }
 }
 
-/* When users change router, their backlog is merged in order into the backlog of their new route, so no delivery finds
- * a gap in an inbox. While the new route is failing, the store does not scan the backlog. */
+/* When users move to another router, their pending deliveries are merged in order into the new router's queue, so no
+ * inbox reports a gap. The shard is still down at that point, so the store must not spend any turns scanning that
+ * queue. */
 TEST(backlog_keeps_its_order_when_users_change_router)
 {
     unsigned users[USERS];
@@ -184,8 +188,8 @@ TEST(backlog_keeps_its_order_when_users_change_router)
     post_destroy(p);
 }
 
-/* A group's entry is deferred twice, once for the users of each router. After router2 leaves the ring, all the users
- * have the same router, and a single delivery must cover them. */
+/* A group's members are split between two routers, so each chat entry has one waiting delivery per router. After
+ * router2 leaves the ring, all members have the same router, and each entry must be delivered only once. */
 TEST(entry_deferred_for_two_routers_is_delivered_once)
 {
     const unsigned n = 300;
@@ -220,8 +224,8 @@ TEST(entry_deferred_for_two_routers_is_delivered_once)
     post_destroy(p);
 }
 
-/* The only router stops confirming and then leaves the ring, so its users briefly have no router. It returns
- * healthy. */
+/* The only router stops confirming deliveries and then leaves the ring, so its users briefly have no router. Once the
+ * router is back and working, all deliveries must complete. */
 TEST(emptied_route_becomes_healthy)
 {
     post *p = post_new(false);
@@ -237,8 +241,9 @@ TEST(emptied_route_becomes_healthy)
     post_destroy(p);
 }
 
-/* An unhealthy route sends only a few deliveries, as probes. Here two probes are in flight, and the recipient of one
- * moves to another shard. The other probe is still unconfirmed. */
+/* While a shard does not respond, the outbox keeps only a few deliveries to it in flight, as probes. One of two probes
+ * completes here, but only because its recipient moved to another shard. The limit for the silent shard must not be
+ * lifted. */
 TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
 {
     post *p = post_new(false);
@@ -261,15 +266,17 @@ TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
     post_destroy(p);
 }
 
-/* A store of feature level 5 mishandles an entry with fields that it does not know. It overwrites the end of the entry,
- * and later cannot read the inbox row. */
+/* Deliveries must omit newer fields while the cluster may have stores of an older release (feature level 5). Such a
+ * store overwrites the last 8 bytes of a serialized inbox row in place. Fields that it does not know are serialized
+ * there, so the row would become unreadable. */
 TEST(deliveries_have_no_new_fields_below_cluster_level_6)
 {
     pair *p = pair_new();
     harness *r = p->shards[0];
     const char *chat = pair_name_on_shard(p, "room", 0), *ann = pair_name_on_shard(p, "ann", 0);
     Mesh__Attach attach = MESH__ATTACH__INIT;
-    fixture_attach(r, &attach, ann, "phone"); /* raises the feature level of this shard */
+    /* The first attach upgrades this shard to the newest data format (feature level), but not the cluster. */
+    fixture_attach(r, &attach, ann, "phone");
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     assert_int_equal(store_core_cluster_level(r->core), 0);
     fixture_create(r, ann, chat, "c", pair_name_on_shard(p, "bob", 1), MESH__HISTORY_RULE__HISTORY_ALL);

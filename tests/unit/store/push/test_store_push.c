@@ -311,7 +311,7 @@ static Mesh__Msg *revoke(harness *r, const char *user, const char *device, const
     return fixture_call(r, &msg);
 }
 
-/* A lost phone that was logged out must not receive notifications either. */
+/* Logging out a device, such as a lost phone, must also stop its push notifications. */
 TEST(revocation_removes_push_registrations)
 {
     harness *r = fixture_with_phone();

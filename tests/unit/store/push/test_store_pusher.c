@@ -109,7 +109,9 @@ TEST(job_that_crashes_push_nodes_is_suspended)
     fixture_push_result(r, to, cats, SENT, 0);
     fixture_send_direct(r, "ann", "cat", "are you there?");
     fixture_wait_job(r, SOON, &to);
-    assert_int_not_equal(to, killed); /* The restarted node is reserved for bob's suspect job, which runs alone. */
+    /* bob's job is suspected of crashing push nodes, so it runs alone on the restarted node. cat's job must go to the
+     * other node. */
+    assert_int_not_equal(to, killed);
     fixture_push_result(r, to, fixture_job(r, NULL), SENT, 0);
 
     fixture_push_down(r, killed);
@@ -126,7 +128,8 @@ TEST(job_that_crashes_push_nodes_is_suspended)
     fixture_destroy(r);
 }
 
-/* The link drops repeatedly, but the push node does not restart, so the job is not blamed. */
+/* The link drops repeatedly, but the push node never restarts. The store must therefore not suspect the job of crashing
+ * the node. */
 TEST(flapping_link_does_not_suspend_a_job)
 {
     harness *r = fixture_with_phone();

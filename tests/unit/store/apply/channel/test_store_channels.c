@@ -338,13 +338,15 @@ TEST(a_post_writes_the_same_rows_with_10_and_10000_subscribers)
     mesh_buf_fini(&large);
 }
 
-/* One subscriber's row is damaged, so any scan of the whole table would fail the store. */
+/* The test corrupts one subscriber's row on purpose. A request that scanned all subscribers would read that row and
+ * cause a store error. */
 TEST(no_request_loads_all_subscribers)
 {
     harness *r = channel_with("");
     Mesh__Rules rules = MESH__RULES__INIT;
     rules.post = MEMBER;
-    /* Notify only on mentions. Otherwise a post would cause a read of every waiting subscriber's row. */
+    /* Notify only on mentions. Otherwise a post would read the row of every subscriber who is queued for a
+     * notification. */
     rules.notify = MESH__NOTIFY__NOTIFY_MENTIONS;
     ASSERT_KIND(change_rules(r, "ann", "c", rules), SENT);
     add_numbered(r, 1000);

@@ -1,6 +1,6 @@
-/* Tests promotions, and conversions between groups and channels. In most tests, the members are not on the chat's
- * shard. Their inboxes then depend on their shard's copies of the messages, and on the check for missing entries. That
- * check uses `prev`, the seq of the previous entry. */
+/* Tests promotions to admin, and conversions between groups and channels. In most tests, the members are not on the
+ * chat's shard, so their inboxes use their own shard's copies of the messages. Each delivery also carries `prev`, the
+ * seq of the previous entry, which lets an inbox detect that it missed an entry. */
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/subscribers.h"
 

@@ -194,8 +194,8 @@ TEST(an_inbox_drops_outdated_notices_but_keeps_a_late_mention)
     append_notice(r, MESH__NOTICE_REASON__NOTICE_MENTION, 3, 1);
     append_notice(r, MESH__NOTICE_REASON__NOTICE_MENTION, 3, 1);
     assert_string_equal(audience_notices(r, "bob"), "news:5 mention:3");
-    /* The store rejects a notice from a router with an outdated epoch, because that router would not wake bob's
-     * sessions. */
+    /* The store rejects a notice from a router with an outdated epoch. bob's sessions may have moved to another router,
+     * and the old router could not wake them. */
     r->epoch = 0;
     assert_int_equal(append_notice(r, MESH__NOTICE_REASON__NOTICE_NEWS, 6, 2)->state,
                      MESH__APPEND_STATE__APPEND_REFUSED);

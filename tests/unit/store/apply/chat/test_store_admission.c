@@ -80,7 +80,7 @@ static Mesh__Msg *set_invite(harness *r, const char *user, uint8_t link, uint32_
     return fixture_call(r, &msg);
 }
 
-/* Joins the chat, or only peeks at it if id is NULL. */
+/* Joins the chat, with `id` as the request's client_msg_id. If `id` is NULL, only previews the chat without joining. */
 static Mesh__Msg *join_as(harness *r, const char *user, uint8_t link, char *id)
 {
     Mesh__ChatJoin ask = MESH__CHAT_JOIN__INIT;
@@ -336,8 +336,9 @@ TEST(ban_deletes_only_the_users_messages_in_several_steps)
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
         set_role(r, "bob", MESH__ROLE__ROLE_ADMIN); /* exempt from the post rate */
         uint64_t other = post(r, "cat")->sent->seq;
-        /* Removing a non-member adds no entry, so the deduplication row for bob's request refers to the chat's last
-         * entry, which is cat's message. Banning bob must not delete that message. */
+        /* A ban finds the messages to delete through the user's deduplication rows. Removing a non-member adds no
+         * entry, so the row for this request of bob's points to the chat's last entry, which is cat's message. Banning
+         * bob must not delete cat's message. */
         ASSERT_KIND(fixture_edit(r, "bob", "g", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, "zoe"), SENT);
         for (size_t i = 0; i < sizeof seqs / sizeof *seqs; i++) {
             seqs[i] = post(r, "bob")->sent->seq;

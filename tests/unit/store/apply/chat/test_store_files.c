@@ -74,8 +74,8 @@ TEST(file_is_referenced_until_its_message_is_deleted)
     fixture_destroy(r);
 }
 
-/* The entry that set the group's avatar has expired, and its client_msg_id has been purged. The file must still count
- * as referenced. */
+/* The query normally finds an entry through the row that maps its client_msg_id to a seq. Retention deletes that row,
+ * but the file must count as referenced for as long as it is the group's avatar. */
 TEST(avatar_is_referenced_while_the_group_uses_it)
 {
     harness *r = fixture_ready();

@@ -154,8 +154,8 @@ TEST(invalid_import_changes_nothing)
     ASSERT_FAULT(import(r, "ann", "bob", "m1", 0), FAULT_INVALID);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "m1", "text");
     send.past_ms = LONG_AGO;
-    /* Only an import may set past_ms, the original send time. In a `send_more` request, an older release would ignore
-     * that field and store the message anyway. */
+    /* past_ms, the original send time, is valid only in an import request (send_past). The store rejects it in the
+     * request type send_more, because a replica of an older release would ignore the field and store the message. */
     ASSERT_FAULT(change_send_more(r, &send), FAULT_INVALID);
     send.n_mentions = 1;
     send.mentions = &bob;

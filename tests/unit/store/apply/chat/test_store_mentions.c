@@ -80,8 +80,8 @@ TEST(mentions_are_counted_until_they_are_read)
     fixture_destroy(r);
 }
 
-/* Appends an entry to bob's inbox in which ann edits or deletes the message with seq `of`. The new entry has the
- * sequence number `seq`. */
+/* Appends ann's edit or deletion of an earlier message to bob's inbox. `seq` is the seq of the new entry, and `of` is
+ * the seq of the earlier message. */
 static void change(harness *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, const char *mentioned)
 {
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "room"), seq, "ann", "hello");
@@ -155,7 +155,8 @@ TEST(mention_count_is_capped)
 TEST(mentions_before_registration_appear_in_the_chat_list)
 {
     harness *r = fixture_ready();
-    fixture_hello(r, "cat", "phone", 0, UINT64_MAX); /* raises the log's feature level */
+    /* The first attach upgrades the shard to a format that stores no inbox rows for users who have never connected. */
+    fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     append_message(r, 1, "bob", false);
     assert_int_equal(fixture_rows(r, "k"), 0);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);

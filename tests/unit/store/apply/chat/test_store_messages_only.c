@@ -43,7 +43,8 @@ static void assert_page(const Mesh__Page *page, const uint64_t *seqs, size_t fro
     }
 }
 
-/* Compares the pages at every position with the user's unfiltered history. */
+/* Requests a messages-only page before, after and around every seq. Checks each page against the messages in the user's
+ * full history. */
 static void assert_matches_full_history(harness *r, const char *user)
 {
     Mesh__History ask = MESH__HISTORY__INIT;

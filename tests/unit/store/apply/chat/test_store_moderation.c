@@ -95,8 +95,9 @@ TEST(retry_of_a_moderated_edit_gets_the_first_ack)
     fixture_destroy(r);
 }
 
-/* Sends what an edge sends after the webhook has rejected a group name. The message asks the store whether an earlier
- * attempt with the same deduplication hash was already stored. */
+/* Acts as an edge after the moderation webhook has rejected a group name. The request may be a retry of one that
+ * succeeded, so the edge still asks the store. If the store finds an earlier attempt with the same hash, it
+ * acknowledges the retry. */
 static Mesh__Msg *rejected_name(harness *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
 {
     mesh_buf scratch = { 0 };
@@ -118,7 +119,8 @@ TEST(retry_of_an_accepted_group_name_is_not_rejected)
     edit.client_msg_id = (char *)"n";
     edit.op = MESH__EDIT_OP__EDIT_RENAME;
     edit.name = (char *)"new";
-    ASSERT_FAULT(rejected_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED); /* the group does not exist */
+    /* The store reports the webhook's rejection even though the group does not exist yet. */
+    ASSERT_FAULT(rejected_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED);
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_FAULT(rejected_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED);
     sent(fixture_edit(r, "ann", "g", "n", MESH__EDIT_OP__EDIT_RENAME, "new"), 2, false);
@@ -128,7 +130,8 @@ TEST(retry_of_an_accepted_group_name_is_not_rejected)
     fixture_destroy(r);
 }
 
-/* The moderation fields are invalid in a plain send, because a replica of an earlier release would ignore them. */
+/* Only the request type send_judged may carry moderation fields. The type `send` must reject them: replicas of an
+ * earlier release would ignore the fields, and so apply the request differently. */
 TEST(plain_send_with_moderation_fields_is_invalid)
 {
     harness *r = fixture_ready();

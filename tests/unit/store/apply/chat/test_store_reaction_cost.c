@@ -41,7 +41,7 @@ static cost report(const char *what, cost before, cost after)
     return added;
 }
 
-/* Delivers everything, and frees the fixture's record of it. */
+/* Completes all pending deliveries on both shards, and frees the messages that the fixture recorded. */
 static void settle(pair *p)
 {
     pair_settle(p);

@@ -294,7 +294,8 @@ TEST(forwarded_message_keeps_its_author)
     assert_string_equal(seen->forwarded->sender, fixture_qualify(r, "eve"));
     assert_string_equal(seen->forwarded->chat, "");
     ASSERT_FAULT(change_edit(r, "bob", "g", 3, "words of eve"), FAULT_DENIED);
-    /* Retry the forward as if the original message had become unreadable in the meantime. */
+    /* An empty sender means that the router could not find the original message. A retry must still be acknowledged as
+     * a duplicate, but a new forward must fail. */
     send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "f1", "");
     from.sender = fixture_send_body(r, "bob", "", NULL, "", "").peer;
     send.forwarded = &from;

@@ -72,7 +72,8 @@ TEST(group_receipt_requires_all_other_members)
     ASSERT_KIND(fixture_read(r, "cat", room, 2), DONE);
     assert_int_equal(fixture_chat_state(r, "ann", room)->others_read_seq, 2);
     assert_int_equal(fixture_chat_state(r, "bob", room)->others_read_seq, 0); /* ann has not read bob's message */
-    assert_int_equal(fixture_chat_state(r, "cat", room)->others_read_seq, 0); /* cat has sent no message */
+    /* Only authors receive receipts, and cat has sent no message. */
+    assert_int_equal(fixture_chat_state(r, "cat", room)->others_read_seq, 0);
     ASSERT_KIND(fixture_read(r, "ann", room, 3), DONE);
     ASSERT_KIND(fixture_read(r, "cat", room, 3), DONE);
     assert_int_equal(fixture_chat_state(r, "bob", room)->others_read_seq, 3);

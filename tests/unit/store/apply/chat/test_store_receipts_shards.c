@@ -190,8 +190,8 @@ TEST(message_request_shows_no_receipt_if_its_notice_is_late)
     pair_destroy(c.p);
 }
 
-/* A notice is an update between shards. Covers a router that reports missing earlier entries (a gap) for a notice, and
- * a notice with the wrong recipient. Neither has any effect. */
+/* Tests two invalid inputs for a notice, which is an update between shards. First, a router responds to the notice with
+ * a gap, as if earlier entries were missing. Second, the notice names the wrong recipient. Neither has any effect. */
 TEST(invalid_notices_change_nothing)
 {
     cast c = cast_new();

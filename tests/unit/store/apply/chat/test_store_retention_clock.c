@@ -49,7 +49,7 @@ TEST(forward_clock_jump_is_not_trusted)
     fixture_pass_hours(r, 2);
     assert_int_equal(ahead(r), 0);
     assert_int_equal(fixture_rows(r, "m"), 3);
-    fixture_pass_days(r, 5); /* elapsed days count, but the jump does not */
+    fixture_pass_days(r, 5); /* Now the 7 days of retention have really elapsed, so the messages expire. */
     assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
@@ -79,8 +79,9 @@ TEST(expiry_continues_while_the_clock_is_not_trusted)
     fixture_destroy(r);
 }
 
-/* The database has no retention clock yet, as if an earlier release had written it. The retention clock starts from the
- * time of the last message, so a jump of the system clock is still detected. */
+/* The retention clock is the time against which messages expire. A database from an earlier release has no such clock,
+ * so the clock starts at the time of the last message. A system clock that is a month ahead of that time must count as
+ * a jump. */
 TEST(initial_clock_is_checked_against_the_last_message)
 {
     harness *r = fixture_ready();

@@ -111,8 +111,8 @@ static Mesh__Msg *put(harness *r, const char *user, const char *hash)
     return fixture_call(r, &msg);
 }
 
-/* The backend can also set a password for a user who logs in with tokens, or for a deleted account, because it is
- * trusted to identify the user. */
+/* Registration rejects a user ID that is already in use. The backend is trusted to identify users, so it may set a
+ * password for a user who logs in with tokens, or for a deleted account. */
 TEST(backend_can_set_the_first_password)
 {
     harness *r = fixture_with_users("ann", NULL);
@@ -161,7 +161,8 @@ TEST(id_used_without_a_device_cannot_be_registered)
     restart(r);
     ASSERT_FAULT(register_user(r, "app", "hash"), FAULT_CONFLICT);
     ASSERT_FAULT(register_user(r, "cyd", "hash"), FAULT_CONFLICT);
-    ASSERT_KIND(register_user(r, "bob", "hash"), DONE); /* this ID has only received messages */
+    /* The ID "bob" is still free, because receiving messages does not count as using it. */
+    ASSERT_KIND(register_user(r, "bob", "hash"), DONE);
     fixture_destroy(r);
 }
 

@@ -1,5 +1,5 @@
-/* Tests that an attach is idempotent. The store numbers the sessions of a device (the generation), and a retry after a
- * lost or late response must get the same number. */
+/* Tests that an attach is idempotent. The store gives each new session of a device the next number, called its
+ * generation. A retry after a lost or late response must get the same generation. */
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/core_state.h"
@@ -93,9 +93,9 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     *generation = answer->attached->generation;
 }
 
-/* Applies an attach directly from the log, and returns its generation. Without `once`, the attach has the previous
- * version's message type. The name and activity fields are set, as by a newer router whose leader did not understand
- * them. */
+/* Applies an attach directly from the log, and returns the session's generation. If `once` is false, uses the previous
+ * release's message type. The attach also sets the name and activity fields. This happens when a newer router sends
+ * them and an older leader logs them without understanding them. */
 static uint64_t apply(harness *r, uint64_t session, bool once)
 {
     static const uint8_t stamp[STORE_STAMP_SIZE] = { 0, 0, 0, 0, 1 };
@@ -148,7 +148,8 @@ TEST(attach_from_an_older_log_keeps_its_old_meaning)
     assert_int_equal(apply(r, 11, false), 1);
     assert_int_equal(session_in_row(r), 0);
     assert_int_equal(apply(r, 11, false), 2);
-    /* a new generation, because the device row has no session to compare with */
+    /* The older message type stored no session ID in the device row. The store therefore cannot recognize this attach
+     * as a retry, and counts it as a new session. */
     assert_int_equal(apply(r, 11, true), 3);
     assert_int_equal(session_in_row(r), 11);
     assert_int_equal(apply(r, 11, true), 3);
@@ -221,8 +222,9 @@ TEST(applied_row_records_the_required_feature_level)
     fixture_destroy(r);
 }
 
-/* A slot move can bring a device row with a session field to a shard that has a voter of the previous version. That
- * voter drops the field. */
+/* Replicas of the previous release drop the session field when they write a device row. While a shard may have such
+ * replicas, the newer ones must drop it too, so that all rows stay identical. The field can be present because the
+ * row's slot moved here from an upgraded shard. */
 TEST(session_is_not_stored_below_its_feature_level)
 {
     harness *r = fixture_ready();

@@ -1,4 +1,4 @@
-/* Tests blocking users, leaving direct chats and display names. */
+/* Tests display names, blocking a user, and leaving a direct chat. */
 #include "tests/fixtures/store/blocks.h"
 
 TEST(blocked_users_messages_reach_only_themselves)

@@ -1,4 +1,5 @@
-/* Tests that blocks, names and leaving propagate between a user and a direct chat on different shards. */
+/* Tests a user and a direct chat on different shards. Both shards must be updated when the user blocks the peer,
+ * changes names or leaves the chat. */
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/two_shards.h"
 

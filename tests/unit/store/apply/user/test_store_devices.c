@@ -154,7 +154,8 @@ TEST(new_session_replaces_the_old_one)
     fixture_destroy(r);
 }
 
-/* Attaches bob's phone. The generation numbers the sessions of a device; pass 0 for a new session. */
+/* Attaches bob's phone. `generation` is the number that the store gave the session at its first attach, or 0 for a new
+ * session. */
 static Mesh__Msg *attach_of(harness *r, uint64_t attempt, uint64_t generation)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
@@ -179,7 +180,9 @@ TEST(older_attempt_does_not_raise_the_generation)
     assert_int_equal(generation_of(r, 7, 0), 1); /* retry after a lost response */
     fixture_sleep(r, 50000);
     ASSERT_FAULT(attach_of(r, 6, 0), FAULT_REPLACED);
-    assert_int_equal(generation_of(r, 7, 1), 1); /* keeps the generation, but counts as activity of the device */
+    /* Reattaching keeps the session's number (its generation). It also counts as activity of the device, so attempt 6
+     * is still rejected 50 s later. */
+    assert_int_equal(generation_of(r, 7, 1), 1);
     fixture_sleep(r, 50000);
     ASSERT_FAULT(attach_of(r, 6, 0), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 8, 0), 2);
@@ -197,15 +200,16 @@ TEST(attach_without_an_attempt_number_is_accepted)
     harness *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
     assert_int_equal(generation_of(r, 0, 0), 2);
-    /* The previous attach cleared the attempt number in the device row. The next attach is therefore rejected for its
-     * outdated generation, not for its attempt number. */
+    /* The previous attach had no attempt number (the device's own count of its connections), so the store cannot
+     * compare attempts. It compares its own session numbers instead, and rejects generation 1 as older than 2. */
     ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 3, 0), 3);
     fixture_destroy(r);
 }
 
-/* The device lost its state and its clock was set back, so its attempt number is lower. The attach is accepted once the
- * device has been inactive for a minute. */
+/* A device counts its connection attempts, and initializes the counter from its clock. If the device loses the counter
+ * and its clock is set back, it sends lower numbers. The store accepts those once the device has been inactive for a
+ * minute. */
 TEST(lower_attempt_is_accepted_after_a_minute)
 {
     harness *r = fixture_ready();
@@ -288,9 +292,9 @@ TEST(slowest_device_keeps_inbox_rows_for_a_month)
     }
     fixture_ack(r, "bob", "phone", 500);
     assert_int_equal(fixture_rows(r, "i"), 600);
-    /* The tablet was sent 400 entries but acknowledged only 160, so its cursor is 160. It stays fewer than
-     * STORE_INBOX_ABSENT_ROWS entries behind, so its unacknowledged rows are trimmed only when they reach the age
-     * limit. */
+    /* The tablet was sent 400 entries but acknowledged only 160, so its cursor is 160. The tablet stays fewer than
+     * STORE_INBOX_ABSENT_ROWS entries behind, so it never counts as absent. The inbox therefore keeps the
+     * unacknowledged rows until they reach the age limit. */
     Mesh__Attach again = MESH__ATTACH__INIT;
     again.has_cursor = true;
     again.era = era;

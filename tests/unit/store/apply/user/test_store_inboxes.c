@@ -77,7 +77,7 @@ TEST(message_reaches_local_inboxes_in_the_same_commit)
     fixture_destroy(r);
 }
 
-/* Returns a user name whose slot is in the upper half. */
+/* Returns a user name whose slot number is at least MESH_SLOTS / 2. */
 static const char *upper_name(harness *r)
 {
     for (unsigned i = 0;; i++) {
@@ -132,8 +132,8 @@ TEST(fence_from_a_newer_ring_forces_appends_for_all_recipients)
     fixture_with_router(r);
     fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(last_deliver(r)->era, 0);
-    /* Each router restart raises the ring's epoch, until it passes the slot's fence (the lowest epoch that the store
-     * accepts, here 9). */
+    /* bob attached with ring version (epoch) 9, so the store rejects lower epochs for his slot. Each router restart
+     * raises the epoch, so restart the router until the epoch exceeds 9. */
     for (uint64_t boot = 12; boot < 24; boot++) {
         fixture_lease(r, FIXTURE_R1, boot, false);
         fixture_run(r);
@@ -159,7 +159,8 @@ TEST(delivery_after_a_restart_uses_the_existing_inbox_rows)
     assert_int_equal(inbox_seq_of(r, first, "bob"), 1);
     fixture_send_direct(r, "ann", "bob", "two");
     fixture_clear_seen(r);
-    /* No delivery was confirmed. Only entry 2 is resent, because its delivery also covers entry 1. */
+    /* No delivery was confirmed, but only entry 2 is resent. bob's inbox is on this shard and already has both entries,
+     * so one delivery is enough to make the router read the inbox. */
     fixture_sleep(r, STORE_RESEND_MS);
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *msg = r->seen[i].msg;

@@ -58,7 +58,8 @@ TEST(users_are_registered_by_attaching_or_by_user_add)
     fixture_destroy(r);
 }
 
-/* Without the `known` flag, a user can receive messages before registering. */
+/* This send does not set the request's `known` flag, so zoe receives a message before she is registered. Registering
+ * her must then set her name in the existing chat. */
 TEST(user_add_sets_the_display_name)
 {
     harness *r = fixture_with_users("ann", NULL);

@@ -90,7 +90,8 @@ static unsigned count_notifications(harness *r, const char *user)
     return n;
 }
 
-/* The blocked user's router does not see the block request, so the store notifies that router until it confirms. */
+/* The blocked user's router caches who may see that user's presence, but the block request does not pass through that
+ * router. The store must therefore repeat its notification until the router acknowledges the block. */
 TEST(blocked_users_router_is_notified_until_it_confirms)
 {
     harness *r = fixture_with_users("ann bob", NULL);
@@ -138,8 +139,8 @@ TEST(user_can_choose_the_audience)
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "1 0 0");
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "2 1 0");
-    /* The lists are exceptions: with NOBODY they allow the listed users, and with KNOWN they deny them. So only dan may
-     * see ann's online status, and neither bob nor dan may see her last seen time. */
+    /* Each rule is followed by a list of exceptions. The online status is hidden from everyone except dan. The
+     * last-seen time is visible to known users except bob and dan. */
     ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "0 2 1");
     ASSERT_KIND(fixture_block_and_deliver(r, "ann", "dan", true), DONE);

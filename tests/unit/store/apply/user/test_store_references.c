@@ -62,8 +62,9 @@ TEST(seq_reused_after_a_salvage_replaces_the_copy)
     assert_int_equal(change_count_rows_with(r, CANARY), 0);
 }
 
-/* bob joined after message 1, so his shard has received only a change to that message. A salvage then loses both the
- * message and the change. */
+/* bob joined after message 1, so his shard receives an edit or deletion of that message, but not the message itself.
+ * The chat's shard then loses both entries in a recovery from older data (a salvage), and reuses seq 1 for a new
+ * message. */
 TEST(change_lost_in_a_salvage_does_not_apply_to_the_next_message_with_that_seq)
 {
     for (unsigned deletes = 0; deletes < 2; deletes++) {
@@ -133,8 +134,8 @@ TEST(copy_goes_with_the_last_row_that_references_it)
     pair_destroy(c.p);
 }
 
-/* When the append at inbox_seq 128 arrives, each inbox trims its 127 expired rows. The rows of all inboxes reference
- * the same shared copies of the messages. */
+/* An inbox is trimmed at every 128th append, so the last append makes each inbox delete its 127 expired rows. All
+ * inboxes reference the same copy of each message. Each copy must be rewritten once, not once per inbox. */
 TEST(log_entry_that_trims_many_inboxes_writes_each_copy_once)
 {
     enum { USERS = 20, ENTRIES = 128, TEXT_BYTES = 900 };
@@ -152,7 +153,8 @@ TEST(log_entry_that_trims_many_inboxes_writes_each_copy_once)
         Mesh__Entry entry = far_text(r, seq, fixture_body(r, TEXT_BYTES));
         entry.ts_ms = 1;
         if (seq < ENTRIES) {
-            /* This extra inbox never reaches 128 and is not trimmed, so the copies stay referenced. */
+            /* This extra inbox gets only 127 entries, so it is never trimmed. Its rows keep the message copies from
+             * being deleted. */
             far_append(r, entry, user);
         }
         before = store_kv_counted(r->kv).row_bytes;
@@ -178,7 +180,7 @@ typedef struct cost {
     size_t rows, bytes;
 } cost;
 
-/* Sums the inbox rows and the copies of both shards. */
+/* Adds up the inbox rows and the message copies that the two shards store. */
 static cost stored(const cast *c)
 {
     cost sum = { 0 };

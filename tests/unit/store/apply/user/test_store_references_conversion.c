@@ -30,8 +30,9 @@ TEST(conversion_resumes_after_a_restart_and_leaves_one_copy)
     pair_destroy(c.p);
 }
 
-/* The legacy search for a deleted message follows links between inbox rows. Rows written before
- * STORE_GROUP_LEVEL_CONVERSATION have no such links, so the search misses them. */
+/* In the old inbox format, a deletion finds the message's row by following links between inbox rows. It misses rows
+ * written before STORE_GROUP_LEVEL_CONVERSATION, which have no links. Converting the inbox to the new format must apply
+ * such deletions. */
 TEST(conversion_applies_deletions_that_the_legacy_search_missed)
 {
     harness *r = fixture_ready();
@@ -47,8 +48,9 @@ TEST(conversion_applies_deletions_that_the_legacy_search_missed)
     assert_true(cast_entry_at(r, "bob", 1)->deleted);
 }
 
-/* Below feature level 6, an erasure blanks the names in the last row of the user's inbox, whichever entry that row
- * holds. The blanked row must not become the shared copy that other inboxes reference. */
+/* Below feature level 6, erasing bob blanks the names in the last row of his inbox, even other users' names. The
+ * conversion to the new format builds a shared copy of each entry from inbox rows. It must not use bob's blanked row,
+ * or cat would lose the names too. */
 TEST(conversion_does_not_spread_the_blank_row_of_an_erased_user)
 {
     harness *r = fixture_ready();
@@ -98,6 +100,7 @@ TEST(unconverted_rows_do_not_serve_outdated_text)
         }
         fixture_sleep(r, 2000);
     }
-    assert_int_equal(fixture_rows(r, "X"),
-                     2 * STORE_INBOX_SWEEP_ROWS + 2); /* no copy for the deleted message or its deletion */
+    /* The filler entries, message 1 and its edit each have a copy. The deleted message 2 and the entry that deleted it
+     * have none. */
+    assert_int_equal(fixture_rows(r, "X"), 2 * STORE_INBOX_SWEEP_ROWS + 2);
 }

@@ -34,8 +34,8 @@ TEST(name_of_an_erased_user_without_messages_leaves_the_copies)
     }
 }
 
-/* A copy of a message is deleted when its last reference is. The user's name in a deleted copy can still be in a
- * database file, so the shard must purge its files anyway. */
+/* A shard deletes its copy of a message once no inbox references the copy, but the bytes can remain in a database file.
+ * An erasure must therefore purge the files even if no current copy has the user's name. */
 TEST(erased_user_starts_a_purge_even_if_no_copy_has_the_name)
 {
     cast c = cast_new(1, 1);
@@ -97,8 +97,9 @@ TEST(erased_user_leaves_the_mentions_of_copies_for_good)
     pair_destroy(c.p);
 }
 
-/* When a chat moves away, the old shard copies the messages that its inboxes reference. It does so only at the end of
- * the move, from chat rows that still have the erased user's name. */
+/* The sender of a message is erased while the chat moves to another shard. At the end of the move, the old shard copies
+ * the messages that its inboxes reference, from chat rows that still have the sender's name. The copies must not keep
+ * that name. */
 TEST(erasure_during_a_move_of_the_chat_reaches_the_copies_left_behind)
 {
     cast c = cast_new(1, 0);

@@ -1,4 +1,5 @@
-/* Tests that old text is removed from other shards after an expiry, an upgrade and a salvage. */
+/* Tests that outdated message text is also removed from shards other than the chat's. Covers expiry, upgrades, and
+ * recovery from older data (salvage). */
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 #include "store/retention_scan.h"
@@ -104,8 +105,9 @@ TEST(changes_from_before_the_upgrade_reach_former_members)
     pair_destroy(c.p);
 }
 
-/* A salvage loses the chat's newest entries, including an edit with seq 3. Their seqs are reused, so the next edit gets
- * seq 2 or 3. That edit must still replace the lost one. */
+/* bob's shard has received an edit with seq 3. The chat's shard then loses that edit in a recovery from older data (a
+ * salvage), and reuses seq 2 or 3 for the next edit. The new edit must replace the old text on bob's shard, although
+ * its seq is not higher. */
 TEST(edit_after_a_salvage_replaces_a_lost_edit)
 {
     for (uint64_t seq = 2; seq <= 3; seq++) {

@@ -1,4 +1,5 @@
-/* Tests the copies of messages across slot moves and restores. */
+/* Tests the copies of messages that a shard keeps for its inboxes, when a slot moves to another shard or a backup is
+ * restored. */
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
@@ -62,8 +63,8 @@ TEST(entry_that_expired_before_its_chat_moved_is_not_reported_as_missing)
     pair_destroy(c.p);
 }
 
-/* A cluster with one shard does not count the references from inbox rows to messages. The inbox rows are written that
- * way, so the counts are missing when the move starts. */
+/* A cluster with one shard does not count the references from inbox rows to messages. The test writes inbox rows
+ * without such counts and then moves the chat to a second shard. */
 TEST(inbox_from_before_the_second_shard_survives_a_move_of_the_chat)
 {
     cast c = cast_new(1, 0);

@@ -1,4 +1,5 @@
-/* Tests token revocation: which attaches are rejected, also after a restart, and how many revocations are stored. */
+/* Tests token revocation: which tokens the store rejects when a device attaches, also after a restart, and how many
+ * revocations it keeps. */
 #include "store/apply/model/revoked_tokens.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
@@ -82,8 +83,9 @@ TEST(single_device_or_token_can_be_revoked)
     fixture_destroy(r);
 }
 
-/* Revokes more devices than the store has revocation rows for. All these devices stay revoked. For other devices, a
- * token issued after the oldest revocations stays valid. */
+/* Revokes more devices than the store has records for. The store replaces the oldest records with one cutoff time for
+ * all of the user's tokens. Every revoked device must stay revoked, and another device's token from after the cutoff
+ * must stay valid. */
 TEST(revocations_beyond_the_row_limit_still_apply)
 {
     enum { MORE = STORE_REVOKED_TOKENS_MAX + 8 };

@@ -123,7 +123,7 @@ TEST(cursor_from_another_era_gets_the_whole_feed)
     fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, fixture_direct(r, "ann", "bob"), 1), DONE);
     assert_int_equal(fixture_state_of_era(r, "bob", 1, 77)->n_items, 1);
-    /* A cursor beyond the head is treated like a cursor from another era. */
+    /* A cursor beyond the end of the feed is also invalid, so the store returns the whole feed. */
     assert_int_equal(fixture_state(r, "bob", 5)->n_items, 1);
     assert_int_equal(fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->state_head, 1);
     fixture_destroy(r);

@@ -118,7 +118,9 @@ TEST(dropped_totals_are_loaded_in_steps_while_chats_change)
     assert_int_equal(fixture_rows(r, "T"), 0);
     assert_true(ask(r)->loading);
     assert_int_equal(chats_read(r), store_fsm_totals_limits.load_chats);
-    deliver(r, 0, 100, 2); /* IDs sort as text, so some of these chats are already loaded and others are not */
+    /* Chats are loaded in the text order of their IDs (1, 10, 100, ...), so this changes both loaded and unloaded
+     * chats. */
+    deliver(r, 0, 100, 2);
     deliver(r, 2000, 2100, 1);
     restart(r);
     for (unsigned steps = 0; ask(r)->loading; steps++) {

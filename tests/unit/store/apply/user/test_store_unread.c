@@ -29,8 +29,8 @@ static uint64_t edit(harness *r, const char *chat, uint64_t seq, const char *men
     return seq_of(change_request(r, &change));
 }
 
-/* Checks bob's chat list, and the values that his connected client derives. `own` is the `count` field of his last
- * message. */
+/* Checks bob's unread and mention counts, both in his chat list and as his client would compute them from the chat
+ * state. `own` is the number of messages in the chat up to his own last message. */
 static void expect(harness *r, const char *chat, uint64_t own, uint64_t unread, uint32_t mentions)
 {
     const Mesh__Summary *summary = fixture_summary(r, "bob", chat);
@@ -153,10 +153,11 @@ TEST(more_deletions_than_the_row_remembers_are_all_subtracted)
     fixture_destroy(r);
 }
 
-#define SPAM 600 /* spans three leaves of the chat's index of deleted messages */
+/* The index of deleted messages has one bottom-level row per 256 messages. This many messages span three such rows. */
+#define SPAM 600
 
-/* Deletions for everyone, deletions for one user (`for_me`) and reads of part of the chat race between two shards. Some
- * of the updates between the shards arrive twice. */
+/* Mixes three actions that race between two shards: deleting for everyone, deleting for one user (`for_me`), and
+ * marking part of the chat as read. Some of the updates between the shards arrive twice. */
 TEST(a_spam_cleanup_is_exact_after_every_partial_read)
 {
     for (uint64_t seed = 1; seed <= 2; seed++) {
