@@ -34,8 +34,8 @@ struct store_slot_move {
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
     /* The next two fields apply while a slot is copied and this shard still serves it. */
-    /* the part of the slot's change journal (store/apply/slot_journal.h) that was sent to the target shard in the last
-     * request */
+    /* `sent` is the part of the slot's change journal (store/apply/slot_journal.h) that the last request carried to the
+     * target shard. */
     store_slot_journal_part sent;
     bool caught_up; /* the target shard has caught up, so the slot can be frozen */
     /* True if work may remain for a slot that has moved to this shard. There are two kinds: moving the slot's pending

@@ -19,8 +19,8 @@ MESH_MUST mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh
 
 /* Schedules a scan of the subscribers of each channel on the shard, to run when the restored cluster starts. The scan
  * resends each subscription's state to the subscriber's inbox, because a restored inbox may lack updates that the
- * channel had already sent. It also queues again the subscribers who wait to be notified of the next post. Adds the
- * changed rows to `extra`. */
+ * channel had already sent. Depending on their notification settings, it also notifies subscribers of the last post or
+ * queues them for the next one. Adds the changed rows to `extra`. */
 MESH_MUST mesh_err restore_channels_rescan(store_kv *kv, store_kv_batch *extra);
 
 #endif

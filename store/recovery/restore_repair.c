@@ -34,9 +34,9 @@ typedef struct repairer {
     /* The ID of the user whose rows the first pass is scanning. */
     mesh_buf user;
     uint64_t left; /* number of chats removed from this user's chat list */
-    /* How many of the removed chats the user had created or replied in (`answered`), and how many the user had been
-     * added to without replying (`asked`). The user's row has the same two counters (store/apply/user/blocks.h), and
-     * end_user() subtracts these numbers from them. */
+    /* How many of the removed chats the user had created, written in or accepted (`answered`), and how many were still
+     * unanswered after another user had added this user (`asked`). The user's row has the same two counters
+     * (store/apply/user/blocks.h), and end_user() subtracts these numbers from them. */
     uint32_t answered, asked;
     /* The ID of the chat whose members are being compared with their inboxes (the second pass). */
     mesh_buf chat;

@@ -236,7 +236,7 @@ static mesh_err check_inbox(checker *c, const row_key *at, const ProtobufCMessag
     return MESH_OK;
 }
 
-/* Returns true for a user who has never connected. Such a user has one row per chat but no inbox
+/* Returns true for a placeholder user, who has never connected and has one row per chat but no user row or inbox
  * (store/apply/model/placeholder_user.h). */
 static bool is_placeholder_user(checker *c, mesh_slot slot, const char *user)
 {

@@ -1,5 +1,5 @@
-/* Load shedding: a store receives three times the load that its disk can handle. It acks most of the requests that it
- * accepts promptly. Excess requests fail immediately with `busy` and are not stored. */
+/* Load shedding: a store receives three times the load that its disk can handle. Most accepted requests are acked
+ * promptly. Excess requests fail immediately with `busy` and are not stored. */
 #include "scenario.h"
 
 #define PEOPLE 30

@@ -28,7 +28,7 @@ bool sim_disk_flip(sim_disk *disk, mesh_rand *rand, bool at_open)
     for (const queued *q = disk->oldest; q != NULL; q = q->next) {
         for (size_t i = 0; i < q->count; i++) {
             if (q->undos[i].now != NULL && store_omap_compare(row_key(q->undos[i].now), node->key) == 0) {
-                return false; /* only corrupt rows that have reached the disk */
+                return false; /* the row has not reached the disk yet, so it cannot be corrupted */
             }
         }
     }

@@ -76,10 +76,11 @@ static const char *client_msg_id(const Client__Request *r)
     }
 }
 
-/* Returns the seq of the entry that the request created, or 0 if it created none. Two responses leave this open. An ack
- * with `dup` set means either that the request was a retry or that it had no effect. A rejection may be for a retry
- * whose delayed first attempt was stored. In both cases, the function looks for the request's client_msg_id among the
- * entries that the sender has received. */
+/* Returns the seq of the entry that the request created, or 0 if it created none. Two kinds of response do not show
+ * whether an entry was created:
+ * - An ack with `dup` set means either that the request was a retry or that it had no effect.
+ * - A rejection may be for a retry whose delayed first attempt was stored.
+ * In both cases, the function looks for the request's client_msg_id among the entries that the sender has received. */
 static uint64_t created_entry(const sim_op *op, const char **chat_p)
 {
     const Client__Sent *sent = sim_sent(op);
