@@ -321,8 +321,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     use.user = s->user;
     use.token = &token;
     /* The store accepts a used code again only if use.by is the same as the first time, which marks a retry. Include
-     * the device in use.by, so that a second device cannot pose as a retry. That device would get a token of its own,
-     * and the first device's logout would revoke only the first device's tokens. */
+     * the device in use.by, so that a second device cannot pose as a retry. Otherwise the second device would get a
+     * token of its own, which would stay valid after the first device logs out. */
     char request[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->client_msg_id, own->device, request);
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;

@@ -9,8 +9,8 @@
 void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const char *name)
 {
     if (ignored->count < EDGE_JSON_IGNORED_MAX) {
-        /* Replace invalid UTF-8 in the name, and then truncate the name to fit. Repair three bytes more than fit, so
-         * that a multi-byte character that crosses the limit is read whole and is not mistaken for invalid UTF-8. */
+        /* Replace invalid UTF-8 in the name, and then truncate the name to fit. Read three bytes past the limit.
+         * A multi-byte character that crosses the limit is then complete, and is not mistaken for invalid UTF-8. */
         uint8_t valid[MESH_UTF8_REPAIRED_MAX(EDGE_JSON_IGNORED_NAME + 3) + 1];
         size_t n = strnlen(name, EDGE_JSON_IGNORED_NAME + 3);
         valid[mesh_utf8_repair((const uint8_t *)name, n, n, valid)] = '\0';

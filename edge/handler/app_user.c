@@ -1,5 +1,5 @@
-/* Each API key acts as a user ID of its own. This file decides which tokens and login codes may also use that ID. It
- * serves edge/handler/hello.c, edge/api/login.c and edge/reload.c. */
+/* Each API key has a user ID that it acts as by default. This file decides which tokens and login codes may also use
+ * that ID. It serves edge/handler/hello.c, edge/api/login.c and edge/reload.c. */
 #include "edge/handler/app_user.h"
 
 #include "edge/session/core_state.h"

@@ -21,7 +21,7 @@
 
 #include "edge/session/session.h"
 
-/* Each of the next five constants is an amount of work that costs as much as sending one message. */
+/* Each of the next four constants is an amount of work that costs as much as sending one message. */
 #define EDGE_COST_BYTES 4096       /* this many request bytes, not counting the first 4096 */
 #define EDGE_COST_USERS 10         /* this many members added or removed, or users looked up */
 #define EDGE_COST_IMPORTED 10      /* this many imported messages */

@@ -104,9 +104,9 @@ static bool on_totals(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice
 void edge_unread_totals_handle(const edge_ctx *ctx, const Client__Unread *unread)
 {
     (void)unread;
-    /* Unread totals require the chat's shard to tell the user's shard which messages the user has read, which it does
-     * only if read receipts are on. Every node must also support feature level 7, which corrects unread counts. That
-     * level also adds channels, so edge_handle_channels_ready checks it. */
+    /* Unread totals require the chat's shard to tell the user's shard which messages the user has read. Below feature
+     * level 8, it does so only if read receipts are on. Every node must also support feature level 7, which corrects
+     * unread counts. That level also adds channels, so edge_handle_channels_ready checks it. */
     if (!ctx->core->receipts) {
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Unread totals require the setting edge.receipts = 1.");
     } else if (edge_handle_channels_ready(ctx)) {

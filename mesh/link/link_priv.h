@@ -115,8 +115,8 @@ struct mesh_link {
      * (mesh_conf_peers). */
     mesh_link_peer *peers;
     size_t n_nodes, n_peers;
-    /* The entries of `peers` from this index on serve additional `parley` commands that are connected at once with the
-     * same operator key. The entries between n_nodes and this index are reserved for nodes that are added later. */
+    /* Several `parley` commands may be connected at once with the same operator key. All but the first use the entries
+     * of `peers` from this index on. The entries between n_nodes and this index are reserved for nodes added later. */
     size_t first_extra;
     mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
     bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */
