@@ -207,7 +207,7 @@ size_t store_consensus_confirmed_all(const store_consensus *cons, store_confirme
 void store_consensus_learn(store_consensus *cons, uint64_t raft_id, uint64_t index);
 void store_consensus_update_confirmed(
     store_consensus *cons); /* leader only: updates the confirmed index of every member */
-/* Returns a counter that increases whenever the record of how much log each replica has stored changes. */
+/* Returns a counter that increases whenever any replica's confirmed index changes. */
 uint64_t store_consensus_confirmed_version(const store_consensus *cons);
 /* Returns true if this replica's log is missing committed entries that it is known to have stored before. It must
  * then neither vote nor acknowledge entries. */

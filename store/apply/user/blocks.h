@@ -9,7 +9,7 @@
  * The chat's shard (store/apply/chat/direct_chat.h) decides what each member receives, based on the member's row:
  * - A member of a direct chat is "away" after leaving the chat or blocking the peer. The member's span (period of
  *   membership) ends, as it does on leaving a group. Inboxes, history, unread counts and receipts therefore need no
- *   special handling. A new span starts once the member has rejoined and does not block the peer.
+ *   special handling. A new span starts once the member is in the chat and does not block the peer.
  * - The peer of an away member is not notified and still sees two members. The peer's messages are stored as usual and
  *   reach the peer's own devices.
  * - A member who has not accepted a message request receives everything, but sends no delivery or read receipts.

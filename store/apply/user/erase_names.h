@@ -30,8 +30,8 @@ void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_s
  * `entry`. */
 void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
-/* Removes the text from `entry` if the message has expired. This hides the text until a background job has removed it
- * from the stored copy. store_erase_names_hide_deleted also does this. */
+/* Removes the text from `entry` if an unfinished background job is due to remove it from the stored copy because the
+ * message has expired. store_erase_names_hide_deleted also does this. */
 void store_erase_names_hide_expired(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
 #endif

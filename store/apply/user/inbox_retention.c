@@ -79,10 +79,10 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* An inbox is trimmed only from its oldest row, so the entry's retention period must cover all earlier rows too. The
- * period's end time, `until`, is stored in the user's row. It is rounded up to the end of the day, so that not every
- * message rewrites that row. An hour is added first, because the entry's timestamp may come from a shard whose clock is
- * ahead. */
+/* An inbox is trimmed only from its oldest row, so the entry's retention period must cover all earlier rows too. A
+ * rule in the user's row applies the period to all inbox rows written before `until`. That time is rounded up to the
+ * end of the day, so that not every message rewrites the user's row. An hour is added first, because the entry's
+ * timestamp may come from a shard whose clock is ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;

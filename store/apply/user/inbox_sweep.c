@@ -1,5 +1,6 @@
 /* Runs two background tasks in bounded steps. One converts old-format inbox rows, which contain message text, to rows
- * that only reference the chat entry. The other removes the names of erased users. */
+ * that only reference the chat entry. The other removes erased users' names, expired text and the content of deleted
+ * chats from this shard's copies of chat entries. */
 #include "store/apply/user/inbox_sweep.h"
 
 #include <string.h>

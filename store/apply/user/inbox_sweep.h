@@ -3,8 +3,9 @@
  * the same work, and a restart or a new leader continues it. While work remains, the leader keeps writing log entries,
  * even if there are no requests.
  *
- * There are two kinds of work. One is the removal of erased users' names (store/apply/user/erase_names.h). The other is
- * a one-time conversion of old-format inbox rows (store/apply/user/inbox_legacy.h), in three phases:
+ * There are two kinds of work. One removes erased users' names, expired text and the content of deleted chats
+ * (store/apply/user/erase_names.h). The other is a one-time conversion of old-format inbox rows
+ * (store/apply/user/inbox_legacy.h), in three phases:
  *   1. Each old row is rewritten to reference its chat entry instead of containing it. The rows' text is merged into
  *      one copy per message. The newest version wins, which corrects any rows that an earlier edit or deletion missed.
  *   2. The old-format copies (table 'x') are deleted.
@@ -26,13 +27,13 @@
 /* Loads fsm->sweep and fsm->has_copies. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_sweep_load(store_fsm *fsm);
 
-/* Returns true if old-format inbox rows are still being converted, or if erased users' names may still have to be
- * removed (store/apply/user/erase_names.h). */
+/* Returns true if old-format inbox rows are still being converted, or if a job that removes erased, expired or deleted
+ * data (store/apply/user/erase_names.h) may be unfinished. */
 bool store_inbox_sweep_pending(const store_fsm *fsm);
 
-/* Runs one step of converting old-format inbox rows or removing erased users' names, if a step is due. Call it before
- * applying the first request of a Raft log entry, because iterators do not see the rows that the log entry writes. Sets
- * fsm->error if a row is unreadable. */
+/* Runs one step of the background work described at the top of this file, if a step is due. Call it before applying the
+ * first request of a Raft log entry, because iterators do not see the rows that the log entry writes. Sets fsm->error
+ * if a row is unreadable. */
 void store_inbox_sweep_step(store_fsm *fsm);
 
 /* Call at the end of a Raft log entry. If the cluster has just gained its second shard, restarts the scan of all inbox

@@ -12,7 +12,7 @@ typedef struct store_inbox_tail {
     uint64_t rewrites;   /* fsm->inbox_rewrites when the tail began */
     /* fsm->applied when the last row was appended; identifies the log entry that appended it */
     uint64_t applied;
-    /* The inbox_seq of the last row that was already committed when the tail's most recent Raft log entry began. */
+    /* The value of `upto` before the Raft log entry `applied` began. The rows up to this inbox_seq are committed. */
     uint64_t committed;
     /* One bit per row, indexed by inbox_seq. A bit is set if its row is a message from another user. */
     uint8_t received[STORE_INBOX_TAIL_ROWS / 8];

@@ -44,8 +44,8 @@
 #define STORE_PUSH_REFERENCED 100
 #define STORE_PUSH_CHATS 20         /* maximum chats per job; those with the newest messages are chosen */
 #define STORE_PUSH_BADGE_CHATS 1000 /* chats counted for the badge */
-/* Once the user has read everything, a silent push removes the outdated notification from a device. This is the minimum
- * interval between such pushes to one device. */
+/* Once the user has read all unmuted chats, a silent push removes the outdated notification from a device. This is the
+ * minimum interval between such pushes to one device. */
 #define STORE_PUSH_CLEAR_MS (30 * 60 * 1000)
 #define STORE_PUSH_PREVIEW 500 /* bytes of the newest message's text, if previews are enabled */
 
