@@ -259,8 +259,8 @@ size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presenc
 /* ---- timers and state changes ---- */
 
 /* Detects a stall of this router: more than PRESENCE_PAUSE_MS has passed since the previous call. Users may have
- * reconnected during the stall, and the router has not processed those sessions yet. After a stall, no user is
- * therefore marked as offline for PRESENCE_GRACE_MS. */
+ * reconnected during the stall, and the router has not processed those sessions yet. The router therefore waits
+ * PRESENCE_GRACE_MS before it marks any user as offline. */
 static void handle_stall(presence_core *core, mesh_ms now)
 {
     for (size_t i = 0; i < MESH_SLOTS && now - core->called_at > PRESENCE_PAUSE_MS; i++) {

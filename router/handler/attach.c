@@ -179,8 +179,8 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
 /* Enforces one live session per device by closing the device's sessions other than `id`. check_others has already found
  * them to be older. The router calls this function twice for each new session:
  * - Before it forwards the attach request to the store, with `attaching` true. This closes only the sessions that are
- *   still attaching, with FAULT_BUSY so that their edges retry. They get this second chance because the store may yet
- *   reject the new session, for example for a revoked token.
+ *   still attaching, with FAULT_BUSY so that their edges retry. Such a retry succeeds only if the store rejects the
+ *   new session, for example because its token was revoked.
  * - After the store has accepted the request, with `attaching` false. This closes the remaining sessions as
  *   replaced. */
 static void replace_others(const mesh_turn *turn, router_core *core, const char *user_qid, const char *device,

@@ -230,8 +230,8 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
 }
 
 /* Requests the summaries of the chats in `heads`, with one request per shard. `list` is the parent request, which
- * collects the responses and is freed once no chat is pending. That can happen inside the loop, if the last shard's
- * request fails immediately. This is safe, because the loop does not use `list` after the last request. */
+ * collects the responses and is freed once no chat is pending. Inside the loop, that can happen only if the last
+ * shard's request fails immediately. This is safe, because the loop does not use `list` after the last request. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads,
                           Mesh__ApiKey *api_key)
 {

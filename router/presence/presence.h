@@ -76,7 +76,7 @@ struct router_presence {
      * (link_generation). */
     router_subscription *templates;
     /* Per edge: the value that `templates` had when the last cleanup scan finished. No remaining subscription has an
-     * older link_generation, so this shows when the 2-bit counter is about to reuse a value too early. */
+     * older link_generation. Before the 2-bit counter wraps around to this value, another scan must finish. */
     router_subscription *swept;
     size_t sweep;                       /* position of the cleanup scan */
     bool sweeping;                      /* a cleanup scan is in progress, after an edge loss or ring change */

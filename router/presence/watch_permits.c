@@ -218,10 +218,9 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* Invalidate the user's cached permissions. This can wait until the user comes online if the user is offline and
-     * watchers only gained access, which a non-empty `permit->watchers` indicates. The outdated permissions are then
-     * too strict, so they leak nothing. Waiting saves load for a bot that writes through the HTTP API: it is never
-     * online, but may have many watchers. */
+    /* Invalidate the user's cached permissions. A non-empty `permit->watchers` means that watchers only gained access,
+     * so the outdated permissions leak nothing. In that case, if the user is offline, wait until the user comes online.
+     * Waiting saves load for a bot that writes through the HTTP API: it is never online, but may have many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {
