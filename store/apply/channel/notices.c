@@ -114,8 +114,8 @@ static void notify_or_wait(const channel *c, const char *user, Store__Subscriber
 }
 
 /* Saves the queue of subscribers to notify of the next post, along with the channel's current `notify` rule.
- * Subscribers under NOTIFY_MENTIONS are never queued. So if the rule has changed to any other value, starts a scan of
- * all subscribers to add the missing ones. */
+ * Subscribers under NOTIFY_MENTIONS are never queued. If the rule has changed to any other value, this function
+ * therefore starts a scan of all subscribers to queue the missing ones. */
 static void close_channel(const channel *c)
 {
     Store__NoticeQueueRow *queue = c->queue;

@@ -11,8 +11,8 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_STAFF_MAX 100     /* maximum owner, admins and bots per channel; all other users are subscribers */
-#define STORE_REMOVALS_MAX 1000 /* how many of its latest removals of users a channel remembers */
+#define STORE_STAFF_MAX 100     /* limit on a channel's staff (owner, admins and bots); other users are subscribers */
+#define STORE_REMOVALS_MAX 1000 /* number of recent user removals that a channel records */
 
 /* Subscribes a user who is neither a subscriber nor a current member. The existing posts count as read. `name` is the
  * user's display name, and may be empty. `by` is the user who made the request. */

@@ -198,9 +198,9 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
     queue_continuation(fsm, &marks, at);
 }
 
-/* Deletes one of the user's messages. `value` is the row that was stored to detect retries of one of the user's
- * requests, and it holds the message's seq. Messages of other senders are kept. If the user is being erased, also
- * removes the user's name from the entry. A deletion by a moderator keeps the name. */
+/* Deletes the message whose seq is in `value`, if the user sent it. `value` is the dedupe row that detects retries of
+ * one of the user's requests. If the user is being erased, also removes the user's name from the entry. A deletion by a
+ * moderator keeps the name. */
 static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, mesh_slice value, budget *left)
 {
     ProtobufCMessage *row;

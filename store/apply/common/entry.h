@@ -104,8 +104,8 @@ MESH_MUST mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, cons
 /* Returns true if the chat is in the user's chat list. A chat is listed once the inbox has received one of its entries
  * or, for a channel, an update for subscribers (Mesh__ChannelNotice). */
 bool store_entry_user_has_chat(const Store__UserChatRow *row);
-/* Returns true if this row shows that the user is a channel subscriber. A subscriber's inbox receives summaries
- * (Mesh__ChannelNotice) instead of the chat's entries, so a chat entry after the last summary means that the user is no
+/* Returns true if this row shows that the user is a channel subscriber. A subscriber's inbox receives notices
+ * (Mesh__ChannelNotice) instead of the chat's entries, so a chat entry after the last notice means that the user is no
  * longer a subscriber. */
 bool store_entry_user_is_subscriber(const Store__UserChatRow *row);
 

@@ -43,12 +43,12 @@ void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__E
 
 /* Creates a quote of the message in its current state. If `closed` is set, the quote has no text. */
 Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed);
-/* Returns the state of a message after the edit or deletion `by`. An edit entry carries the new text, so the result is
- * `*by` with its seq replaced by the message's seq. */
+/* Returns the state of a message after the edit or deletion `by`. The result is a copy of `*by` with the message's seq,
+ * so an edit must have its text filled in. */
 Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by);
 /* Returns true if editing or deleting a message affects the entry `copy`. The argument `now` is the message's new
  * state. The affected entries are the message itself, its edits and its replies. If the message's sender is being
- * erased, so is every entry that contains the sender's name. */
+ * erased, every entry that contains the sender's name is also affected. */
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now);
 /* Updates the entry `copy` after a message that it contains or quotes was edited or deleted. The argument `now` is the
  * message's new state. Afterward, `copy` points into `now` and arena. */

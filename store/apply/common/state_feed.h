@@ -13,7 +13,7 @@
  * (STORE_USER_BLOCKS_MAX) and contacts (STORE_USER_CONTACTS_EVER), so the feed needs no limit of its own.
  *
  * While a Raft log entry is applied, items change only in memory. At the end of the log entry, store_state_feed_save
- * writes the changed items. The leader then sends StateNews to the user's router. That message may be lost, so a
+ * writes each changed item once. The leader then sends StateNews to the user's router. That message may be lost, so a
  * receiver that sees a gap reads the feed to catch up. */
 #ifndef STORE_STATE_FEED_H
 #define STORE_STATE_FEED_H
