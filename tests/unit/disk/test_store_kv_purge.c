@@ -117,8 +117,8 @@ TEST(purge_removes_the_log_tail_of_a_rebuild)
 }
 
 /* A purge must erase deleted copies of chat entries in every slot. A copy is stored under its chat's slot, and trimming
- * an inbox deletes the copy without requesting a purge. Moving or expiring the inbox later does request one, but only
- * for the user's slot. */
+ * an inbox deletes the copy without requesting a purge. Moving or expiring the inbox later does request one, but that
+ * batch writes only to the user's slot. */
 TEST(purge_removes_deleted_copies_of_any_slot)
 {
     const char *path = kv_steps_dir_named("copies");

@@ -7,7 +7,7 @@
 typedef struct last { /* the client's position after its last poll */
     char session[17];
     uint64_t answer, inbox_seq;
-    uint64_t held; /* highest inbox_seq that the client has received; `inbox_seq` is the highest that it has stored */
+    uint64_t held; /* highest inbox_seq that the client has received but not stored yet, or 0 */
 } last;
 
 static void poll(world *w, uint64_t caller, const char *token, const char *frames)

@@ -311,8 +311,8 @@ static void send_forward(world *w, edge_session_id id)
               "\"forward\":{\"chat\":\"c2\",\"seq\":9}}");
 }
 
-/* Plays the store and returns the message that is being forwarded. Its attachments are an external URL and the file
- * `ref`. */
+/* Plays the store and responds with the message that is being forwarded. Its attachments are an external URL and the
+ * file `ref`. */
 static void respond_with_original(world *w, char *ref)
 {
     Mesh__Attachment file = MESH__ATTACHMENT__INIT, own = MESH__ATTACHMENT__INIT, *files[] = { &own, &file };

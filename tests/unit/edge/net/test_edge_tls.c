@@ -143,7 +143,7 @@ TEST(an_edge_that_reads_late_gets_everything)
             continue;
         }
         struct pollfd room = { .fd = f->outside, .events = POLLOUT };
-        /* the TLS thread has read some data, so there is room to send more */
+        /* the relay thread has read some data, so there is room to send more */
         if (sent < LARGE_SIZE && poll(&room, 1, was_full ? 0 : 200) == 1) {
             continue;
         }
@@ -232,7 +232,7 @@ TEST(shutdown_times_out_for_stalled_clients)
     tls_fixture *f = open_pair(0);
     uint8_t *much = make_large_buffer();
     assert_int_equal(SSL_connect(f->client), 1);
-    /* Shrink the send buffer toward the client, so that the TLS thread cannot deliver everything that the edge writes
+    /* Shrink the send buffer toward the client, so that the relay thread cannot deliver everything that the edge writes
      * next. */
     assert_int_equal(setsockopt(f->accepted, SOL_SOCKET, SO_SNDBUF, &(int){ 1 }, sizeof(int)), 0);
     assert_true(send(f->inside, much, LARGE_SIZE, MSG_NOSIGNAL) > 32768);
@@ -298,7 +298,7 @@ TEST(slow_client_can_read_the_remaining_data)
 {
     enum { FLUSH_MS = 2000 };
     const slow_fixture *f = open_slow(FLUSH_MS);
-    /* The TLS thread gives up if the client accepts no data for FLUSH_MS. The fake clock advances only after a
+    /* The relay thread gives up if the client accepts no data for FLUSH_MS. The fake clock advances only after a
      * successful read, and two reads of this size empty the socket. The clock therefore cannot reach the deadline
      * before the thread has written more. */
     uint8_t piece[4096];
@@ -319,7 +319,7 @@ TEST(slow_client_can_read_the_remaining_data)
     close(fd);
 }
 
-/* After the edge closes a connection, the TLS thread keeps the client's socket open until the client has read the
+/* After the edge closes a connection, the relay thread keeps the client's socket open until the client has read the
  * remaining data. Such sockets no longer count toward the edge's socket limit, so the thread needs a limit of its
  * own. */
 TEST(slow_closing_connections_are_limited)

@@ -207,9 +207,8 @@ TEST(attach_without_an_attempt_number_is_accepted)
     fixture_destroy(r);
 }
 
-/* A device counts its connection attempts, and initializes the counter from its clock. If the device loses the counter
- * and its clock is set back, it sends lower numbers. The store accepts those once the device has been inactive for a
- * minute. */
+/* A device numbers its connection attempts, and may derive the numbers from its clock. If it loses its state and its
+ * clock is set back, it sends lower numbers. The store accepts those once the device has been inactive for a minute. */
 TEST(lower_attempt_is_accepted_after_a_minute)
 {
     harness *r = fixture_ready();
