@@ -107,7 +107,7 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* The log can be compacted only as far as the applied rows are on disk, which can take up to a second. If the log
+    /* A log entry can be compacted only after its rows reach the disk, which can take up to a second. If the log
      * exceeds the size kept for lagging replicas, write the rows to disk now.
      *
      * This keeps the store from falling behind the other replicas' compaction. Otherwise a snapshot from this store

@@ -110,7 +110,7 @@ struct store_core {
     /* 0 until this leader writes the list of webhooks to the Raft log, then the feature level that the voters supported
      * at that time. If an upgrade raises the level, the list may have to be written again. */
     uint32_t hooks_logged;
-    /* This leader has already queued the Raft log record that all voters support STORE_GROUP_LEVEL_CONVERSATION. */
+    /* This leader has queued a Raft log entry that raises the recorded level to STORE_GROUP_LEVEL_CONVERSATION. */
     bool level_logged;
     /* The highest ring version (epoch) that this leader has queued for the Raft log. Unused on shard 0, which creates
      * the ring itself. */

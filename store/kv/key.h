@@ -31,7 +31,7 @@ void store_key_applied(store_key *key);
 void store_key_shard(store_key *key);
 void store_key_ring(store_key *key);
 void store_key_fence(store_key *key, mesh_slot slot);
-/* Builds the prefix shared by the keys of store_key_fence. In this file, a function with a plural name builds a key
+/* Builds the prefix shared by the keys of store_key_fence. In this file, most functions with a plural name build a key
  * prefix. */
 void store_key_fences(store_key *key);
 void store_key_chat(store_key *key, mesh_slot slot, const char *chat);

@@ -2,8 +2,8 @@
  * migrated to the files.
  *
  * The LevelDB row with the key \0F holds the number of the first log file. All log files are ignored until this row
- * exists, so writing the row commits the migration. After an earlier crash, the database is unchanged and the
- * migration starts over. */
+ * exists, so writing the row commits the migration. If the store crashes before that write, the database is unchanged
+ * and the migration starts over. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>

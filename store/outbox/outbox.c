@@ -65,8 +65,8 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
         return;
     }
     store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_pending);
-    /* Record since when the row's items have been waiting. Normally they start waiting now, at the timestamp of the
-     * Raft log entry. A delivery that moved here from another shard has been waiting since its message was stored. */
+    /* Record when the row's items started waiting. Normally that is the timestamp of this Raft log entry. A delivery
+     * that moved here from another shard has been waiting since its message was stored. */
     row->ts_ms = fsm->adopted_outbox_row ? store_retention_rules_stored_ms(fsm->pending[0].entry) : fsm->stamp;
     for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
         if (fsm->pending[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->pending[i].entry->chat)) {

@@ -45,10 +45,11 @@
 #define STORE_OUTBOX_PROBES 4
 #define STORE_OUTBOX_STALL_MS 1500
 /* A shorter stall timeout, used when unacknowledged deliveries to one shard may be blocking deliveries to other shards.
- * That is the case when their common router has STORE_OUTBOX_FLIGHT_MAX bytes in flight. */
+ * That is the case when their common router has STORE_OUTBOX_FLIGHT_MAX bytes in flight, and items for the other shards
+ * are waiting to be sent. */
 #define STORE_OUTBOX_STALL_FULL_MS 500
-#define STORE_RESEND_MS 1000 /* Initial response timeout of a delivery. It doubles with each retry, up to 8 seconds.   \
-                              */
+/* Initial response timeout of a delivery. It doubles with each retry, up to 8 times this value. */
+#define STORE_RESEND_MS 1000
 
 typedef struct store_outbox store_outbox;
 

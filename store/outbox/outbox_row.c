@@ -144,7 +144,7 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 /* ---- recipients ---- */
 
 /* Decides which former members must receive chat entry `seq`, because it modifies an entry that they already have.
- * Returns the seq of the oldest modified entry, such as the target of an edit:
+ * Returns the seq of the oldest modified entry, such as the target of an edit, or one of two special values:
  *   - 1 if any entry may be affected, because a user was erased, the chat was deleted or messages expired.
  *   - UINT64_MAX if no former member needs the entry. */
 static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)

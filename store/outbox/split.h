@@ -16,8 +16,8 @@ typedef struct store_share { /* the recipients on one route */
 
 typedef struct store_split store_split;
 
-/* Borrows `ring` and `eras`. Pass store_fsm.eras, which holds an era for each slot. An era is a random ID within which
- * inbox positions are valid. 0 means that the slot uses the shard's era. */
+/* Borrows `ring` and `eras`. Pass store_fsm.eras, which holds an era for each slot. An era is a random history ID, and
+ * an inbox position is valid only within its era. 0 means that the slot uses the shard's era. */
 store_split *store_split_new(const mesh_ring *ring, const uint64_t *eras);
 void store_split_destroy(store_split **split_p);
 

@@ -33,8 +33,8 @@ typedef struct push_user {
      * active sessions. Only in PUSH_WAITS. */
     bool unasked;
     /* The user is in at most one list at a time. In PUSH_WAITS that is `asks`, if `unasked` is set. In PUSH_READY it is
-     * `ready`, `alone` or `to_suspend`, depending on `crashes`. In PUSH_OUT it is the push node's list of jobs,
-     * `out`. */
+     * `ready`, `alone` or `to_suspend`, depending on `crashes`. In PUSH_OUT it is the push node's list of jobs, `out`.
+     * In PUSH_LOGGED it is `idle`, if the user needed no notification. */
     TAILQ_ENTRY(push_user) link;
     char id[];
 } push_user;
