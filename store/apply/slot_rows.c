@@ -191,8 +191,8 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
         err = mesh_wire_unpack(&store__outbox_row__descriptor, store_kv_iter_value(it), fsm->arena, &message);
         const Store__OutboxRow *row = (const Store__OutboxRow *)message;
         for (size_t i = 0; err == MESH_OK && i < row->n_items; i++) {
-            /* Only chat entries move with the slot. An item with `marks` set is an update for another shard, such as a
-             * read receipt. This shard can still send that update after the move, so the item stays here. */
+            /* Only chat entries move with the slot. An item with `marks` set holds notices, such as read receipts.
+             * Any shard can send those, so the item stays in this shard's outbox. */
             if (row->items[i]->marks.len == 0) {
                 collect(c, row->items[i]->chat, row->items[i]->seq);
             }

@@ -16,8 +16,8 @@
  * FAULT_TOO_MANY_CHATS. Below feature level STORE_GROUP_LEVEL_CONVERSATION, all of the user's chats count toward this
  * limit. */
 #define STORE_USER_CHATS_MAX 10000
-/* Maximum unanswered chats per user. A chat is unanswered if another user added this user, who has not yet written in
- * it, accepted it or left it. Adding the user to another chat fails with FAULT_TOO_MANY_CHATS. */
+/* Maximum unanswered chats per user. A chat that someone else added the user to is unanswered until the user writes in
+ * it, accepts it or leaves it. At the limit, adding the user to a chat fails with FAULT_TOO_MANY_CHATS. */
 #define STORE_USER_ASKED_MAX 5000
 /* A user with this many unanswered chats cannot be added to more groups. The limit is lower than STORE_USER_ASKED_MAX
  * so that group invitations cannot crowd out direct messages. */
@@ -142,7 +142,7 @@ typedef struct store_user {
     uint64_t push_log_head;        /* number of the last line in the notification log */
     store_recent *recent;          /* chats, newest first; NULL if not loaded */
     uint64_t state_head;           /* state_seq of the last change in the state feed */
-    struct store_state *state;     /* The state feed items loaded while applying the current Raft log entry, or NULL. */
+    struct store_state *state;     /* state feed items loaded by the current Raft log entry, or NULL */
     struct store_inbox_tail *tail; /* summary of the newest inbox rows (store/apply/user/inbox_tail.h), or NULL */
     /* Index of the last Raft log entry that wrote one of this user's per-chat rows or scanned them to build the unread
      * totals. The same log entry must not scan them afterwards, because an iterator would not see its writes. */

@@ -3,8 +3,9 @@
  *
  * Here a change is an entry with kind >= ENTRY_EDITED, such as an edit or a reaction. A message is any other entry.
  * The row of each change records the seq of the last message before it (Entry.plain). Finding the previous message
- * therefore takes one read. The next message is found by binary search: each probe checks whether the previous message
- * is at or after the starting seq. No index is needed, and every stored chat can be searched. */
+ * therefore takes one read. Entry.plain never decreases along the log, so a binary search finds the next message: each
+ * probe checks whether its previous message is at or after the starting seq. No index is needed, and every stored chat
+ * can be searched. */
 #ifndef STORE_MESSAGE_FINDER_H
 #define STORE_MESSAGE_FINDER_H
 

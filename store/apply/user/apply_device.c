@@ -133,7 +133,7 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
     return device;
 }
 
-/* Reports the entries that an attaching device already has as delivered. `had` is the highest inbox cursor of the
+/* Sends delivery receipts for the entries that an attaching device has. `had` is the highest inbox cursor of the
  * user's devices until now, and `has` is this device's new cursor. `resync` means that the device could not resume from
  * its cursor. It then loads the chat list instead of inbox entries, so the delivery receipts come from a scan of the
  * user's chats. */

@@ -219,9 +219,9 @@ void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, 
     if (notice->own) {
         answer(fsm, user, chat, position, STORE_STANDING_ANSWERED);
     } else if (joins) {
-        /* Another user has added this user to the channel. That user counts as a stranger unless this user has written
-         * in or accepted their direct chat, adder_chat. Only the notice about the addition sets adder_chat. If a later
-         * notice overtakes that one, adder_chat is empty, which also counts as a stranger. */
+        /* Another user has added `user` to the channel. adder_chat is the direct chat of the two, which shows whether
+         * the adder is a stranger (is_stranger). Only the notice about the addition sets adder_chat. If a later notice
+         * overtakes that one, adder_chat is empty, and the adder counts as a stranger. */
         ask(fsm, user, chat, notice->adder_chat, notice->assigned, position);
     }
     if (joins) {
