@@ -148,8 +148,7 @@ size_t router_channel_follow_edges(const router_core *core, const char *chat, me
 
 void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent)
 {
-    /* Look up every chat, even if sent->channel is false. That flag is false for the entry that converts a channel to a
-     * group, but the edges that follow the channel must still learn of this entry. */
+    /* The table holds only channels that an edge follows, so there is no need to check sent->channel. */
     router_follows *all = core->follows;
     followed *channel = all->n_followers > 0 ? mesh_table_get(all->channels, mesh_table_str(sent->chat)) : NULL;
     if (channel == NULL || sent->seq == channel->head) {

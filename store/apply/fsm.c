@@ -84,8 +84,7 @@ static void write_applied_row(store_fsm *fsm)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
-/* Sets the `channel` flag in the ack of a write to a channel. The flag tells the router to announce the channel's new
- * last entry. */
+/* Sets the `channel` flag in the ack of a write to a channel (Sent.channel in proto/mesh.proto). */
 static void mark_channel(store_fsm *fsm, Mesh__Msg *answer)
 {
     store_chat *chat;

@@ -176,7 +176,6 @@ void store_apply_chat_convert(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     }
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = chat->member_count;
-    /* The flag asks the router to announce this entry to the channel's viewers, so set it even if the chat has just
-     * become a group. The current router announces the entry whether or not the flag is set. */
+    /* The chat was a channel before this entry or is one after it. */
     answer->sent->channel = true;
 }

@@ -133,8 +133,6 @@ void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     queue_step(fsm, chat, store_key_slice(&first));
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = (uint32_t)entry->n_users;
-    /* The flag asks the router to announce this entry, so that the channel's viewers learn of the deletion. The current
-     * router does that whether or not the flag is set. */
     answer->sent->channel = channel;
 }
 
