@@ -11,9 +11,14 @@
 
 #include "mesh/alloc.h"
 #include "mesh/file.h"
+#include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_move.h"
 #include "store/kv/kv_rows.h"
+
+/* Limit of the incoming database's write buffer. When that database replaces the live one, the event loop blocks while
+ * LevelDB replays up to one buffer of rows. A long block would make other nodes disconnect from this store. */
+#define INCOMING_BUFFER_MAX (64u * 1024 * 1024)
 
 struct store_kv_incoming {
     char *path; /* directory of the live database */
@@ -81,7 +86,9 @@ mesh_err store_kv_incoming_open(const char *path, const store_kv_options *option
     store_kv_incoming *in = mesh_alloc(sizeof *in);
     in->path = mesh_strdup(path);
     in->group = leveldb_writebatch_create();
-    mesh_err err = store_kv_database_open(&in->base, beside, options, why, why_size);
+    store_kv_options limited = *options;
+    limited.write_buffer = mesh_min(options->write_buffer, INCOMING_BUFFER_MAX);
+    mesh_err err = store_kv_database_open(&in->base, beside, &limited, why, why_size);
     if (err == MESH_OK) {
         err = load(in);
         snprintf(why, why_size, "%s cannot be read", beside);

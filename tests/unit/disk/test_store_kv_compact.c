@@ -1,6 +1,7 @@
 /* Tests when LevelDB compacts its SSTables, and how large the resulting tables are. */
 #include "mesh/rand.h"
 #include "store/kv/kv_leveldb.h"
+#include "store/kv/kv_rows.h"
 #include "tests/fixtures/disk/kv_steps.h"
 #include "tests/fixtures/shell.h"
 
@@ -69,6 +70,27 @@ TEST(new_tables_wait_at_level_0_to_be_merged_together)
     assert_string_equal(tables, "3");
     leveldb_free(tables);
     store_kv_close(&kv);
+}
+
+TEST(an_incoming_database_leaves_about_64_mib_to_replay_at_most)
+{
+    static uint8_t value[1u << 20];
+    char why[256], key[16];
+    store_kv_incoming *in = NULL;
+    const char *path = kv_steps_dir_named("incoming");
+    store_kv_options options = kv_steps_options;
+    options.write_buffer = 256u << 20;
+    assert_int_equal(store_kv_incoming_open(path, &options, &in, why, sizeof why), MESH_OK);
+    for (unsigned n = 0; n < 72; n++) {
+        mesh_buf rows = { 0 };
+        mesh_slice name = { (const uint8_t *)key, (size_t)snprintf(key, sizeof key, "X%02u", n) };
+        store_kv_rows_put(&rows, name, (mesh_slice){ value, sizeof value });
+        assert_int_equal(store_kv_incoming_put(in, mesh_buf_slice(&rows), name), MESH_OK);
+        mesh_buf_fini(&rows);
+    }
+    store_kv_incoming_close(&in);
+    shell("test $(find %s -name '*.log' | wc -l) -gt 0", path);
+    shell("test $(find %s -name '*.log' -size +66M | wc -l) = 0", path);
 }
 
 int main(void)
