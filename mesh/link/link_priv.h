@@ -115,8 +115,8 @@ struct mesh_link {
      * (mesh_conf_peers). */
     mesh_link_peer *peers;
     size_t n_nodes, n_peers;
-    /* Several `parley` commands may be connected at once with the same operator key. All but the first use the entries
-     * of `peers` from this index on. The entries between n_nodes and this index are reserved for nodes added later. */
+    /* Index of the first extra entry in `peers`. If several `parley` commands connect with the same operator key, each
+     * additional command gets an extra entry. The entries from n_nodes up to first_extra are for nodes added later. */
     size_t first_extra;
     mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
     bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */

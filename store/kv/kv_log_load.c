@@ -64,8 +64,8 @@ static size_t valid_frame_after(const loader *l)
     return 0;
 }
 
-/* Returns true if the file ends inside the frame at l->end. A frame that is complete except for a corrupt size field
- * does not count as truncated. */
+/* Returns true if the next frame, which starts at offset l->end, is truncated. A corrupt size field can make a complete
+ * frame look truncated. In that case the result is false. */
 static bool is_cut(const loader *l)
 {
     size_t left = l->file.size - l->end;

@@ -51,8 +51,8 @@ TEST(stored_totals_survive_failover_and_slot_move_and_follow_a_restore)
     WITHIN(s, 20000, sim_shard(s, "default/bob") != home && !sim_moving(s));
     check_stored_total(s, bob, 69);
 
-    /* Create a backup in which bob's shard is copied later than the other shard. In the backup, bob's shard then has
-     * messages that are missing from the chats on the other shard. */
+    /* Create a backup in which bob's shard is copied later than the other shard. In this backup, bob's inbox
+     * contains messages that the chats on the other shard do not have yet. */
     assert_true(sim_backup_make(s));
     uint64_t kept = 0, era = bob->era;
     for (size_t i = 1; i <= 20; i++) {

@@ -43,9 +43,9 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
         const store_state_item *item = store_state_feed_chat(fsm, user, marks->to);
         marks->read_seq = item != NULL && item->row.chat->read_seq < position->last_seq ? position->last_seq : 0;
         if (position->news_seq > 0 && position->news_seq >= position->last_seq) {
-            /* The user subscribes to this channel, which may have posts after news_seq that it has not reported to this
-             * shard. Also send the current time. If the channel's latest post is no newer than that time, the whole
-             * channel is marked as read. Otherwise it is marked as read only up to news_seq. */
+            /* This chat is a channel. The user's shard knows its posts only up to news_seq, so send both news_seq and
+             * the current time to the channel's shard. That shard marks the whole channel as read if no post is newer
+             * than this time. Otherwise it marks the posts up to news_seq. */
             marks->read_seq = position->news_seq;
             marks->read_ms = fsm->stamp;
         }
