@@ -104,7 +104,7 @@ mesh_fault store_validate_content_send_more(const Mesh__Msg *msg)
 mesh_fault store_validate_content_send_judged(const Mesh__Msg *msg)
 {
     /* send_judged carries a request that moderation has rewritten or refused. A forwarded message cannot be rewritten,
-     * because its text comes from the original message. A forward is therefore valid here only if it was refused. */
+     * because its text comes from the original message. This check therefore rejects a rewritten forward. */
     return msg->send->past_ms == 0 && (msg->send->refused || msg->send->forwarded == NULL) ? send_content(msg->send)
                                                                                            : FAULT_INVALID;
 }

@@ -245,7 +245,7 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
         marks.others_read_seq = read != NONE ? read : 0;
     }
     /* The new member may have been a subscriber of this channel until now, with an unread count that still includes
-     * deleted or expired posts. Add the data that corrects this count to `marks`. */
+     * deleted or expired posts. The user's shard needs the number of those posts, so include it in `marks`. */
     store_deleted_index_attach_removed(fsm, chat, &marks);
     if (marks.read_count > 0 || marks.recount_seq > 0 || member->n_spans > 1) {
         store_notice_send(fsm, &marks);

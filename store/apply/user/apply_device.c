@@ -133,8 +133,8 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
     return device;
 }
 
-/* Sends delivery receipts for the entries that an attaching device has. `had` is the highest inbox cursor of the
- * user's devices until now, and `has` is this device's new cursor. `resync` means that the device could not resume from
+/* Sends delivery receipts when a device attaches. `has` is this device's inbox cursor. `had` is the highest cursor that
+ * any of the user's devices had before. `resync` means that the device could not resume from
  * its cursor. It then loads the chat list instead of inbox entries, so the delivery receipts come from a scan of the
  * user's chats. */
 static void send_delivery_receipts(store_fsm *fsm, store_user *user, uint64_t had, uint64_t has, bool resync)

@@ -10,9 +10,9 @@
  * The user's row for the chat lists the deleted unread messages, so that they are not counted again when the read
  * position passes them. This list can be incomplete: its length is limited, and a channel does not send deletions to
  * its subscribers' inboxes. `seen` may then be too low, so the user's shard asks the chat's shard to count the deleted
- * messages (store/apply/common/deleted_index.h). The result, a recount, can be outdated when it arrives. It must be for
- * the current read position, and include every deletion that the row has counted. Otherwise the user's shard asks
- * again.
+ * messages (store/apply/common/deleted_index.h). The result, a recount, can be outdated when it arrives. The user's
+ * shard accepts a recount only if it is for the current read position, and includes every deletion that the row knows
+ * of. Otherwise the shard asks again.
  *
  * In all functions, `state` is the chat's item in the state feed, or NULL if there is none. */
 #ifndef STORE_UNREAD_H

@@ -164,7 +164,7 @@ TEST(ring_round_trips_through_a_message)
     mesh_conf_destroy(&conf);
 }
 
-/* Individual slots can be assigned to another shard, and the map is preserved in the ring message. */
+/* Individual slots can be assigned to another shard, and the assignments survive when the ring is serialized. */
 TEST(map_assigns_slots_to_shards)
 {
     mesh_conf *conf = conf_new(false);
