@@ -167,7 +167,7 @@ const mesh_setting mesh_conf_settings[] = {
     PATH("store.path", "",
          "Directory in which each store keeps its database, in a subdirectory named after the node. Empty uses the "
          "data directory."),
-    INT("store.write_buffer_mib", "256", 1, 4096,
+    INT("store.write_buffer_mib", "64", 1, 4096,
         "Size of the LevelDB write buffer, in MiB. A larger buffer reduces the compaction work of a large store, but "
         "uses more memory and lengthens a restart."),
     INT("store.block_cache_mib", "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),

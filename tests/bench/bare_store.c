@@ -297,7 +297,7 @@ static leveldb_t *open_database(const char *path)
     leveldb_options_t *options = leveldb_options_create(); /* same options as store/kv/kv.c */
     leveldb_options_set_create_if_missing(options, 1);
     leveldb_options_set_paranoid_checks(options, 1);
-    leveldb_options_set_write_buffer_size(options, 256u << 20);
+    leveldb_options_set_write_buffer_size(options, 64u << 20);
     leveldb_options_set_max_open_files(options, 1000);
     leveldb_options_set_cache(options, leveldb_cache_create_lru(128u << 20));
     leveldb_options_set_filter_policy(options, leveldb_filterpolicy_create_bloom(10));

@@ -30,7 +30,7 @@ TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
     store_kv *kv = NULL;
     const char *path = kv_steps_dir_named("table_size");
     store_kv_options options = kv_steps_options;
-    options.write_buffer = 256u << 20;
+    options.write_buffer = 64u << 20;
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_OK);
     fill(kv, 1, 36, 1u << 20);
     store_kv_compact_range(kv, PREFIX('X'), PREFIX('Y'));
