@@ -404,7 +404,8 @@ export declare class Client {
   live(): Promise<void>;
   /**
    * Closes the connection once all pending mutations are sent, 5 s have passed, or the server proves unreachable.
-   * Unsent mutations stay on the device. A running async `message` listener can finish, but receives no more messages.
+   * Unsent mutations stay on the device. A running async `message` listener gets up to 500 ms to finish, and receives
+   * no more messages.
    */
   close(): Promise<void>;
   /** Deletes all local data, including unsent mutations, and closes the client. */
