@@ -83,7 +83,8 @@ TEST(an_incoming_database_leaves_about_64_mib_to_replay_at_most)
     assert_int_equal(store_kv_incoming_open(path, &options, &in, why, sizeof why), MESH_OK);
     for (unsigned n = 0; n < 72; n++) {
         mesh_buf rows = { 0 };
-        mesh_slice name = { (const uint8_t *)key, (size_t)snprintf(key, sizeof key, "X%02u", n) };
+        int size = snprintf(key, sizeof key, "X%02u", n);
+        mesh_slice name = { (const uint8_t *)key, (size_t)size };
         store_kv_rows_put(&rows, name, (mesh_slice){ value, sizeof value });
         assert_int_equal(store_kv_incoming_put(in, mesh_buf_slice(&rows), name), MESH_OK);
         mesh_buf_fini(&rows);
