@@ -14,6 +14,7 @@ run_packages=(
     libwebsockets-dev libwebsockets-evlib-uv  # WebSocket
     libuv1-dev                                # event loop
     libleveldb-dev                            # storage
+    libisal-dev                               # checksums of stored data
     libraft-dev                               # consensus
     libprotobuf-c-dev protobuf-c-compiler     # wire format
     libjansson-dev                            # JSON parsing

@@ -19,36 +19,31 @@
 #define HEADER 7u /* size of a record header: masked CRC-32C (u32le), length (u16le), type (u8) */
 enum { ZERO, FULL, FIRST, MIDDLE, LAST };
 
-typedef struct scanner {
-    mesh_buf file;
-    store_kv_crc crc;
-} scanner;
-
 static size_t block_end(size_t at, size_t size)
 {
     return mesh_min((at / BLOCK + 1) * BLOCK, size);
 }
 
 /* Returns true if the `length` bytes after the header at `at` match the header's checksum. */
-static bool has_checksum(const scanner *s, size_t at, size_t length)
+static bool has_checksum(mesh_slice file, size_t at, size_t length)
 {
-    uint32_t masked = mesh_get_u32le(s->file.data + at) - 0xa282ead8u;
-    return store_kv_crc_of(&s->crc, 0, s->file.data + at + 6, length + 1) == ((masked >> 17) | (masked << 15));
+    uint32_t masked = mesh_get_u32le(file.data + at) - 0xa282ead8u;
+    return store_kv_crc_of(0, file.data + at + 6, length + 1) == ((masked >> 17) | (masked << 15));
 }
 
 /* Returns true if the bytes from `at` to the end of the file match the checksum in the record's header, ignoring the
  * header's length field. If so, the record is complete and only its length field is damaged, which a crash cannot
  * cause. */
-static bool is_whole(const scanner *s, size_t at)
+static bool is_whole(mesh_slice file, size_t at)
 {
-    return has_checksum(s, at, s->file.size - at - HEADER);
+    return has_checksum(file, at, file.size - at - HEADER);
 }
 
 /* Returns why the physical record at `at` is invalid, or NULL if it is valid. */
-static const char *check_record(const scanner *s, size_t at, size_t *length_p, unsigned *type_p)
+static const char *check_record(mesh_slice file, size_t at, size_t *length_p, unsigned *type_p)
 {
-    const uint8_t *p = s->file.data + at;
-    size_t room = block_end(at, s->file.size) - at;
+    const uint8_t *p = file.data + at;
+    size_t room = block_end(at, file.size) - at;
     if (room < HEADER) {
         return "truncated record header";
     }
@@ -60,46 +55,46 @@ static const char *check_record(const scanner *s, size_t at, size_t *length_p, u
         return NULL; /* LevelDB treats this as preallocated space and skips the rest of the block */
     }
     if (HEADER + length > room) {
-        bool last = block_end(at, s->file.size) == s->file.size;
-        return last && !is_whole(s, at) ? "truncated record" : "invalid record length";
+        bool last = block_end(at, file.size) == file.size;
+        return last && !is_whole(file, at) ? "truncated record" : "invalid record length";
     }
     if (type > LAST || type == ZERO) {
         return "unknown record type";
     }
-    return has_checksum(s, at, length) ? NULL : "record checksum mismatch";
+    return has_checksum(file, at, length) ? NULL : "record checksum mismatch";
 }
 
 /* Returns true if the file ends inside the record at `at` and the file's last block is shorter than BLOCK. LevelDB
  * treats an incomplete record as a normal end of file only in such a short block. */
-static bool is_cut(const scanner *s, size_t at, size_t length)
+static bool is_cut(mesh_slice file, size_t at, size_t length)
 {
-    size_t end = block_end(at, s->file.size);
-    return end == s->file.size && end % BLOCK != 0 && HEADER + length > end - at &&
-           (end - at < HEADER || !is_whole(s, at));
+    size_t end = block_end(at, file.size);
+    return end == file.size && end % BLOCK != 0 && HEADER + length > end - at &&
+           (end - at < HEADER || !is_whole(file, at));
 }
 
 /* Returns true if a valid logical record starts at `at`. The caller looks for one after a bad record, to distinguish
  * corruption from a torn write. Every write is synced before the next one starts, so a later valid record proves that
  * the bad record was once durable. Middle and last fragments do not count, because they may belong to the same torn
  * write as the bad record. */
-static bool begins_record(const scanner *s, size_t at)
+static bool begins_record(mesh_slice file, size_t at)
 {
     size_t length;
-    unsigned type = at + HEADER <= s->file.size ? s->file.data[at + 6] : ZERO;
-    return (type == FULL || type == FIRST) && check_record(s, at, &length, &type) == NULL;
+    unsigned type = at + HEADER <= file.size ? file.data[at + 6] : ZERO;
+    return (type == FULL || type == FIRST) && check_record(file, at, &length, &type) == NULL;
 }
 
 /* Returns true if a valid record starts anywhere after `at`. Block boundaries are the most likely positions and are
  * tried first. */
-static bool valid_record_after(const scanner *s, size_t at)
+static bool valid_record_after(mesh_slice file, size_t at)
 {
-    for (size_t b = (at / BLOCK + 1) * BLOCK; b < s->file.size; b += BLOCK) {
-        if (begins_record(s, b)) {
+    for (size_t b = (at / BLOCK + 1) * BLOCK; b < file.size; b += BLOCK) {
+        if (begins_record(file, b)) {
             return true;
         }
     }
-    for (size_t b = at + 1; b + HEADER <= s->file.size; b++) {
-        if (begins_record(s, b)) {
+    for (size_t b = at + 1; b + HEADER <= file.size; b++) {
+        if (begins_record(file, b)) {
             return true;
         }
     }
@@ -110,13 +105,13 @@ typedef void record_fn(void *arg, mesh_slice record);
 
 /* Reassembles fragments into logical records, as LevelDB does, and stops at the first bad one. Passes each complete
  * record to `each` unless that is NULL. */
-static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void *arg)
+static void walk(mesh_slice file, store_kv_files_found *found, record_fn *each, void *arg)
 {
     mesh_buf whole = { 0 };
     bool open = false; /* inside a fragmented record */
     size_t begun = 0;
     size_t at = 0;
-    size_t size = s->file.size;
+    size_t size = file.size;
     *found = (store_kv_files_found){ .size = size };
     while (at < size && !found->bad) {
         if ((at / BLOCK + 1) * BLOCK - at < HEADER) {
@@ -125,7 +120,7 @@ static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void 
         }
         size_t length = 0;
         unsigned type = ZERO;
-        const char *reason = check_record(s, at, &length, &type);
+        const char *reason = check_record(file, at, &length, &type);
         if (reason == NULL && open != (type == MIDDLE || type == LAST)) {
             reason = open ? "record without its last fragment" : "record without its first fragment";
             reason = open || type != ZERO ? reason : NULL;
@@ -134,8 +129,8 @@ static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void 
             found->bad = true;
             found->bad_offset = at;
             found->reason = reason;
-            found->cut = is_cut(s, at, length);
-            found->valid_after = begins_record(s, at) || valid_record_after(s, at);
+            found->cut = is_cut(file, at, length);
+            found->valid_after = begins_record(file, at) || valid_record_after(file, at);
             break;
         }
         if (type == ZERO) {
@@ -146,7 +141,7 @@ static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void 
             begun = at;
             mesh_buf_clear(&whole);
         }
-        mesh_buf_put(&whole, s->file.data + at + HEADER, length);
+        mesh_buf_put(&whole, file.data + at + HEADER, length);
         at += HEADER + length;
         open = type == FIRST || type == MIDDLE;
         if (!open) {
@@ -168,16 +163,12 @@ static void walk(scanner *s, store_kv_files_found *found, record_fn *each, void 
 
 static mesh_err scan(const char *file, store_kv_files_found *found, record_fn *each, void *arg)
 {
-    scanner *s = calloc(1, sizeof *s);
-    mesh_err err = s == NULL ? MESH_IO : mesh_file_read(file, SIZE_MAX, &s->file);
+    mesh_buf bytes = { 0 };
+    mesh_err err = mesh_file_read(file, SIZE_MAX, &bytes);
     if (err == MESH_OK) {
-        store_kv_crc_init(&s->crc);
-        walk(s, found, each, arg);
+        walk(mesh_buf_slice(&bytes), found, each, arg);
     }
-    if (s != NULL) {
-        mesh_buf_fini(&s->file);
-    }
-    free(s);
+    mesh_buf_fini(&bytes);
     return err;
 }
 

@@ -16,7 +16,6 @@
 
 struct kv_log {
     char *dir;
-    store_kv_crc crc;
     uint64_t number;  /* number of the open file, or of the next file if none is open */
     int fd;           /* -1 if the file is not open yet */
     size_t end;       /* append offset in the file */
@@ -52,38 +51,38 @@ static uint64_t get_u64le(const uint8_t *from)
 
 /* Computes one checksum over the frame header and all entry headers. Payloads are not included, because each entry
  * header has its payload's checksum. Returns false if the entries overrun the frame. */
-static bool header_checksum(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head, uint32_t *sum)
+static bool header_checksum(const uint8_t *frame, const kv_log_head *head, uint32_t *sum)
 {
-    *sum = store_kv_crc_of(crc, 0, frame + 4, KV_LOG_HEAD - 4);
+    *sum = store_kv_crc_of(0, frame + 4, KV_LOG_HEAD - 4);
     size_t at = KV_LOG_HEAD;
     for (uint32_t i = 0; i < head->count; i++) {
         if (head->size - at < KV_LOG_ENTRY_HEAD || mesh_get_u32le(frame + at) > head->size - at - KV_LOG_ENTRY_HEAD) {
             return false;
         }
-        *sum = store_kv_crc_of(crc, *sum, frame + at, KV_LOG_ENTRY_HEAD);
+        *sum = store_kv_crc_of(*sum, frame + at, KV_LOG_ENTRY_HEAD);
         at += KV_LOG_ENTRY_HEAD + mesh_get_u32le(frame + at);
     }
     return true;
 }
 
-void kv_log_frame_write(const store_kv_crc *crc, uint8_t *frame, const kv_log_head *head)
+void kv_log_frame_write(uint8_t *frame, const kv_log_head *head)
 {
     uint32_t sum = 0;
     mesh_put_u32le(frame + 4, head->size);
     put_u64le(frame + 8, head->number);
     put_u64le(frame + 16, head->index);
     mesh_put_u32le(frame + 24, head->count);
-    (void)header_checksum(crc, frame, head, &sum);
+    (void)header_checksum(frame, head, &sum);
     mesh_put_u32le(frame, sum);
 }
 
 /* Returns true if every payload matches its checksum and valid padding follows the last one. */
-static bool payloads_valid(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head)
+static bool payloads_valid(const uint8_t *frame, const kv_log_head *head)
 {
     size_t at = KV_LOG_HEAD;
     for (uint32_t i = 0; i < head->count; i++) {
         uint32_t size = mesh_get_u32le(frame + at);
-        if (store_kv_crc_of(crc, 0, frame + at + KV_LOG_ENTRY_HEAD, size) != mesh_get_u32le(frame + at + 4)) {
+        if (store_kv_crc_of(0, frame + at + KV_LOG_ENTRY_HEAD, size) != mesh_get_u32le(frame + at + 4)) {
             return false;
         }
         at += KV_LOG_ENTRY_HEAD + size;
@@ -95,7 +94,7 @@ static bool payloads_valid(const store_kv_crc *crc, const uint8_t *frame, const 
     return at == head->size && at > end;
 }
 
-bool kv_log_frame_read(const store_kv_crc *crc, uint64_t number, mesh_slice bytes, kv_log_head *head)
+bool kv_log_frame_read(uint64_t number, mesh_slice bytes, kv_log_head *head)
 {
     uint32_t sum;
     if (bytes.size < KV_LOG_HEAD || get_u64le(bytes.data + 8) != number) {
@@ -109,7 +108,7 @@ bool kv_log_frame_read(const store_kv_crc *crc, uint64_t number, mesh_slice byte
         .count = mesh_get_u32le(bytes.data + 24),
     };
     return head->size >= KV_LOG_HEAD && head->size <= bytes.size && head->size % 8 == 0 && head->index > 0 &&
-           header_checksum(crc, bytes.data, head, &sum) && sum == head->crc && payloads_valid(crc, bytes.data, head);
+           header_checksum(bytes.data, head, &sum) && sum == head->crc && payloads_valid(bytes.data, head);
 }
 
 /* ---- files ---- */
@@ -187,7 +186,7 @@ mesh_err kv_log_sync(kv_log *log)
     size_t pad = 8 - log->frame.size % 8;
     memset(mesh_buf_grow(&log->frame, pad), KV_LOG_END, pad);
     log->head.size = (uint32_t)log->frame.size;
-    kv_log_frame_write(&log->crc, log->frame.data, &log->head);
+    kv_log_frame_write(log->frame.data, &log->head);
     size_t before = log->end;
     mesh_err err = write_frame(log);
     if (err == MESH_NO_SPACE) {
@@ -225,7 +224,7 @@ mesh_err kv_log_put(kv_log *log, uint64_t index, mesh_slice bytes, kv_log_place 
                              .size = (uint32_t)bytes.size };
     uint8_t *head = mesh_buf_grow(&log->frame, KV_LOG_ENTRY_HEAD);
     mesh_put_u32le(head, (uint32_t)bytes.size);
-    mesh_put_u32le(head + 4, store_kv_crc_of(&log->crc, 0, bytes.data, bytes.size));
+    mesh_put_u32le(head + 4, store_kv_crc_of(0, bytes.data, bytes.size));
     mesh_buf_put(&log->frame, bytes.data, bytes.size);
     log->head.count++;
     return MESH_OK;
@@ -303,8 +302,7 @@ mesh_err kv_log_open(const kv_log_source *source, kv_log **log_p, kv_log_places 
     log->dir = mesh_strdup(source->dir);
     log->fd = -1;
     log->number = source->first > 0 ? source->first : 1;
-    store_kv_crc_init(&log->crc);
-    mesh_err err = source->first > 0 ? kv_log_load(source, &log->crc, places, &end, why, why_size) : MESH_OK;
+    mesh_err err = source->first > 0 ? kv_log_load(source, places, &end, why, why_size) : MESH_OK;
     if (err == MESH_OK && end.lost[0] != '\0') {
         snprintf(why, why_size, "%s", end.lost);
         err = source->lost_tail(source->arg, end.lost);

@@ -17,7 +17,6 @@
 
 struct kv_log_places {
     char *dir;
-    store_kv_crc crc;
     kv_log_place *items; /* position of each entry: entry `first` + i is at items[gone + i] */
     uint64_t first;
     size_t gone, n, cap;
@@ -31,7 +30,6 @@ kv_log_places *kv_log_places_new(const char *dir)
     places->dir = mesh_strdup(dir);
     places->first = 1;
     places->fd = -1;
-    store_kv_crc_init(&places->crc);
     return places;
 }
 
@@ -178,8 +176,8 @@ static mesh_err read_entry(kv_log_places *places, const kv_log_place *place, uin
         !read_at(places->fd, bytes, place->size, (off_t)place->at + KV_LOG_ENTRY_HEAD)) {
         return cannot_read(path);
     }
-    bool good = mesh_get_u32le(head) == place->size &&
-                store_kv_crc_of(&places->crc, 0, bytes, place->size) == mesh_get_u32le(head + 4);
+    bool good =
+        mesh_get_u32le(head) == place->size && store_kv_crc_of(0, bytes, place->size) == mesh_get_u32le(head + 4);
     return good ? MESH_OK : MESH_CORRUPT;
 }
 

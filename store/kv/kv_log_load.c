@@ -14,7 +14,6 @@
 #define SECTOR 512u /* the unit that a disk writes atomically */
 
 typedef struct loader {
-    const store_kv_crc *crc;
     kv_log_places *places;       /* NULL to only verify the files */
     store_kv_log_damage *damage; /* NULL to reject damage instead of skipping it */
     bool gap;                    /* damage was skipped since the last valid frame */
@@ -48,7 +47,7 @@ static void take_frame(loader *l, const kv_log_head *head)
 static bool read_frame(const loader *l, size_t at, kv_log_head *head)
 {
     mesh_slice rest = { l->file.data + at, l->file.size - at };
-    return kv_log_frame_read(l->crc, l->number, rest, head);
+    return kv_log_frame_read(l->number, rest, head);
 }
 
 /* Returns the offset of the first valid frame after the bad frame at l->end, or 0 if there is none. Every frame is
@@ -201,10 +200,8 @@ static mesh_err find_used(const char *dir, uint64_t *used_p)
 
 mesh_err kv_log_check(const char *dir, char *why, size_t why_size)
 {
-    store_kv_crc crc;
-    loader l = { .crc = &crc, .why = why, .why_size = why_size };
+    loader l = { .why = why, .why_size = why_size };
     uint64_t used;
-    store_kv_crc_init(&crc);
     mesh_err err = find_used(dir, &used);
     DIR *names = err == MESH_OK ? opendir(dir) : NULL;
     if (names == NULL) {
@@ -224,10 +221,8 @@ mesh_err kv_log_check(const char *dir, char *why, size_t why_size)
 
 mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size)
 {
-    store_kv_crc crc;
     kv_log_head head;
-    loader l = { .crc = &crc, .why = cut, .why_size = cut_size };
-    store_kv_crc_init(&crc);
+    loader l = { .why = cut, .why_size = cut_size };
     snprintf(cut, cut_size, "%s", "");
     mesh_err err = find_used(dir, &l.number);
     if (err != MESH_OK || l.number == 0) {
@@ -251,11 +246,10 @@ static bool exists(const char *dir, uint64_t number)
     return kv_log_path(path, dir, number) && access(path, F_OK) == 0;
 }
 
-mesh_err kv_log_load(const kv_log_source *source, const store_kv_crc *crc, kv_log_places *places, kv_log_end *end,
-                     char *why, size_t why_size)
+mesh_err kv_log_load(const kv_log_source *source, kv_log_places *places, kv_log_end *end, char *why, size_t why_size)
 {
     const char *dir = source->dir;
-    loader l = { .crc = crc, .places = places, .damage = source->damage, .why = why, .why_size = why_size };
+    loader l = { .places = places, .damage = source->damage, .why = why, .why_size = why_size };
     uint64_t used;
     mesh_err err = find_used(dir, &used);
     if (err != MESH_OK) {

@@ -18,8 +18,8 @@ typedef struct kv_log_head {
 
 /* Verifies the first frame in `bytes` and reads its header. Returns false if the frame is corrupt, truncated or belongs
  * to another file. */
-bool kv_log_frame_read(const store_kv_crc *crc, uint64_t number, mesh_slice bytes, kv_log_head *head);
-void kv_log_frame_write(const store_kv_crc *crc, uint8_t *frame, const kv_log_head *head);
+bool kv_log_frame_read(uint64_t number, mesh_slice bytes, kv_log_head *head);
+void kv_log_frame_write(uint8_t *frame, const kv_log_head *head);
 
 bool kv_log_path(char path[KV_LOG_PATH], const char *dir, uint64_t number); /* false if the path is too long */
 /* Returns the number in a log file's name, or 0 if `name` is not a log file. */
@@ -36,7 +36,7 @@ typedef struct kv_log_end { /* the position at which appending resumes */
 
 /* Loads the Raft log files in source->dir without changing them. The caller frees end->frame, even on error. Errors: as
  * kv_log_open. */
-MESH_MUST mesh_err kv_log_load(const kv_log_source *source, const store_kv_crc *crc, kv_log_places *places,
-                               kv_log_end *end, char *why, size_t why_size);
+MESH_MUST mesh_err kv_log_load(const kv_log_source *source, kv_log_places *places, kv_log_end *end, char *why,
+                               size_t why_size);
 
 #endif

@@ -1,16 +1,20 @@
-/* Replaces two of LevelDB's compaction heuristics, which make a large store rewrite its data too often.
+/* Makes the compactions of a large store cheaper by replacing two of LevelDB's heuristics and its checksum function.
  *
- * LevelDB has no options for either. Instead, the linker redirects LevelDB's calls of two internal functions to the
- * functions below (see LEVELDB_WRAP in the Makefile). */
+ * LevelDB has no options for any of them. Instead, the linker redirects LevelDB's calls of three internal functions to
+ * the functions below (see LEVELDB_WRAP in the Makefile). */
 #include <stdbool.h>
+
+#include "store/kv/kv_crc.h"
 
 #define UPDATE_STATS "__wrap__ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE"
 #define PICK_LEVEL "__wrap__ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_"
+#define CRC_EXTEND "__wrap__ZN7leveldb6crc32c6ExtendEjPKcm"
 
 __attribute__((used)) bool store_kv_overrides_seek_compaction_is_due(void *version,
                                                                      const void *stats) __asm__(UPDATE_STATS);
 __attribute__((used)) int store_kv_overrides_level_of_new_table(void *version, const void *smallest_key,
                                                                 const void *largest_key) __asm__(PICK_LEVEL);
+__attribute__((used)) uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n) __asm__(CRC_EXTEND);
 
 /* Replaces Version::UpdateStats, so that point reads never start a compaction.
  *
@@ -39,4 +43,11 @@ int store_kv_overrides_level_of_new_table(void *version, const void *smallest_ke
     (void)smallest_key;
     (void)largest_key;
     return 0;
+}
+
+/* Replaces crc32c::Extend with a function that has the same results. A compaction computes the checksum of every block
+ * that it reads or writes, and Debian's LevelDB does that without the processor's CRC instructions. */
+uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n)
+{
+    return store_kv_crc_of(before, bytes, n);
 }
