@@ -18,7 +18,7 @@
 #define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
 /* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A shard's leader
  * writes an entry only if store_group_level shows that every voting replica supports its kind. */
-#define STORE_GROUP_LEVEL 8
+#define STORE_GROUP_LEVEL 9
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2 /* adds attach_once entries */
 /* Writes fewer rows. A user who has never connected is stored only as a placeholder, and several inboxes share one copy
  * of a long entry. */
@@ -32,6 +32,7 @@
 /* Adds channels. Also corrects details in existing features, such as unread counts and mentions of erased users. */
 #define STORE_GROUP_LEVEL_CHANNELS 7
 #define STORE_GROUP_LEVEL_OPERATIONS 8 /* adds online slot moves, stored unread totals and inbox caps */
+#define STORE_GROUP_LEVEL_EARLY_TRIM 9 /* deletes acknowledged inbox rows sooner */
 #define STORE_CONF_FORMAT 1            /* encoding of the Raft configuration in the log */
 #define STORE_FETCH_VERSION 1          /* format of the record that tracks the progress of a snapshot download */
 #define STORE_BACKUP_FORMAT 1          /* backup manifest */

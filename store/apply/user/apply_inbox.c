@@ -24,7 +24,10 @@
 #include "store/apply/user/receipts_user.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define TRIM_EVERY 128    /* the inbox is trimmed when a cursor or the head passes a multiple of this */
+#define TRIM_EVERY 128 /* the inbox is trimmed when a cursor or the head passes a multiple of this */
+/* From STORE_GROUP_LEVEL_EARLY_TRIM on, acknowledged rows are also deleted when a cursor passes a multiple of this.
+ * Most rows of a busy inbox are then deleted in the write buffer and never reach LevelDB. */
+#define TRIM_ACKED_EVERY 16
 #define TRIM_ROWS 512     /* maximum rows deleted by one ack */
 #define ROW_BYTES 150     /* approximate size of an inbox row */
 #define TRIM_ROWS_OLD 256 /* maximum rows trimmed per user in one append; low because an append has many users */
@@ -56,8 +59,9 @@ static uint64_t expiry_cutoff(const store_fsm *fsm)
     return now > keep ? now - keep : 0;
 }
 
-/* Deletes the inbox rows up to inbox_seq `acked`, and any further rows that are older than the time `before`. Deletes
- * at most `rows` rows in total. The last row is kept, because its key records the inbox's position (the head). */
+/* Deletes the inbox rows up to inbox_seq `acked`, and any further rows that are older than the time `before`, which
+ * may be 0. Deletes at most `rows` rows in total. The last row is kept, because its key records the inbox's position
+ * (the head). */
 static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t before, uint64_t rows)
 {
     uint64_t last = user->trimmed + rows;
@@ -67,7 +71,7 @@ static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t befo
     last = last < user->head - 1 ? last : user->head - 1;
     uint64_t upto = acked < last ? acked : last;
     upto = upto > user->trimmed ? upto : user->trimmed;
-    while (upto < last && row_expired(fsm, user, upto + 1, before)) {
+    while (before > 0 && upto < last && row_expired(fsm, user, upto + 1, before)) {
         upto++;
     }
     if (upto == user->trimmed) {
@@ -88,6 +92,9 @@ void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t
 {
     if (from / TRIM_EVERY != to / TRIM_EVERY) {
         trim(fsm, user, by_all, expiry_cutoff(fsm), TRIM_ROWS);
+    } else if (fsm->level >= STORE_GROUP_LEVEL_EARLY_TRIM && from / TRIM_ACKED_EVERY != to / TRIM_ACKED_EVERY) {
+        /* Do not look for expired rows this often. If another device lags, that would read an old row from disk. */
+        trim(fsm, user, by_all, 0, TRIM_ROWS);
     }
 }
 

@@ -1,4 +1,6 @@
 /* Tests inboxes and the devices that read them: appends, cursors, trimming, and which session wins an attach. */
+#include "mesh/version.h"
+#include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 static Mesh__History before(uint64_t seq, uint32_t limit)
@@ -278,6 +280,53 @@ TEST(cursors_only_move_forward)
     fixture_run(r);
     assert_int_equal(append(r, 301, 300, "bob")->inbox_seq, 301);
     assert_true(fixture_inbox(r, "bob", 298, 5)->trimmed);
+    fixture_destroy(r);
+}
+
+/* Returns a store in which bob's phone has 100 inbox entries to acknowledge. */
+static harness *inbox_at_level(uint32_t level)
+{
+    harness *r = fixture_ready();
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+    r->core->fsm->level = level;
+    for (uint64_t seq = 1; seq <= 100; seq++) {
+        append(r, seq, seq - 1, "bob");
+    }
+    return r;
+}
+
+TEST(acknowledged_rows_are_trimmed_every_16_entries)
+{
+    harness *r = inbox_at_level(STORE_GROUP_LEVEL_EARLY_TRIM);
+    fixture_ack(r, "bob", "phone", 15);
+    assert_int_equal(fixture_rows(r, "i"), 100);
+    fixture_ack(r, "bob", "phone", 17);
+    assert_int_equal(fixture_rows(r, "i"), 100 - 17);
+    fixture_ack(r, "bob", "phone", 31);
+    assert_int_equal(fixture_rows(r, "i"), 100 - 17);
+    assert_int_equal(fixture_inbox(r, "bob", 17, 5)->entries[0]->inbox_seq, 18);
+    fixture_destroy(r);
+}
+
+TEST(early_trimming_keeps_the_rows_that_another_device_lacks)
+{
+    harness *r = inbox_at_level(STORE_GROUP_LEVEL_EARLY_TRIM);
+    fixture_hello(r, "bob", "tablet", 0, UINT64_MAX); /* a new device starts at the head, which is 100 */
+    for (uint64_t seq = 101; seq <= 120; seq++) {
+        append(r, seq, seq - 1, "bob");
+    }
+    fixture_ack(r, "bob", "phone", 120);
+    assert_int_equal(fixture_rows(r, "i"), 20);
+    assert_int_equal(fixture_inbox(r, "bob", 100, 5)->entries[0]->inbox_seq, 101);
+    fixture_destroy(r);
+}
+
+/* A replica that runs the previous release must produce the same rows from the same log. */
+TEST(lower_level_does_not_trim_early)
+{
+    harness *r = inbox_at_level(STORE_GROUP_LEVEL_EARLY_TRIM - 1);
+    fixture_ack(r, "bob", "phone", 100);
+    assert_int_equal(fixture_rows(r, "i"), 100);
     fixture_destroy(r);
 }
 
