@@ -60,9 +60,15 @@ static void check_space(store_database *d, mesh_time now)
     }
 }
 
+/* The range of LevelDB's write buffer if store.write_buffer_mib is 0. */
+#define WRITE_BUFFER_AUTO_MIN (64 * MIB)
+#define WRITE_BUFFER_AUTO_MAX (256 * MIB)
+
 static store_kv_options kv_options(const store_database *d)
 {
-    return (store_kv_options){ .write_buffer = (uint64_t)mesh_conf_int(d->conf, "store.write_buffer_mib") * MIB,
+    uint64_t fixed = (uint64_t)mesh_conf_int(d->conf, "store.write_buffer_mib") * MIB;
+    return (store_kv_options){ .write_buffer = fixed != 0 ? fixed : WRITE_BUFFER_AUTO_MIN,
+                               .write_buffer_max = fixed != 0 ? fixed : WRITE_BUFFER_AUTO_MAX,
                                .block_cache = (uint64_t)mesh_conf_int(d->conf, "store.block_cache_mib") * MIB,
                                .max_open_files = (int)mesh_conf_int(d->conf, "store.max_open_files"),
                                .purge_rate_max = (uint64_t)mesh_conf_int(d->conf, "store.forget_mib_s") * MIB };

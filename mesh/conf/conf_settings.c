@@ -167,9 +167,10 @@ const mesh_setting mesh_conf_settings[] = {
     PATH("store.path", "",
          "Directory in which each store keeps its database, in a subdirectory named after the node. Empty uses the "
          "data directory."),
-    INT("store.write_buffer_mib", "64", 1, 4096,
+    INT("store.write_buffer_mib", "0", 0, 4096,
         "Size of the LevelDB write buffer, in MiB. A larger buffer reduces the compaction work of a large store, but "
-        "uses more memory and lengthens a restart."),
+        "uses up to twice its size in memory and lengthens a restart. With 0, the buffer has 64 MiB below 1 GiB of "
+        "data, and grows with the data to 256 MiB at 2 GiB."),
     INT("store.block_cache_mib", "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
     INT("store.max_open_files", "4000", 64, 100000, "Maximum number of table files that LevelDB keeps open."),
     INT("store.cache_chats", "20000", 100, 50000000,

@@ -13,6 +13,7 @@ const SECONDS = 10;
 const IDLE_USERS = 5000;
 // The idle trial shortens the heartbeat interval, so that it observes whole intervals.
 const HEARTBEAT_MS = 2000;
+const AUTO_BUFFER_MIB = 256; // the largest write buffer if store.write_buffer_mib is 0
 
 /** @type {(name: string) => number} */
 const setting = (name) => Number(new RegExp(`^\\s*${name} = "?(\\d+)`, 'm').exec(command('config', 'defaults'))[1]);
@@ -30,7 +31,7 @@ function roleCosts(role, idle, trials) {
   const socketCores = (perSocket('cores') * HEARTBEAT_MS) / setting('heartbeat_ms');
   const growth = (last.usage[role].memory - empty.memory) / copies - USERS * perSocket('memory');
   // LevelDB has a block cache and two write buffers. Other nodes keep nothing per message, so their buffers are full.
-  const storeBuffers = 2 ** 20 * (setting('block_cache_mib') + 2 * setting('write_buffer_mib'));
+  const storeBuffers = 2 ** 20 * (setting('block_cache_mib') + 2 * (setting('write_buffer_mib') || AUTO_BUFFER_MIB));
   const isStore = role === 'leader' || role === 'follower';
   return {
     cpu: trials.map(({ rate, usage }) => ({

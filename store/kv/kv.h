@@ -56,7 +56,9 @@ typedef struct store_kv_log_damage {
 
 typedef struct store_kv_options {
     uint64_t write_buffer; /* size of LevelDB's memtable, in bytes */
-    uint64_t block_cache;  /* size of LevelDB's block cache, in bytes */
+    /* The memtable of a large database may grow to this size, in steps of write_buffer; 0 if it may not grow. */
+    uint64_t write_buffer_max;
+    uint64_t block_cache; /* size of LevelDB's block cache, in bytes */
     int max_open_files;
     uint64_t purge_rate_max; /* maximum bytes per second that store_kv_purge rewrites; 0 for no limit */
     /* If NULL, store_kv_open rejects damaged Raft log files. Otherwise store_kv_open reports the damage in *log_damage

@@ -11,7 +11,20 @@
 #include <time.h>
 
 #include "mesh/clock.h"
+#include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
+
+#define KV_TABLES_PER_MEMTABLE 8 /* the memtable grows to at most 1/8 of the size of all SSTables */
+#define KV_LAST_PREFIX 0xfffffeu
+
+/* Sizes LevelDB's memtable for the current size of the database. Each compaction rewrites the old rows among which the
+ * new ones sort, so a large database does less work if it merges more new rows at a time. A small database has few old
+ * rows, and would gain nothing from the additional memory. */
+static void size_memtable(store_kv *kv)
+{
+    uint64_t bytes = store_kv_size(kv, 0, KV_LAST_PREFIX) / KV_TABLES_PER_MEMTABLE;
+    store_kv_overrides_scale_memtable(mesh_max(1, mesh_min(bytes, kv->base.write_buffer_max) / kv->base.write_buffer));
+}
 
 static mesh_err write_part(store_kv *kv, const kv_part *part)
 {
@@ -24,6 +37,7 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
             leveldb_writebatch_delete(kv->group, (const char *)n->key.data, n->key.size);
         }
     }
+    size_memtable(kv);
     char *message = NULL;
     leveldb_write(kv->base.db, kv->base.write, kv->group, &message);
     leveldb_writebatch_clear(kv->group);

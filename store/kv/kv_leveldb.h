@@ -18,9 +18,10 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
     leveldb_options_t *options;
     leveldb_cache_t *cache;
     leveldb_filterpolicy_t *bloom;
-    leveldb_readoptions_t *read;   /* verifies checksums */
-    leveldb_writeoptions_t *write; /* syncs every write */
-    uint64_t table_bytes;          /* size of the SSTables that compactions write */
+    leveldb_readoptions_t *read;             /* verifies checksums */
+    leveldb_writeoptions_t *write;           /* syncs every write */
+    uint64_t write_buffer, write_buffer_max; /* as in store_kv_options */
+    uint64_t table_bytes;                    /* size of the SSTables that compactions write */
 } kv_database;
 
 typedef struct kv_pending { /* one queued batch */
@@ -161,6 +162,11 @@ void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix);
 /* Compacts all keys whose prefix is between `first` and `last`, inclusive. A prefix is KV_COMPACT_PREFIX bytes long. */
 void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last);
 uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approximate size of the range on disk */
+
+/* ---- kv_overrides.c ---- */
+
+/* Makes LevelDB's memtable `factor` times as large as configured, for all later writes of the calling thread. */
+void store_kv_overrides_scale_memtable(uint64_t factor);
 
 /* ---- kv_purge.c ---- */
 

@@ -130,6 +130,8 @@ static void set_options(kv_database *base, const store_kv_options *options)
     leveldb_options_set_create_if_missing(base->options, 1);
     leveldb_options_set_paranoid_checks(base->options, 1);
     leveldb_options_set_write_buffer_size(base->options, (size_t)options->write_buffer);
+    base->write_buffer = options->write_buffer;
+    base->write_buffer_max = options->write_buffer_max;
     base->table_bytes = mesh_min(mesh_max(options->write_buffer / 2, KV_TABLE_MIN), KV_TABLE_MAX);
     leveldb_options_set_max_file_size(base->options, (size_t)base->table_bytes);
     leveldb_options_set_max_open_files(base->options, options->max_open_files);

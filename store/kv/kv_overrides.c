@@ -1,13 +1,15 @@
-/* Makes the compactions of a large store cheaper by replacing two of LevelDB's heuristics and its checksum function.
+/* Makes the compactions of a large store cheaper in ways for which LevelDB has no options.
  *
- * LevelDB has no options for any of them. Instead, the linker redirects LevelDB's calls of three internal functions to
- * the functions below (see LEVELDB_WRAP in the Makefile). */
+ * The linker redirects LevelDB's calls of four internal functions to the functions below (see LEVELDB_WRAP in the
+ * Makefile). */
 #include <stdbool.h>
 
 #include "store/kv/kv_crc.h"
+#include "store/kv/kv_leveldb.h"
 
 #define UPDATE_STATS "__wrap__ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE"
 #define PICK_LEVEL "__wrap__ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_"
+#define MEMTABLE_USAGE "_ZN7leveldb8MemTable22ApproximateMemoryUsageEv"
 #define CRC_EXTEND "__wrap__ZN7leveldb6crc32c6ExtendEjPKcm"
 
 __attribute__((used)) bool store_kv_overrides_seek_compaction_is_due(void *version,
@@ -15,6 +17,12 @@ __attribute__((used)) bool store_kv_overrides_seek_compaction_is_due(void *versi
 __attribute__((used)) int store_kv_overrides_level_of_new_table(void *version, const void *smallest_key,
                                                                 const void *largest_key) __asm__(PICK_LEVEL);
 __attribute__((used)) uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n) __asm__(CRC_EXTEND);
+__attribute__((used)) size_t store_kv_overrides_memtable_usage(void *memtable) __asm__("__wrap_" MEMTABLE_USAGE);
+/* LevelDB's own function. The symbol is weak because the shared library does not export it. With that library, nothing
+ * calls the functions in this file. */
+__attribute__((weak)) size_t real_memtable_usage(void *memtable) __asm__("__real_" MEMTABLE_USAGE);
+
+static _Thread_local uint64_t memtable_factor = 1;
 
 /* Replaces Version::UpdateStats, so that point reads never start a compaction.
  *
@@ -50,4 +58,17 @@ int store_kv_overrides_level_of_new_table(void *version, const void *smallest_ke
 uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n)
 {
     return store_kv_crc_of(before, bytes, n);
+}
+
+void store_kv_overrides_scale_memtable(uint64_t factor)
+{
+    memtable_factor = factor;
+}
+
+/* Replaces MemTable::ApproximateMemoryUsage. Before each write, LevelDB compares the result with its write buffer size
+ * to decide whether the memtable is full. That size is fixed while the database is open, so this function scales the
+ * usage down instead. */
+size_t store_kv_overrides_memtable_usage(void *memtable)
+{
+    return (size_t)(real_memtable_usage(memtable) / memtable_factor);
 }

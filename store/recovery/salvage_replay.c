@@ -161,7 +161,7 @@ mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, si
 {
     const store_salvage_replica *r = arg;
     const mesh_conf *conf = r->conf;
-    store_kv_options options = { .write_buffer = (uint64_t)mesh_conf_int(conf, "store.write_buffer_mib") * MIB,
+    store_kv_options options = { .write_buffer = 64 * MIB,
                                  .block_cache = (uint64_t)mesh_conf_int(conf, "store.block_cache_mib") * MIB,
                                  .max_open_files = (int)mesh_conf_int(conf, "store.max_open_files") };
     store_kv_log_damage damage = { 0 };

@@ -1,4 +1,8 @@
 /* Tests when LevelDB compacts its SSTables, and how large the resulting tables are. */
+#include <glob.h>
+#include <sys/stat.h>
+
+#include "mesh/num.h"
 #include "mesh/rand.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_rows.h"
@@ -70,6 +74,57 @@ TEST(new_tables_wait_at_level_0_to_be_merged_together)
     assert_string_equal(tables, "3");
     leveldb_free(tables);
     store_kv_close(&kv);
+}
+
+static uint64_t largest_log_bytes(const char *path)
+{
+    char pattern[STORE_KV_PATH];
+    glob_t logs;
+    uint64_t largest = 0;
+    store_kv_path_concat(pattern, path, "/*.log");
+    assert_int_equal(glob(pattern, 0, NULL, &logs), 0);
+    for (size_t i = 0; i < logs.gl_pathc; i++) {
+        struct stat st;
+        if (stat(logs.gl_pathv[i], &st) == 0) { /* LevelDB may have deleted an old log in the meantime */
+            largest = mesh_max(largest, (uint64_t)st.st_size);
+        }
+    }
+    globfree(&logs);
+    return largest;
+}
+
+/* Writes 6 MiB to a database that holds `stored_mib` and has a write buffer of 1 MiB. Returns the largest size that the
+ * memtable reached, in whole MiB. Every row of the memtable is also in LevelDB's newest write-ahead log. */
+static unsigned largest_memtable_mib(const char *name, unsigned stored_mib, uint64_t write_buffer_max)
+{
+    char why[256];
+    store_kv *kv = NULL;
+    store_kv_options options = kv_steps_options;
+    options.write_buffer = 1u << 20;
+    options.write_buffer_max = write_buffer_max;
+    const char *path = kv_steps_dir_named(name);
+    assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_OK);
+    fill(kv, 101, 100 + stored_mib, 1u << 20);
+    store_kv_compact_range(kv, PREFIX('Z'), PREFIX('Z')); /* empties the memtable */
+    uint64_t largest = 0;
+    for (unsigned n = 1; n <= 24; n++) {
+        fill(kv, n, n, 1u << 18);
+        largest = mesh_max(largest, largest_log_bytes(path));
+    }
+    store_kv_close(&kv);
+    return (unsigned)(largest >> 20);
+}
+
+TEST(memtable_grows_with_the_database_up_to_its_limit)
+{
+    assert_int_equal(largest_memtable_mib("small", 4, 3u << 20), 1);
+    assert_int_equal(largest_memtable_mib("medium", 17, 3u << 20), 2);
+    assert_int_equal(largest_memtable_mib("large", 40, 3u << 20), 3);
+}
+
+TEST(memtable_without_a_higher_limit_does_not_grow)
+{
+    assert_int_equal(largest_memtable_mib("fixed", 17, 0), 1);
 }
 
 TEST(an_incoming_database_leaves_about_64_mib_to_replay_at_most)
