@@ -62,6 +62,8 @@ driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients);
 void cluster_kill(cluster *c, unsigned node); /* kill -9; waits for the process to exit */
 void cluster_wipe(cluster *c, unsigned node); /* removes the directory of a stopped store */
 void cluster_run(cluster *c, unsigned node);  /* starts a stopped node */
+/* Suspends or resumes all nodes. Keep a pause well below LINK_DEAD_MS, or the nodes disconnect from each other. */
+void cluster_pause(const cluster *c, bool paused);
 /* Read and write a number in the file `name` in `kept_dir`, the directory of a cluster that is kept between runs. A
  * missing file reads as 0. */
 uint64_t cluster_note_read(const char *kept_dir, const char *name);

@@ -71,7 +71,7 @@ static pid_t spawn(const cluster *c, const char *role, const char *name)
         die("fork");
     }
     if (pid == 0) {
-        prctl(PR_SET_PDEATHSIG, SIGTERM);
+        prctl(PR_SET_PDEATHSIG, SIGKILL); /* a paused node would not react to SIGTERM */
         int fd = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
         if (fd < 0 || dup2(fd, 1) < 0 || dup2(fd, 2) < 0) {
             _exit(1);
@@ -111,6 +111,15 @@ void cluster_kill(cluster *c, unsigned node)
     kill(c->nodes[node].pid, SIGKILL);
     waitpid(c->nodes[node].pid, &status, 0);
     c->nodes[node].pid = 0;
+}
+
+void cluster_pause(const cluster *c, bool paused)
+{
+    for (unsigned i = 0; i < c->n; i++) {
+        if (c->nodes[i].pid > 0) {
+            kill(c->nodes[i].pid, paused ? SIGSTOP : SIGCONT);
+        }
+    }
 }
 
 void cluster_wipe(cluster *c, unsigned node)

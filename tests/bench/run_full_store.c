@@ -10,7 +10,8 @@
 
 #define PAIRS 100
 #define WINDOW 4
-#define ROUNDS 2
+#define ROUNDS 8
+#define TURN_S 0.5
 #define PACED_PER_S 1000
 /* Progress is saved after each step of this many messages, so that an interrupted fill can resume. */
 #define FILL_STEP 1000000
@@ -84,17 +85,56 @@ static void stop(cluster *c, load *l)
     cluster_stop(c);
 }
 
-/* Returns the highest throughput, in messages per second. */
-static double measure(const bench_options *options, const char *kept_dir)
+/* Runs one turn of the load on a suspended cluster, and returns its throughput in messages per second. */
+static double run_turn(const cluster *c, load *l)
 {
-    cluster c;
-    load l;
-    start(options, kept_dir, WINDOW, &c, &l);
-    load_warm_up(&l, 1);
-    double rate = load_rate(&l, options->main_seconds);
-    printf("    %s store: %.0f messages/s\n", kept_dir != NULL ? "full" : "empty", rate);
-    stop(&c, &l);
+    cluster_pause(c, false);
+    double rate = load_rate(l, TURN_S);
+    cluster_pause(c, true);
     return rate;
+}
+
+/* Measures the highest throughput of the full store and of empty stores, in messages per second.
+ *
+ * A measurement must include several of LevelDB's compaction cycles, but the speed of a shared host varies from one
+ * minute to the next. The full cluster and an empty one therefore alternate in short turns. Each is suspended during
+ * the other's turn, so that it cannot compact then. Every round uses a new empty cluster. The full store is not
+ * restarted, because that would change when it compacts. */
+static void measure(const bench_options *options, double *full_p, double *empty_p)
+{
+    const cluster_plan empty_plan = plan_at(NULL);
+    const unsigned turns = 1 + (unsigned)(options->main_seconds / TURN_S);
+    cluster full, empty[ROUNDS];
+    load on_full, on_empty;
+    start(options, options->stored_dir, WINDOW, &full, &on_full);
+    /* Start all empty clusters now, because a start takes longer than the full cluster can be suspended. */
+    for (int round = 0; round < ROUNDS; round++) {
+        cluster_start_as(&empty[round], options, &empty_plan);
+    }
+    /* A fill leaves unusually large tables at level 0. The warm-up keeps their compaction out of the result. */
+    load_warm_up(&on_full, options->main_seconds);
+    cluster_pause(&full, true);
+    *full_p = *empty_p = 0;
+    for (int round = 0; round < ROUNDS; round++) {
+        double full_rate = 0, empty_rate = 0;
+        load_init(&on_empty, load_driver(&empty[round], "p", PAIRS), PAIRS, WINDOW);
+        for (unsigned turn = 0; turn < turns; turn++) {
+            full_rate += run_turn(&full, &on_full) / turns;
+            empty_rate += run_turn(&empty[round], &on_empty) / turns;
+        }
+        load_fini(&on_empty);
+        driver_destroy(&on_empty.d);
+        printf("    full store: %.0f messages/s; empty store: %.0f messages/s\n", full_rate, empty_rate);
+        (void)fflush(stdout);
+        *full_p += full_rate / ROUNDS;
+        *empty_p += empty_rate / ROUNDS;
+    }
+    cluster_pause(&full, false);
+    stop(&full, &on_full);
+    for (int round = 0; round < ROUNDS; round++) {
+        cluster_pause(&empty[round], false);
+        cluster_stop(&empty[round]);
+    }
 }
 
 /* Returns the cores that the store uses at PACED_PER_S. */
@@ -121,16 +161,8 @@ void figure_fill_store(const bench_options *options)
 void figure_full_store(const bench_options *options)
 {
     uint64_t stored = fill(options);
-    double empty = 0, full = 0;
-    for (int round = 0; round < ROUNDS; round++) {
-        for (int turn = 0; turn < 2; turn++) {
-            if (turn == round % 2) {
-                empty += measure(options, NULL) / ROUNDS;
-            } else {
-                full += measure(options, options->stored_dir) / ROUNDS;
-            }
-        }
-    }
+    double full, empty;
+    measure(options, &full, &empty);
     result_put("full_store_messages", (double)stored, "messages");
     result_put("full_store_throughput", full, "messages/s");
     result_put("full_store_of_empty", full / empty, "ratio");
