@@ -37,6 +37,7 @@ static void destroy(store_kv *kv)
     kv_log_places_destroy(&kv->places);
     leveldb_writebatch_destroy(kv->group);
     store_kv_queue_close(kv);
+    store_kv_filter_destroy(&kv->filter);
     pthread_cond_destroy(&kv->progress);
     pthread_cond_destroy(&kv->flush);
     pthread_cond_destroy(&kv->compact_wake);
@@ -64,6 +65,7 @@ static store_kv *new (const char *path)
     pthread_condattr_destroy(&attr);
     kv->path = mesh_strdup(path);
     kv->group = leveldb_writebatch_create();
+    kv->filter = store_kv_filter_new(kv, STORE_KV_FILTER_BYTES_MAX);
     kv->fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     store_kv_queue_open(kv);
     return kv;
@@ -131,6 +133,7 @@ static mesh_err get_from_leveldb(store_kv *kv, mesh_slice key, mesh_buf *out)
         return err;
     }
     if (value == NULL) {
+        store_kv_filter_missed(kv->filter, key);
         return MESH_NOT_FOUND;
     }
     mesh_buf_put(out, value, size);
@@ -150,7 +153,7 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
         node = store_omap_get(kv->leaving->map, key);
     }
     if (node == NULL) {
-        return get_from_leveldb(kv, key, out);
+        return store_kv_filter_excludes(kv->filter, key) ? MESH_NOT_FOUND : get_from_leveldb(kv, key, out);
     }
     if (node->tombstone) {
         return MESH_NOT_FOUND;

@@ -7,6 +7,7 @@
 
 #include "mesh/id.h"
 #include "store/kv/kv_batch.h"
+#include "store/kv/kv_filter.h"
 #include "store/kv/kv_log.h"
 #include "store/kv/kv_log_key.h"
 #include "store/kv/omap.h"
@@ -72,12 +73,13 @@ typedef enum kv_merge { KV_MERGE_NONE, KV_MERGE_RUNS, KV_MERGE_DONE } kv_merge;
 struct store_kv {
     /* The fields from here to `fd` are used only by the event loop thread. */
     char *path;
-    kv_database base;      /* the open LevelDB database; the flush thread also uses its write options */
-    kv_part *filling;      /* the write buffer that receives new rows; reads check it first */
-    kv_part *leaving;      /* the write buffer being flushed, or NULL; reads check it after `filling` */
-    kv_part *left;         /* flushed write buffers that an iterator may still reference */
-    kv_part *spare_part;   /* an empty write buffer for reuse, or NULL */
-    kv_log_places *places; /* locates each Raft log entry by its index */
+    kv_database base;        /* the open LevelDB database; the flush thread also uses its write options */
+    kv_part *filling;        /* the write buffer that receives new rows; reads check it first */
+    kv_part *leaving;        /* the write buffer being flushed, or NULL; reads check it after `filling` */
+    kv_part *left;           /* flushed write buffers that an iterator may still reference */
+    kv_part *spare_part;     /* an empty write buffer for reuse, or NULL */
+    store_kv_filter *filter; /* answers some lookups of absent keys; reads check it after the write buffers */
+    kv_log_places *places;   /* locates each Raft log entry by its index */
     /* Number of the first Raft log file that is still needed. 0 while the log is stored as LevelDB rows instead of in
      * its own files (kv_log_begin.c). */
     uint64_t log_file;

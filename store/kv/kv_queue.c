@@ -313,6 +313,9 @@ static void put_entries(store_kv *kv, kv_pending *p, const log_change *c)
 static void put_row(store_kv *kv, const store_kv_row *row)
 {
     bool added;
+    if (!row->deleted) {
+        store_kv_filter_add(kv->filter, row->key);
+    }
     store_omap_node *node = store_omap_put(kv->filling->map, row->key, &added);
     if (row->deleted && node->no_older_row && kv->iterators == 0) {
         /* The row never reached LevelDB, so drop it from the write buffer instead of writing a tombstone. */
