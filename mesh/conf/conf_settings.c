@@ -170,7 +170,7 @@ const mesh_setting mesh_conf_settings[] = {
     INT("store.write_buffer_mib", "0", 0, 4096,
         "Size of the LevelDB write buffer, in MiB. A larger buffer reduces the compaction work of a large store, but "
         "uses up to twice its size in memory and lengthens a restart. With 0, the buffer has 64 MiB below 1 GiB of "
-        "data, and grows with the data to 256 MiB at 2 GiB."),
+        "data, and grows with the data to 256 MiB at 2 GiB. It shrinks again below 2 GiB of free disk space."),
     INT("store.block_cache_mib", "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
     INT("store.max_open_files", "4000", 64, 100000, "Maximum number of table files that LevelDB keeps open."),
     INT("store.cache_chats", "20000", 100, 50000000,

@@ -13,7 +13,7 @@ const SECONDS = 10;
 const IDLE_USERS = 5000;
 // The idle trial shortens the heartbeat interval, so that it observes whole intervals.
 const HEARTBEAT_MS = 2000;
-const AUTO_BUFFER_MIB = 256; // the largest write buffer if store.write_buffer_mib is 0
+const AUTO_BUFFER_MIB = 64; // the write buffer of a small store if store.write_buffer_mib is 0
 
 /** @type {(name: string) => number} */
 const setting = (name) => Number(new RegExp(`^\\s*${name} = "?(\\d+)`, 'm').exec(command('config', 'defaults'))[1]);

@@ -18,7 +18,7 @@
 #define STORE_KV_FILTER_STEP 512     /* keys that one step reads */
 #define STORE_KV_FILTER_RANGES 32768 /* ranges tracked; the least recently used one is dropped */
 /* A range that has more bytes than this in SSTables is not scanned. They could all be tombstones, which LevelDB would
- * skip in one long step. */
+ * skip in one long step. As with any iterator, the last step also skips the tombstones that follow the range. */
 #define STORE_KV_FILTER_RANGE_BYTES (2u * 1024 * 1024)
 #define STORE_KV_FILTER_BYTES_MAX (32u * 1024 * 1024)
 

@@ -14,16 +14,18 @@
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
-#define KV_TABLES_PER_MEMTABLE 8 /* the memtable grows to at most 1/8 of the size of all SSTables */
+#define KV_MEMTABLE_SHARE 8
 #define KV_LAST_PREFIX 0xfffffeu
 
-/* Sizes LevelDB's memtable for the current size of the database. Each compaction rewrites the old rows among which the
- * new ones sort, so a large database does less work if it merges more new rows at a time. A small database has few old
- * rows, and would gain nothing from the additional memory. */
-static void size_memtable(store_kv *kv)
+/* Each compaction rewrites the old rows among which the new ones sort, so a large database does less work if it merges
+ * more new rows at a time. A small database has few old rows, and would gain nothing from the additional memory.
+ *
+ * Larger memtables also need more disk space to be written out and compacted. On a disk that is filling up, the
+ * memtable therefore shrinks again, so that the store's reserve (store/reserve.h) remains sufficient. */
+uint64_t store_kv_memtable_factor(const kv_database *base, uint64_t stored_bytes, uint64_t free_bytes)
 {
-    uint64_t bytes = store_kv_size(kv, 0, KV_LAST_PREFIX) / KV_TABLES_PER_MEMTABLE;
-    store_kv_overrides_scale_memtable(mesh_max(1, mesh_min(bytes, kv->base.write_buffer_max) / kv->base.write_buffer));
+    uint64_t bytes = mesh_min(stored_bytes, free_bytes) / KV_MEMTABLE_SHARE;
+    return mesh_max(1, mesh_min(bytes, base->write_buffer_max) / base->write_buffer);
 }
 
 static mesh_err write_part(store_kv *kv, const kv_part *part)
@@ -37,7 +39,8 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
             leveldb_writebatch_delete(kv->group, (const char *)n->key.data, n->key.size);
         }
     }
-    size_memtable(kv);
+    store_kv_overrides_scale_memtable(
+        store_kv_memtable_factor(&kv->base, store_kv_size(kv, 0, KV_LAST_PREFIX), store_kv_free_bytes(kv)));
     char *message = NULL;
     leveldb_write(kv->base.db, kv->base.write, kv->group, &message);
     leveldb_writebatch_clear(kv->group);

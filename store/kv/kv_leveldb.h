@@ -165,6 +165,11 @@ void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix);
 void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last);
 uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approximate size of the range on disk */
 
+/* ---- kv_flush.c ---- */
+
+/* Returns the size that LevelDB's memtable should have, as a multiple of base->write_buffer. */
+uint64_t store_kv_memtable_factor(const kv_database *base, uint64_t stored_bytes, uint64_t free_bytes);
+
 /* ---- kv_overrides.c ---- */
 
 /* Makes LevelDB's memtable `factor` times as large as configured, for all later writes of the calling thread. */

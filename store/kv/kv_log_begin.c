@@ -128,6 +128,7 @@ static mesh_err put_batch(conversion *m, const store_kv_batch *batch)
         if (index != 0) {
             err = move_entry(m, index, row.value);
         } else {
+            store_kv_filter_add(m->kv->filter, row.key);
             leveldb_writebatch_put(m->kv->group, (const char *)row.key.data, row.key.size, (const char *)row.value.data,
                                    row.value.size);
         }

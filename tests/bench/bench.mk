@@ -3,7 +3,8 @@
 BARE_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/bench/bare*.c))
 BENCH_O := $(patsubst %.c,$(B)/%.o,$(filter-out tests/bench/bare%,$(wildcard tests/bench/*.c)))
 
-$(B)/tests/bench/bare: $(BARE_O) $(B)/mesh/buf.o $(B)/mesh/alloc.o $(B)/mesh/clock.o $(B)/store/kv/kv_overrides.o
+$(B)/tests/bench/bare: $(BARE_O) $(B)/mesh/buf.o $(B)/mesh/alloc.o $(B)/mesh/clock.o \
+    $(B)/store/kv/kv_overrides.o $(B)/store/kv/kv_crc.o
 	$(LINK) $(LDLIBS)
 
 $(B)/tests/bench/bench: $(BENCH_O) $(B)/libparley.a

@@ -90,9 +90,11 @@ static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t befo
 
 void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t to, uint64_t by_all)
 {
+    /* A user with push registrations keeps the rows for longer, because `parley push why` needs them. */
+    bool early = fsm->level >= STORE_GROUP_LEVEL_EARLY_TRIM && user->n_push_devices == 0;
     if (from / TRIM_EVERY != to / TRIM_EVERY) {
         trim(fsm, user, by_all, expiry_cutoff(fsm), TRIM_ROWS);
-    } else if (fsm->level >= STORE_GROUP_LEVEL_EARLY_TRIM && from / TRIM_ACKED_EVERY != to / TRIM_ACKED_EVERY) {
+    } else if (early && from / TRIM_ACKED_EVERY != to / TRIM_ACKED_EVERY) {
         /* Do not look for expired rows this often. If another device lags, that would read an old row from disk. */
         trim(fsm, user, by_all, 0, TRIM_ROWS);
     }

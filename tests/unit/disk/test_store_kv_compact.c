@@ -127,6 +127,16 @@ TEST(memtable_without_a_higher_limit_does_not_grow)
     assert_int_equal(largest_memtable_mib("fixed", 17, 0), 1);
 }
 
+TEST(memtable_shrinks_when_the_disk_fills_up)
+{
+    const uint64_t mib = 1u << 20;
+    const kv_database base = { .write_buffer = 64 * mib, .write_buffer_max = 256 * mib };
+    assert_int_equal(store_kv_memtable_factor(&base, 9000 * mib, 2048 * mib), 4);
+    assert_int_equal(store_kv_memtable_factor(&base, 9000 * mib, 2047 * mib), 3);
+    assert_int_equal(store_kv_memtable_factor(&base, 9000 * mib, 1023 * mib), 1);
+    assert_int_equal(store_kv_memtable_factor(&base, 9000 * mib, 0), 1);
+}
+
 TEST(an_incoming_database_leaves_about_64_mib_to_replay_at_most)
 {
     static uint8_t value[1u << 20];

@@ -1,7 +1,7 @@
 /* Tests inboxes and the devices that read them: appends, cursors, trimming, and which session wins an attach. */
 #include "mesh/version.h"
 #include "store/core_state.h"
-#include "tests/fixtures/store/store.h"
+#include "tests/fixtures/store/push_store.h"
 
 static Mesh__History before(uint64_t seq, uint32_t limit)
 {
@@ -318,6 +318,15 @@ TEST(early_trimming_keeps_the_rows_that_another_device_lacks)
     fixture_ack(r, "bob", "phone", 120);
     assert_int_equal(fixture_rows(r, "i"), 20);
     assert_int_equal(fixture_inbox(r, "bob", 100, 5)->entries[0]->inbox_seq, 101);
+    fixture_destroy(r);
+}
+
+TEST(user_with_a_push_registration_is_not_trimmed_early)
+{
+    harness *r = inbox_at_level(STORE_GROUP_LEVEL_EARLY_TRIM);
+    ASSERT_KIND(fixture_register(r, "bob", "phone", "bob-1"), DONE);
+    fixture_ack(r, "bob", "phone", 100);
+    assert_int_equal(fixture_rows(r, "i"), 100);
     fixture_destroy(r);
 }
 

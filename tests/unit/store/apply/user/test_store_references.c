@@ -165,6 +165,21 @@ TEST(log_entry_that_trims_many_inboxes_writes_each_copy_once)
     assert_int_equal(cast_entry_at(r, user, 1)->body.len, TEXT_BYTES);
 }
 
+TEST(early_trimming_deletes_a_copy_with_its_last_reference)
+{
+    harness *r = far_store();
+    for (uint64_t seq = 1; seq <= 20; seq++) {
+        far_append(r, far_text(r, seq, CANARY), "bob cat");
+    }
+    fixture_ack(r, "bob", "phone", 18);
+    assert_int_equal(fixture_rows(r, "X"), 20);
+    assert_string_equal(change_text(r, cast_entry_at(r, "cat", 1)), CANARY);
+    fixture_ack(r, "cat", "phone", 16);
+    assert_int_equal(fixture_rows(r, "X"), 4);
+    assert_string_equal(change_text(r, cast_entry_at(r, "cat", 17)), CANARY);
+    fixture_destroy(r);
+}
+
 TEST(cluster_with_one_shard_writes_no_copies)
 {
     harness *r = far_store();
