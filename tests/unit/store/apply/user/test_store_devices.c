@@ -254,6 +254,13 @@ TEST(least_recently_used_device_is_evicted)
     fixture_destroy(r);
 }
 
+static store_user *bob_of(harness *r)
+{
+    store_user *bob;
+    assert_int_equal(store_users_get(r->core->fsm->users, fixture_qualify(r, "bob"), &bob), MESH_OK);
+    return bob;
+}
+
 TEST(cursors_only_move_forward)
 {
     harness *r = fixture_ready();
@@ -264,8 +271,8 @@ TEST(cursors_only_move_forward)
     ASSERT_FAULT(fixture_ack(r, "bob", "phone", 301), FAULT_ACK_BEYOND);
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 100), DONE);
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 50), DONE);
-    assert_int_equal(fixture_rows(r, "i"), 300);
-    ASSERT_KIND(fixture_ack(r, "bob", "phone", 200), DONE); /* crossing a multiple of 128 triggers trimming */
+    assert_int_equal(store_user_device(bob_of(r), "phone")->cursor, 100);
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 200), DONE);
     assert_int_equal(fixture_rows(r, "i"), 100);
     assert_true(fixture_inbox(r, "bob", 199, 5)->trimmed);
     assert_false(fixture_inbox(r, "bob", 200, 5)->trimmed);
@@ -365,7 +372,7 @@ TEST(slowest_device_keeps_inbox_rows_for_a_month)
     append(r, 601, 600, "bob");
     fixture_ack(r, "bob", "phone", 601);
     fixture_ack(r, "bob", "phone", 601);
-    assert_int_equal(fixture_rows(r, "i"), 440 + 1); /* not trimmed, because the ack crossed no multiple of 128 */
+    assert_int_equal(fixture_rows(r, "i"), 440 + 1); /* old rows expire only at a multiple of 128 */
     for (uint64_t seq = 602; seq <= 650; seq++) {
         append(r, seq, seq - 1, "bob");
     }
