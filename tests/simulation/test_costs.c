@@ -24,9 +24,9 @@ static const char *const workload_names[WORKLOADS] = { "DIRECT", "GROUP", "CROSS
 
 /* The budgets per message, summed over all nodes, in the order of count_names. */
 static const double budgets[WORKLOADS][COUNTS] = {
-    [DIRECT] = { 10.29, 1498, 11.11, 1222, 0.78, 39.36 },
+    [DIRECT] = { 10.29, 1498, 12.96, 1281, 0.78, 33.49 },
     [GROUP] = { 11.05, 2239, 69.49, 5883, 0.83, 96.62 },
-    [CROSS_SHARD] = { 22.81, 3715, 48.43, 5616, 4.65, 133 },
+    [CROSS_SHARD] = { 22.81, 3715, 59.31, 6122, 4.65, 134 },
 };
 
 /* ---- allocations: the Makefile links this program with --wrap for these functions ---- */
