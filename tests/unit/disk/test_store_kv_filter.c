@@ -118,6 +118,19 @@ TEST(large_range_is_not_scanned)
     store_kv_close(&kv);
 }
 
+TEST(lookups_in_other_tables_are_not_tracked)
+{
+    static const char inbox[] = "i\0\1bob\0"
+                                "12345678";
+    const mesh_slice key = { (const uint8_t *)inbox, sizeof inbox - 1 };
+    store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("other"));
+    for (unsigned n = 0; n < STORE_KV_FILTER_MISSES; n++) {
+        assert_false(has_row(kv, key));
+    }
+    assert_false(store_kv_filter_excludes(kv->filter, key));
+    store_kv_close(&kv);
+}
+
 TEST(least_recently_used_range_is_dropped)
 {
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("dropped"));
