@@ -32,30 +32,6 @@ size_t mesh_wire_elements(const void *message)
     return n;
 }
 
-bool mesh_wire_find_string(const void *message, mesh_wire_match *match, void *arg)
-{
-    const ProtobufCMessageDescriptor *desc = ((const ProtobufCMessage *)message)->descriptor;
-    for (unsigned i = 0; i < desc->n_fields; i++) {
-        const ProtobufCFieldDescriptor *field = &desc->fields[i];
-        const void *quantifier = (const char *)message + field->quantifier_offset;
-        bool nested = field->type == PROTOBUF_C_TYPE_MESSAGE;
-        if ((!nested && field->type != PROTOBUF_C_TYPE_STRING) ||
-            ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 && *(const uint32_t *)quantifier != field->id)) {
-            continue;
-        }
-        bool repeated = field->label == PROTOBUF_C_LABEL_REPEATED;
-        const void *at = (const char *)message + field->offset;
-        void *const *values = repeated ? *(void *const *const *)at : at;
-        for (size_t j = 0; j < (repeated ? *(const size_t *)quantifier : 1); j++) {
-            if (values[j] != NULL && (nested ? mesh_wire_find_string(values[j], match, arg)
-                                             : match(arg, desc->short_name, field->name, values[j]))) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 /* ---- frames ---- */
 
 #define LENGTH_SIZE 4

@@ -37,11 +37,6 @@ size_t mesh_wire_size(const void *message);
 /* Returns the number of elements in a message, counted as mesh_wire_unpack counts them against MESH_WIRE_ELEMENTS. */
 size_t mesh_wire_elements(const void *message);
 
-/* Calls `match` for each string in a message and its submessages. Stops and returns true as soon as `match` returns
- * true. `type` is the name of the message type that contains the field. */
-typedef bool mesh_wire_match(void *arg, const char *type, const char *field, const char *value);
-bool mesh_wire_find_string(const void *message, mesh_wire_match *match, void *arg);
-
 void mesh_wire_pack_to(const void *message, uint8_t *to, size_t size); /* size must be mesh_wire_size(message) */
 
 /* ---- frames: u8 MESH_FRAME_VERSION, then a u32le length and a Msg for each message ----

@@ -1,6 +1,6 @@
-/* Operator commands handled by the leader (transfer leadership, remove or add a store), and the metrics that show their
- * result. A successful response means only that the step was submitted to the log. The operator checks the metrics and
- * repeats the command if it has not taken effect. */
+/* Operator commands handled by the leader (transfer leadership, remove or add a store, finalize), and the metrics that
+ * show their result. A successful response means only that the step was submitted to the log. The operator checks the
+ * metrics and repeats the command if it has not taken effect. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -40,6 +40,24 @@ static mesh_err execute(store_core *core, const Mesh__Operate *command)
     }
 }
 
+static void finalize(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    Mesh__Msg answer = MESH__MSG__INIT;
+    if (core->leases == NULL) {
+        refuse(core, from, msg, FAULT_DENIED, "only shard 0 sets the cluster level");
+        return;
+    }
+    mesh_err err = store_leases_finalize(core->leases, core->now);
+    if (err == MESH_OK) {
+        store_entry_respond_done(core->arena, &answer);
+        store_core_response(core, from, msg, msg->corr, &answer);
+    } else {
+        refuse(core, from, msg, FAULT_BUSY,
+               err == MESH_AGAIN ? "a node has not reported its release to every router"
+                                 : "a node ran the previous release when it was last connected");
+    }
+}
+
 void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const Mesh__Operate *command = msg->operate;
@@ -47,6 +65,10 @@ void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     bool transfer = command->op == MESH__OPERATE_OP__OPERATE_TRANSFER;
     if (!core->leads || !core->ready) {
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
+        return;
+    }
+    if (command->op == MESH__OPERATE_OP__OPERATE_FINALIZE) {
+        finalize(core, from, msg);
         return;
     }
     if (!(transfer && command->node[0] == '\0') && !is_store_here(core, command->node)) {

@@ -21,6 +21,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/slot_rows.h"
@@ -272,6 +273,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->conf = conf->conf;
     core->self = conf->self;
     core->peers = conf->peers;
+    core->min_level = STORE_GROUP_LEVEL_MIN;
     core->name = mesh_conf_node(conf->conf, conf->self)->name;
     core->path = conf->path != NULL ? mesh_strdup(conf->path) : NULL;
     core->options = conf->options;
@@ -444,7 +446,7 @@ static void count(store_core *core)
         mesh_stats_set(core->stats, STORE_M_VOTERS, store_consensus_voters(core->cons));
         mesh_stats_set(core->stats, STORE_M_VOTES, store_group_votes(core->cons) ? 1 : 0);
         mesh_stats_set(core->stats, STORE_M_LAST, store_consensus_last_index(core->cons));
-        mesh_stats_set(core->stats, STORE_M_LEVEL, store_group_level(core->group, core->cons));
+        mesh_stats_set(core->stats, STORE_M_LEVEL, core->fsm->level);
         mesh_stats_set(core->stats, STORE_M_LOG_BYTES, store_consensus_log_written(core->cons));
         mesh_stats_set(core->stats, STORE_M_COMMIT, store_consensus_commit(core->cons));
         mesh_stats_set(core->stats, STORE_M_DONE, store_consensus_done(core->cons));

@@ -4,8 +4,6 @@
 #include <string.h>
 
 #include "mesh/log.h"
-#include "mesh/msg/wide_values.h"
-#include "mesh/version.h"
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/post_limits.h"
@@ -22,27 +20,20 @@
 /* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
 #define REANNOUNCE_MS 100
 
-/* Returns the feature level that all voters are known to support. The voters' current reports count only if they exceed
- * the level recorded in the Raft log, so a voter that is down cannot lower the result. */
-static uint32_t known_level(const store_core *core)
+/* Returns true if the shard must first apply a ring with a higher level. A request never raises the level by itself,
+ * because only the operator decides when a downgrade becomes impossible. */
+static bool awaits_level(const store_core *core, const Mesh__Msg *msg)
 {
-    uint32_t reported = store_group_level(core->group, core->cons);
-    return reported > core->fsm->level ? reported : core->fsm->level;
+    const mesh_ring *ring = core->fsm->ring;
+    return store_message_type_level(msg) > core->fsm->level ||
+           (mesh_ring_epoch(ring) > 0 && mesh_ring_level(ring) < core->min_level);
 }
 
 static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
 {
     const store_message_type *type = store_message_type_of(msg);
     bool sends = type->uses_outbox != NULL && type->uses_outbox(msg);
-    if (store_message_type_level(msg) > known_level(core)) {
-        /* The request needs a feature level that some voter does not support, or has not reported yet. */
-        return FAULT_UNAVAILABLE;
-    }
-    mesh_wide_value wide = { 0 };
-    if (mesh_ring_level(core->fsm->ring) < STORE_GROUP_LEVEL_REFERENCES && mesh_wide_values_find(msg, true, &wide)) {
-        /* The request has a value that every node must support before it is accepted. The ring records the feature
-         * level that all nodes support, and that level is too low. Either a node still runs an older release, or this
-         * store's ring is outdated. */
+    if (awaits_level(core, msg)) {
         return FAULT_UNAVAILABLE;
     }
     if (!type->essential && !core->enough_space) {
@@ -111,9 +102,8 @@ static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh
 }
 
 /* Returns the request in the form in which it is written to the Raft log. The leader decides here which optional
- * features the request uses, so that every replica applies it in the same way. It enables only features that all voters
- * support. For example, an attach request becomes its idempotent variant, attach_once. An attach also carries the
- * voters' feature level, so that applying it makes that level take effect on every replica. */
+ * features the request uses, so that every replica applies it in the same way. For example, an attach request becomes
+ * its idempotent variant, attach_once. */
 static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
     Mesh__Msg form = *msg;
@@ -121,34 +111,27 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__Read read;
     Mesh__InboxAck ack;
     Mesh__Begin begin;
-    uint32_t level = store_group_level(core->group, core->cons);
-    /* Enable delivery and read receipts (`marks`) if all voters support them. `level` drops to 0 while any voter is
-     * unreachable. To keep receipts working then, also check core->fsm->level, which was recorded in the Raft log
-     * earlier. */
-    bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
-        attach.marks = marks && attach.receipts;
-        attach.seen = marks && attach.active;
-        attach.activity = marks ? attach.activity : MESH__ACTIVITY_STATE__ACTIVITY_NONE;
-        attach.user_name = marks ? attach.user_name : (char *)"";
-        attach.level = level >= STORE_GROUP_LEVEL_SPARSE ? level : 0;
-        form.body_case = level >= STORE_GROUP_LEVEL_ATTACH_ONCE ? MESH__MSG__BODY_ATTACH_ONCE : MESH__MSG__BODY_ATTACH;
+        attach.marks = attach.receipts;
+        attach.seen = attach.active;
+        attach.level = 0;
+        form.body_case = MESH__MSG__BODY_ATTACH_ONCE;
         form.attach = &attach;
-    } else if (msg->body_case == MESH__MSG__BODY_READ && marks) {
+    } else if (msg->body_case == MESH__MSG__BODY_READ) {
         read = *msg->read;
         read.marks = read.receipts;
         read.seen = read.active;
         form.read = &read;
-    } else if (msg->body_case == MESH__MSG__BODY_INBOX_ACK && marks) {
+    } else if (msg->body_case == MESH__MSG__BODY_INBOX_ACK) {
         ack = *msg->inbox_ack;
         ack.marks = ack.receipts;
         ack.seen = ack.active;
         form.inbox_ack = &ack;
     } else if (msg->body_case == MESH__MSG__BODY_UNREAD_ASK) {
         form.body_case = MESH__MSG__BODY_UNREAD_LOAD;
-    } else if (msg->begin != NULL && msg->begin->n_apps > 0 && known_level(core) >= STORE_GROUP_LEVEL_APPS) {
+    } else if (msg->begin != NULL && msg->begin->n_apps > 0) {
         begin = *msg->begin;
         begin.apps_known = true;
         form.begin = &begin;
@@ -160,20 +143,9 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     return mesh_buf_slice(&core->scratch);
 }
 
-/* Returns true if the request can be acknowledged without a Raft log entry. There are two such requests:
- *   - An inbox acknowledgement that changes nothing.
- *   - A request to count usage against a daily quota, if a voter's release does not support quotas yet. The usage is
- *     not counted, so that the user is not blocked. */
-static bool needs_no_entry(const store_core *core, const Mesh__Msg *msg)
-{
-    return (msg->body_case == MESH__MSG__BODY_INBOX_ACK &&
-            store_read_push_ack_is_redundant(core->fsm, msg->inbox_ack)) ||
-           (msg->body_case == MESH__MSG__BODY_SPEND && store_message_type_level(msg) > known_level(core));
-}
-
 static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
-    if (needs_no_entry(core, msg)) {
+    if (msg->body_case == MESH__MSG__BODY_INBOX_ACK && store_read_push_ack_is_redundant(core->fsm, msg->inbox_ack)) {
         Mesh__Msg answer = MESH__MSG__INIT;
         store_entry_respond_done(core->arena, &answer);
         store_core_response(core, from, msg, msg->corr, &answer);

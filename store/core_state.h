@@ -60,6 +60,7 @@ struct store_core {
     store_transfer_counts transfer_counts;
     store_fetch_counts fetch_counts;
     store_verdict verdict;
+    uint32_t min_level; /* a leader raises older data to this level: STORE_GROUP_LEVEL_MIN, or less in tests */
     mesh_rand rand;
     mesh_arena *arena; /* scratch memory for one message or event loop iteration */
     uint64_t *up;      /* boot ID by peer; 0 if the link is down */
@@ -76,9 +77,8 @@ struct store_core {
     uint64_t sample_applied, sample_ticket;
     uint64_t trimmed; /* the index passed to the last store_consensus_trim */
     /* If the end of the Raft log may have been lost, the leader appends a Genesis entry that makes all devices resync
-     * (store/lost_tail.h). new_era_due is set until the entry is queued. new_era_applied is set briefly after the
-     * entry is applied. */
-    bool new_era_due, new_era_applied;
+     * (store/lost_tail.h). This flag is set briefly after that entry is applied. */
+    bool new_era_applied;
     mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;
     mesh_err error;
@@ -107,11 +107,7 @@ struct store_core {
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;
     size_t reads_bytes;
-    /* 0 until this leader writes the list of webhooks to the Raft log, then the feature level that the voters supported
-     * at that time. If an upgrade raises the level, the list may have to be written again. */
-    uint32_t hooks_logged;
-    /* This leader has queued a Raft log entry that raises the recorded level to STORE_GROUP_LEVEL_CONVERSATION. */
-    bool level_logged;
+    bool hooks_logged; /* this leader has written the list of webhooks to the Raft log */
     /* The highest ring version (epoch) that this leader has queued for the Raft log. Unused on shard 0, which creates
      * the ring itself. */
     uint64_t ring_logged;

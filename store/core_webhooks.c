@@ -1,29 +1,22 @@
 /* Writes two kinds of webhook data to the Raft log: the list of configured webhooks, and each delivery that the backend
  * has accepted. store/webhooks/webhooks.c decides what to send and when. */
-#include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
-/* Appends the list of configured webhooks to the Raft log if it differs from the list recorded there and all voters
- * support webhooks. */
+/* Appends the list of configured webhooks to the Raft log if it differs from the list recorded there. */
 static void log_hooks(store_core *core)
 {
     Mesh__Hooks hooks;
-    if (core->hooks_logged >= STORE_GROUP_LEVEL_APPS ||
-        (mesh_conf_webhooks(core->conf) == 0 && core->fsm->n_hooks == 0)) {
+    if (core->hooks_logged || (mesh_conf_webhooks(core->conf) == 0 && core->fsm->n_hooks == 0)) {
         return;
     }
-    uint32_t reported = store_group_level(core->group, core->cons);
-    uint32_t level = reported > core->fsm->level ? reported : core->fsm->level;
     mesh_arena_reset(core->arena);
-    if (core->hooks_logged >= level ||
-        !store_webhooks_differ(core->hooks, level >= STORE_GROUP_LEVEL_APPS, core->arena, &hooks) ||
-        level < STORE_GROUP_LEVEL_CONVERSATION) {
+    if (!store_webhooks_differ(core->hooks, core->arena, &hooks)) {
         return;
     }
     MESH_MSG(msg, HOOKS, hooks, &hooks);
     store_leader_log(core, &msg);
-    core->hooks_logged = level;
+    core->hooks_logged = true;
 }
 
 void store_core_webhooks_response(store_core *core, mesh_peer from, const Mesh__Msg *msg)

@@ -10,7 +10,6 @@
  * The sender learns the outcome by retrying the request on the next leader. */
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
@@ -72,8 +71,7 @@ static void reset(store_core *core)
     core->ready = false;
     core->ring_pending = false;
     core->ring_logged = 0;
-    core->level_logged = false;
-    core->hooks_logged = 0;
+    core->hooks_logged = false;
     core->done_since = MESH_NEVER;
     core->passes = (store_channel_passes){ 0 };
     mesh_stats_set(core->stats, STORE_M_PASSES_DUE, 0);
@@ -126,34 +124,26 @@ static void log_genesis(store_core *core, bool renew)
     store_leader_log(core, &msg);
 }
 
-/* If the end of the Raft log may have been lost (store/lost_tail.h), gives the shard a new history ID (era), which
- * makes its devices resync. During a rolling upgrade, the new era is postponed until the shard's feature level supports
- * it. */
-static void log_new_era(store_core *core)
-{
-    if (core->new_era_due && core->fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
-        core->new_era_due = false;
-        mesh_log(MESH_WARN, "new_era", "shard=%u next=%s", core->fsm->shard,
-                 "the end of the log may be lost, so all devices of this shard resync");
-        log_genesis(core, true);
-    }
-}
-
-/* Appends the new leader's first Raft log entry. For a new database that is Genesis, which sets the history ID (era).
- * Otherwise it is a no-op. */
+/* Appends the new leader's first Raft log entry. It raises the data of an older release to the level that every node
+ * supports. It also sets the history ID (era) of a new database, or of one whose log may have lost its end
+ * (store/lost_tail.h). A new era makes the shard's devices resync. */
 static void log_opening(store_core *core)
 {
     core->opening_sent = true;
-    core->new_era_due = store_consensus_voters(core->cons) == 1 && store_lost_tail_noted(core->kv);
-    if (!core->new_era_due) {
-        store_lost_tail_clear(core->kv);
-    }
-    if (core->fsm->era != 0) {
-        store_leader_log_noop(core);
-    } else {
+    Mesh__OutboxDone done = MESH__OUTBOX_DONE__INIT;
+    done.level = core->min_level;
+    MESH_MSG(msg, OUTBOX_DONE, outbox_done, &done);
+    store_leader_log(core, &msg);
+    if (core->fsm->era == 0) {
         log_genesis(core, false);
     }
-    log_new_era(core);
+    if (store_consensus_voters(core->cons) == 1 && store_lost_tail_noted(core->kv)) {
+        mesh_log(MESH_WARN, "new_era", "shard=%u next=%s", core->fsm->shard,
+                 "the end of the log may be lost, so all devices of this shard resync");
+        log_genesis(core, true);
+    } else {
+        store_lost_tail_clear(core->kv);
+    }
 }
 
 static void become_ready(store_core *core)
@@ -283,29 +273,12 @@ void store_leader_ring(store_core *core, const Mesh__Ring *ring)
     store_leader_log(core, &msg);
 }
 
-/* Records in the Raft log that all voters support the feature level STORE_GROUP_LEVEL_CONVERSATION. An unreachable
- * voter cannot report its level, so without this record the leader would disable that level's features whenever a voter
- * is unreachable. A group with one voter needs no record. */
-static void log_level(store_core *core)
-{
-    const uint32_t level = STORE_GROUP_LEVEL_CONVERSATION;
-    if (core->level_logged || core->fsm->level >= level || store_consensus_voters(core->cons) < 2 ||
-        store_group_level(core->group, core->cons) < level) {
-        return;
-    }
-    Mesh__OutboxDone done = MESH__OUTBOX_DONE__INIT;
-    done.level = level;
-    MESH_MSG(msg, OUTBOX_DONE, outbox_done, &done);
-    store_leader_log(core, &msg);
-    core->level_logged = true;
-}
-
 static void log_ring(store_core *core)
 {
     Mesh__RingSet set;
     mesh_arena_reset(core->arena);
     if (core->leases != NULL && !core->ring_pending &&
-        store_leases_differ(core->leases, core->now, core->arena, &set)) {
+        store_leases_differ(core->leases, core->min_level, core->now, core->arena, &set)) {
         MESH_MSG(msg, RING_SET, ring_set, &set);
         store_leader_log(core, &msg);
         core->ring_pending = true;
@@ -321,12 +294,11 @@ static void log_move(store_core *core)
     }
 }
 
-/* Continues the scan for expired messages, provided that all voters support message retention. */
+/* Continues the scan for expired messages. */
 static mesh_ms log_expired(store_core *core)
 {
-    const uint32_t level = STORE_GROUP_LEVEL_CONVERSATION;
     Mesh__Msg msg;
-    if ((core->fsm->level < level && store_group_level(core->group, core->cons) < level) || store_kv_full(core->kv)) {
+    if (store_kv_full(core->kv)) {
         return MESH_NEVER;
     }
     mesh_arena_reset(core->arena);
@@ -340,7 +312,7 @@ static mesh_ms log_expired(store_core *core)
 static mesh_ms log_passes(store_core *core)
 {
     Mesh__ChannelPass steps[STORE_PASS_STEP_USERS];
-    if (core->fsm->level < STORE_GROUP_LEVEL_CHANNELS || store_kv_full(core->kv)) {
+    if (store_kv_full(core->kv)) {
         return MESH_NEVER;
     }
     mesh_arena_reset(core->arena);
@@ -443,8 +415,6 @@ mesh_ms store_leader_turn(store_core *core)
     }
     if (core->ready) {
         next = store_outbox_turn(core->outbox, core->now, core->out);
-        log_level(core);
-        log_new_era(core);
         log_ring(core);
         log_move(core);
         next = mesh_earlier(next, store_slot_move_turn(core->slot_move, core->up, core->now, core->out));

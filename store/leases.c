@@ -28,7 +28,9 @@ struct store_leases {
     mesh_ms first_lease_at;
     mesh_ms length; /* lease duration */
     mesh_ms last_tick;
-    lease *of; /* the lease of each router, indexed by peer */
+    bool finalize;
+    uint32_t routers_level; /* the highest cluster level in any router's ring */
+    lease *of;              /* the lease of each router, indexed by peer */
 };
 
 store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring, const mesh_peer_levels *peers)
@@ -86,6 +88,7 @@ mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Le
                                 .reported = true,
                                 .incomplete = renewal->level_incomplete,
                                 .level = renewal->level };
+    leases->routers_level = (uint32_t)mesh_max(leases->routers_level, renewal->cluster_level);
     leases->first_lease_at = mesh_earlier(leases->first_lease_at, now.mono);
     return MESH_OK;
 }
@@ -118,25 +121,37 @@ static uint32_t lowest_level(const store_leases *leases, mesh_time now, bool *co
     return lowest;
 }
 
-/* Sets *level_p to the cluster feature level for the next ring, or to 0 if the level does not change. Returns false
- * if the cluster has no ring yet and must wait for more nodes to report their levels. */
-static bool next_level(const store_leases *leases, mesh_time now, uint32_t *level_p)
+mesh_err store_leases_finalize(store_leases *leases, mesh_time now)
 {
     bool complete;
-    uint32_t lowest = lowest_level(leases, now, &complete);
-    bool first = mesh_ring_epoch(leases->ring) == 0;
-    *level_p = (complete || first) && lowest > mesh_ring_level(leases->ring) ? lowest : 0;
-    if (!first || lowest == 0) {
-        return true;
+    if (mesh_ring_level(leases->ring) == STORE_GROUP_LEVEL) {
+        return MESH_OK;
+    }
+    if (lowest_level(leases, now, &complete) < STORE_GROUP_LEVEL) {
+        return MESH_UNSUPPORTED;
+    }
+    leases->finalize = complete;
+    return complete ? MESH_OK : MESH_AGAIN;
+}
+
+/* Sets *level_p to the level of the first ring. Returns false if that ring must wait for more nodes to report. */
+static bool first_level(const store_leases *leases, mesh_time now, uint32_t *level_p)
+{
+    bool complete;
+    *level_p = lowest_level(leases, now, &complete);
+    if (leases->routers_level != 0) { /* the cluster is not new: this shard was restarted without its data */
+        *level_p = (uint32_t)mesh_min(*level_p, leases->routers_level);
     }
     return leases->first_lease_at != MESH_NEVER &&
            (complete || now.mono >= leases->first_lease_at + STORE_LEASES_FIRST_RING_MS);
 }
 
-bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena, Mesh__RingSet *set)
+bool store_leases_differ(store_leases *leases, uint32_t min_level, mesh_time now, mesh_arena *arena, Mesh__RingSet *set)
 {
-    uint32_t level;
-    bool ready = next_level(leases, now, &level);
+    uint32_t level = leases->finalize ? STORE_GROUP_LEVEL : 0;
+    bool ready = mesh_ring_epoch(leases->ring) > 0 || first_level(leases, now, &level);
+    level = (uint32_t)mesh_max(level, min_level);
+    level = level > mesh_ring_level(leases->ring) ? level : 0;
     bool differ = level > 0 || mesh_ring_has_unlisted(leases->ring);
     size_t n = 0;
     for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {

@@ -4,12 +4,13 @@
  * when a router leaves, and when a router restarts, which changes its boot ID. If this store itself stalls (a suspended
  * process, a slow disk), no router can renew, so all leases are extended by the length of the stall.
  *
- * A node's feature level is a version number that says which features its release supports. The cluster uses the lowest
- * level of any node (mesh_ring_level). With each renewal, a router reports the lowest level among itself, the stores
- * and the edges. Push nodes report their levels directly to this store. The cluster's level rises only after every
- * configured router has reported and knows the levels of all its peers, so a router or store that is down delays the
- * rise. A new cluster waits at most STORE_LEASES_FIRST_RING_MS for missing nodes, and then starts at the level of the
- * nodes that are present. */
+ * The ring also holds the cluster level (mesh_ring_level), which determines the features in use. Each shard takes that
+ * level when it applies the ring. With each renewal, a router reports the lowest level that it, the stores and the
+ * edges support. Push nodes report their levels directly to this store.
+ *   - A new cluster waits at most STORE_LEASES_FIRST_RING_MS for missing nodes, and then starts at the lowest level of
+ *     the nodes that are present.
+ *   - An existing cluster keeps its level until the operator finalizes the upgrade, so that its nodes can go back to
+ *     the previous release. */
 #ifndef STORE_LEASES_H
 #define STORE_LEASES_H
 
@@ -35,8 +36,13 @@ void store_leases_tick(store_leases *leases, mesh_time now);
 MESH_MUST mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Lease *lease, mesh_time now);
 /* Returns true if the ring must change. In that case, *set receives the live routers, sorted by name and allocated from
  * `arena`. For the first ring, *set also receives a slot map that divides the slots evenly among the configured
- * shards. */
-bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena, Mesh__RingSet *set);
+ * shards. The cluster level rises to at least `min_level`. */
+bool store_leases_differ(store_leases *leases, uint32_t min_level, mesh_time now, mesh_arena *arena,
+                         Mesh__RingSet *set);
+/* Has the next ring raise the cluster level to STORE_GROUP_LEVEL. The request is lost if leadership ends first.
+ * Errors: MESH_UNSUPPORTED if a node ran an older release when it was last connected; MESH_AGAIN if a node has not
+ * reported its level. */
+MESH_MUST mesh_err store_leases_finalize(store_leases *leases, mesh_time now);
 mesh_ms store_leases_deadline(const store_leases *leases); /* when to call store_leases_differ again */
 
 #endif

@@ -45,6 +45,7 @@ typedef struct serve {
 } serve;
 
 static atomic_bool lacks_space, is_open;
+static atomic_uint cluster_level;
 
 bool store_serve_lacks_space(void)
 {
@@ -54,6 +55,11 @@ bool store_serve_lacks_space(void)
 bool store_serve_is_open(void)
 {
     return atomic_load(&is_open);
+}
+
+uint32_t store_serve_cluster_level(void)
+{
+    return atomic_load(&cluster_level);
 }
 
 /* ---- between link and core ---- */
@@ -201,7 +207,9 @@ static mesh_ms turn(void *arg, mesh_time now)
         store_database_nodes_added(s->database, now);
     }
     if (store_database_core(s->database) != NULL) {
-        mesh_link_require_level(s->link, store_core_cluster_level(store_database_core(s->database)));
+        uint32_t level = store_core_cluster_level(store_database_core(s->database));
+        atomic_store_explicit(&cluster_level, level, memory_order_relaxed);
+        mesh_link_require_level(s->link, level);
     }
     bool more = (s->state != SERVE_FINISH || !s->alone) && mesh_link_receive(s->link, now);
     mesh_ms next = mesh_link_tick(s->link, now);

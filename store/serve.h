@@ -23,5 +23,7 @@ int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin);
 bool store_serve_lacks_space(void);
 /* Returns true while this process's store has its database open, and can therefore read. Any thread may call it. */
 bool store_serve_is_open(void);
+/* Returns the cluster level that this process's store knows, or 0. Any thread may call it. */
+uint32_t store_serve_cluster_level(void);
 
 #endif

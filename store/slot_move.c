@@ -7,7 +7,6 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/slot_move_state.h"
 #include "store/apply/slot_journal.h"
@@ -256,7 +255,7 @@ static void send_rows(store_slot_move *slot_move, mesh_time now, mesh_out *out)
     part.era = store_fsm_era(fsm, slot_move->slot);
     part.fence = fsm->fences[slot_move->slot];
     part.last_id = fsm->last_id;
-    part.level = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? fsm->level : 0;
+    part.level = fsm->level;
     MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
     send(slot_move, &msg, now, out);
 }

@@ -11,7 +11,6 @@
  * A replica applies entries outside Raft only after it has installed a snapshot, and only until its Raft log has
  * reached its applied index (store_consensus_is_ahead). */
 #include "mesh/num.h"
-#include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
@@ -20,13 +19,6 @@
 static bool is_paused(const store_core *core)
 {
     return core->cons != NULL && store_consensus_role(core->cons) == STORE_NEEDS_SNAPSHOT;
-}
-
-/* Lists the connected replicas whose parley version supports sending the log entries that follow a snapshot
- * (store/replica/tail.h). */
-static size_t sources(const store_core *core, mesh_peer peers[MESH_REPLICAS_MAX])
-{
-    return store_group_peers_at_level(core->group, STORE_GROUP_LEVEL_OPERATIONS, peers);
 }
 
 void store_snapshot_tail_open(store_core *core)
@@ -50,9 +42,9 @@ bool store_snapshot_tail_continues(const store_core *core)
     /* Right after this store has switched to a fetched snapshot, the leader may offer a newer one before any peer has
      * reported its status. It is then unknown whether a peer can send the missing log entries, so assume that one
      * can. */
-    bool undecided = store_group_peers_at_level(core->group, 0, peers) == 0;
-    return store_consensus_is_ahead(core->cons) && (core->tail_end > core->fsm->applied || undecided ||
-                                                    !store_tail_exhausted(&core->tail, sources(core, peers)));
+    size_t n = store_group_peers(core->group, peers);
+    return store_consensus_is_ahead(core->cons) &&
+           (core->tail_end > core->fsm->applied || n == 0 || !store_tail_exhausted(&core->tail, n));
 }
 
 /* Applies the fetched log entries that follow the snapshot. Handles one stored row of entries per call, so that the
@@ -81,7 +73,7 @@ mesh_ms store_snapshot_tail_turn(store_core *core)
     mesh_ms next = MESH_NEVER;
     mesh_peer peers[MESH_REPLICAS_MAX];
     uint64_t position = is_paused(core) ? store_snapshot_tail_position(core) : 0;
-    size_t n = position != 0 ? sources(core, peers) : 0;
+    size_t n = position != 0 ? store_group_peers(core->group, peers) : 0;
     if (n > 0) {
         next = store_tail_ask(&core->tail, peers, n, position, core->now, core->out);
     }

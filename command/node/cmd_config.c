@@ -10,6 +10,7 @@
 #include "command/node/data.h"
 #include "edge/auth/key_files.h"
 #include "edge/net/tls.h"
+#include "mesh/version.h"
 #include "push/apns.h"
 #include "push/crypt.h"
 #include "push/fcm.h"
@@ -54,6 +55,12 @@ static void print_problem(void *arg, const char *what)
 static void print_warning(void *arg, const char *what)
 {
     fprintf(stderr, "parley: warning: %s: %s\n", (const char *)arg, what);
+}
+
+static void print_new_setting(void *arg, const char *name)
+{
+    (void)arg;
+    printf("note: remove %s before a downgrade to " MESH_VERSION_PREVIOUS ", which rejects it\n", name);
 }
 
 /* Checks a file that the edges need. Returns 1 if it does not exist, and otherwise 0. A file that is merely unreadable
@@ -139,6 +146,7 @@ static int check(const mesh_conf *conf, const char *path)
         n += check_file(path, setting, hook->secret_file);
     }
     edge_key_files_warn(conf, print_warning, (void *)(uintptr_t)path);
+    mesh_conf_check_downgrade(conf, print_new_setting, NULL);
     if (n > 0) {
         return 1;
     }

@@ -17,6 +17,7 @@
 #include "command/node/local.h"
 #include "command/node/paths.h"
 #include "command/node/roles.h"
+#include "command/node/upgrade.h"
 #include "mesh/file.h"
 #include "mesh/link/link.h"
 #include "mesh/log.h"
@@ -70,6 +71,9 @@ static void print_banner(const char *dir, const client_url *edge, const char *pr
         printf("  %s replay %s --port %d --data %s\n", parley, log, port, data);
     }
     printf("  %s cluster status --data %s\n", parley, data);
+    if (store_serve_cluster_level() > 0 && store_serve_cluster_level() < STORE_GROUP_LEVEL) {
+        printf("\n" CMD_UPGRADE_PENDING "\n  %s cluster finalize --data %s\n", parley, data);
+    }
     fflush(stdout);
     free(ann);
     free(bob);

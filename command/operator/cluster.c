@@ -1,5 +1,5 @@
-/* The `parley cluster` operations on a single node or shard: status, drain, transfer-leader, remove-store and
- * add-store.
+/* The `parley cluster` operations on a single node or shard: status, drain, transfer-leader, remove-store,
+ * add-store and finalize.
  *
  * A node's response only says whether it accepted a command. Each command is therefore retried until the metrics show
  * that it took effect, or until it times out. If a leader fails in the meantime, a retry soon reaches the new
@@ -12,6 +12,7 @@
 #include "command/node/args.h"
 #include "mesh/fault.h"
 #include "mesh/loop.h"
+#include "mesh/version.h"
 
 #define RETRY_MS 200
 
@@ -292,4 +293,72 @@ int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store)
         }
     }
     return fail("add-store", node->name, is_final(&answer) ? answer.detail : "timed out; see `parley cluster status`");
+}
+
+/* ---- finalize ---- */
+
+/* Returns true if every node is known to run this release. Otherwise prints the other nodes. */
+static bool all_upgraded(const cmd_cluster *c)
+{
+    bool all = true;
+    for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
+        char build[CMD_VIEW_BUILD_SIZE];
+        const cmd_node_view *n = cmd_view_node(c->view, (mesh_peer)i);
+        if (n->node->role == MESH_OPERATOR || n->supported_level == STORE_GROUP_LEVEL) {
+            continue;
+        }
+        all = false;
+        if (n->up) {
+            cmd_args_fail("finalize: %s runs %s, not " MESH_VERSION, n->node->name, cmd_view_build(n, build));
+        } else {
+            cmd_args_fail("finalize: %s is down; start it, or remove it from the config", n->node->name);
+        }
+    }
+    return all;
+}
+
+/* Returns true if each shard has a leader, and all leaders, running routers and edges use this release's level. */
+static bool is_finalized(const cmd_cluster *c)
+{
+    bool all = true;
+    for (uint32_t shard = 0; shard < cmd_view_shards(c->view); shard++) {
+        all = all && leader_of(c, shard) != MESH_NO_PEER;
+    }
+    for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
+        const cmd_node_view *n = cmd_view_node(c->view, (mesh_peer)i);
+        bool serves = n->up && (n->leader || n->node->role == MESH_ROUTER || n->node->role == MESH_EDGE);
+        all = all && (!serves || n->level >= STORE_GROUP_LEVEL);
+    }
+    return all;
+}
+
+int cmd_cluster_finalize(cmd_cluster *c)
+{
+    cmd_cluster_poll(c);
+    bool raised = cmd_view_level(c->view) >= STORE_GROUP_LEVEL && !cmd_view_awaits_finalize(c->view);
+    if (raised && is_finalized(c)) {
+        printf("already finalized: the cluster is at level %" PRIu64 "\n", cmd_view_level(c->view));
+        return 0;
+    }
+    if (!raised && !all_upgraded(c)) {
+        cmd_args_fail("finalize: nothing was changed, because every node must run the release of this command");
+        return 1;
+    }
+    puts("finalizing the upgrade. This cannot be undone: no node can go back to " MESH_VERSION_PREVIOUS ".");
+    (void)fflush(stdout);
+    cmd_operator_response answer = { 0 };
+    for (mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_FINALIZE_MS; !timed_out(end);) {
+        if (cmd_view_level(c->view) < STORE_GROUP_LEVEL) {
+            answer = send_to_leader(c, 0, MESH__OPERATE_OP__OPERATE_FINALIZE, "");
+        }
+        cmd_operator_sleep(c->op, RETRY_MS);
+        cmd_cluster_poll(c);
+        if (is_finalized(c)) {
+            printf("finalized: the cluster is at level %d\n", STORE_GROUP_LEVEL);
+            return 0;
+        }
+    }
+    cmd_args_fail("finalize: not confirmed: %s; see `parley cluster status`, then run this command again",
+                  answer.detail[0] != '\0' ? answer.detail : "not every shard has taken the new level");
+    return 1;
 }

@@ -10,11 +10,12 @@
 #define CMD_CLUSTER_DRAIN_MS 40000 /* how long to wait for a drained node to exit */
 /* how long to wait for a new leader; the old leader cancels a transfer after 2 s */
 #define CMD_CLUSTER_TRANSFER_MS 5000
-#define CMD_CLUSTER_RELOAD_MS 2000  /* how long to wait for the nodes to report the new config */
-#define CMD_CLUSTER_CHANGE_MS 20000 /* how long to wait for a store to leave its Raft group */
-#define CMD_CLUSTER_JOIN_MS 600000  /* how long to wait for an added store to catch up and become a voter */
-#define CMD_CLUSTER_SLOT_MS 120000  /* how long to wait for a slot move that makes no progress */
-#define CMD_CLUSTER_HEALTHY_S 120   /* how long to wait for a healthy cluster after a node restarts */
+#define CMD_CLUSTER_RELOAD_MS 2000    /* how long to wait for the nodes to report the new config */
+#define CMD_CLUSTER_CHANGE_MS 20000   /* how long to wait for a store to leave its Raft group */
+#define CMD_CLUSTER_JOIN_MS 600000    /* how long to wait for an added store to catch up and become a voter */
+#define CMD_CLUSTER_SLOT_MS 120000    /* how long to wait for a slot move that makes no progress */
+#define CMD_CLUSTER_FINALIZE_MS 30000 /* how long to wait for the nodes to take the new level */
+#define CMD_CLUSTER_HEALTHY_S 120     /* how long to wait for a healthy cluster after a node restarts */
 
 typedef struct cmd_cluster {
     cmd_operator *op;
@@ -40,6 +41,9 @@ int cmd_cluster_reload(cmd_cluster *c);
 int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to);
 int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store);
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store); /* The store must already be in the config. */
+
+/* Raises the cluster to the level of this release, if every node runs it. Waits until the nodes use that level. */
+int cmd_cluster_finalize(cmd_cluster *c);
 
 /* Selects the slots to move to a shard. If `count` is 0, the slots from `first` to `last` are moved. Otherwise `count`
  * slots are moved one by one, each from whichever other shard has the most slots at that moment. */

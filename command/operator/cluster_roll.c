@@ -129,6 +129,10 @@ int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms healthy_ms)
         code = abort_roll(c, "all nodes were restarted, but");
     }
     if (code == 0) {
+        char upgrade[CMD_VIEW_UPGRADE_SIZE];
+        if (cmd_view_upgrade(c->view, upgrade) != NULL) {
+            puts(upgrade);
+        }
         printf("rolling restart complete: %zu nodes\n", n);
     }
     free(done);

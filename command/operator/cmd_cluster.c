@@ -72,6 +72,12 @@ static int reload(cmd_cluster *c, const cluster_args *g)
     return cmd_cluster_reload(c);
 }
 
+static int finalize(cmd_cluster *c, const cluster_args *g)
+{
+    (void)g;
+    return cmd_cluster_finalize(c);
+}
+
 static int roll(cmd_cluster *c, const cluster_args *g)
 {
     int64_t seconds;
@@ -155,15 +161,17 @@ static const struct {
     { "reload", 0, 0, reload },
     { "move-slots", 0, 0, move_slots },
     { "roll", 0, 0, roll },
+    { "finalize", 0, 0, finalize },
 };
 #define COMMANDS (sizeof commands / sizeof *commands)
 
-/* Checks that commands[i] can run on the cluster in dir. Only `status` works with the single-process `parley serve`.
- * Returns false after printing an error. */
+/* Checks that commands[i] can run on the cluster in dir. Only `status` and `finalize` work with the single-process
+ * `parley serve`. Returns false after printing an error. */
 static bool fits(size_t i, const char *dir)
 {
     mesh_conf *conf = cmd_data_conf_of(dir);
-    bool fits = conf != NULL && (commands[i].run == status || !mesh_conf_one_process(conf));
+    bool fits =
+        conf != NULL && (commands[i].run == status || commands[i].run == finalize || !mesh_conf_one_process(conf));
     if (conf != NULL && !fits) {
         cmd_args_fail(
             "%s belongs to a single-process `parley serve`; `parley cluster %s` requires a multi-process cluster", dir,
@@ -216,7 +224,7 @@ int cmd_cluster_run(int argc, char **argv)
     };
     const cmd_args args = {
         "parley cluster status | drain NODE | transfer-leader SHARD [NODE] | remove-store NODE | add-store NODE | "
-        "add-router NODE | add-edge NODE | add-push NODE | reload | move-slots | roll [options]",
+        "add-router NODE | add-edge NODE | add-push NODE | reload | move-slots | roll | finalize [options]",
         "Inspects and administers a running cluster.\n"
         "status: show all nodes, shards and problems; exits with status 1 if there is a problem\n"
         "drain: make a node hand over its work and exit, as on SIGTERM\n"
@@ -226,7 +234,8 @@ int cmd_cluster_run(int argc, char **argv)
         "add-router, add-edge, add-push: add a new node to the config\n"
         "reload: have all running nodes load the new nodes from their config file, without a restart\n"
         "move-slots: move users and chats to another shard, one slot at a time, without downtime\n"
-        "roll: restart all nodes one at a time, waiting for the cluster to become healthy after each",
+        "roll: restart all nodes one at a time, waiting for the cluster to become healthy after each\n"
+        "finalize: complete an upgrade once every node runs this release; this cannot be undone",
         options,
         g.words,
         1,

@@ -21,6 +21,7 @@ struct cmd_view {
     cmd_node_view *nodes;
     cmd_shard_view *shards;
     uint64_t epoch; /* version (epoch) of the router hash ring, read from the store that ring_source() selects */
+    uint64_t level; /* the cluster level, read from the same store */
     uint32_t map[MESH_SLOTS];
     char (*problems)[PROBLEM_SIZE];
 };
@@ -44,6 +45,10 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
                                                     [MESH_ROUTER] = "parley_router_ring_epoch",
                                                     [MESH_STORE] = "parley_store_ring_epoch" };
     n->epoch = epochs[n->node->role] != NULL ? cmd_metrics_sum(text, epochs[n->node->role], NULL) : 0;
+    char level[48];
+    snprintf(level, sizeof level, "parley_%s_cluster_level", mesh_role_name(n->node->role));
+    n->level = cmd_metrics_sum(text, level, NULL);
+    n->supported_level = cmd_metrics_sum(text, "parley_supported_level", NULL);
     if (n->node->role == MESH_STORE) {
         n->leader = cmd_metrics_sum(text, "parley_store_leader", NULL) != 0;
         n->open = cmd_metrics_sum(text, "parley_store_open", NULL) != 0;
@@ -319,6 +324,7 @@ cmd_view *cmd_view_new(const mesh_conf *conf, const char *const *texts)
     mesh_peer source = ring_source(view);
     if (source != MESH_NO_PEER) {
         view->epoch = view->nodes[source].epoch;
+        view->level = view->nodes[source].level;
         read_ring(view, texts[source]);
         read_map(view, texts[source]);
     }
@@ -351,6 +357,21 @@ const cmd_node_view *cmd_view_node(const cmd_view *view, mesh_peer peer)
 uint64_t cmd_view_epoch(const cmd_view *view)
 {
     return view->epoch;
+}
+
+uint64_t cmd_view_level(const cmd_view *view)
+{
+    return view->level;
+}
+
+bool cmd_view_awaits_finalize(const cmd_view *view)
+{
+    for (size_t i = 0; view->level > 0 && i < view->n_nodes; i++) {
+        if (view->nodes[i].supported_level > view->level) {
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t cmd_view_shards(const cmd_view *view)

@@ -21,11 +21,13 @@ typedef struct cmd_node_view {
     char version[32];
     char commit_id[16]; /* the source commit of its build; empty if unknown */
     uint64_t uptime_s, started_ms;
-    uint64_t epoch;      /* epoch of the node's ring */
-    bool in_ring;        /* routers only: the router is in the hash ring that the leader of shard 0 maintains */
-    bool listed;         /* routers only: this router is in the config that the leader of shard 0 runs with */
-    bool config_differs; /* runs with a config that differs from the operator's */
-    bool newly_added;    /* newly added to the config, while other nodes still run with an older one */
+    uint64_t supported_level; /* 0 if the release is too old to report it */
+    uint64_t level;           /* cluster level in the node's ring; 0 for a push node, or if the node has no ring */
+    uint64_t epoch;           /* epoch of the node's ring */
+    bool in_ring;             /* routers only: the router is in the hash ring that the leader of shard 0 maintains */
+    bool listed;              /* routers only: this router is in the config that the leader of shard 0 runs with */
+    bool config_differs;      /* runs with a config that differs from the operator's */
+    bool newly_added;         /* newly added to the config, while other nodes still run with an older one */
     /* stores only */
     bool leader, open, space_low;
     cmd_member_role role;
@@ -52,6 +54,9 @@ void cmd_view_destroy(cmd_view **view_p);
 size_t cmd_view_nodes(const cmd_view *view); /* number of nodes in the config */
 const cmd_node_view *cmd_view_node(const cmd_view *view, mesh_peer peer);
 uint64_t cmd_view_epoch(const cmd_view *view); /* version (epoch) of the hash ring, as reported by the stores */
+uint64_t cmd_view_level(const cmd_view *view); /* the cluster level, or 0 if no store reports one */
+/* Returns true if a running node supports a higher level than the cluster uses. */
+bool cmd_view_awaits_finalize(const cmd_view *view);
 size_t cmd_view_shards(const cmd_view *view);
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard);
 /* Returns the shard that owns a slot according to the slot map of shard 0's leader, or CMD_VIEW_NO_SHARD if unknown. */
@@ -67,6 +72,9 @@ size_t cmd_view_serious(const cmd_view *view);
 #define CMD_VIEW_BUILD_SIZE 48
 /* Formats the version and commit of a node, such as 0.1.0+1a2b3c4d. Returns out. */
 const char *cmd_view_build(const cmd_node_view *node, char out[CMD_VIEW_BUILD_SIZE]);
+#define CMD_VIEW_UPGRADE_SIZE 400
+/* Describes an upgrade that is not finalized, and what is waiting. Returns out, or NULL if there is no such upgrade. */
+const char *cmd_view_upgrade(const cmd_view *view, char out[CMD_VIEW_UPGRADE_SIZE]);
 void cmd_view_text(const cmd_view *view, mesh_buf *out); /* human-readable summary */
 void cmd_view_json(const cmd_view *view, mesh_buf *out); /* one JSON object on one line */
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "command/node/upgrade.h"
 #include "command/operator/view.h"
 
 /* ---- text ---- */
@@ -39,6 +40,24 @@ const char *cmd_view_build(const cmd_node_view *n, char out[CMD_VIEW_BUILD_SIZE]
     return out;
 }
 
+const char *cmd_view_upgrade(const cmd_view *view, char out[CMD_VIEW_UPGRADE_SIZE])
+{
+    size_t old = 0;
+    if (!cmd_view_awaits_finalize(view)) {
+        return NULL;
+    }
+    for (size_t i = 0; i < cmd_view_nodes(view); i++) {
+        const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
+        old += n->up && n->supported_level <= cmd_view_level(view);
+    }
+    if (old > 0) {
+        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "partly " CMD_UPGRADE_PENDING " Nodes on the previous release: %zu.", old);
+    } else {
+        snprintf(out, CMD_VIEW_UPGRADE_SIZE, CMD_UPGRADE_PENDING);
+    }
+    return out;
+}
+
 static void text_verdict(const cmd_view *view, mesh_buf *out)
 {
     size_t n = cmd_view_problems(view);
@@ -49,6 +68,10 @@ static void text_verdict(const cmd_view *view, mesh_buf *out)
     }
     for (size_t i = 0; i < n; i++) {
         mesh_buf_printf(out, "! %s\n", cmd_view_problem(view, i));
+    }
+    char upgrade[CMD_VIEW_UPGRADE_SIZE];
+    if (cmd_view_upgrade(view, upgrade) != NULL) {
+        mesh_buf_printf(out, "%s\n", upgrade);
     }
 }
 
@@ -178,7 +201,8 @@ void cmd_view_json(const cmd_view *view, mesh_buf *out)
         mesh_buf_puts(out, i > 0 ? "," : "");
         json_shard(view, (uint32_t)i, out);
     }
-    mesh_buf_puts(out, "],\"problems\":[");
+    mesh_buf_printf(out, "],\"level\":%" PRIu64 ",\"awaits_finalize\":%s,\"problems\":[", cmd_view_level(view),
+                    cmd_view_awaits_finalize(view) ? "true" : "false");
     for (size_t i = 0; i < cmd_view_problems(view); i++) {
         mesh_buf_printf(out, "%s\"%s\"", i > 0 ? "," : "", cmd_view_problem(view, i));
     }

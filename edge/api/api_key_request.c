@@ -7,6 +7,7 @@
 
 #include "edge/common/features.h"
 #include "edge/common/metrics.h"
+#include "edge/common/unicode.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/session/core_state.h"
@@ -15,7 +16,6 @@
 #include "mesh/fault.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/version.h"
 
 const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
@@ -44,11 +44,8 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
         edge_ctx_error(&ctx, FAULT_INVALID, edge_field_check_user(&ctx, "as", user));
         return false;
     }
-    if (as->name != NULL && !edge_field_check_is_name(core, as->name, MESH_USER_NAME_MAX)) {
+    if (as->name != NULL && !edge_unicode_is_name(as->name, MESH_USER_NAME_MAX)) {
         edge_ctx_error(&ctx, FAULT_INVALID, edge_field_check_name(&ctx, "as_name", as->name, MESH_USER_NAME_MAX));
-        return false;
-    }
-    if (edge_field_check_user_level(&ctx, "as", user, FAULT_INVALID) != FAULT_NONE) {
         return false;
     }
     if (strcmp(user, key->user) != 0 && (key->rights & EDGE_RIGHT_AS) == 0) {
@@ -57,11 +54,6 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
         return false;
     }
     bool admin = (key->rights & EDGE_RIGHT_ADMIN) != 0 && strcmp(user, key->user) == 0;
-    if (admin && mesh_ring_level(core->ring) < STORE_GROUP_LEVEL_CHANNELS) {
-        edge_ctx_error(&ctx, FAULT_UNAVAILABLE,
-                       "The `admin` permission is available once every node of the cluster is upgraded.");
-        return false;
-    }
     s->user = mesh_strdup(qid.s);
     if (!edge_rate_tenant_join(turn, core, s, 0)) {
         return false;

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/handler/handle_channel.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -46,9 +45,7 @@ void edge_api_moderation_ban(const edge_ctx *ctx, const Client__UserBan *request
     to.user = edge_upstream_qualify_user(ctx, request->user);
     to.ban = &ban;
     MESH_MSG(msg, REVOKE, revoke, &to);
-    if (edge_handle_channels_ready(ctx)) {
-        edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_DONE);
-    }
+    edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_DONE);
 }
 
 void edge_api_moderation_resolve(const edge_ctx *ctx, const Client__ReportResolve *request)
@@ -60,7 +57,7 @@ void edge_api_moderation_resolve(const edge_ctx *ctx, const Client__ReportResolv
     if (to.chat == NULL || to.seq == 0) {
         edge_upstream_invalid(ctx, to.chat == NULL ? edge_field_check_id(ctx, "chat", request->chat)
                                                    : "seq: must be greater than 0");
-    } else if (edge_handle_channels_ready(ctx)) {
+    } else {
         edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_DONE);
     }
 }
@@ -210,7 +207,7 @@ static void begin_list(const edge_ctx *ctx, bool reports, const char *after, uin
         edge_upstream_invalid(ctx, "after: must be the `next` value of a previous page");
     } else if (limit > EDGE_PAGE_MAX) {
         edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", limit, EDGE_PAGE_MAX));
-    } else if (edge_handle_channels_ready(ctx)) {
+    } else {
         page.after = (ProtobufCBinaryData){ size - 2, cursor + 2 };
         ask(ctx, (listing){ limit == 0 ? EDGE_PAGE_MAX : limit, reports }, &page);
     }

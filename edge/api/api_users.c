@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "edge/codec/json.h"
+#include "edge/common/unicode.h"
 #include "edge/handler/handle_users.h"
 #include "edge/handler/metadata.h"
 #include "edge/session/core_state.h"
@@ -30,7 +31,7 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
     card.avatar = set->avatar;
     card.locale = set->locale;
     card.zone = set->zone;
-    const char *error = set->name[0] != '\0' && !edge_field_check_is_name(ctx->core, set->name, MESH_USER_NAME_MAX)
+    const char *error = set->name[0] != '\0' && !edge_unicode_is_name(set->name, MESH_USER_NAME_MAX)
                             ? edge_field_check_name(ctx, "name", set->name, MESH_USER_NAME_MAX)
                             : edge_handle_validate_card(ctx, &card);
     if (error != NULL) {

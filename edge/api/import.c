@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "edge/auth/permissions.h"
+#include "edge/common/unicode.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/handle_message.h"
 #include "edge/session/client_event.h"
@@ -46,7 +47,7 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
         *fault = FAULT_DENIED;
         return "This API key lacks the `as` permission, which is needed to act for other users.";
     }
-    if (old->as_name[0] != '\0' && !edge_field_check_is_name(ctx->core, old->as_name, MESH_USER_NAME_MAX)) {
+    if (old->as_name[0] != '\0' && !edge_unicode_is_name(old->as_name, MESH_USER_NAME_MAX)) {
         return edge_field_check_name(ctx, "as_name", old->as_name, MESH_USER_NAME_MAX);
     }
     if (old->ts_ms == 0) {

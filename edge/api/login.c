@@ -8,6 +8,7 @@
 
 #include "edge/codec/json.h"
 #include "edge/common/metrics.h"
+#include "edge/common/unicode.h"
 #include "edge/handler/app_user.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
@@ -231,7 +232,7 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
             ? password_error(ctx, "password", in->password)
         : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
         : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
-        : in->name != NULL && in->name[0] != '\0' && !edge_field_check_is_name(ctx->core, in->name, MESH_USER_NAME_MAX)
+        : in->name != NULL && in->name[0] != '\0' && !edge_unicode_is_name(in->name, MESH_USER_NAME_MAX)
             ? edge_field_check_name(ctx, "name", in->name, MESH_USER_NAME_MAX)
             : NULL;
     if (error != NULL) {
@@ -293,9 +294,6 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
         bool ended = reason == EDGE_JWT_EXPIRED;
         edge_ctx_error(ctx, ended ? FAULT_TOKEN_EXPIRED : FAULT_UNAUTHORIZED,
                        ended ? "code: this login link has expired" : "code: not a valid code of this server");
-        return;
-    }
-    if (edge_field_check_user_level(ctx, "code.sub", claims.user, FAULT_UNAUTHORIZED) != FAULT_NONE) {
         return;
     }
     const char *error = code_error(ctx->core, &claims, qid.s, code->device);

@@ -12,7 +12,6 @@
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "mesh/version.h"
 
 void edge_channel_init(edge_core *core, edge_viewer_changed *on_change)
 {
@@ -77,8 +76,7 @@ static edge_channel *add_channel(edge_channels *all, const char *chat)
 
 void edge_channel_watch(edge_core *core, edge_viewer *viewer, edge_session *s, const char *chat)
 {
-    if ((s->features & EDGE_FEATURE_CHANNELS) == 0 || mesh_id_is_direct(chat) ||
-        mesh_ring_level(core->ring) < STORE_GROUP_LEVEL_CHANNELS) {
+    if ((s->features & EDGE_FEATURE_CHANNELS) == 0 || mesh_id_is_direct(chat)) {
         return;
     }
     if (viewer->channel != NULL) {

@@ -19,10 +19,8 @@ typedef enum edge_close {
     EDGE_CLOSE_SILENT = 4101,        /* the client sent nothing for the time given by edge_session_silence */
     EDGE_CLOSE_SLOW = 4102,          /* the send queue overflowed, or made no progress for two heartbeats */
     EDGE_CLOSE_FLOOD = 4103,         /* the client kept exceeding the rate limit; see EDGE_LIMITED_MAX */
-    /* The client's user ID has a format that older nodes cannot handle, and this edge has just started, so it does not
-     * know yet whether all nodes are upgraded. */
-    EDGE_CLOSE_UNAVAILABLE = 4104,
-    EDGE_CLOSE_DRAINING = 4200, /* this edge is shutting down */
+    EDGE_CLOSE_UNAVAILABLE = 4104,   /* this edge cannot serve the client now */
+    EDGE_CLOSE_DRAINING = 4200,      /* this edge is shutting down */
     EDGE_CLOSE_UNAUTHORIZED = 4300,
     EDGE_CLOSE_TOKEN_EXPIRED = 4301
 } edge_close;

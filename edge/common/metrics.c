@@ -83,7 +83,7 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     C(EDGE_METRIC_WATCHES, "watches_total", "Presence subscription requests sent to routers."),
     C(EDGE_METRIC_PRESENCE, "presence_total", "Presence updates sent to clients, counted per user."),
     G(EDGE_METRIC_EPOCH, "ring_epoch", "Epoch of the current hash ring."),
-    G(EDGE_METRIC_CLUSTER_LEVEL, "cluster_level", "Feature level that every node supports."),
+    G(EDGE_METRIC_CLUSTER_LEVEL, "cluster_level", "Feature level that the cluster uses."),
     C(EDGE_METRIC_BEFORE_ASKED, "before_asked_total", "Messages submitted to the moderation webhook."),
     C(EDGE_METRIC_BEFORE_CHANGED, "before_changed_total", "Messages changed by the moderation webhook."),
     C(EDGE_METRIC_BEFORE_REFUSED, "before_refused_total", "Messages rejected by the moderation webhook."),

@@ -8,7 +8,6 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
-#include "edge/upstream/field_check.h"
 #include "mesh/fault.h"
 
 #define CALL_HANDLER(TYPE, member, handler, ...)                                                                       \
@@ -18,9 +17,6 @@
 
 void edge_dispatch_to_handler(const edge_ctx *ctx, const Client__Request *request)
 {
-    if (edge_field_check_level(ctx, request) != FAULT_NONE) {
-        return;
-    }
     switch (request->body_case) {
         EDGE_REQUEST_TYPES(CALL_HANDLER)
     default:

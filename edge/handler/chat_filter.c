@@ -3,7 +3,6 @@
  * summary, so this module applies the filter again to the summaries. */
 #include "edge/handler/chat_filter.h"
 
-#include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_state.h"
 #include "edge/handler/profiles.h"
 #include "edge/session/client_event.h"
@@ -29,7 +28,7 @@ void edge_chat_filter_set_tags(const edge_ctx *ctx, const Client__ChatTag *tag)
     }
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
-    } else if (edge_handle_channels_ready(ctx)) {
+    } else {
         edge_handle_state_set(ctx, &to);
     }
 }
@@ -108,7 +107,5 @@ void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats, ui
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_CHATS;
     request.chats = (Client__Chats *)(uintptr_t)chats;
-    if (edge_handle_channels_ready(ctx)) {
-        edge_multi_step_start(ctx, &request, &msg, to.user, MESH__MSG__BODY_CHAT_LIST, on_candidates);
-    }
+    edge_multi_step_start(ctx, &request, &msg, to.user, MESH__MSG__BODY_CHAT_LIST, on_candidates);
 }

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/handler/handle_channel.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
 #include "edge/session/client_event.h"
@@ -28,7 +27,7 @@ static char *qualify_chat(const edge_ctx *ctx, const char *id)
     if (chat == NULL) {
         edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chat", id));
     }
-    return chat != NULL && edge_handle_channels_ready(ctx) ? chat : NULL;
+    return chat;
 }
 
 static bool check_request_id(const edge_ctx *ctx, const char *id)

@@ -1,5 +1,5 @@
 /* Handlers for `chat.convert`, `chat.notify`, `heads` and `chat.get`. Also validates the fields of `chat.rules` that
- * need channel support. */
+ * control admission and notices. */
 #include "edge/handler/handle_channel.h"
 
 #include <string.h>
@@ -10,21 +10,6 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/id.h"
-#include "mesh/version.h"
-
-bool edge_handle_channels_enabled(const edge_core *core)
-{
-    return mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_CHANNELS;
-}
-
-bool edge_handle_channels_ready(const edge_ctx *ctx)
-{
-    if (!edge_handle_channels_enabled(ctx->core)) {
-        edge_ctx_error(ctx, FAULT_UNAVAILABLE, "This request is available once every node of the cluster is upgraded.");
-        return false;
-    }
-    return true;
-}
 
 bool edge_handle_channel_rules(const edge_ctx *ctx, const Client__ChatRules *rules, Mesh__Rules *to)
 {
@@ -40,8 +25,7 @@ bool edge_handle_channel_rules(const edge_ctx *ctx, const Client__ChatRules *rul
     to->slow_s = rules->slow_s;
     to->no_slow = rules->no_slow;
     to->notify = (Mesh__Notify)rules->notify;
-    bool any = to->join != 0 || to->read != 0 || to->grow != 0 || to->slow_s != 0 || to->no_slow || to->notify != 0;
-    return !any || edge_handle_channels_ready(ctx);
+    return true;
 }
 
 void edge_handle_chat_convert(const edge_ctx *ctx, const Client__ChatConvert *convert)
@@ -60,9 +44,7 @@ void edge_handle_chat_convert(const edge_ctx *ctx, const Client__ChatConvert *co
         to.user_name = ctx->session->name;
     }
     MESH_MSG(msg, CHAT_CONVERT, chat_convert, &to);
-    if (edge_handle_channels_ready(ctx)) {
-        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_SENT);
-    }
+    edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_SENT);
 }
 
 void edge_handle_chat_notify(const edge_ctx *ctx, const Client__ChatNotify *notify)
@@ -77,9 +59,7 @@ void edge_handle_chat_notify(const edge_ctx *ctx, const Client__ChatNotify *noti
     to.user = ctx->session->user;
     to.notify = (Mesh__Notify)notify->notify;
     MESH_MSG(msg, CHAT_NOTIFY, chat_notify, &to);
-    if (edge_handle_channels_ready(ctx)) {
-        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_DONE);
-    }
+    edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_DONE);
 }
 
 static void add_once(const edge_ctx *ctx, Mesh__Heads *to, char *chat)
@@ -114,9 +94,7 @@ void edge_handle_heads(const edge_ctx *ctx, const Client__Heads *heads)
         add_once(ctx, &to, chat);
     }
     MESH_MSG(msg, HEADS, heads, &to);
-    if (edge_handle_channels_ready(ctx)) {
-        edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST);
-    }
+    edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST);
 }
 
 static void reply_chat(const edge_ctx *ctx, const Mesh__Msg *response)
@@ -157,8 +135,7 @@ void edge_handle_chat_get(const edge_ctx *ctx, const Client__ChatGet *get)
     to.chats = &ask;
     add_once(ctx, &to, chat);
     MESH_MSG(msg, HEADS, heads, &to);
-    edge_request *r =
-        edge_handle_channels_ready(ctx) ? edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST) : NULL;
+    edge_request *r = edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST);
     if (r != NULL) {
         r->on_response = on_chat_read;
     }

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/handler/handle_channel.h"
+#include "edge/common/unicode.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/metadata.h"
 #include "edge/handler/moderation.h"
@@ -59,7 +59,7 @@ static const char *validate_create(const edge_ctx *ctx, const Client__ChatCreate
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->channel) {
         return "channel: a direct chat cannot be a channel";
     }
-    if (create->name[0] != '\0' && !edge_field_check_is_name(ctx->core, create->name, MESH_CHAT_NAME_MAX)) {
+    if (create->name[0] != '\0' && !edge_unicode_is_name(create->name, MESH_CHAT_NAME_MAX)) {
         return edge_field_check_name(ctx, "name", create->name, MESH_CHAT_NAME_MAX);
     }
     return NULL;
@@ -81,7 +81,7 @@ static bool accept_chosen_id(const edge_ctx *ctx, const Client__ChatCreate *crea
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
     }
-    return error == NULL && edge_handle_channels_ready(ctx);
+    return error == NULL;
 }
 
 void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *create)
@@ -106,9 +106,6 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     if (!edge_policy_allows_create(ctx)) {
         return;
     }
-    if (create->channel && !edge_handle_channels_ready(ctx)) {
-        return;
-    }
     to.chosen_id = create->chat[0] != '\0';
     if ((to.chosen_id && !accept_chosen_id(ctx, create)) ||
         !edge_metadata_accept(ctx, create->metadata, &to.metadata)) {
@@ -126,8 +123,7 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     to.kind = direct ? MESH__CHAT_KIND__CHAT_DIRECT : MESH__CHAT_KIND__CHAT_GROUP;
     to.name = create->name;
     to.channel = create->channel;
-    to.grow = !direct && !create->channel && edge_handle_channels_enabled(ctx->core) &&
-              mesh_conf_int(ctx->core->conf, "edge.grow_groups") != 0;
+    to.grow = !direct && !create->channel && mesh_conf_int(ctx->core->conf, "edge.grow_groups") != 0;
     to.history = (Mesh__HistoryRule)create->history;
     if (s->name != NULL) {
         to.user_name = s->name;
@@ -233,7 +229,7 @@ void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *upda
         return;
     }
     bool keeps_name = update->name[0] == '\0' && update->metadata[0] != '\0';
-    if (!keeps_name && !edge_field_check_is_name(ctx->core, update->name, MESH_CHAT_NAME_MAX)) {
+    if (!keeps_name && !edge_unicode_is_name(update->name, MESH_CHAT_NAME_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "name", update->name, MESH_CHAT_NAME_MAX));
         return;
     }
@@ -260,9 +256,7 @@ void edge_handle_chat_delete(const edge_ctx *ctx, const Client__ChatDelete *requ
         to.user_name = ctx->session->name;
     }
     MESH_MSG(msg, CHAT_DELETE, chat_delete, &to);
-    if (edge_handle_channels_ready(ctx)) {
-        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_SENT);
-    }
+    edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_SENT);
 }
 
 void edge_handle_chat_add(const edge_ctx *ctx, const Client__ChatAdd *add)

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "edge/common/unicode.h"
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/handle_state.h"
 #include "edge/handler/moderation.h"
@@ -27,7 +28,7 @@ static void set_contact(const edge_ctx *ctx, const char *user, char *name, bool 
         error = edge_field_check_user(ctx, "user", user);
     } else if (strcmp(to.person, ctx->session->user) == 0) {
         error = "user: must not be your own ID";
-    } else if (name[0] != '\0' && !edge_field_check_is_name(ctx->core, name, MESH_USER_NAME_MAX)) {
+    } else if (name[0] != '\0' && !edge_unicode_is_name(name, MESH_USER_NAME_MAX)) {
         error = edge_field_check_name(ctx, "name", name, MESH_USER_NAME_MAX);
     }
     if (error != NULL) {
@@ -105,7 +106,7 @@ void edge_handle_status(const edge_ctx *ctx, const Client__Status *status)
 {
     Mesh__Status is = MESH__STATUS__INIT;
     Mesh__StateSet to = MESH__STATE_SET__INIT;
-    if (status->text[0] != '\0' && !edge_field_check_is_name(ctx->core, status->text, MESH_STATUS_MAX)) {
+    if (status->text[0] != '\0' && !edge_unicode_is_name(status->text, MESH_STATUS_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "text", status->text, MESH_STATUS_MAX));
         return;
     }

@@ -17,7 +17,6 @@
 #include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/version.h"
 
 /* ---- messages ---- */
 
@@ -85,7 +84,7 @@ void edge_handle_message_delete(const edge_ctx *ctx, const Client__MessageDelete
 
 void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *react)
 {
-    if (!edge_field_check_is_name(ctx->core, react->reaction, MESH_REACTION_MAX)) {
+    if (!edge_unicode_is_name(react->reaction, MESH_REACTION_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "reaction", react->reaction, MESH_REACTION_MAX));
         return;
     }
@@ -98,8 +97,7 @@ void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *
     to.reaction = react->reaction;
     to.off = react->off;
     char *nfc = edge_unicode_normalize(react->reaction, EDGE_UNICODE_NFC);
-    if (strcmp(nfc, react->reaction) != 0 && mesh_content_reaction(nfc) &&
-        mesh_ring_level(ctx->core->ring) >= STORE_GROUP_LEVEL_CHANNELS) {
+    if (strcmp(nfc, react->reaction) != 0 && mesh_content_reaction(nfc)) {
         to.reaction = nfc;
         to.reaction_as_sent = react->reaction;
     }

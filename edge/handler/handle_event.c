@@ -9,7 +9,6 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/id.h"
-#include "mesh/version.h"
 
 static void send_event(const edge_ctx *ctx, const char *chat, Mesh__ChatEvent *event)
 {
@@ -20,8 +19,6 @@ static void send_event(const edge_ctx *ctx, const char *chat, Mesh__ChatEvent *e
     MESH_MSG(msg, CHAT_EVENT, chat_event, event);
     if (event->chat == NULL) {
         edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chat", chat));
-    } else if (mesh_ring_level(ctx->core->ring) < STORE_GROUP_LEVEL_CHANNELS) {
-        edge_ctx_error(ctx, FAULT_UNAVAILABLE, "This request is available once every node of the cluster is upgraded.");
     } else if (edge_load_shed_is_slow(ctx->core->load_shed, mesh_ring_shard_of(ctx->core->ring, event->chat),
                                       ctx->turn->now.mono)) {
         edge_upstream_busy(ctx);

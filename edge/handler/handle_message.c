@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/common/unicode.h"
 #include "edge/handler/chat_filter.h"
-#include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_edit.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/metadata.h"
@@ -87,7 +87,7 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
     }
     error = error == NULL ? edge_handle_send_options(ctx, send, to) : error;
     error = error == NULL ? edge_handle_media_validate(ctx->turn, ctx->core, to->user, to->chat, send) : error;
-    error = error == NULL ? edge_metadata_convert(ctx, send->metadata, &to->metadata, fault) : error;
+    error = error == NULL ? edge_metadata_convert(ctx, send->metadata, &to->metadata) : error;
     if (error == NULL) {
         to->client_msg_id = send->client_msg_id;
         to->content_type = send->content_type[0] == '\0' ? plain : send->content_type;
@@ -126,8 +126,8 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
     edge_focus_sent(s, to.chat);
     MESH_MSG(msg, SEND, send, &to);
     edge_daily_quota_begin(ctx->turn, ctx->core, s, direct, false, &msg);
-    if (direct && !edge_policy_allows_direct(ctx, &msg)) {
-        return;
+    if (direct) {
+        edge_policy_limit_direct(ctx, &msg);
     }
     if (send->ts_ms != 0) {
         msg.body_case = MESH__MSG__BODY_SEND_PAST;
@@ -149,7 +149,7 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
     to.user = ctx->session->user;
     to.chat = chat;
     to.seq = read->seq;
-    to.known = edge_handle_channels_enabled(ctx->core) ? read->known : 0;
+    to.known = read->known;
     to.receipts = ctx->core->receipts;
     /* A single HTTP request never counts as user activity, because the backend may be marking messages as read for an
      * offline user. */
@@ -263,7 +263,7 @@ void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)
     to.chat = chat;
     to.after = after;
     to.limit = members->limit == 0 ? EDGE_PAGE_MAX : members->limit;
-    to.profiles = edge_handle_channels_enabled(ctx->core);
+    to.profiles = true;
     MESH_MSG(msg, MEMBERS, members, &to);
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
 }
@@ -282,7 +282,7 @@ static bool on_profile_stored(const edge_ctx *ctx, const Mesh__Msg *response, me
 
 void edge_handle_profile(const edge_ctx *ctx, const Client__Profile *profile)
 {
-    if (!edge_field_check_is_name(ctx->core, profile->name, MESH_USER_NAME_MAX)) {
+    if (!edge_unicode_is_name(profile->name, MESH_USER_NAME_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "name", profile->name, MESH_USER_NAME_MAX));
         return;
     }

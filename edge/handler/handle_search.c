@@ -13,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/handler/handle_channel.h"
 #include "edge/limit/rate_user.h"
 #include "edge/session/client_event.h"
 #include "edge/session/handlers.h"
@@ -214,7 +213,5 @@ void edge_handle_search(const edge_ctx *ctx, const Client__Search *search)
         state.chats = &chats;
         state.n_chats = 1;
     }
-    if (edge_handle_channels_ready(ctx)) {
-        read_next(ctx, &state);
-    }
+    read_next(ctx, &state);
 }

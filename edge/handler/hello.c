@@ -48,11 +48,6 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
     if (!edge_app_user_allows(core, out->user.s, &out->claims)) {
         return EDGE_JWT_APP;
     }
-    if (!edge_field_check_is_name(core, out->claims.name, MESH_USER_NAME_MAX)) {
-        /* Ignore the display name if the cluster has older nodes that do not accept it. Those nodes would reject every
-         * request that carries the name. */
-        out->claims.name[0] = '\0';
-    }
     out->until = now.mono + out->claims.exp_ms + core->token_rules.skew_s * 1000 - now.wall;
     if (device != NULL && out->claims.device[0] != '\0' && strcmp(out->claims.device, device) != 0) {
         return EDGE_JWT_OTHER_DEVICE;
@@ -69,7 +64,7 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     edge_jwt_reason reason = verify_token(ctx->core, ctx->session, device, token, ctx->turn->now, out);
     edge_auth_throttle_record(ctx->core, ctx->session->address, token, reason == EDGE_JWT_GOOD, ctx->turn->now);
     if (reason == EDGE_JWT_GOOD) {
-        return edge_field_check_user_level(ctx, "token.sub", out->claims.user, FAULT_UNAUTHORIZED);
+        return FAULT_NONE;
     }
     ctx->core->key_missing = ctx->core->key_missing || edge_jwt_lacks_key(reason);
     const edge_jwt_refusal *refusal = edge_jwt_refusal_get(reason);

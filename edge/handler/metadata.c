@@ -2,7 +2,6 @@
 #include "edge/handler/metadata.h"
 
 #include "edge/codec/json.h"
-#include "edge/handler/handle_channel.h"
 #include "edge/upstream/field_check.h"
 #include "mesh/msg/content_check.h"
 
@@ -10,16 +9,11 @@
  * the canonical form, without whitespace and unnecessary escapes. */
 #define PARSED_MAX (8 * MESH_METADATA_MAX)
 
-const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **out, mesh_fault *fault)
+const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **out)
 {
     if (text[0] == '\0') {
         return NULL;
     }
-    if (!edge_handle_channels_enabled(ctx->core)) {
-        *fault = FAULT_UNAVAILABLE;
-        return "metadata: is available once every node of the cluster is upgraded";
-    }
-    *fault = FAULT_INVALID;
     if (edge_field_check_bytes(ctx, "metadata", text, PARSED_MAX) != NULL) {
         return edge_field_check_bytes(ctx, "metadata", text, MESH_METADATA_MAX);
     }
@@ -33,10 +27,9 @@ const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **
 
 bool edge_metadata_accept(const edge_ctx *ctx, const char *text, char **out)
 {
-    mesh_fault fault = FAULT_INVALID;
-    const char *error = edge_metadata_convert(ctx, text, out, &fault);
+    const char *error = edge_metadata_convert(ctx, text, out);
     if (error != NULL) {
-        edge_ctx_error(ctx, fault, error);
+        edge_ctx_error(ctx, FAULT_INVALID, error);
     }
     return error == NULL;
 }

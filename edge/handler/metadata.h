@@ -6,8 +6,8 @@
 #include "mesh/fault.h"
 
 /* Stores the canonical form of `text` in *out. The result is valid until ctx->turn->arena is reset. Leaves *out
- * unchanged if `text` is empty. Returns NULL on success. Otherwise returns the error message and sets *fault. */
-const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **out, mesh_fault *fault);
+ * unchanged if `text` is empty. Returns NULL on success. Otherwise returns the error message. */
+const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **out);
 
 /* Like edge_metadata_convert, but responds with the error and returns false. */
 bool edge_metadata_accept(const edge_ctx *ctx, const char *text, char **out);

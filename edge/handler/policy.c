@@ -2,7 +2,6 @@
 #include "edge/handler/policy.h"
 
 #include "edge/common/unicode.h"
-#include "edge/handler/handle_channel.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/upstream/upstream.h"
 
@@ -20,19 +19,16 @@ bool edge_policy_allows_create(const edge_ctx *ctx)
     return true;
 }
 
-bool edge_policy_allows_direct(const edge_ctx *ctx, Mesh__Msg *msg)
+void edge_policy_limit_direct(const edge_ctx *ctx, Mesh__Msg *msg)
 {
     if (!is_restricted(ctx->session, MESH_TENANT_BACKEND_CREATES, 1)) {
-        return true;
+        return;
     }
     if (msg->begin == NULL) {
         msg->begin = mesh_arena_alloc(ctx->turn->arena, sizeof *msg->begin);
         mesh__begin__init(msg->begin);
     }
     msg->begin->existing_only = true;
-    /* An old store would ignore existing_only and create the chat, so reject the request until all nodes are upgraded.
-     * Every node that supports channels also supports existing_only, so the same check serves both. */
-    return edge_handle_channels_ready(ctx);
 }
 
 bool edge_policy_allows_rename(const edge_ctx *ctx)

@@ -1,7 +1,7 @@
 /* The tenant's policies for what users may do (docs/guides/policies.md). The application's backend is exempt: policies
  * do not apply to an API key, even when it acts as another user, or to a token with the claim `app`.
  *
- * Each function returns true if the request may proceed. Otherwise it responds with an error. */
+ * Each `allows` function returns true if the request may proceed. Otherwise it responds with an error. */
 #ifndef EDGE_POLICY_H
 #define EDGE_POLICY_H
 
@@ -14,7 +14,7 @@ bool edge_policy_allows_create(const edge_ctx *ctx);
  * the store knows whether the chat exists. If users may not create chats, this function therefore sets
  * msg->begin->existing_only, which the store enforces. Call this after edge_daily_quota_begin, which replaces
  * msg->begin. */
-bool edge_policy_allows_direct(const edge_ctx *ctx, Mesh__Msg *msg);
+void edge_policy_limit_direct(const edge_ctx *ctx, Mesh__Msg *msg);
 bool edge_policy_allows_rename(const edge_ctx *ctx);
 bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction);
 bool edge_policy_allows_event(const edge_ctx *ctx);

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_message.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/session/client_event.h"
@@ -114,7 +113,7 @@ static void start(const edge_ctx *ctx, Mesh__DirectoryScan scan, char *cursor, u
         edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", limit, EDGE_CHATS_MAX));
     } else if (!parse_cursor(cursor, &scan)) {
         edge_upstream_invalid(ctx, "after: must be the value of `next` from the previous page");
-    } else if (edge_handle_channels_ready(ctx)) {
+    } else {
         send_step(ctx, scan);
     }
 }

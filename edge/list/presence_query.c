@@ -1,6 +1,5 @@
 /* Handler for `user.presence`. The edge queries the listed users in batches, one after another. The users of a batch
  * have the same router and the same shard. */
-#include "edge/handler/handle_channel.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -77,7 +76,7 @@ void edge_presence_query_handle(const edge_ctx *ctx, const Client__UserPresence 
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Presence queries require the setting cluster.presence = on.");
     } else if (error != NULL) {
         edge_upstream_invalid(ctx, error);
-    } else if (edge_handle_channels_ready(ctx)) {
+    } else {
         Mesh__PresenceQuery all = MESH__PRESENCE_QUERY__INIT;
         all.rest = mesh_arena_alloc(ctx->turn->arena, ask->n_users * sizeof *all.rest);
         for (; all.n_rest < ask->n_users; all.n_rest++) {

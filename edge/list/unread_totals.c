@@ -3,7 +3,6 @@
  * counts of those chats with a `heads` request and adds them. */
 #include <string.h>
 
-#include "edge/handler/handle_channel.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -105,11 +104,10 @@ void edge_unread_totals_handle(const edge_ctx *ctx, const Client__Unread *unread
 {
     (void)unread;
     /* Unread totals require the chat's shard to tell the user's shard which messages the user has read. Below feature
-     * level 8, it does so only if read receipts are on. Every node must also support feature level 7, which corrects
-     * unread counts. That level also adds channels, so edge_handle_channels_ready checks it. */
+     * level 8, it does so only if read receipts are on. */
     if (!ctx->core->receipts) {
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Unread totals require the setting edge.receipts = 1.");
-    } else if (edge_handle_channels_ready(ctx)) {
+    } else {
         ask_store(ctx, 0);
     }
 }

@@ -7,13 +7,9 @@
 #include <string.h>
 
 #include "edge/common/unicode.h"
-#include "edge/session/core_state.h"
-#include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/msg/wide_values.h"
 #include "mesh/utf8.h"
-#include "mesh/version.h"
 
 #define MESSAGE_SIZE 256
 
@@ -52,24 +48,10 @@ const char *edge_field_check_text(const edge_ctx *ctx, const char *field, const 
     return n > max ? say(ctx, "%s: is %zu characters long; the limit is %zu", field, n, max) : NULL;
 }
 
-/* Returns true if every node of the cluster accepts the length of this name. Nodes below feature level 7 count code
- * points instead of grapheme clusters. They reject or drop a name with more than `max` code points. */
-static bool fits_cluster(const edge_core *core, const char *name, size_t max)
-{
-    size_t n;
-    return mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_CHANNELS ||
-           (mesh_utf8_valid((const uint8_t *)name, strlen(name), &n) && n <= max);
-}
-
-bool edge_field_check_is_name(const edge_core *core, const char *name, size_t max)
-{
-    return edge_unicode_is_name(name, max) && fits_cluster(core, name, max);
-}
-
 const char *edge_field_check_name(const edge_ctx *ctx, const char *field, const char *name, size_t max)
 {
     size_t code_points, bytes = strlen(name);
-    if (edge_field_check_is_name(ctx->core, name, max)) {
+    if (edge_unicode_is_name(name, max)) {
         return NULL;
     }
     if (!mesh_utf8_valid((const uint8_t *)name, bytes, &code_points)) {
@@ -82,11 +64,7 @@ const char *edge_field_check_name(const edge_ctx *ctx, const char *field, const 
     if (bytes > MESH_NAME_BYTES(max)) {
         return say(ctx, "%s: is %zu bytes long; the limit is %zu bytes", field, bytes, MESH_NAME_BYTES(max));
     }
-    if (!mesh_content_name(name, max)) {
-        return say(ctx, "%s: must have 1 to %zu characters and no control characters", field, max);
-    }
-    return say(ctx, "%s: is %zu code points long; the limit is %zu until every node of the cluster is upgraded", field,
-               code_points, max);
+    return say(ctx, "%s: must have 1 to %zu characters and no control characters", field, max);
 }
 
 const char *edge_field_check_id(const edge_ctx *ctx, const char *field, const char *id)
@@ -138,39 +116,4 @@ const char *edge_field_check_attachment(const edge_ctx *ctx, const char *field, 
         error = edge_field_check_content_type(ctx, "content_type", file->content_type);
     }
     return error != NULL ? say(ctx, "%s.%s", field, error) : NULL;
-}
-
-/* ---- values that older nodes reject during a rolling upgrade ---- */
-
-static bool has_level(const edge_ctx *ctx)
-{
-    return mesh_ring_level(ctx->core->ring) >= STORE_GROUP_LEVEL_REFERENCES;
-}
-
-static uint32_t refuse_wide(const edge_ctx *ctx, const mesh_wide_value *value, uint32_t fault)
-{
-    /* If the edge has not received the hash ring yet, fail with a temporary error. The edge has just started, and does
-     * not know whether all nodes are upgraded. */
-    if (mesh_ring_epoch(ctx->core->ring) == 0) {
-        edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
-        return FAULT_UNAVAILABLE;
-    }
-    const char *what = value->size > value->max
-                           ? say(ctx, "is %zu bytes long; the limit is %zu", value->size, value->max)
-                           : "a user ID must be " MESH_ID_RULE;
-    edge_ctx_error(ctx, fault, say(ctx, "%s: %s until every node of the cluster is upgraded", value->field, what));
-    return fault;
-}
-
-uint32_t edge_field_check_level(const edge_ctx *ctx, const Client__Request *request)
-{
-    mesh_wide_value value = { 0 };
-    return has_level(ctx) || !mesh_wide_values_find(request, false, &value) ? FAULT_NONE
-                                                                            : refuse_wide(ctx, &value, FAULT_INVALID);
-}
-
-uint32_t edge_field_check_user_level(const edge_ctx *ctx, const char *field, const char *id, uint32_t fault)
-{
-    const mesh_wide_value value = { field, strlen(id), MESH_ID_MAX };
-    return has_level(ctx) || mesh_id_valid(id) ? FAULT_NONE : refuse_wide(ctx, &value, fault);
 }

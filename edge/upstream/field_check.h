@@ -17,18 +17,9 @@ const char *edge_field_check_bytes(const edge_ctx *ctx, const char *field, const
 /* Validates a text of at most max characters (code points). */
 const char *edge_field_check_text(const edge_ctx *ctx, const char *field, const char *text, size_t max);
 /* Validates a name, status text or reaction: 1 to max grapheme clusters, at most MESH_NAME_BYTES(max) bytes, and no
- * control characters. Nodes below feature level 7 count code points instead. While the cluster has such a node, a value
- * with more than max code points is rejected too. */
+ * control characters. */
 const char *edge_field_check_name(const edge_ctx *ctx, const char *field, const char *name, size_t max);
-/* Returns true if edge_field_check_name accepts the name. */
-bool edge_field_check_is_name(const edge_core *core, const char *name, size_t max);
 const char *edge_field_check_content_type(const edge_ctx *ctx, const char *field, const char *type);
 const char *edge_field_check_attachment(const edge_ctx *ctx, const char *field, const Client__Attachment *file);
-
-/* Until every node supports feature level 6, the next two functions reject values that older nodes cannot handle, such
- * as long user IDs (mesh/msg/wide_values.h). If the value is allowed, they return FAULT_NONE. Otherwise they respond
- * with an error and return its FAULT_* code. */
-uint32_t edge_field_check_level(const edge_ctx *ctx, const Client__Request *request);
-uint32_t edge_field_check_user_level(const edge_ctx *ctx, const char *field, const char *id, uint32_t fault);
 
 #endif

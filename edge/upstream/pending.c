@@ -14,7 +14,6 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "mesh/version.h"
 
 bool edge_pending_is_read(Mesh__Msg__BodyCase answer)
 {
@@ -84,10 +83,10 @@ static void start_waiting(const mesh_turn *turn, edge_core *core, edge_request *
 }
 
 /* Builds the description of the session's API key that is sent to the store with each request. Returns NULL if the
- * session has a user token, or if some nodes are too old to support the field. */
-static Mesh__ApiKey *api_key_of(const mesh_turn *turn, const edge_core *core, const edge_session *s)
+ * session has a user token. */
+static Mesh__ApiKey *api_key_of(const mesh_turn *turn, const edge_session *s)
 {
-    if (s->key_user == NULL || mesh_ring_level(core->ring) < STORE_GROUP_LEVEL_CHANNELS) {
+    if (s->key_user == NULL) {
         return NULL;
     }
     Mesh__ApiKey *key = mesh_arena_alloc(turn->arena, sizeof *key);
@@ -99,7 +98,7 @@ static Mesh__ApiKey *api_key_of(const mesh_turn *turn, const edge_core *core, co
 
 static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__Msg *msg, const char *key)
 {
-    msg->api_key = api_key_of(turn, core, r->session);
+    msg->api_key = api_key_of(turn, r->session);
     msg->corr = r->corr;
     msg->ttl_ms = (uint32_t)ttl_of(core, r);
     edge_pending_stamp(core, msg, key);

@@ -1,6 +1,7 @@
 /* Sends client requests to the mesh, subject to the limit on requests in flight, the rate limit and load shedding. */
 #include "edge/upstream/upstream.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "edge/common/metrics.h"
@@ -56,6 +57,22 @@ bool edge_upstream_charge(const edge_ctx *ctx, const Mesh__Msg *msg)
         return false;
     }
     return true;
+}
+
+bool edge_upstream_require_level(const edge_ctx *ctx, uint32_t level, const char *feature)
+{
+    if (mesh_ring_level(ctx->core->ring) >= level) {
+        return true;
+    }
+    if (mesh_ring_epoch(ctx->core->ring) == 0) { /* the edge has just started, and does not know the level yet */
+        edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
+        return false;
+    }
+    char message[200];
+    (void)snprintf(message, sizeof message,
+                   "%s: is available once the operator completes the upgrade with `parley cluster finalize`", feature);
+    edge_ctx_error(ctx, FAULT_UNSUPPORTED, message);
+    return false;
 }
 
 void edge_upstream_busy(const edge_ctx *ctx)

@@ -174,6 +174,8 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
 /* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.
  */
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
+/* Reports the name of each explicit setting that the previous release rejects as unknown. */
+void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* Reports misspelled settings (such as PARLEY_EDGE_PROT) in an environ-style list. Returns their number. */
 size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *problem, void *arg);
 

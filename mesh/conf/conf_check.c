@@ -363,3 +363,13 @@ size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *
     }
     return c.found;
 }
+
+void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem, void *arg)
+{
+    for (const char *const *name = mesh_conf_new_settings; *name != NULL; name++) {
+        if (mesh_conf_is_explicit(conf, *name)) {
+            problem(arg, *name);
+        }
+        mesh_conf_tenants_overriding(conf, *name, problem, arg);
+    }
+}

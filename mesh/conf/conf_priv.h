@@ -34,6 +34,7 @@ struct mesh_conf {
 
 extern const mesh_setting mesh_conf_settings[]; /* defined in conf_settings.c */
 extern const size_t mesh_conf_settings_count;
+extern const char *const mesh_conf_new_settings[]; /* names that the previous release lacks; ends with NULL */
 
 bool mesh_conf_text_valid(const char *text); /* true if the text can be written as a quoted config value */
 bool mesh_conf_name_valid(const char *name); /* node or tenant name */
@@ -57,6 +58,8 @@ const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line);
 bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known);
 const char *mesh_conf_webhooks_expected(const char *key); /* describes the valid values of a known key */
 void mesh_conf_webhooks_dump(const mesh_hook_conf *hook, FILE *to);
+/* Reports each tenant's override of a global setting, as "tenant NAME: KEY". */
+void mesh_conf_tenants_overriding(const mesh_conf *conf, const char *setting, mesh_conf_problem *problem, void *arg);
 void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to);
 void mesh_conf_dump_value(FILE *to, const char *key, const char *value);
 

@@ -283,6 +283,8 @@ const mesh_setting mesh_conf_settings[] = {
 };
 const size_t mesh_conf_settings_count = sizeof mesh_conf_settings / sizeof *mesh_conf_settings;
 
+const char *const mesh_conf_new_settings[] = { NULL };
+
 const mesh_setting *mesh_conf_setting(unsigned i)
 {
     return i < mesh_conf_settings_count ? &mesh_conf_settings[i] : NULL;

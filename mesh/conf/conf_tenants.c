@@ -108,6 +108,20 @@ const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i)
     return i < conf->n_tenants ? conf->tenants[i].name : NULL;
 }
 
+void mesh_conf_tenants_overriding(const mesh_conf *conf, const char *setting, mesh_conf_problem *problem, void *arg)
+{
+    for (unsigned limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
+        bool matches = limits[limit].setting != NULL && strcmp(limits[limit].setting, setting) == 0;
+        for (size_t i = 0; matches && i < conf->n_tenants; i++) {
+            if (conf->tenants[i].limits[limit] != MESH_TENANT_UNSET) {
+                char name[MESH_TENANT_MAX + 64];
+                (void)snprintf(name, sizeof name, "tenant %s: %s", conf->tenants[i].name, limits[limit].key);
+                problem(arg, name);
+            }
+        }
+    }
+}
+
 void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to)
 {
     for (size_t i = 0; i < conf->n_tenants; i++) {

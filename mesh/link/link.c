@@ -324,4 +324,9 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
                     "parley_uptime_seconds{node=\"%s\"} %" PRId64 "\n",
                     node, MESH_VERSION, LINK_VERSION_MIN, LINK_VERSION, mesh_conf_checksum(link->conf), mesh_commit(),
                     node, mesh_log_lost(), node, (int64_t)link->began.wall, node, (int64_t)(uptime / 1000));
+    mesh_buf_printf(out,
+                    "# HELP parley_supported_level Highest feature level that the node's release supports.\n"
+                    "# TYPE parley_supported_level gauge\n"
+                    "parley_supported_level{node=\"%s\"} %d\n",
+                    node, STORE_GROUP_LEVEL);
 }

@@ -80,10 +80,11 @@ static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHell
         refuse(link, LINK_STAT_REFUSED_VERSION, hello->node, user, reason);
         return false;
     }
-    if (hello->level < link->min_level && strcmp(hello->role, mesh_role_name(MESH_OPERATOR)) != 0) {
+    uint32_t level = link->min_level > STORE_GROUP_LEVEL_MIN ? link->min_level : STORE_GROUP_LEVEL_MIN;
+    if (hello->level < level && strcmp(hello->role, mesh_role_name(MESH_OPERATOR)) != 0) {
         char reason[128];
         snprintf(reason, sizeof reason, "the cluster is at feature level %" PRIu32 " and the peer is not; upgrade it",
-                 link->min_level);
+                 level);
         refuse(link, LINK_STAT_REFUSED_VERSION, hello->node, user, reason);
         return false;
     }

@@ -6,8 +6,7 @@
  * identically on all replicas.
  *
  * Limits marked "Danger" affect how Raft log entries are applied, so replicas with different values would diverge.
- * To change one, see proto/README.md, rule 6. Some limits are lower until all nodes support feature level 6; see
- * mesh/msg/wide_values.h. */
+ * To change one, see proto/README.md, rule 6. */
 #ifndef MESH_CONTENT_CHECK_H
 #define MESH_CONTENT_CHECK_H
 

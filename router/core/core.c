@@ -66,7 +66,7 @@ static const mesh_stat_info stat_infos[ROUTER_STATS] = {
     [ROUTER_STAT_SESSIONS] = { "parley_router_sessions", "sessions registered", MESH_GAUGE, NULL },
     [ROUTER_STAT_INFLIGHT] = { "parley_router_inflight", "pending requests", MESH_GAUGE, NULL },
     [ROUTER_STAT_EPOCH] = { "parley_router_ring_epoch", "epoch of the current ring", MESH_GAUGE, NULL },
-    [ROUTER_STAT_CLUSTER_LEVEL] = { "parley_router_cluster_level", "feature level that every node supports", MESH_GAUGE,
+    [ROUTER_STAT_CLUSTER_LEVEL] = { "parley_router_cluster_level", "feature level that the cluster uses", MESH_GAUGE,
                                     NULL },
     [ROUTER_STAT_RESENT] = { "parley_router_resent_total", "request retries sent to stores", MESH_COUNTER, NULL },
     [ROUTER_STAT_LEADER_CHANGES] = { "parley_router_leader_changes_total", "shard leader changes", MESH_COUNTER, NULL },

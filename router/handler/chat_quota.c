@@ -121,15 +121,6 @@ static bool all_valid(const Mesh__Room *room)
     return i == room->n_users;
 }
 
-/* Returns true if a limit or quota check has passed. A store that runs the previous release does not know these checks
- * and rejects them as malformed. This rejection counts as a pass, so that a rolling upgrade never blocks users. That
- * store's shard enforces no such limits until it is upgraded. */
-static bool is_accepted(const Mesh__Msg *response)
-{
-    return response->body_case == MESH__MSG__BODY_DONE ||
-           (response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_MALFORMED);
-}
-
 /* Unpacks a request that the chat's store rejected because users on other shards need a check of their per-user chat
  * limit (FAULT_ASK_ROOM). Sets *open to those users. Returns NULL if the request exceeds the size limits of
  * mesh/wire.h, which can happen after router/handler/forward.c has copied a forwarded chat message into it. */
@@ -160,7 +151,7 @@ const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core
 {
     const Mesh__Room *open = NULL;
     bool begins = req->kind != ROUTER_CHAT_QUOTA;
-    if (!begins && !is_accepted(response)) {
+    if (!begins && response->body_case != MESH__MSG__BODY_DONE) {
         router_upstream_respond(turn, core, req, response);
         return NULL;
     }

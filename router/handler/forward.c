@@ -51,12 +51,10 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
         return NULL;
     }
     const Mesh__Entry *entry = response->page->entries[0];
-    /* If a message was edited after the user left the chat, the store withholds its text, and it cannot be forwarded. A
-     * store below feature level 6 does not set `withheld`, but returns an edited message with no content. This is
-     * unambiguous, because a real edit cannot leave a message empty. */
-    bool withheld = entry->withheld || (entry->edited_seq > 0 && entry->body.len == 0 && entry->n_attachments == 0);
+    /* If a message was edited after the user left the chat, the store withholds its text, and it cannot be forwarded.
+     */
     bool is_message = entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
-    return is_message && !entry->deleted && !withheld ? entry : NULL;
+    return is_message && !entry->deleted && !entry->withheld ? entry : NULL;
 }
 
 /* Handles the result of reading the message to forward, and sends the client's request to the destination chat's store.

@@ -85,7 +85,6 @@ static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, 
     if (deliver.entry == NULL) {
         return 0;
     }
-    deliver.entry = store_outbox_compatible_entry(ob, deliver.entry);
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
     mesh_out_put(out, store_outbox_router_of(ob, d->route), &msg);

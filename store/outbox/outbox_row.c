@@ -6,7 +6,6 @@
 #include "mesh/alloc.h"
 #include "mesh/array.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/version.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
@@ -124,23 +123,6 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
     return err == MESH_OK ? entry : NULL;
 }
 
-/* Removes ref_count, ref_imported and ref_hidden from a copy of the entry if another shard may still be at feature
- * level 5. Otherwise returns the entry unchanged. A level 5 store assumes that the field `before` is the last 8 bytes
- * of a serialized inbox row, and overwrites those bytes in place. Fields that it does not know are serialized after
- * `before`, so the write would corrupt them. */
-Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
-{
-    if (!ob->fsm->sharded || mesh_ring_level(ob->fsm->ring) >= STORE_GROUP_LEVEL_REFERENCES ||
-        (entry->ref_count == 0 && !entry->ref_imported)) {
-        return entry;
-    }
-    Mesh__Entry *copy = mesh_arena_alloc(ob->arena, sizeof *copy);
-    *copy = *entry;
-    copy->ref_count = 0;
-    copy->ref_imported = copy->ref_hidden = false;
-    return copy;
-}
-
 /* ---- recipients ---- */
 
 /* Decides which former members must receive chat entry `seq`, because it modifies an entry that they already have.
@@ -150,7 +132,7 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
-    if (!ob->fsm->sharded || mesh_ring_level(ob->fsm->ring) < STORE_GROUP_LEVEL_REFERENCES) {
+    if (!ob->fsm->sharded) {
         return UINT64_MAX;
     }
     mesh_arena_reset(ob->fsm->row_arena);

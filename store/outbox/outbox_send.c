@@ -113,7 +113,7 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     Mesh__Deliver deliver = MESH__DELIVER__INIT;
     deliver.item = d->key.item;
     deliver.parcel = (uint32_t)d->key.number;
-    deliver.entry = store_outbox_compatible_entry(ob, entry);
+    deliver.entry = entry;
     select_page(d, share, &deliver);
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;

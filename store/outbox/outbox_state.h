@@ -114,9 +114,6 @@ MESH_MUST mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Me
 /* Reads a chat entry into ob->arena. Returns NULL if the entry does not exist. On corruption, returns NULL and sets
  * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);
-/* Returns a version of the entry that every shard of the cluster can store. That is the entry itself, or a copy in
- * the arena without the fields that an older release does not support. */
-Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry);
 /* Returns the recipients of chat entry `seq`, grouped by route (router and destination shard). For an edit or deletion,
  * they include former members whose shard may have a copy of the message (Recipient.update_only).
  *

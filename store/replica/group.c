@@ -7,7 +7,6 @@
 
 #include "mesh/alloc.h"
 #include "mesh/log.h"
-#include "mesh/version.h"
 #include "store/replica/group_priv.h"
 
 store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost)
@@ -89,7 +88,6 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
     r->state = msg->state;
     r->raft_id = msg->raft_id;
     r->term = msg->term;
-    r->level = msg->level;
     r->low_space = msg->low_space;
     r->wants_status = r->wants_status || msg->asks;
     if (has_no_data(msg->state) && group->sent_state == MESH__REPLICA_STATE__REPLICA_MEMBER) {
@@ -333,31 +331,15 @@ uint64_t store_group_with_space(const store_group *group, const store_consensus 
     return found;
 }
 
-size_t store_group_peers_at_level(const store_group *group, uint32_t level, mesh_peer peers[MESH_REPLICAS_MAX])
+size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX])
 {
     size_t n = 0;
     for (size_t i = 0; i < group->n; i++) {
-        if (group->replicas[i].up && group->replicas[i].known && group->replicas[i].level >= level) {
+        if (group->replicas[i].up && group->replicas[i].known) {
             peers[n++] = group->peers[i];
         }
     }
     return n;
-}
-
-uint32_t store_group_level(const store_group *group, const store_consensus *cons)
-{
-    store_replica_role list[STORE_MEMBERS_MAX];
-    size_t n = members(cons, list);
-    uint32_t lowest = STORE_GROUP_LEVEL;
-    for (size_t i = 0; i < n; i++) {
-        uint32_t level = list[i].raft_id == store_consensus_id(cons) ? STORE_GROUP_LEVEL : 0;
-        for (size_t j = 0; j < group->n; j++) {
-            const replica *r = &group->replicas[j];
-            level = r->known && r->raft_id == list[i].raft_id ? r->level : level;
-        }
-        lowest = list[i].role == STORE_VOTER && level < lowest ? level : lowest;
-    }
-    return lowest;
 }
 
 /* ---- operator commands ---- */

@@ -138,18 +138,13 @@ bool store_group_may_send(store_group *group, const store_consensus *cons, mesh_
  * least one had its data quarantined. */
 bool store_group_all_lost(const store_group *group, const store_consensus *cons);
 /* Among the other voters that are up and have enough disk space, returns the Raft ID of the one with the longest log,
- * or 0 if there is none. A voter that runs an older version never reports low disk space, so it counts as having
- * enough. */
+ * or 0 if there is none. */
 uint64_t store_group_with_space(const store_group *group, const store_consensus *cons);
 /* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter and has enough disk
  * space. Otherwise returns 0. */
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
-/* Lists the other stores that are up and whose release has feature level `level` or higher (STORE_GROUP_LEVEL in
- * mesh/version.h). Returns their number. */
-size_t store_group_peers_at_level(const store_group *group, uint32_t level, mesh_peer peers[MESH_REPLICAS_MAX]);
-/* Returns the lowest feature level among the voters (STORE_GROUP_LEVEL, mesh/version.h), or 0 if the status of any
- * voter is unknown. */
-uint32_t store_group_level(const store_group *group, const store_consensus *cons);
+/* Lists the other stores that are up and have reported their status. Returns their number. */
+size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX]);
 
 /* ---- operator commands, on the leader. Each call performs one step; repeat it until nothing is left to do ---- */
 

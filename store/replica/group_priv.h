@@ -13,7 +13,6 @@ typedef struct replica { /* the last known status of another store of the shard 
     bool lost, low_space;
     Mesh__ReplicaState state;
     uint64_t raft_id, term;
-    uint32_t level;
     mesh_ms next_notice_at; /* earliest time to tell the peer again that it is not a member */
     /* When the link to this peer came up, or 0 if not recorded yet. Measured in this process's running time
      * (store_group.ran_ms). */

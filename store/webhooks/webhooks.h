@@ -61,11 +61,8 @@ void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done);
 /* reassigns the jobs of a disconnected push node */
 void store_webhooks_down(store_webhooks *h, mesh_peer node);
 /* Returns true if the webhooks in the config differ from those recorded in the Raft log. `log` is an output: it
- * receives the configured webhooks, allocated from arena.
- *
- * The caller passes true for `tenants` if all voters support per-tenant webhooks. If it is false, these webhooks are
- * omitted, because a voter that runs an older version would send them the events of all tenants. */
-bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *arena, Mesh__Hooks *log);
+ * receives the configured webhooks, allocated from arena. */
+bool store_webhooks_differ(const store_webhooks *h, mesh_arena *arena, Mesh__Hooks *log);
 /* Stores in *packed_p the next serialized Msg that the caller must append to the Raft log. Returns false if there is
  * none. The bytes are valid until the next call to this module. */
 bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p);

@@ -12,7 +12,7 @@ static bool is_same(const store_webhook *known, const mesh_hook_conf *hook)
            strcmp(known->tenant, hook->tenant) == 0;
 }
 
-bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *arena, Mesh__Hooks *log)
+bool store_webhooks_differ(const store_webhooks *h, mesh_arena *arena, Mesh__Hooks *log)
 {
     const mesh_conf *conf = h->fsm->conf;
     bool differ = false;
@@ -20,9 +20,8 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     log->hooks = mesh_arena_alloc(arena, MESH_HOOKS_MAX * sizeof *log->hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
-        /* Skip moderation webhooks, because the edges call them, not the store (edge/handler/moderation.h). Also skip
-         * per-tenant webhooks until all voters support them. */
-        if (hook->before_default != MESH_MODERATION_NONE || (hook->tenant[0] != '\0' && !tenants)) {
+        /* Skip moderation webhooks, because the edges call them, not the store (edge/handler/moderation.h). */
+        if (hook->before_default != MESH_MODERATION_NONE) {
             continue;
         }
         differ = differ || !is_same(store_webhook_queue_find(h->fsm, hook->name), hook);

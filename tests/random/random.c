@@ -27,6 +27,8 @@
  *
  * One run in RESTORE_ONE_IN takes a backup and later restores it, which undoes everything in between.
  *
+ * One run in UPGRADE_ONE_IN starts at the level of the previous release, and is finalized during the workload.
+ *
  * With --keep, the retention period is one day. After the first check, the clock advances by two days, the workload
  * and the faults continue, and half of the runs erase a user. Expired and erased data must then be gone, and all newer
  * messages must be present (tests/simulator/aged.c).
@@ -61,7 +63,9 @@
 #include <unistd.h>
 
 #include "mesh/clock.h"
+#include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
+#include "store/core.h"
 #include "tests/random/plan.h"
 #include "tests/simulator/model.h"
 
@@ -70,6 +74,7 @@
 #define ASKS_MAX 256
 #define MODEL_ONE_IN 3    /* without --keep, one run in MODEL_ONE_IN is checked by the reference model */
 #define CHANNELS_ONE_IN 7 /* without --keep and --model, one run in CHANNELS_ONE_IN tests channels */
+#define UPGRADE_ONE_IN 5
 #define RESTORE_ONE_IN 12 /* one run in RESTORE_ONE_IN restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
@@ -275,6 +280,19 @@ static void run_retention_phase(plan *p)
     p->aged++;
 }
 
+/* Upgrades the one node that has kept the new cluster at the previous level, and schedules `finalize`. */
+static void begin_upgrade(plan *p)
+{
+    sim_kill(p->s, "router1");
+    sim_upgrade(p->s, "router1");
+    sim_start(p->s, "router1");
+    sim_run(p->s, MESH_PEER_LEVELS_SETTLE_MS);
+    if (store_core_cluster_level(sim_store_at(p->s, "store1")) != STORE_GROUP_LEVEL_MIN) {
+        sim_violation(p->s, "the cluster left the previous level before it was finalized");
+    }
+    sim_finalize(p->s, plan_pick(p, 4000));
+}
+
 static unsigned counted(unsigned n)
 {
     return n < COUNTED_MAX ? n : COUNTED_MAX;
@@ -322,6 +340,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     /* Half of the runs purge deleted texts from the Raft log after 6 s, which makes the stores truncate the log
      * constantly. */
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0;
+    bool upgrades = seed % UPGRADE_ONE_IN == 1;
     current_seed = seed;
     p.s = sim_new((sim_conf){ .edges = p.edges,
                               .routers = p.routers,
@@ -338,10 +357,14 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                                * never reject a request. */
                               .new_chats = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
-                              .has_operator = p.replicas > 1,
+                              .has_operator = p.replicas > 1 || upgrades,
+                              .old_node = upgrades ? "router1" : NULL,
                               .seed = seed,
                               .trace = trace,
                               .echo = echo });
+    if (upgrades) {
+        begin_upgrade(&p);
+    }
     sim_hook_refuse(p.s, 10);
     sim_moderation_silent(p.s, 5);
     if (channels) {

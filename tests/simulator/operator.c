@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/version.h"
+
 #define AGAIN_MS 200
 #define TRANSFER_MS 5000
 #define CHANGE_MS 10000
@@ -283,6 +285,27 @@ bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe)
     return begin(
         s, n->shard,
         (job){ .state = TAKE_OUT, .store = n, .until = sim_now(s) + CHANGE_MS, .stay_out = stay_out, .wipe = wipe });
+}
+
+static void finalize(sim *s, void *arg, uint64_t tag)
+{
+    (void)arg;
+    (void)tag;
+    sim_node *leader = leader_of(s, 0);
+    if (leader && store_core_cluster_level(leader->store) == STORE_GROUP_LEVEL) {
+        sim_trace(s, "operator: the upgrade is finalized");
+        return;
+    }
+    if (leader) {
+        send_command(s, leader, MESH__OPERATE_OP__OPERATE_FINALIZE, "");
+    }
+    sim_finalize(s, AGAIN_MS);
+}
+
+void sim_finalize(sim *s, mesh_ms ms)
+{
+    assert(s->op);
+    sim_at(s, s->now + ms * 1000, finalize, NULL, 0);
 }
 
 void sim_operator_settle(sim *s)

@@ -65,9 +65,7 @@ typedef struct sim_conf {
     bool before;            /* configure a moderation webhook; see sim_moderation_silent */
     bool known;             /* set cluster.users to "known": only registered users can be messaged */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
-    /* Name of a node that runs an old release until sim_upgrade is called. That release predates cluster-wide feature
-     * levels. */
-    const char *old_node;
+    const char *old_node;   /* a node that states the previous release's level until sim_upgrade is called */
 } sim_conf;
 
 /* ---- the cluster ---- */
@@ -203,6 +201,8 @@ bool sim_transfer_leader(sim *s, uint32_t shard, const char *to);
 /* Removes a store from its Raft group for `stay_out` and then adds it back. If the removal takes more than 10 s, the
  * store is added back immediately. With `wipe`, it returns with an empty disk. */
 bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe);
+/* After `ms`, has the operator repeat `finalize` until the leader of shard 0 uses this release's level. */
+void sim_finalize(sim *s, mesh_ms ms);
 bool sim_operation_pending(sim *s, uint32_t shard); /* a membership operation is in progress */
 /* Returns true if the shard has a leader, all of its stores are voters, and its Raft group has no other members. */
 bool sim_fully_replicated(sim *s, uint32_t shard);

@@ -105,6 +105,10 @@ static void check_cluster(cmd_diagnosis *d)
         cmd_diagnosis_add(d, CMD_WARNING, "%s runs %s, but %s runs %s. Finish the upgrade.", first->node->name,
                           cmd_view_build(first, a), other->node->name, cmd_view_build(other, b));
     }
+    char upgrade[CMD_VIEW_UPGRADE_SIZE];
+    if (cmd_view_upgrade(view, upgrade) != NULL) {
+        cmd_diagnosis_add(d, CMD_WARNING, "%s", upgrade);
+    }
     cmd_view_destroy(&view);
 }
 

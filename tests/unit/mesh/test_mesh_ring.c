@@ -251,13 +251,13 @@ TEST(only_the_first_ring_has_the_map)
     lease.router = (char *)"router1";
     lease.boot = 7;
     assert_int_equal(store_leases_renew(leases, mesh_conf_find(conf, "router1"), &lease, now), MESH_OK);
-    assert_true(store_leases_differ(leases, now, arena, &first));
+    assert_true(store_leases_differ(leases, 0, now, arena, &first));
     assert_int_equal(first.n_map, 2);
     assert_int_equal(first.map[1]->first, MESH_SLOTS / 2);
     assert_int_equal(set(ring, 1, (int[]){ 1, 0 }), MESH_OK); /* a ring from before the second shard was added */
     lease.boot = 8;
     assert_int_equal(store_leases_renew(leases, mesh_conf_find(conf, "router1"), &lease, now), MESH_OK);
-    assert_true(store_leases_differ(leases, now, arena, &second));
+    assert_true(store_leases_differ(leases, 0, now, arena, &second));
     assert_int_equal(second.n_routers, 1);
     assert_int_equal(second.n_map, 0);
     store_leases_destroy(&leases);
