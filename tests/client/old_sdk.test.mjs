@@ -1,18 +1,20 @@
 // Runs the last SDK version that had no channel support against the current server. That SDK must keep working in
-// direct chats and groups when it receives channel notices, and when a group is converted to a channel.
+// direct chats and groups when it receives channel notices, and when a group is converted to a channel. The SDK of the
+// previous release must also be able to continue from the current SDK's storage.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { tempDir, until } from '../lib/cluster.mjs';
+import { previousCommit } from '../lib/versions.mjs';
 import { Real } from './lib/real.mjs';
 
 const COMMIT = 'd5a4e5972dbb3bf99f07df5ab0efa6835faf1ac1';
 const skip = spawnSync('git', ['cat-file', '-e', COMMIT]).status !== 0 && `this clone lacks the commit ${COMMIT}`;
 
-async function oldSdk() {
+async function oldSdk(commit = COMMIT) {
   const dir = tempDir('old-sdk');
-  execFileSync('tar', ['-x', '-C', dir], { input: execFileSync('git', ['archive', COMMIT, 'web/client']) });
+  execFileSync('tar', ['-x', '-C', dir], { input: execFileSync('git', ['archive', commit, 'web/client']) });
   return (await import(pathToFileURL(`${dir}/web/client/node.js`).href)).Client;
 }
 
@@ -71,4 +73,26 @@ test('an SDK without channels survives notices and conversions', { skip }, async
   await hears('a group again');
   await hears('added');
   assert.equal(bob.chats.find(({ title }) => title === 'converted').role, 'member');
+});
+
+test('the SDK of the previous release continues from the storage of this one', { skip }, async (t) => {
+  const real = await Real.up();
+  const file = `${tempDir('storage')}/bob`;
+  const [ann, current] = [await real.enter('ann'), await real.enter('bob', { file })];
+  const clients = [ann, current];
+  t.after(async () => {
+    await Promise.all(clients.map((client) => client.close()));
+    await real.stop();
+  });
+  await ann.send({ to: 'bob', body: 'before' });
+  await until('bob has the first message', () => current.told.includes('before'));
+  await current.close();
+  await ann.send({ to: 'bob', body: 'meanwhile' });
+
+  const previous = real.client('bob', { file }, await oldSdk(previousCommit()));
+  clients.push(previous);
+  await previous.connect();
+  await until('bob has the second message', () => previous.told.includes('meanwhile'));
+  assert.deepEqual(previous.told, ['meanwhile']);
+  assert.equal(previous.chats[0].unread, 2);
 });

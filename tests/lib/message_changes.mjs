@@ -108,7 +108,7 @@ export class MessageChanges {
     );
   }
 
-  // Edits and deletes messages whose readers were removed from the chat at the start. Requires cluster level 6.
+  // Edits and deletes messages whose readers were removed from the chat at the start.
   async changeMessagesOfFormerMembers() {
     await this.change(this.formerMessages[0], this.newText('former'));
     await this.change(this.formerMessages[1], '');

@@ -13,6 +13,7 @@ import { environment, freePort, parley, run, signToken, tempDir, until } from '.
  * @property {object | ((data: string) => object)} [settings] Settings such as { EDGE_RATE: 10 }; the prefix PARLEY_ is
  *   optional. A function receives the data directory.
  * @property {string} [data] Data directory, owned by the caller. Default: a temporary one, which stop() removes.
+ * @property {string} [binary] Default: the binary under test. `server.binary` can be changed between starts.
  * @property {number} [port] Default: a free port.
  * @property {Array<string | number>} [args] Additional arguments of `parley serve`.
  * @property {string[]} [wrap] Command that runs the binary, such as ['strace', '-f'].
@@ -48,6 +49,7 @@ export class Server {
   constructor(options) {
     this.#options = options;
     this.data = options.data ? resolve(options.cwd ?? '.', options.data) : tempDir('serve');
+    this.binary = options.binary ?? parley;
     this.port = options.port;
     this.url = `http://127.0.0.1:${this.port}`;
     this.wsUrl = `ws://127.0.0.1:${this.port}/v1/ws`;
@@ -62,7 +64,7 @@ export class Server {
   // Starts the process, with the same port and data as before. `settings` override this.settings for this run only.
   async start(settings = {}) {
     const { data = this.data, wrap = [], cwd, ready = isHealthy } = this.#options;
-    const [command, ...args] = [...wrap, parley, 'serve', '--data', data, '--port', this.port, ...this.args];
+    const [command, ...args] = [...wrap, this.binary, 'serve', '--data', data, '--port', this.port, ...this.args];
     this.env = environment({ ...this.settings, ...settings });
     this.log = '';
     this.output = '';
@@ -115,7 +117,7 @@ export class Server {
   // Runs `parley ARGS --data DATA` with the server's settings and returns its trimmed output. Throws if it fails.
   command(...args) {
     const options = { env: this.env, encoding: 'utf8', stdio: 'pipe' };
-    return execFileSync(parley, [...args, '--data', this.data], options).trim();
+    return execFileSync(this.binary, [...args, '--data', this.data], options).trim();
   }
 
   // Returns a JWT for `user` without starting a process. See signToken() for the options.
@@ -123,7 +125,11 @@ export class Server {
     return signToken(this.data, user, options);
   }
 
-  // With token(), this lets a Client of client.mjs use a Server in place of a Cluster.
+  tails() {
+    return this.log;
+  }
+
+  // With token() and tails(), this lets a Client or a Load use a Server in place of a Cluster.
   address() {
     return { host: '127.0.0.1', port: this.port };
   }

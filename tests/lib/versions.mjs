@@ -34,34 +34,21 @@ export function previousCommit() {
 const source = (path, commit) =>
   commit ? execFileSync('git', ['show', `${commit}:${path}`], { encoding: 'utf8' }) : readFileSync(path, 'utf8');
 
-// Returns the message types that a version can apply from its log. The source lists them in a table or, in older
-// versions, in a switch statement.
+// Returns the message types that a version can apply from its log.
 function logEntryTypes(commit) {
-  const file = fileWith('^static (const store_message_type types|store_fsm_handler .handler_of)', commit);
-  const text = source(file, commit);
-  const cases = /^static store_fsm_handler \*handler_of.*?^}/ms.exec(text)?.[0];
-  const matches = cases
-    ? cases.matchAll(/case MESH__MSG__BODY_(\w+):/g)
-    : text.matchAll(/\[MESH__MSG__BODY_(\w+)\] = \{[^}]*\.apply = /g);
-  return [...matches].map(([, type]) => type);
+  const table = source('store/apply/message_types.c', commit);
+  return [...table.matchAll(/\[MESH__MSG__BODY_(\w+)\] = \{[^}]*\.apply = /g)].map(([, type]) => type);
 }
 
-// Finds the C file that matches `pattern` at `commit`, or in the working tree.
-const fileWith = (pattern, commit) =>
-  execFileSync('git', ['grep', '-lE', pattern, ...(commit ? [commit] : []), '--', '*.c', '*.h'], { encoding: 'utf8' })
-    .trim()
-    .split(':')
-    .at(-1);
-
-// Returns the version numbers of the link protocol (link_min, link), the cluster level (level) and the data format
-// (format, format_min), plus the log entry types (kinds). format_min is undefined if `commit` is given.
+// Returns the version numbers of the link protocol (link_min, link), the feature level (level, level_min) and the data
+// format (format, format_min), plus the log entry types (kinds). level_min and format_min are undefined for a `commit`.
 export function numbers(commit) {
-  const define = (name) =>
-    Number(new RegExp(`^#define ${name} (\\d+)`, 'm').exec(source(fileWith(`^#define ${name} `, commit), commit))[1]);
+  const define = (name) => Number(new RegExp(`^#define ${name} (\\d+)`, 'm').exec(source('mesh/version.h', commit))[1]);
   return {
     link_min: define('LINK_VERSION_MIN'),
     link: define('LINK_VERSION'),
     level: define('STORE_GROUP_LEVEL'),
+    level_min: commit ? undefined : define('STORE_GROUP_LEVEL_MIN'),
     format: define('STORE_FORMAT'),
     format_min: commit ? undefined : define('STORE_FORMAT_MIN'),
     kinds: logEntryTypes(commit),

@@ -167,27 +167,33 @@ test('a store exits at an unknown log entry type, and resumes after an upgrade',
   await green();
 });
 
-test('the next release runs alongside this one and raises the level only when all replicas support it', async () => {
+test('the next release runs alongside this one, and can be undone until it is finalized', async () => {
   const level = () => metric(cluster.metrics(), leader(), 'store_level');
-  await until('the leader reports its level', () => level() > 0, 60000, details);
-  const now = level();
-  const [one, other] = followers();
-  for (const name of ['router1', one, other]) {
+  const current = level();
+  assert.match(operate(parley, 'finalize').stdout, /^already finalized/, 'a new cluster starts at the highest level');
+  for (const name of cluster.names()) {
     await restart(name, later);
     await green();
   }
-  assert.equal(operate(parley, 'transfer-leader', '0', one).status, 0);
-  assert.equal(level(), now, 'one store still runs the older release');
   await expectAcks();
-  await restart(
-    followers().find((name) => name !== other),
-    later,
-  );
+  assert.equal(level(), current);
+  assert.match(operate(later, 'status').stdout, /^upgraded, not finalized/m);
+
+  const [store] = followers();
+  await restart(store, parley);
   await green();
-  await until('the level rises', () => level() === now + 1, 60000, details);
-  await restart(other, parley); // a downgrade is possible because nothing was written at the new cluster level
+  assert.match(operate(later, 'finalize').stderr, new RegExp(`${store} runs .*, not later`));
+  await cluster.term(store);
+  assert.match(operate(later, 'finalize').stderr, new RegExp(`${store} is down`));
+  assert.equal(level(), current);
+
+  await restart(store, later);
   await green();
-  await until('the level falls', () => level() === now, 60000, details);
+  const { status, stdout, stderr } = operate(later, 'finalize');
+  assert.equal(status, 0, stderr);
+  assert.match(stdout, /cannot be undone/);
+  assert.equal(level(), current + 1);
+  assert.match(cluster.log(leader()), /event=audit .*finalize/);
   await expectAcks();
 });
 

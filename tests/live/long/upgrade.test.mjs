@@ -1,26 +1,22 @@
-// Rolling upgrade from the previous version under load, with 2 shards of 3 stores, 3 routers and 2 edges. Then a
-// downgrade, which must be rejected if this version raised the cluster level or the data format
-// (proto/README.md, "Versions").
+// Rolls a cluster under load from the previous version to this one, back, and forward again, and then finalizes it. The
+// cluster has 2 shards of 3 stores, 3 routers, 2 edges and a push node.
 //
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
 // other. Messages are also replied to, edited and deleted in each phase, while their readers are offline.
-//
-//   make -s MODE=asan && PARLEY=build/asan/parley node --test tests/live/long/upgrade.test.mjs
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Client } from '../../lib/client.mjs';
 import { Cluster, now, parley, run, sleep, until } from '../../lib/cluster.mjs';
+import { tourFeatures } from '../../lib/feature_tour.mjs';
 import { Load } from '../../lib/load.mjs';
 import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
-const higher = !skip && ['level', 'format'].some((number) => numbers()[number] > numbers(previousCommit())[number]);
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
 const SPEED = 12; // chat log lines replayed per second; at this speed, one replay lasts for half of the test's steps
@@ -65,6 +61,7 @@ async function done(binary, ...words) {
   const { code, out, err } = await command(binary, ...words);
   assert.equal(code, 0, `${words.join(' ')}: ${out}${err}${details()}`);
   log(`${words.slice(1).join(' ')}: ${out.trimEnd().split('\n').at(-1)}`);
+  return out;
 }
 
 const status = async (binary = parley) => JSON.parse((await command(binary, 'cluster', 'status', '--json')).out);
@@ -206,27 +203,14 @@ async function verifyMessages(what) {
   log(`${what}: ${last}; ${messages} background messages, ${load.recorder.acks} acked, each stored once and in order`);
 }
 
-// Sends requests with values that are allowed only from cluster level 6, such as the user ID `auth0|123`. Returns the
-// error message of each request, or 'accepted'.
-async function tryWideValues() {
-  const post = async (user, type, fields) => {
-    const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, {
-      method: 'POST',
-      headers: { Authorization: `Bearer ${cluster.token(user)}` },
-      body: JSON.stringify({ client_msg_id: randomUUID(), ...fields }),
-    });
-    return response.json();
-  };
-  const text = { to: 'wide2', body: 'hi' };
-  const { chat, seq } = await post('wide1', 'send', text);
-  const responses = [
-    await post('auth0|123', 'send', text),
-    await post('wide1', 'send', { ...text, to: 'ann@example.org' }),
-    await post('wide1', 'send', { ...text, content_type: `text/${'x'.repeat(66)}` }),
-    await post('wide1', 'send', { ...text, attachments: [{ ref: 'r', name: '文'.repeat(92) }] }),
-    await post('wide1', 'message.react', { chat, seq, reaction: '👩🏻‍❤️‍💋‍👨🏿' }),
-  ];
-  return responses.map(({ type, message }) => (type === 'error' ? message : 'accepted'));
+// Waits until every store, router and edge uses this level.
+async function atLevel(level) {
+  const expected = Array(6 * 2 + 3 + 2)
+    .fill(level)
+    .join();
+  const levels = () =>
+    [...cluster.metrics().matchAll(/^parley_(?:\w+_cluster|store)_level\{.*\} (\d+)$/gm)].map(([, n]) => n).join();
+  await until(`all nodes are at level ${level}`, () => levels() === expected, 60000, levels);
 }
 
 // ---- steps ----
@@ -248,6 +232,7 @@ before(async () => {
     replicas: 3,
     routers: 3,
     edges: 2,
+    push: 1,
     binary: previous,
     env: { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 2000 } },
   });
@@ -266,7 +251,7 @@ after(async () => {
 
 step('the cluster runs on the previous version', async () => {
   await mixed('all previous', () => previous);
-  changes = await MessageChanges.start(cluster, { rounds: 5, devices: ['after-roll', 'after-restart'] });
+  changes = await MessageChanges.start(cluster, { rounds: 6, devices: ['after-roll', 'after-restart'] });
   await changes.round('before');
 });
 
@@ -274,11 +259,11 @@ step('a roll to an incompatible release stops at the first node', async () => {
   install(apart);
   const { code, err } = await command(previous, 'cluster', 'roll', '--wait', '6');
   assert.equal(code, 1);
-  assert.match(err, /router1 is down/);
-  assert.match(err, /roll: stopped: 6 s after router1 was restarted the cluster is not (healthy|whole)/); // wording varies
+  assert.match(err, /push1 is down/);
+  assert.match(err, /roll: stopped: 6 s after push1 was restarted the cluster is not healthy/);
   install(previous);
-  await cluster.kill('router1');
-  await mixed('router1 is rolled back', () => previous);
+  await cluster.kill('push1');
+  await mixed('push1 is rolled back', () => previous);
 });
 
 step('the cluster works with one upgraded router', async () => {
@@ -306,6 +291,7 @@ step('a shard works with a new leader and old followers', async () => {
   await done(parley, 'cluster', 'transfer-leader', '1', first);
   await mixed('shard 1: leader new, followers old', asInstalled);
   await changes.round('mixed stores');
+  await tourFeatures(cluster, 'old-edges');
 });
 
 step('slots move between mixed-version shards while a leader is killed', async () => {
@@ -325,11 +311,15 @@ step('the cluster works with one upgraded edge', async () => {
   await mixed('edge1 new, edge2 old, routers and stores mixed', asInstalled);
 });
 
-step('values that need cluster level 6 are rejected while a store runs the previous version', async () => {
+step('finalize names the nodes that run the previous version', async () => {
   for (const name of [...cluster.names('edge'), ...cluster.names('router')]) {
     if (asInstalled(name) !== parley) await swap(name, parley);
   }
-  for (const message of await tryWideValues()) assert.match(message, /until every node of the cluster is upgraded/);
+  const { code, err } = await command(parley, 'cluster', 'finalize');
+  assert.equal(code, 1);
+  for (const name of cluster.names()) assert.equal(err.includes(`${name} runs`), asInstalled(name) === previous, err);
+  assert.match(await done(parley, 'cluster', 'status'), /^partly upgraded, not finalized.* previous release: 4\.$/m);
+  await tourFeatures(cluster, 'new-edges');
   await changes.round('new edges and routers');
 });
 
@@ -343,36 +333,47 @@ step('replicas of both versions hold the same rows', async () => {
   await mixed('another talk', asInstalled);
 });
 
-step('parley cluster roll upgrades all nodes', async () => {
+step('parley cluster roll upgrades all nodes and keeps the level', async () => {
+  const pending = /(^| {2})upgraded, not finalized: .*`parley cluster finalize`/m;
   install(parley);
-  const converts = () => cluster.names('store').some((name) => cluster.log(name).includes('event=inbox_conversion'));
-  await Promise.all([
-    done(parley, 'cluster', 'roll'),
-    until('a shard starts its conversion', converts, 300000, details).then(() => changes.round('rolling')),
-  ]);
-  await mixed('all new', () => parley);
+  const [out] = await Promise.all([done(parley, 'cluster', 'roll'), changes.round('rolling')]);
+  assert.match(out, pending);
   await kill(await leader(0));
-  await mixed('all new, after a kill', () => parley);
+  await rebuild((await others(1))[0]);
+  await mixed('all new', () => parley);
+  await tourFeatures(cluster, 'all-new');
+  assert.match(await done(parley, 'cluster', 'status'), pending);
+  assert.match((await command(parley, 'doctor')).out, pending);
+  await atLevel(numbers(previousCommit()).level);
 });
 
-step('the levels rise and the conversion of inboxes finishes', async () => {
-  const { level } = numbers();
-  const atLevel = (metric, name) => new RegExp(`^parley_${metric}\\{node="${name}"\\} ${level}$`, 'm');
-  const reports = (metric, name) =>
-    until(`${name} reports ${metric} ${level}`, () => atLevel(metric, name).test(cluster.metrics()), 60000, details);
-  for (const name of cluster.names()) await reports(`${cluster.nodes[name].role}_cluster_level`, name);
-  for (const shard of [0, 1]) {
-    await reports('store_level', await leader(shard));
-    // Two of the three replicas are enough, because a replica that catches up from a snapshot does not log the
-    // conversion. compareReplicas() checks that it has the same rows.
-    const state = (name) => [...cluster.log(name).matchAll(/event=inbox_conversion .*state=(\w+)/g)].at(-1)?.[1];
-    const finished = () => stores(shard).filter((name) => state(name) === 'finished').length >= 2;
-    await until(`shard ${shard} has converted its inboxes`, finished, 60000, details);
-  }
+step('the cluster rolls back to the previous version with all data', async () => {
+  install(previous);
+  await Promise.all([done(previous, 'cluster', 'roll'), changes.round('rolling back')]);
+  await kill(await leader(1));
+  await mixed('all previous again', () => previous);
+  await verifyMessages('after the downgrade');
+  await compareReplicas('after the downgrade');
+  load.talk();
 });
 
-step('values that need cluster level 6 are accepted after the upgrade', async () => {
-  assert.deepEqual(await tryWideValues(), Array(5).fill('accepted'));
+step('the cluster rolls forward again', async () => {
+  install(parley);
+  await done(parley, 'cluster', 'roll');
+  await mixed('all new again', () => parley);
+});
+
+step('finalize survives the loss of the leader, and can be repeated', async () => {
+  const first = await leader(0);
+  const child = run(parley, ['cluster', 'finalize', '--data', cluster.data], { stdio: ['ignore', 'pipe', 'inherit'] });
+  assert.match(String(await Promise.race([once(child.stdout, 'data'), child.ended])), /cannot be undone/);
+  await kill(first);
+  assert.equal((await child.ended).code, 0, details());
+  await atLevel(numbers().level);
+  await green('finalized');
+  assert.match(await done(parley, 'cluster', 'finalize'), /^already finalized/);
+  assert.doesNotMatch(await done(parley, 'cluster', 'status'), /not finalized/);
+  await tourFeatures(cluster, 'finalized');
 });
 
 step('devices that were offline during the upgrade receive only current text', async () => {
@@ -380,15 +381,6 @@ step('devices that were offline during the upgrade receive only current text', a
   await changes.changeMessagesOfFormerMembers();
   log(`offline devices received ${await changes.checkCatchUp('after-roll')} entries`);
 });
-
-// Downgrades all nodes. This works only if the current version did not raise the cluster level. Until it does, it
-// writes only data that the previous version can read.
-async function downgrade() {
-  install(previous);
-  await done(previous, 'cluster', 'roll');
-  await mixed('all previous again', () => previous);
-  await kill(await leader(1));
-}
 
 // Checks that the raised cluster level also prevents the downgrade of a router, although a router has no data.
 async function expectOldRouterRejected(name) {
@@ -403,56 +395,25 @@ async function expectOldRouterRejected(name) {
   await kill(name);
 }
 
-// Checks that the downgrade of a store fails after STORE_GROUP_LEVEL was raised. To fail, the store must encounter log
-// entries that it has not yet applied and that the previous version does not know. The test creates such entries by
-// connecting new clients while the store is paused.
-async function expectDowngradeRejected() {
+step('the previous version is rejected after finalize', async () => {
   const [name] = await others(0);
   const node = cluster.nodes[name];
   node.held = true;
-  cluster.signal(name, 'SIGSTOP'); // the pause is too short for the leader to consider the store down
-  const guests = Array.from({ length: 12 }, (_, i) => new Client(cluster, `guest${i}`));
-  await Promise.all(guests.map((guest) => guest.start()));
-  await cluster.kill(name);
-  for (const guest of guests) guest.stop();
+  await cluster.term(name);
   install(previous, [name]);
   cluster.start(name);
   assert.equal((await cluster.gone(name, 30000)).code, 2, details());
-  assert.match(
-    cluster.tail(name),
-    /event=(entry_unknown|data_refused) .*downgrade is not possible.*run that version/,
-    details(),
-  );
-  log(`${name} refuses to start as the previous version and logs why`);
+  assert.match(cluster.tail(name), /event=data_refused .*downgrade is not possible.*run that version/, details());
   install(parley, [name]);
-  if (cluster.tail(name).includes('event=data_refused')) {
-    // The old version refused the data without changing it, so the store can continue with that data.
-    node.held = false;
-    cluster.start(name);
-    supervise(name);
-  } else {
-    // The store needs a rebuild. Before the old version stopped at the unknown entry, it applied the earlier entries,
-    // and dropped the row fields that it does not know.
-    await rebuild(name);
-  }
+  node.held = false;
+  cluster.start(name);
+  supervise(name);
   await expectOldRouterRejected('router3');
   await mixed('upgraded again', () => parley);
-}
-
-step(
-  higher
-    ? 'a downgrade is rejected because the level or format was raised'
-    : 'a rolling downgrade to the previous version works',
-  async () => {
-    await (higher ? expectDowngradeRejected() : downgrade());
-    await verifyMessages('after the downgrade step');
-    await compareReplicas('after the downgrade step');
-    load.talk();
-  },
-);
+});
 
 step('the cluster restarts on this version after a full stop', async () => {
-  for (const role of ['edge', 'router', 'store']) {
+  for (const role of ['edge', 'router', 'push', 'store']) {
     await Promise.all(
       cluster.names(role).map(async (name) => {
         cluster.nodes[name].held = true;

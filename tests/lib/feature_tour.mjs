@@ -1,0 +1,53 @@
+// Sends the writes that ordinary load lacks, so that an upgrade test can compare the rows that two versions produce from
+// them. When a fix changes rows from a new level on, add the requests that it affects here.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { until } from './cluster.mjs';
+
+// `phase` makes the names of the users unique.
+export async function tourFeatures(cluster, phase) {
+  const [owner, admin, member, guest] = ['owner', 'admin', 'member', 'guest'].map((name) => `${name}|${phase}`);
+
+  // Returns the response, which may be a permanent error. Use it where the versions respond differently.
+  function attempt(user, type, fields) {
+    const body = JSON.stringify({ client_msg_id: randomUUID(), ...fields });
+    const headers = { Authorization: `Bearer ${cluster.token(user)}` };
+    return until(`${type} gets a final response`, async () => {
+      const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, { method: 'POST', headers, body });
+      const json = await response.json();
+      return response.status !== 429 && response.status !== 503 && json;
+    });
+  }
+  async function call(user, type, fields) {
+    const response = await attempt(user, type, fields);
+    assert.notEqual(response.type, 'error', `${type}: ${response.message}`);
+    return response;
+  }
+
+  for (const channel of [false, true]) {
+    const { chat } = await call(owner, 'chat.create', {
+      kind: 'group',
+      name: phase,
+      members: [admin, member],
+      channel,
+    });
+    const post = async (user, fields) => (await call(user, 'send', { chat, body: 'text', ...fields })).seq;
+    await call(owner, 'message.delete', { chat, seq: await post(owner) });
+    const seq = await post(owner, { mentions: [admin, member], metadata: { phase } });
+    await call(owner, 'chat.role', { chat, user: admin, role: 'admin' });
+    await post(admin, { reply_to: seq });
+    await call(member, 'message.react', { chat, seq, reaction: '👍' });
+    await call(owner, 'message.pin', { chat, seq });
+    await call(member, 'report', { chat, seq, reason: 'spam' });
+    await call(member, 'read', { chat, seq });
+    const { invite } = await call(admin, 'chat.invite', { chat });
+    await call(owner, 'chat.role', { chat, user: admin, role: 'member' });
+    await attempt(guest, 'chat.join', { chat, invite });
+    await call(owner, 'chat.ban', { chat, user: member, mute: true });
+    await attempt(member, 'chat.update', { chat, name: 'muted' });
+    for (let i = 0; i < 2; i++) await call(owner, 'chat.ban', { chat, user: admin, delete_messages: true });
+    await post(owner, { mentions: [member] });
+    await call(owner, 'chat.convert', { chat, channel: !channel });
+    await post(owner);
+  }
+}

@@ -1,0 +1,106 @@
+// Upgrades `parley serve` under load from the previous version, goes back and forward again, and finalizes it. Also
+// checks that the previous version can use this version's backups and configs.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Client } from '../../lib/client.mjs';
+import { parley, tempDir } from '../../lib/cluster.mjs';
+import { tourFeatures } from '../../lib/feature_tour.mjs';
+import { Load } from '../../lib/load.mjs';
+import { startServer } from '../../lib/server.mjs';
+import { numbers, previousCommit, version } from '../../lib/versions.mjs';
+
+const { binary: previous, skip } = version('previous');
+const options = { ready: (server) => server.output.includes('parley is up') };
+const exec = (binary, ...args) => execFileSync(binary, args, { encoding: 'utf8', stdio: 'pipe' });
+const level = (server) => JSON.parse(exec(parley, 'cluster', 'status', '--json', '--data', server.data)).level;
+
+async function switchTo(server, binary, signal = 'SIGTERM') {
+  await server.kill(signal);
+  server.binary = binary;
+  await server.start();
+}
+
+test('parley serve goes back to the previous version until it is finalized', { skip }, async (t) => {
+  const server = await startServer({ ...options, binary: previous });
+  const load = await Load.start(server, { devices: [2], seed: 3, pause: 100, patient: true });
+  t.after(() => {
+    load.stop();
+    return server.stop();
+  });
+  const conf = () => readFileSync(join(server.data, 'cluster.conf'), 'utf8');
+  const original = conf();
+  load.talk();
+  await load.acked(30);
+
+  // After SIGKILL, each version replays log entries that the other one wrote.
+  for (const [i, binary] of [parley, previous, parley].entries()) {
+    await switchTo(server, binary, i < 2 ? 'SIGKILL' : 'SIGTERM');
+    assert.equal(server.output.includes('upgraded, not finalized'), binary === parley);
+    await tourFeatures(server, `start${i}`);
+    await load.acked(30);
+    assert.equal(level(server), numbers(previousCommit()).level);
+  }
+  assert.equal(conf(), original);
+
+  assert.match(server.command('cluster', 'finalize'), /cannot be undone/);
+  assert.equal(level(server), numbers().level);
+  await load.acked(30);
+  await assert.rejects(switchTo(server, previous), /downgrade is not possible/);
+  await switchTo(server, parley);
+  assert.doesNotMatch(server.output, /not finalized/);
+  await load.settle();
+  await load.check();
+});
+
+test('a backup from before finalize keeps its level, and both versions restore it', { skip }, async (t) => {
+  const server = await startServer({ ...options, binary: previous });
+  t.after(() => server.stop());
+  await switchTo(server, parley);
+  const ann = new Client(server, 'ann');
+  await ann.start();
+  const { chat, seq } = await ann.send({ to: 'bob' }, 'kept');
+  ann.stop();
+
+  for (const flags of [[], ['--no-secrets']]) {
+    const backup = join(tempDir('backup'), 'backup');
+    server.command('backup', '--to', backup, ...flags);
+    for (const binary of [previous, parley]) {
+      const data = join(tempDir('restored'), 'data');
+      exec(binary, 'restore', backup, '--data', data);
+      copyFileSync(join(server.data, 'token.key'), join(data, 'token.key'));
+      const restored = await startServer({ ...options, data });
+      t.after(() => restored.stop());
+      await switchTo(restored, previous);
+      const bob = new Client(restored, 'bob');
+      t.after(() => bob.stop());
+      await bob.start();
+      assert.equal((await bob.history(chat)).messages.find((message) => message.seq === seq).body, 'kept');
+    }
+  }
+});
+
+test('config check names exactly the settings that the previous version lacks', { skip }, () => {
+  const settings = (binary) => {
+    let section;
+    return [...exec(binary, 'config', 'defaults').matchAll(/^(\w+)$|^ {4}(\w+) =/gm)].flatMap(([, heading, key]) => {
+      section = heading ?? section;
+      return key ? `${section}.${key}` : [];
+    });
+  };
+  const data = tempDir('config');
+  const file = join(data, 'cluster.conf');
+  exec(parley, 'init', '--data', data);
+  writeFileSync(file, exec(parley, 'config', 'show', file)); // sets every setting explicitly
+  const named = [...exec(parley, 'config', 'check', file).matchAll(/^note: remove (\S+)/gm)].map(([, name]) => name);
+  const known = settings(previous);
+  assert.ok(known.length > 50);
+  assert.deepEqual(
+    named.sort(),
+    settings(parley)
+      .filter((name) => !known.includes(name))
+      .sort(),
+  );
+});
