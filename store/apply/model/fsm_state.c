@@ -3,6 +3,20 @@
 
 #include "mesh/version.h"
 
+void *store_row_load(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)
+{
+    void *row;
+    mesh_err err = store_rows_read(fsm->rows, key, desc, arena, &row);
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    return row;
+}
+
+bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan)
+{
+    fsm->error = store_scan_close(scan, MESH_OK) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    return !scan->valid;
+}
+
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot)
 {
     switch (fsm->slots[slot].state) {

@@ -200,6 +200,12 @@ typedef struct store_fsm {
     mesh_buf scratch;
 } store_fsm;
 
+/* Returns the row as a message of type desc, or NULL if it is missing or unreadable. An unreadable row sets fsm->error.
+ * To get the error as a result instead, use store_rows_read or store_rows_fill. */
+void *store_row_load(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
+/* Closes the scan, and sets fsm->error if it failed. Returns true if no rows remain. */
+bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan);
+
 /* Shrinks the caches to their limits. Call it after reads that happen outside a log entry. */
 void store_fsm_evict(store_fsm *fsm);
 

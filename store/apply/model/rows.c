@@ -155,6 +155,28 @@ mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_s
     return MESH_OK;
 }
 
+mesh_err store_rows_read(store_rows *rows, const store_key *key, const ProtobufCMessageDescriptor *desc,
+                         mesh_arena *arena, void *row_p)
+{
+    mesh_slice value;
+    mesh_err err = store_rows_get(rows, key, false, &value);
+    void *stored = err == MESH_OK ? store_row_unpack(value, desc, arena) : NULL;
+    memcpy(row_p, &stored, sizeof stored);
+    return err == MESH_OK && stored == NULL ? MESH_CORRUPT : err;
+}
+
+mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_arena *arena, ProtobufCMessage *message)
+{
+    mesh_slice value;
+    mesh_err err = store_rows_get(rows, key, hot, &value);
+    const void *stored = err == MESH_OK ? store_row_unpack(value, message->descriptor, arena) : NULL;
+    if (stored == NULL) {
+        return err == MESH_NOT_FOUND ? MESH_OK : MESH_CORRUPT;
+    }
+    memcpy(message, stored, message->descriptor->sizeof_message);
+    return MESH_OK;
+}
+
 static void row_dirty(store_rows *rows, row *r)
 {
     if (r->dirty) {

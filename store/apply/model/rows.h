@@ -8,7 +8,7 @@
 
 #include "mesh/id.h"
 #include "store/kv/key.h"
-#include "store/kv/kv.h"
+#include "store/kv/scan.h"
 
 typedef struct store_rows store_rows;
 
@@ -26,6 +26,14 @@ void store_rows_track(store_rows *rows, store_rows_watcher *tracker, void *arg);
 /* Reads a row. `value` is valid until the next call. If `hot` is set, the row is cached. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */
 MESH_MUST mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_slice *value);
+/* Reads and decodes a row. row_p is the address of a pointer to a message of type desc, which is set to NULL on error.
+ * Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
+MESH_MUST mesh_err store_rows_read(store_rows *rows, const store_key *key, const ProtobufCMessageDescriptor *desc,
+                                   mesh_arena *arena, void *row_p);
+/* Overwrites the initialized `message` with the row, or leaves it unchanged if there is no row. Errors: MESH_CORRUPT.
+ */
+MESH_MUST mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_arena *arena,
+                                   ProtobufCMessage *message);
 
 /* How long a written row stays readable from memory. */
 typedef enum store_row_use {

@@ -1,0 +1,17 @@
+/* Decodes stored rows. The state machine reads most rows through its cache instead (store/apply/model/rows.h). */
+#ifndef STORE_ROW_H
+#define STORE_ROW_H
+
+#include "mesh/wire.h"
+#include "store/kv/key.h"
+#include "store/kv/kv.h"
+
+/* Returns the message of type desc that `value` encodes, allocated from arena, or NULL if it does not parse. */
+void *store_row_unpack(mesh_slice value, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
+/* Reads a row from the database into `buffer` and decodes it. It does not see the writes of the current log entry.
+ * row_p is the address of a pointer to a message of type desc, which is set to NULL on error. Errors: MESH_NOT_FOUND,
+ * MESH_CORRUPT, MESH_IO. */
+MESH_MUST mesh_err store_row_get(store_kv *kv, const store_key *key, const ProtobufCMessageDescriptor *desc,
+                                 mesh_arena *arena, mesh_buf *buffer, void *row_p);
+
+#endif
