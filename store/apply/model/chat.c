@@ -234,16 +234,11 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     store_key key;
     chat->slot = mesh_id_slot(chats->hash_key, id);
     store_key_chat(&key, chat->slot, id);
-    mesh_err err = store_kv_get(chats->kv, store_key_slice(&key), &chats->value);
+    const Store__ChatRow *row;
+    mesh_err err = store_row_get(chats->kv, &key, &store__chat_row__descriptor, chats->arena, &chats->value, &row);
     if (err != MESH_OK) {
         return err;
     }
-    ProtobufCMessage *message;
-    err = mesh_wire_unpack(&store__chat_row__descriptor, mesh_buf_slice(&chats->value), chats->arena, &message);
-    if (err != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    const Store__ChatRow *row = (const Store__ChatRow *)message;
     if (row->n_pinned > STORE_PINNED_MAX) {
         return MESH_CORRUPT;
     }
@@ -282,45 +277,30 @@ static mesh_err load_head(store_chats *chats, store_chat *chat, const char **sen
 {
     store_key prefix;
     store_key_entries(&prefix, chat->slot, chat->id);
-    store_kv_iter *it = store_kv_iter_new(chats->kv, store_key_slice(&prefix));
-    mesh_err err = MESH_OK;
-    ProtobufCMessage *message;
-    store_kv_iter_last(it);
-    if (store_kv_iter_valid(it)) {
-        err = mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), chats->arena, &message);
-        if (err != MESH_OK) {
-            err = MESH_CORRUPT;
-        } else {
-            const Mesh__Entry *entry = (const Mesh__Entry *)message;
-            chat->head_seq = chat->last_seq = store_key_number(store_kv_iter_key(it));
-            chat->head_count = entry->count;
-            chat->head_id = entry->id;
-            chat->head_ts = entry->ts_ms;
-            chat->preview_seq = entry->kind >= MESH__ENTRY_KIND__ENTRY_EDITED ? entry->plain : chat->head_seq;
-            *sender_p = entry->sender;
-        }
-    } else {
-        err = store_kv_iter_status(it);
+    store_scan scan = store_scan_prefix(chats->kv, &prefix);
+    const Mesh__Entry *entry =
+        store_scan_prev(&scan) ? store_scan_unpack(&scan, &mesh__entry__descriptor, chats->arena) : NULL;
+    if (entry != NULL) {
+        chat->head_seq = chat->last_seq = store_key_number(scan.key);
+        chat->head_count = entry->count;
+        chat->head_id = entry->id;
+        chat->head_ts = entry->ts_ms;
+        chat->preview_seq = entry->kind >= MESH__ENTRY_KIND__ENTRY_EDITED ? entry->plain : chat->head_seq;
+        *sender_p = entry->sender;
     }
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 static mesh_err load_members(store_chats *chats, store_chat *chat)
 {
     store_key prefix;
     store_key_members(&prefix, chat->slot, chat->id);
-    store_kv_iter *it = store_kv_iter_new(chats->kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_prefix(chats->kv, &prefix);
     mesh_err err = MESH_OK;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        err = store_chat_load_member(chat, chats->arena, store_key_rest(store_kv_iter_key(it), &prefix),
-                                     store_kv_iter_value(it));
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        err = store_chat_load_member(chat, chats->arena, store_key_rest(scan.key, &prefix), scan.value);
     }
-    if (err == MESH_OK) {
-        err = store_kv_iter_status(it);
-    }
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 static void chat_put(store_chats *chats, store_chat *chat)

@@ -235,13 +235,9 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
 
 mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice user, mesh_slice value)
 {
-    ProtobufCMessage *message;
-    if (user.size > MESH_QID_MAX || chat->n_members >= STORE_MEMBER_ROWS_MAX ||
-        mesh_wire_unpack(&store__member_row__descriptor, value, arena, &message) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    const Store__MemberRow *row = (const Store__MemberRow *)message;
-    if (row->n_spans > STORE_SPANS_MAX) {
+    const Store__MemberRow *row = store_row_unpack(value, &store__member_row__descriptor, arena);
+    if (row == NULL || row->n_spans > STORE_SPANS_MAX || user.size > MESH_QID_MAX ||
+        chat->n_members >= STORE_MEMBER_ROWS_MAX) {
         return MESH_CORRUPT;
     }
     store_member *member = member_insert(chat, chat->n_members, (const char *)user.data, user.size);

@@ -7,37 +7,21 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 
-/* Sets *has_p to whether any row's key starts with prefix. */
-static mesh_err has_row(store_kv *kv, const store_key *prefix, bool *has_p)
-{
-    store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(prefix));
-    store_kv_iter_first(it);
-    *has_p = store_kv_iter_valid(it);
-    mesh_err err = *has_p ? MESH_OK : store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
-    return err;
-}
-
 static mesh_err load_positions(store_kv *kv, mesh_arena *arena, store_user *user)
 {
     store_key prefix;
     store_key_user_chats(&prefix, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
-    mesh_err err = MESH_OK;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        ProtobufCMessage *message;
-        err = mesh_wire_unpack(&store__user_chat_row__descriptor, store_kv_iter_value(it), arena, &message);
-        if (err == MESH_OK) {
-            const Store__UserChatRow *row = (const Store__UserChatRow *)message;
+    store_scan scan = store_scan_prefix(kv, &prefix);
+    while (store_scan_next(&scan)) {
+        const Store__UserChatRow *row = store_scan_unpack(&scan, &store__user_chat_row__descriptor, arena);
+        if (row != NULL) {
             user->head = row->inbox_seq > user->head ? row->inbox_seq : user->head;
             user->chats++;
             user->unanswered_chats += row->standing == STORE_STANDING_ASKED ? 1 : 0;
             user->answered_chats += row->standing == STORE_STANDING_ANSWERED ? 1 : 0;
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user *user)
@@ -45,7 +29,7 @@ mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user
     store_key devices;
     bool has_device;
     store_key_devices(&devices, user->slot, user->id);
-    mesh_err err = has_row(kv, &devices, &has_device);
+    mesh_err err = store_scan_any(kv, &devices, &has_device);
     if (err != MESH_OK || has_device) {
         return err;
     }
@@ -77,11 +61,11 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
     char id[STORE_KEY_MAX + 1] = "";
     store_key prefix;
     store_key_slot_rows(&prefix, 'u', slot);
-    store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_prefix(kv, &prefix);
     mesh_err err = MESH_OK;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
+    while (store_scan_next(&scan) && err == MESH_OK) {
         /* The rest of the key is the user ID, a NUL and the chat ID. Load each distinct user into the cache. */
-        mesh_slice rest = store_key_rest(store_kv_iter_key(it), &prefix);
+        mesh_slice rest = store_key_rest(scan.key, &prefix);
         size_t size = strnlen((const char *)rest.data, rest.size);
         store_user *user;
         if (size != strlen(id) || memcmp(id, rest.data, size) != 0) {
@@ -90,8 +74,7 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
             err = store_users_get(users, id, &user);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
+    err = store_scan_close(&scan, err);
     /* Convert every cached placeholder in the slot to a regular user. The cache also has the users whose first row is
      * written by this Raft log entry. The iterator above cannot see those uncommitted rows. */
     store_users_wake(users, slot, rows);

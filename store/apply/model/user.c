@@ -128,18 +128,16 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
 {
     store_key key;
     store_key_user(&key, user->slot, user->id);
-    mesh_err err = store_kv_get(users->kv, store_key_slice(&key), &users->value);
+    const Store__UserRow *row;
+    mesh_err err = store_row_get(users->kv, &key, &store__user_row__descriptor, users->arena, &users->value, &row);
     *known_p = err != MESH_NOT_FOUND;
     if (err == MESH_NOT_FOUND) {
         user->name = mesh_strdup("");
         return MESH_OK;
     }
-    ProtobufCMessage *message;
-    if (err != MESH_OK || mesh_wire_unpack(&store__user_row__descriptor, mesh_buf_slice(&users->value), users->arena,
-                                           &message) != MESH_OK) {
+    if (err != MESH_OK) {
         return MESH_CORRUPT;
     }
-    const Store__UserRow *row = (const Store__UserRow *)message;
     user->name = mesh_strdup(row->name);
     user->trimmed = row->trimmed;
     user->chats = row->chats;
@@ -179,21 +177,9 @@ static mesh_err load_head(store_users *users, store_user *user, bool known)
 {
     store_key prefix;
     store_key_inboxes(&prefix, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(users->kv, store_key_slice(&prefix));
-    if (!known) {
-        store_kv_iter_first(it);
-    }
-    if (known || store_kv_iter_valid(it)) {
-        store_kv_iter_last(it);
-    }
-    mesh_err err = MESH_OK;
-    if (store_kv_iter_valid(it)) {
-        user->head = store_key_number(store_kv_iter_key(it));
-    } else {
-        err = store_kv_iter_status(it);
-    }
-    store_kv_iter_destroy(&it);
-    return err;
+    bool has_rows = known;
+    mesh_err err = known ? MESH_OK : store_scan_any(users->kv, &prefix, &has_rows);
+    return err == MESH_OK && has_rows ? store_scan_last_number(users->kv, &prefix, &user->head) : err;
 }
 
 mesh_err store_users_get(store_users *users, const char *id, store_user **user_p)
@@ -236,12 +222,10 @@ static void grow_devices(store_user *user)
 
 static mesh_err load_device(store_users *users, store_user *user, mesh_slice id, mesh_slice value)
 {
-    ProtobufCMessage *message;
-    if (id.size > MESH_ID_MAX || user->n_devices > STORE_DEVICES_MAX ||
-        mesh_wire_unpack(&store__device_row__descriptor, value, users->arena, &message) != MESH_OK) {
+    const Store__DeviceRow *row = store_row_unpack(value, &store__device_row__descriptor, users->arena);
+    if (row == NULL || id.size > MESH_ID_MAX || user->n_devices > STORE_DEVICES_MAX) {
         return MESH_CORRUPT;
     }
-    const Store__DeviceRow *row = (const Store__DeviceRow *)message;
     grow_devices(user);
     store_device *device = &user->devices[user->n_devices++];
     *device = (store_device){ .cursor = row->cursor,
@@ -276,15 +260,12 @@ mesh_err store_users_load_devices(store_users *users, store_user *user)
     free_devices(user);
     store_key prefix;
     store_key_devices(&prefix, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(users->kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_prefix(users->kv, &prefix);
     mesh_err err = MESH_OK;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        err = load_device(users, user, store_key_rest(store_kv_iter_key(it), &prefix), store_kv_iter_value(it));
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        err = load_device(users, user, store_key_rest(scan.key, &prefix), scan.value);
     }
-    if (err == MESH_OK) {
-        err = store_kv_iter_status(it);
-    }
-    store_kv_iter_destroy(&it);
+    err = store_scan_close(&scan, err);
     user->devices_loaded = err == MESH_OK;
     return err;
 }
