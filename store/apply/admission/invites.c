@@ -25,16 +25,8 @@ static bool is_usable(const store_chat *chat, const Mesh__Invite *invite, uint64
 static Mesh__InviteList *load(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t now_ms)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row = NULL;
     store_key_invites(&key, chat->slot, chat->id);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err != MESH_NOT_FOUND &&
-        (err != MESH_OK || mesh_wire_unpack(&mesh__invite_list__descriptor, value, arena, &row) != MESH_OK)) {
-        fsm->error = MESH_CORRUPT;
-        row = NULL;
-    }
-    const Mesh__InviteList *stored = (const Mesh__InviteList *)row;
+    const Mesh__InviteList *stored = store_row_load(fsm, &key, &mesh__invite_list__descriptor, arena);
     size_t n = stored != NULL ? stored->n_invites : 0;
     Mesh__InviteList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__invite_list__init(list);

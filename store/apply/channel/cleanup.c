@@ -50,15 +50,8 @@ static void prefix_of(const store_chat *chat, unsigned table, store_key *key)
  * no longer exists. */
 static const void *current_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc)
 {
-    mesh_slice value;
-    ProtobufCMessage *row;
     mesh_arena_reset(fsm->row_arena);
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(desc, value, fsm->row_arena, &row) == MESH_OK) {
-        return row;
-    }
-    fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
-    return NULL;
+    return store_row_load(fsm, key, desc, fsm->row_arena);
 }
 
 static bool post_is_gone(step *s, uint64_t seq)
@@ -93,15 +86,15 @@ static bool cooldown_is_obsolete(const step *s, const store_key *key)
     return row != NULL;
 }
 
-/* Deletes the iterator's row if it is obsolete, and advances the iterator. */
-static void visit(step *s, unsigned table, store_kv_iter *it, const store_key *prefix)
+/* Deletes the scan's row if it is obsolete. Skips all reactions to a post that still exists. */
+static void visit(step *s, unsigned table, store_scan *scan, const store_key *prefix)
 {
     store_key key;
-    store_key_from(&key, store_kv_iter_key(it));
+    store_key_from(&key, scan->key);
     uint64_t seq = table == REACTIONS ? mesh_get_u64be(key.data + prefix->size) : 0;
     if (table == REACTIONS && !post_is_gone(s, seq)) {
         store_key_own_notes(&key, s->chat->slot, s->chat->id, seq + 1);
-        store_kv_iter_seek(it, store_key_slice(&key));
+        store_scan_from(scan, store_key_slice(&key));
         return;
     }
     if (table == REACTIONS || (table == DEDUPE ? dedupe_is_obsolete(s, &key) : cooldown_is_obsolete(s, &key))) {
@@ -109,26 +102,21 @@ static void visit(step *s, unsigned table, store_kv_iter *it, const store_key *p
         store_kv_deleted(s->fsm->kv, store_key_slice(&key), key.size);
         s->fsm->needs_purge = true;
     }
-    store_kv_iter_next(it);
 }
 
 /* Cleans up the chat's rows in one table, starting at the key `from`. Returns true if it reached the end of the table.
  * Otherwise sets chat->cleanup_at to the key at which the next step continues. */
 static bool visit_table(step *s, unsigned table, const store_key *prefix, mesh_slice from)
 {
-    store_kv_iter *it = store_kv_iter_new(s->fsm->kv, store_key_slice(prefix));
-    for (store_kv_iter_seek(it, from); store_kv_iter_valid(it) && s->left > 0; s->left--) {
-        visit(s, table, it, prefix);
+    store_scan scan = store_scan_prefix(s->fsm->kv, prefix);
+    for (store_scan_from(&scan, from); store_scan_next(&scan) && s->left > 0; s->left--) {
+        visit(s, table, &scan, prefix);
     }
-    bool complete = !store_kv_iter_valid(it);
     mesh_buf_clear(&s->chat->cleanup_at);
-    if (!complete) {
-        mesh_slice next = store_kv_iter_key(it);
-        mesh_buf_put(&s->chat->cleanup_at, next.data, next.size);
+    if (scan.valid) {
+        mesh_buf_put(&s->chat->cleanup_at, scan.key.data, scan.key.size);
     }
-    s->fsm->error = store_kv_iter_status(it) == MESH_OK ? s->fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
-    return complete;
+    return store_fsm_close_scan(s->fsm, &scan);
 }
 
 void store_cleanup_step(store_fsm *fsm, store_chat *chat)

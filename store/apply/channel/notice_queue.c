@@ -1,24 +1,11 @@
 /* Reads and writes the rows of a channel's notice queue. */
 #include "store/apply/channel/notice_queue.h"
 
-/* Returns NULL if the row does not exist or is unreadable. */
-static void *get_row(store_fsm *fsm, mesh_arena *arena, const store_key *key, const ProtobufCMessageDescriptor *desc)
-{
-    mesh_slice value;
-    ProtobufCMessage *row;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(desc, value, arena, &row) == MESH_OK) {
-        return row;
-    }
-    fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
-    return NULL;
-}
-
 Store__NoticeQueueRow *store_notice_queue_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat)
 {
     store_key key;
     store_key_waiting(&key, slot, chat, 0);
-    Store__NoticeQueueRow *queue = get_row(fsm, arena, &key, &store__notice_queue_row__descriptor);
+    Store__NoticeQueueRow *queue = store_row_load(fsm, &key, &store__notice_queue_row__descriptor, arena);
     if (queue == NULL) {
         queue = mesh_arena_alloc(arena, sizeof *queue);
         store__notice_queue_row__init(queue);
@@ -63,7 +50,7 @@ const char *store_notice_queue_next(store_fsm *fsm, const store_chat *chat, Stor
 {
     store_key key;
     store_key_waiting(&key, chat->slot, chat->id, ++queue->taken);
-    const Store__WaitingRow *row = get_row(fsm, fsm->arena, &key, &store__waiting_row__descriptor);
+    const Store__WaitingRow *row = store_row_load(fsm, &key, &store__waiting_row__descriptor, fsm->arena);
     return row != NULL && mesh_qid_valid(row->user) ? row->user : NULL;
 }
 

@@ -42,18 +42,10 @@ static void save_cooldown(store_fsm *fsm, store_chat *chat, const char *user)
 uint64_t store_roster_cooldown(store_fsm *fsm, const store_chat *chat, const char *user)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row;
     store_key_cooldown(&key, chat->slot, chat->id, user);
-    mesh_err err = chat->slow_s > 0 ? store_rows_get(fsm->rows, &key, false, &value) : MESH_NOT_FOUND;
-    if (err == MESH_NOT_FOUND) {
-        return 0;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&store__cooldown_row__descriptor, value, fsm->arena, &row) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-        return 0;
-    }
-    return ((const Store__CooldownRow *)row)->posted_ms;
+    const Store__CooldownRow *row =
+        chat->slow_s > 0 ? store_row_load(fsm, &key, &store__cooldown_row__descriptor, fsm->arena) : NULL;
+    return row != NULL ? row->posted_ms : 0;
 }
 
 /* Returns the time of a former subscriber's last post if it was kept for slow mode, and deletes the row that held it.

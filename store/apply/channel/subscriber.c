@@ -9,21 +9,11 @@
 Store__SubscriberRow *store_subscriber_get(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row = NULL;
     if (!chat->channel) {
         return NULL;
     }
     store_key_subscriber(&key, chat->slot, chat->id, user);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err == MESH_NOT_FOUND) {
-        return NULL;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&store__subscriber_row__descriptor, value, arena, &row) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-        return NULL;
-    }
-    return (Store__SubscriberRow *)row;
+    return store_row_load(fsm, &key, &store__subscriber_row__descriptor, arena);
 }
 
 void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *user, const Store__SubscriberRow *row)
@@ -102,19 +92,17 @@ size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat
     size_t n = 0;
     store_key_subscribers(&prefix, chat->slot, chat->id);
     store_key_subscriber(&key, chat->slot, chat->id, after);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    for (store_kv_iter_seek(it, store_key_slice(&key)); n < limit && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    store_scan_from(&scan, store_key_slice(&key));
+    while (store_scan_next(&scan) && n < limit) {
+        mesh_slice id = store_key_rest(scan.key, &prefix);
         char *user = mesh_arena_alloc(arena, id.size + 1);
         memcpy(user, id.data, id.size);
         if (mesh_qid_valid(user) && strcmp(user, after) != 0) {
             users[n++] = user;
         }
     }
-    if (store_kv_iter_status(it) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-    }
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
     return n;
 }
 
