@@ -165,32 +165,29 @@ static void notify_subscriber(const step *s, mesh_slice user)
 static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
 {
     store_fsm *fsm = s->fsm;
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(prefix));
-    for (store_kv_iter_seek(it, from); store_kv_iter_valid(it) && s->rows < STORE_DELETE_CHAT_ROWS &&
-                                       s->bytes < STORE_DELETE_CHAT_BYTES && !store_notice_budget_spent(fsm);
-         store_kv_iter_next(it)) {
+    store_scan scan = store_scan_prefix(fsm->kv, prefix);
+    store_scan_from(&scan, from);
+    while (store_scan_next(&scan) && s->rows < STORE_DELETE_CHAT_ROWS && s->bytes < STORE_DELETE_CHAT_BYTES &&
+           !store_notice_budget_spent(fsm)) {
         store_key key;
-        store_key_from(&key, store_kv_iter_key(it));
+        store_key_from(&key, scan.key);
         if (key.data[0] == 'm' && store_key_number(store_key_slice(&key)) == s->chat->head_seq) {
             continue;
         }
         if (key.data[0] == 'S') {
             notify_subscriber(s, store_key_rest(store_key_slice(&key), prefix));
         }
-        size_t size = key.size + store_kv_iter_value(it).size;
+        size_t size = key.size + scan.value.size;
         store_rows_remove(fsm->rows, &key);
         store_kv_deleted(fsm->kv, store_key_slice(&key), size);
         fsm->notice_work += ROW_WORK;
         s->rows++;
         s->bytes += size;
     }
-    bool complete = !store_kv_iter_valid(it);
-    if (!complete) {
-        queue_step(fsm, s->chat, store_kv_iter_key(it));
+    if (scan.valid) {
+        queue_step(fsm, s->chat, scan.key);
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
-    return complete;
+    return store_fsm_close_scan(fsm, &scan);
 }
 
 void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks)

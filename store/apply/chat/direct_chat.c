@@ -116,18 +116,8 @@ bool store_direct_chat_is_listed(const store_chat *chat, const store_member *mem
 
 static mesh_err load_row(store_fsm *fsm, const store_key *key, Store__MemberRow *row)
 {
-    mesh_slice value;
-    ProtobufCMessage *message;
     store__member_row__init(row);
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_NOT_FOUND) {
-        return MESH_OK;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&store__member_row__descriptor, value, fsm->arena, &message) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *row = *(const Store__MemberRow *)message;
-    return MESH_OK;
+    return store_rows_fill(fsm->rows, key, false, fsm->arena, &row->base);
 }
 
 mesh_fault store_direct_chat_prepare(store_fsm *fsm, const char *chat, const char *const *users, size_t n,

@@ -203,13 +203,13 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
  * moderator keeps the name. */
 static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, mesh_slice value, budget *left)
 {
-    ProtobufCMessage *row;
     Mesh__Entry *entry;
-    if (mesh_wire_unpack(&store__dedupe_row__descriptor, value, fsm->arena, &row) != MESH_OK) {
+    const Store__DedupeRow *row = store_row_unpack(value, &store__dedupe_row__descriptor, fsm->arena);
+    if (row == NULL) {
         fsm->error = MESH_CORRUPT;
         return;
     }
-    uint64_t seq = ((const Store__DedupeRow *)row)->seq;
+    uint64_t seq = row->seq;
     bool in_range = seq > chat->expired_seq && seq <= marks->erasing->upto;
     if (in_range && marks->erasing->by[0] == '\0') {
         erase_entry(fsm, chat, marks->user, seq, left);
@@ -239,23 +239,20 @@ static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
     store_key_dedupe(&prefix, chat->slot, chat->id, marks->user, "");
     store_key_dedupe(&key, chat->slot, chat->id, marks->user, at.after);
     fsm->slot = chat->slot;
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    store_kv_iter_seek(it, store_key_slice(&key));
-    for (; store_kv_iter_valid(it) && may_continue(fsm, left); store_kv_iter_next(it)) {
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    store_scan_from(&scan, store_key_slice(&key));
+    while (store_scan_next(&scan) && may_continue(fsm, left)) {
+        mesh_slice id = store_key_rest(scan.key, &prefix);
         (void)snprintf(after, sizeof after, "%.*s", (int)id.size, (const char *)id.data);
         if (strcmp(after, marks->erasing->after) != 0) {
-            delete_message(fsm, chat, marks, store_kv_iter_value(it), left);
+            delete_message(fsm, chat, marks, scan.value, left);
         }
         at.after = after;
     }
-    bool complete = !store_kv_iter_valid(it);
-    if (!complete) {
+    if (scan.valid) {
         queue_continuation(fsm, marks, at);
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
-    return complete;
+    return store_fsm_close_scan(fsm, &scan);
 }
 
 /* ---- steps ---- */

@@ -11,14 +11,7 @@
 /* Returns the row, or NULL if there is none or it is unreadable (see fsm->error). */
 static const Mesh__GroupPeers *load(store_fsm *fsm, const store_key *key)
 {
-    mesh_slice value;
-    ProtobufCMessage *row = NULL;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    err = err == MESH_OK ? mesh_wire_unpack(&mesh__group_peers__descriptor, value, fsm->arena, &row) : err;
-    if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        fsm->error = MESH_CORRUPT;
-    }
-    return err == MESH_OK ? (const Mesh__GroupPeers *)row : NULL;
+    return store_row_load(fsm, key, &mesh__group_peers__descriptor, fsm->arena);
 }
 
 static bool has(const Mesh__GroupPeers *peers, const char *user)

@@ -80,15 +80,14 @@ static bool is_changing(const store_fsm *fsm, const char *chat)
 /* An iterator over a chat's reaction rows, which are keyed by seq and are deleted when their message expires. A message
  * can have one such row for each member who reacted. */
 typedef struct notes {
-    store_kv_iter *it;
+    store_scan scan;
     size_t prefix; /* length of the key before the seq */
 } notes;
 
 static notes notes_from(store_fsm *fsm, const store_key *first)
 {
-    notes list = { .prefix = first->size - sizeof(uint64_t) };
-    list.it = store_kv_iter_new(fsm->kv, (mesh_slice){ first->data, list.prefix });
-    store_kv_iter_seek(list.it, store_key_slice(first));
+    notes list = { store_scan_numbered(fsm->kv, first), first->size - sizeof(uint64_t) };
+    store_scan_next(&list.scan);
     return list;
 }
 
@@ -96,23 +95,15 @@ static notes notes_from(store_fsm *fsm, const store_key *first)
 static size_t drop_notes(store_fsm *fsm, notes *list, uint64_t seq, size_t max)
 {
     size_t n = 0;
-    for (; n < max && store_kv_iter_valid(list->it); store_kv_iter_next(list->it), n++) {
+    for (; n < max && list->scan.valid; store_scan_next(&list->scan), n++) {
         store_key key;
-        mesh_slice k = store_kv_iter_key(list->it);
-        if (mesh_get_u64be(k.data + list->prefix) > seq) {
+        if (mesh_get_u64be(list->scan.key.data + list->prefix) > seq) {
             break;
         }
-        memcpy(key.data, k.data, k.size);
-        key.size = k.size;
+        store_key_from(&key, list->scan.key);
         drop_row(fsm, &key, 0);
     }
     return n;
-}
-
-static void notes_end(store_fsm *fsm, notes *list)
-{
-    fsm->error = store_kv_iter_status(list->it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&list->it);
 }
 
 /* Deletes the entry's row in the thread index. */
@@ -160,47 +151,40 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
  * row. */
 static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
 {
-    store_key prefix, first;
+    store_key first;
     size_t rows = 0, bytes = 0, noted = 0;
     bool changed = false;
     store_key_note(&first, chat->slot, chat->id, chat->expired_seq + 1);
     notes all = notes_from(fsm, &first);
     store_key_own_notes(&first, chat->slot, chat->id, chat->expired_seq + 1);
     notes own = notes_from(fsm, &first);
-    store_key_entries(&prefix, chat->slot, chat->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
     store_key_entry(&first, chat->slot, chat->id, chat->expired_seq + 1);
-    store_kv_iter_seek(it, store_key_slice(&first));
-    for (; store_kv_iter_valid(it) && rows < STORE_MESSAGE_RETENTION_ROWS && bytes < STORE_MESSAGE_RETENTION_BYTES &&
-           noted < STORE_MESSAGE_RETENTION_REACTIONS;
-         store_kv_iter_next(it)) {
-        ProtobufCMessage *message;
-        mesh_slice value = store_kv_iter_value(it);
-        uint64_t seq = store_key_number(store_kv_iter_key(it));
+    store_scan scan = store_scan_numbered(fsm->kv, &first);
+    while (store_scan_next(&scan) && rows < STORE_MESSAGE_RETENTION_ROWS && bytes < STORE_MESSAGE_RETENTION_BYTES &&
+           noted < STORE_MESSAGE_RETENTION_REACTIONS) {
+        uint64_t seq = store_key_number(scan.key);
         mesh_arena_reset(fsm->row_arena);
-        if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
-            fsm->error = MESH_CORRUPT;
+        Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, fsm->row_arena);
+        if (entry == NULL) {
             break;
         }
-        Mesh__Entry *entry = (Mesh__Entry *)message;
         entry->seq = seq;
         bool stays = seq == chat->head_seq;
         if (store_retention_rules_stored_ms(entry) >= before || (stays && !store_retention_rules_has_content(entry))) {
             break;
         }
         changed = true;
-        stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, value.size);
+        stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, scan.value.size);
         /* In a channel, limit the number of per-user reaction rows deleted here. A cleanup pass
          * (store/apply/channel/cleanup.h) deletes the rest. */
         size_t max = store_cleanup_covers(chat) ? STORE_MESSAGE_RETENTION_REACTIONS - noted : SIZE_MAX;
         noted += drop_notes(fsm, &own, chat->expired_seq, max) + drop_notes(fsm, &all, chat->expired_seq, SIZE_MAX);
         rows++;
-        bytes += value.size;
+        bytes += scan.value.size;
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
-    notes_end(fsm, &all);
-    notes_end(fsm, &own);
+    store_fsm_close_scan(fsm, &scan);
+    store_fsm_close_scan(fsm, &all.scan);
+    store_fsm_close_scan(fsm, &own.scan);
     return changed;
 }
 
@@ -254,27 +238,18 @@ static void expire_inbox(store_fsm *fsm, const Mesh__Expire *ask)
 static void expire_copies(store_fsm *fsm, const Mesh__Expire *ask)
 {
     store_key key;
-    size_t n = 0;
     store_key_legacy_copy(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, ask->from);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof ask->from });
-    store_kv_iter_seek(it, store_key_slice(&key));
-    for (; store_kv_iter_valid(it) && n < STORE_MESSAGE_RETENTION_ROWS; store_kv_iter_next(it), n++) {
-        ProtobufCMessage *message;
+    store_scan scan = store_scan_numbered(fsm->kv, &key);
+    for (size_t n = 0; store_scan_next(&scan) && n < STORE_MESSAGE_RETENTION_ROWS; n++) {
         mesh_arena_reset(fsm->row_arena);
-        if (mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), fsm->row_arena, &message) != MESH_OK) {
-            fsm->error = MESH_CORRUPT;
+        const Mesh__Entry *copy = store_scan_unpack(&scan, &mesh__entry__descriptor, fsm->row_arena);
+        if (copy == NULL || !store_retention_rules_copy_expired(copy, store_retention_clock_now(fsm), ask->keep_days)) {
             break;
         }
-        if (!store_retention_rules_copy_expired((const Mesh__Entry *)message, store_retention_clock_now(fsm),
-                                                ask->keep_days)) {
-            break;
-        }
-        store_key_legacy_copy(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id,
-                              store_key_number(store_kv_iter_key(it)));
+        store_key_legacy_copy(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, store_key_number(scan.key));
         drop_row(fsm, &key, 0);
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
 }
 
 /* ---- the request ---- */

@@ -9,43 +9,22 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 
-static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_key *key, const ProtobufCMessageDescriptor *desc,
-                     ProtobufCMessage **row_p)
-{
-    mesh_slice value;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(desc, value, arena, row_p) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
-    return err;
-}
-
 static mesh_err load_note(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                           Store__NoteRow *note)
 {
     store_key key;
-    ProtobufCMessage *row;
     store__note_row__init(note);
     store_key_note(&key, slot, chat, seq);
-    mesh_err err = load(fsm, arena, &key, &store__note_row__descriptor, &row);
-    if (err == MESH_OK) {
-        *note = *(const Store__NoteRow *)row;
-    }
-    return err == MESH_NOT_FOUND ? MESH_OK : err;
+    return store_rows_fill(fsm->rows, &key, false, arena, &note->base);
 }
 
 static mesh_err load_own(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                          const char *user, Store__OwnNoteRow *own)
 {
     store_key key;
-    ProtobufCMessage *row;
     store__own_note_row__init(own);
     store_key_own_note(&key, slot, chat, seq, user);
-    mesh_err err = load(fsm, arena, &key, &store__own_note_row__descriptor, &row);
-    if (err == MESH_OK) {
-        *own = *(const Store__OwnNoteRow *)row;
-    }
-    return err == MESH_NOT_FOUND ? MESH_OK : err;
+    return store_rows_fill(fsm->rows, &key, false, arena, &own->base);
 }
 
 static void save_note(store_fsm *fsm, store_message_ref note, const Store__NoteRow *row)
@@ -259,18 +238,13 @@ bool store_reactions_clear(store_fsm *fsm, store_message_ref at)
     note.hidden = 0;
     save_note(fsm, at, &note);
     store_key_own_notes(&key, at.chat->slot, at.chat->id, at.message->seq);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
+    store_scan scan = store_scan_prefix(fsm->kv, &key);
     size_t left = store_cleanup_covers(at.chat) ? STORE_REACTIONS_CLEARED : SIZE_MAX;
-    for (store_kv_iter_first(it); left > 0 && store_kv_iter_valid(it); store_kv_iter_next(it), left--) {
-        mesh_slice found = store_kv_iter_key(it);
-        memcpy(key.data, found.data, found.size);
-        key.size = found.size;
+    for (; store_scan_next(&scan) && left > 0; left--) {
+        store_key_from(&key, scan.key);
         store_rows_delete(fsm->rows, &key);
     }
-    if (store_kv_iter_status(it) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-    }
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
     return hidden;
 }
 

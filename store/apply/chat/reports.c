@@ -15,20 +15,10 @@
 static mesh_err load(store_fsm *fsm, const char *chat, uint64_t seq, Mesh__ReportItem **item_p)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row;
     store_key_report(&key, fsm->slot, chat, seq);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err == MESH_NOT_FOUND) {
-        *item_p = mesh_arena_alloc(fsm->arena, sizeof **item_p);
-        mesh__report_item__init(*item_p);
-        return MESH_OK;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&mesh__report_item__descriptor, value, fsm->arena, &row) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *item_p = (Mesh__ReportItem *)row;
-    return MESH_OK;
+    *item_p = mesh_arena_alloc(fsm->arena, sizeof **item_p);
+    mesh__report_item__init(*item_p);
+    return store_rows_fill(fsm->rows, &key, false, fsm->arena, &(*item_p)->base);
 }
 
 static void save(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__ReportItem *item)
@@ -168,15 +158,14 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 /* ---- listing ---- */
 
-static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__ReportPage *page)
+static mesh_err read_page(store_scan *scan, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__ReportPage *page)
 {
     size_t bytes = 0;
     size_t limit = mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS);
     page->items = mesh_arena_alloc(arena, limit * sizeof *page->items);
-    for (; store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        ProtobufCMessage *row;
-        mesh_slice key = store_kv_iter_key(it);
-        mesh_slice value = store_kv_iter_value(it);
+    while (store_scan_next(scan)) {
+        mesh_slice key = scan->key;
+        mesh_slice value = scan->value;
         if (store_key_number(key) == 0) {
             continue;
         }
@@ -184,16 +173,17 @@ static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, const Mesh__Repo
         if (page->has_more) {
             return MESH_OK;
         }
-        if (mesh_wire_unpack(&mesh__report_item__descriptor, value, arena, &row) != MESH_OK) {
+        Mesh__ReportItem *row = store_row_unpack(value, &mesh__report_item__descriptor, arena);
+        if (row == NULL) {
             return MESH_CORRUPT;
         }
         bytes += value.size;
-        page->items[page->n_items++] = (Mesh__ReportItem *)row;
+        page->items[page->n_items++] = row;
         page->last.len = key.size;
         page->last.data = mesh_arena_alloc(arena, key.size);
         memcpy(page->last.data, key.data, key.size);
     }
-    return store_kv_iter_status(it);
+    return MESH_OK;
 }
 
 /* For each reported message that is a reply, fills in its quote from the current version of the quoted message. */
@@ -212,22 +202,11 @@ static mesh_err fill_quotes(store_fsm *fsm, mesh_arena *arena, const Mesh__Repor
 
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer)
 {
-    store_key prefix;
-    mesh_slice after = { ask->after.data, ask->after.len };
-    store_key_reports(&prefix);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    store_kv_iter_first(it);
-    if (after.size > 0) {
-        store_kv_iter_seek(it, after);
-        if (store_kv_iter_valid(it) && store_kv_iter_key(it).size == after.size &&
-            memcmp(store_kv_iter_key(it).data, after.data, after.size) == 0) {
-            store_kv_iter_next(it);
-        }
-    }
+    store_scan scan = store_scan_table(fsm->kv, 'q');
+    store_scan_after(&scan, (mesh_slice){ ask->after.data, ask->after.len });
     Mesh__ReportPage *page = mesh_arena_alloc(arena, sizeof *page);
     mesh__report_page__init(page);
-    mesh_err err = read_page(it, arena, ask, page);
-    store_kv_iter_destroy(&it);
+    mesh_err err = store_scan_close(&scan, read_page(&scan, arena, ask, page));
     if (err != MESH_OK || fill_quotes(fsm, arena, page) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
