@@ -10,28 +10,11 @@ static bool is_current(const Mesh__Ban *ban, uint64_t now_ms)
     return ban->until_ms == 0 || now_ms < ban->until_ms;
 }
 
-static mesh_err unpack(mesh_slice value, mesh_arena *arena, Mesh__Ban **ban_p)
-{
-    ProtobufCMessage *row;
-    if (mesh_wire_unpack(&mesh__ban__descriptor, value, arena, &row) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *ban_p = (Mesh__Ban *)row;
-    return MESH_OK;
-}
-
 /* Returns the row, or NULL if there is none or it is unreadable. The result is valid until the next call. */
 static const Mesh__Ban *load(store_fsm *fsm, const store_key *key)
 {
-    mesh_slice value;
-    Mesh__Ban *ban = NULL;
     mesh_arena_reset(fsm->ban_arena);
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    err = err == MESH_OK ? unpack(value, fsm->ban_arena, &ban) : err;
-    if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        fsm->error = MESH_CORRUPT;
-    }
-    return ban;
+    return store_row_load(fsm, key, &mesh__ban__descriptor, fsm->ban_arena);
 }
 
 static const Mesh__Ban *find(store_fsm *fsm, const store_chat *chat, const char *user)
@@ -83,10 +66,10 @@ static void remove_ended(store_fsm *fsm, store_chat *chat)
 {
     store_key key;
     store_key_bans(&key, chat->slot, chat->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
-    for (store_kv_iter_first(it); store_kv_iter_valid(it) && fsm->error == MESH_OK; store_kv_iter_next(it)) {
+    store_scan scan = store_scan_prefix(fsm->kv, &key);
+    while (store_scan_next(&scan) && fsm->error == MESH_OK) {
         /* The iterator does not see the writes of the current log entry, so read the row again. */
-        store_key_from(&key, store_kv_iter_key(it));
+        store_key_from(&key, scan.key);
         const Mesh__Ban *ban = load(fsm, &key);
         if (ban != NULL && !is_current(ban, fsm->stamp)) {
             store_rows_remove(fsm->rows, &key);
@@ -95,8 +78,7 @@ static void remove_ended(store_fsm *fsm, store_chat *chat)
         /* Count the row toward this log entry's work limit, so that one log entry cannot run many of these scans. */
         fsm->notice_work++;
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
     store_chat_save(chat, fsm->rows);
 }
 
@@ -135,16 +117,14 @@ mesh_err store_bans_list(store_fsm *fsm, mesh_arena *arena, const store_chat *ch
                          Mesh__BanList *list)
 {
     store_key key;
-    mesh_err err = MESH_OK;
     list->bans = mesh_arena_alloc(arena, limit * sizeof *list->bans);
     store_key_bans(&key, chat->slot, chat->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
+    store_scan scan = store_scan_prefix(fsm->kv, &key);
     store_key_ban(&key, chat->slot, chat->id, after);
-    for (store_kv_iter_seek(it, store_key_slice(&key)); store_kv_iter_valid(it) && err == MESH_OK && !list->has_more;
-         store_kv_iter_next(it)) {
-        Mesh__Ban *ban;
-        err = unpack(store_kv_iter_value(it), arena, &ban);
-        if (err != MESH_OK || !is_current(ban, fsm->read_ms) || strcmp(ban->user, after) == 0) {
+    store_scan_from(&scan, store_key_slice(&key));
+    while (store_scan_next(&scan) && !list->has_more) {
+        Mesh__Ban *ban = store_scan_unpack(&scan, &mesh__ban__descriptor, arena);
+        if (ban == NULL || !is_current(ban, fsm->read_ms) || strcmp(ban->user, after) == 0) {
             continue;
         }
         list->has_more = list->n_bans == limit;
@@ -152,7 +132,5 @@ mesh_err store_bans_list(store_fsm *fsm, mesh_arena *arena, const store_chat *ch
             list->bans[list->n_bans++] = ban;
         }
     }
-    err = err == MESH_OK && store_kv_iter_status(it) == MESH_OK ? MESH_OK : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK) == MESH_OK ? MESH_OK : MESH_CORRUPT;
 }

@@ -25,11 +25,7 @@ typedef struct copy {
 
 static mesh_err get(const copy *c, const store_key *key, const ProtobufCMessageDescriptor *desc, void *row_p)
 {
-    mesh_slice value;
-    mesh_err err = store_rows_get(c->fsm->rows, key, false, &value);
-    if (err == MESH_OK) {
-        err = mesh_wire_unpack(desc, value, c->arena, row_p) == MESH_OK ? MESH_OK : MESH_CORRUPT;
-    }
+    mesh_err err = store_rows_read(c->fsm->rows, key, desc, c->arena, row_p);
     return err == MESH_OK || err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
 }
 
@@ -41,13 +37,13 @@ static copy locate(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t
 /* Loads the row that holds the copy's reference count. A missing row is not an error. */
 static mesh_err load(copy *c)
 {
-    ProtobufCMessage *row;
+    const Store__CopyRow *row;
     store_key key;
     store_key_copy(&key, c->slot, c->chat, c->seq);
     mesh_err err = c->fsm->has_copies ? get(c, &key, &store__copy_row__descriptor, &row) : MESH_NOT_FOUND;
     c->exists = err == MESH_OK;
     if (c->exists) {
-        c->row = *(const Store__CopyRow *)row;
+        c->row = *row;
     }
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
@@ -69,21 +65,17 @@ static bool has_entry(const copy *c)
  * MESH_CORRUPT. */
 static mesh_err load_entry(const copy *c, Mesh__Entry **entry_p)
 {
-    ProtobufCMessage *entry = NULL;
     store_key key;
-    mesh_err err;
     if (!has_entry(c)) {
         return MESH_NOT_FOUND;
     }
     if (c->row.is_long) {
         store_key_copy_long(&key, c->slot, c->chat, c->seq);
-        err = get(c, &key, &mesh__entry__descriptor, &entry);
-    } else {
-        err = mesh_wire_unpack(&mesh__entry__descriptor, (mesh_slice){ c->row.entry.data, c->row.entry.len }, c->arena,
-                               &entry);
+        return get(c, &key, &mesh__entry__descriptor, entry_p) == MESH_OK ? MESH_OK : MESH_CORRUPT;
     }
-    *entry_p = (Mesh__Entry *)entry;
-    return err == MESH_OK ? MESH_OK : MESH_CORRUPT;
+    *entry_p =
+        store_row_unpack((mesh_slice){ c->row.entry.data, c->row.entry.len }, &mesh__entry__descriptor, c->arena);
+    return *entry_p != NULL ? MESH_OK : MESH_CORRUPT;
 }
 
 static void clear_entry(copy *c)
@@ -299,7 +291,7 @@ size_t store_copy_expire(store_fsm *fsm, const char *chat, uint64_t seq)
 
 mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p)
 {
-    ProtobufCMessage *original = NULL;
+    Mesh__Entry *original = NULL;
     Mesh__Entry *copied = NULL;
     store_key key;
     copy c = locate(fsm, arena, chat, seq);
@@ -318,9 +310,9 @@ mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, ui
         return err;
     }
     if (copied != NULL && original != NULL) {
-        (void)store_copy_merge(arena, copied, (const Mesh__Entry *)original, fsm->level);
+        (void)store_copy_merge(arena, copied, original, fsm->level);
     }
-    *entry_p = copied != NULL ? copied : (Mesh__Entry *)original;
+    *entry_p = copied != NULL ? copied : original;
     (*entry_p)->chat = mesh_arena_strdup(arena, chat);
     return MESH_OK;
 }

@@ -30,14 +30,9 @@ static node load(const tree *t, uint64_t count, unsigned level)
 {
     node n = { .row = STORE__DELETED_ROW__INIT, .at = count >> (level * BITS) };
     uint64_t number = level < LEVELS - 1 ? n.at >> BITS : 0;
-    mesh_slice value;
-    ProtobufCMessage *row;
     n.at -= number << BITS;
     store_key_deleted(&n.key, t->chat->slot, t->chat->id, t->user, number * LEVELS + level);
-    mesh_err err = store_rows_get(t->fsm->rows, &n.key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&store__deleted_row__descriptor, value, t->arena, &row) == MESH_OK) {
-        n.row = *(Store__DeletedRow *)row;
-    } else if (err != MESH_NOT_FOUND) {
+    if (store_rows_fill(t->fsm->rows, &n.key, false, t->arena, &n.row.base) != MESH_OK) {
         t->fsm->error = MESH_CORRUPT;
     }
     return n;

@@ -64,18 +64,16 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
                               uint64_t hash, Mesh__Msg *answer)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row;
+    const Store__DedupeRow *old;
     store_key_dedupe(&key, fsm->slot, chat, user, client_msg_id);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
+    mesh_err err = store_rows_read(fsm->rows, &key, &store__dedupe_row__descriptor, fsm->arena, &old);
     if (err == MESH_NOT_FOUND) {
         return false;
     }
-    if (err != MESH_OK || mesh_wire_unpack(&store__dedupe_row__descriptor, value, fsm->arena, &row) != MESH_OK) {
+    if (err != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return true;
     }
-    const Store__DedupeRow *old = (const Store__DedupeRow *)row;
     Mesh__Entry *entry;
     if (store_retention_rules_is_expired(fsm, chat, old->seq)) {
         return false; /* the original request's entry has expired, so treat this as a new request */
@@ -112,11 +110,8 @@ void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user,
  * iterator reports the error. */
 static mesh_err confirm_absent(store_fsm *fsm, const store_key *key)
 {
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(key));
-    store_kv_iter_first(it);
-    mesh_err err = store_kv_iter_status(it) != MESH_OK || store_kv_iter_valid(it) ? MESH_CORRUPT : MESH_NOT_FOUND;
-    store_kv_iter_destroy(&it);
-    return err;
+    bool found;
+    return store_scan_any(fsm->kv, key, &found) != MESH_OK || found ? MESH_CORRUPT : MESH_NOT_FOUND;
 }
 
 mesh_err store_entry_confirm_absent(store_fsm *fsm, const char *chat, uint64_t seq)
@@ -128,10 +123,8 @@ mesh_err store_entry_confirm_absent(store_fsm *fsm, const char *chat, uint64_t s
     store_key_legacy_copy(&keys[1], slot, chat, seq);
     store_key_copy(&keys[2], slot, chat, seq);
     for (size_t i = 0; i < 3 && err == MESH_OK; i++) {
-        store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&keys[i]));
-        store_kv_iter_first(it);
-        err = store_kv_iter_status(it);
-        store_kv_iter_destroy(&it);
+        bool found;
+        err = store_scan_any(fsm->kv, &keys[i], &found);
     }
     return err == MESH_OK ? MESH_NOT_FOUND : MESH_CORRUPT;
 }
@@ -165,19 +158,14 @@ static mesh_err find_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, co
                            Mesh__Entry **entry_p)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *message;
     store_key_entry(&key, slot, chat, seq);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err != MESH_OK) {
-        return err;
+    Mesh__Entry *entry;
+    mesh_err err = store_rows_read(fsm->rows, &key, &mesh__entry__descriptor, arena, &entry);
+    if (err == MESH_OK) {
+        entry->chat = mesh_arena_strdup(arena, chat);
+        *entry_p = entry;
     }
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, arena, &message) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *entry_p = (Mesh__Entry *)message;
-    (*entry_p)->chat = mesh_arena_strdup(arena, chat);
-    return MESH_OK;
+    return err;
 }
 
 mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
@@ -197,17 +185,13 @@ mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
 static mesh_err find_copy(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                           Mesh__Entry **entry_p)
 {
-    ProtobufCMessage *message;
-    mesh_slice value;
     store_key key;
     store_key_legacy_copy(&key, slot, chat, seq);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&mesh__entry__descriptor, value, arena, &message) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
+    Mesh__Entry *entry;
+    mesh_err err = store_rows_read(fsm->rows, &key, &mesh__entry__descriptor, arena, &entry);
     if (err == MESH_OK) {
-        *entry_p = (Mesh__Entry *)message;
-        (*entry_p)->chat = mesh_arena_strdup(arena, chat);
+        entry->chat = mesh_arena_strdup(arena, chat);
+        *entry_p = entry;
     }
     return err;
 }
@@ -357,18 +341,8 @@ void store_entry_respond_changed(store_fsm *fsm, const store_chat *chat, const c
 mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
                                Store__UserChatRow *position)
 {
-    mesh_slice value;
-    ProtobufCMessage *row;
     store__user_chat_row__init(position);
-    mesh_err err = store_rows_get(fsm->rows, key, hot, &value);
-    if (err == MESH_NOT_FOUND) {
-        return MESH_OK;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&store__user_chat_row__descriptor, value, arena, &row) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *position = *(const Store__UserChatRow *)row;
-    return MESH_OK;
+    return store_rows_fill(fsm->rows, key, hot, arena, &position->base);
 }
 
 mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, const char *chat,

@@ -10,14 +10,14 @@ char *store_names_user(store_fsm *fsm, mesh_arena *arena, const char *user)
 {
     static char none[] = "";
     mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
-    ProtobufCMessage *row;
+    const Store__UserRow *row;
     store_key key;
     store_key_user(&key, slot, user);
-    if (!store_fsm_owns(fsm, slot) || store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) != MESH_OK ||
-        mesh_wire_unpack(&store__user_row__descriptor, mesh_buf_slice(&fsm->scratch), arena, &row) != MESH_OK) {
+    if (!store_fsm_owns(fsm, slot) ||
+        store_row_get(fsm->kv, &key, &store__user_row__descriptor, arena, &fsm->scratch, &row) != MESH_OK) {
         return none;
     }
-    return ((const Store__UserRow *)row)->name;
+    return row->name;
 }
 
 void store_names_record_sender(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
@@ -54,13 +54,12 @@ static bool is_membership_entry(const Mesh__Entry *entry)
  * another shard, because the chat is then no longer in the cache. */
 static char *name_in_row(store_fsm *fsm, mesh_arena *arena, const char *chat, const char *user)
 {
-    ProtobufCMessage *row;
+    const Store__MemberRow *row;
     store_key key;
     store_key_member(&key, mesh_id_slot(fsm->hash_key, chat), chat, user);
-    if (store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) == MESH_OK &&
-        mesh_wire_unpack(&store__member_row__descriptor, mesh_buf_slice(&fsm->scratch), arena, &row) == MESH_OK &&
-        ((const Store__MemberRow *)row)->name[0] != '\0') {
-        return ((const Store__MemberRow *)row)->name;
+    if (store_row_get(fsm->kv, &key, &store__member_row__descriptor, arena, &fsm->scratch, &row) == MESH_OK &&
+        row->name[0] != '\0') {
+        return row->name;
     }
     return store_names_user(fsm, arena, user);
 }

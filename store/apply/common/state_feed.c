@@ -15,11 +15,7 @@ mesh_err store_state_feed_head(store_fsm *fsm, store_user *user, uint64_t *head_
     if (!user->state_known) {
         store_key prefix;
         store_key_changes(&prefix, user->slot, user->id);
-        store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-        store_kv_iter_last(it);
-        user->state_head = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
-        err = store_kv_iter_status(it);
-        store_kv_iter_destroy(&it);
+        err = store_scan_last_number(fsm->kv, &prefix, &user->state_head);
         user->state_known = err == MESH_OK;
     }
     *head_p = user->state_head;
@@ -31,17 +27,12 @@ mesh_err store_state_feed_head(store_fsm *fsm, store_user *user, uint64_t *head_
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_key(store_fsm *fsm, mesh_arena *arena, const store_key *key, Mesh__StateItem *row)
 {
-    mesh_slice value;
-    ProtobufCMessage *message;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err != MESH_OK) {
-        return err;
+    const Mesh__StateItem *stored;
+    mesh_err err = store_rows_read(fsm->rows, key, &mesh__state_item__descriptor, arena, &stored);
+    if (err == MESH_OK) {
+        *row = *stored;
     }
-    if (mesh_wire_unpack(&mesh__state_item__descriptor, value, arena, &message) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *row = *(const Mesh__StateItem *)message;
-    return MESH_OK;
+    return err;
 }
 
 static mesh_err load_row(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *name,
@@ -157,18 +148,14 @@ void store_state_feed_user_key(store_key *key, mesh_slot slot, const char *user,
     store_key_state(key, slot, user, person_name(table, person, name, sizeof name));
 }
 
-store_kv_iter *store_state_feed_iter_users(store_fsm *fsm, const char *user, char table, const char *after)
+store_scan store_state_feed_scan_users(store_fsm *fsm, const char *user, char table, const char *after)
 {
     store_key prefix, last;
     store_state_feed_user_key(&prefix, fsm->slot, user, table, "");
     store_state_feed_user_key(&last, fsm->slot, user, table, after);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    store_kv_iter_seek(it, store_key_slice(&last));
-    if (after[0] != '\0' && store_kv_iter_valid(it) && store_kv_iter_key(it).size == last.size &&
-        memcmp(store_kv_iter_key(it).data, last.data, last.size) == 0) {
-        store_kv_iter_next(it);
-    }
-    return it;
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    store_scan_after(&scan, store_key_slice(&last));
+    return scan;
 }
 
 store_state_item *store_state_feed_block(store_fsm *fsm, store_user *user, const char *person)
@@ -265,16 +252,15 @@ mesh_err store_state_feed_page(store_fsm *fsm, mesh_arena *arena, const store_us
                                Mesh__StatePage *page)
 {
     store_key key;
-    store_key_changes(&key, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
     size_t bytes = 0;
     mesh_err err = MESH_OK;
     page->items = mesh_arena_alloc(arena, STORE_PAGE_ROWS * sizeof *page->items);
     store_key_change(&key, user->slot, user->id, after + 1);
-    for (store_kv_iter_seek(it, store_key_slice(&key)); store_kv_iter_valid(it); store_kv_iter_next(it)) {
+    store_scan scan = store_scan_numbered(fsm->kv, &key);
+    while (store_scan_next(&scan)) {
         Mesh__StateItem *row = mesh_arena_alloc(arena, sizeof *row);
-        uint64_t state_seq = store_key_number(store_kv_iter_key(it));
-        err = read_item(fsm, arena, user, state_seq, store_kv_iter_value(it), row);
+        uint64_t state_seq = store_key_number(scan.key);
+        err = read_item(fsm, arena, user, state_seq, scan.value, row);
         if (err == MESH_NOT_FOUND) {
             err = MESH_OK;
             continue;
@@ -289,7 +275,5 @@ mesh_err store_state_feed_page(store_fsm *fsm, mesh_arena *arena, const store_us
         }
         page->items[page->n_items++] = row;
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }

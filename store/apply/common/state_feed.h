@@ -60,9 +60,9 @@ store_state_item *store_state_feed_status(struct store_fsm *fsm, store_user *use
 /* Builds the key of the row in which `user` keeps state about `person`. `table` is STORE_STATE_PERSON for a block, or
  * STORE_STATE_CONTACT for a contact. An empty `person` gives the prefix of all such rows. */
 void store_state_feed_user_key(store_key *key, mesh_slot slot, const char *user, char table, const char *person);
-/* Returns an iterator over the user's block rows or contact rows, as selected by `table`, in ID order. It starts after
+/* Opens a scan of the user's block rows or contact rows, as selected by `table`, in ID order. It starts after
  * the ID `after`, or at the first row if `after` is empty. */
-store_kv_iter *store_state_feed_iter_users(struct store_fsm *fsm, const char *user, char table, const char *after);
+store_scan store_state_feed_scan_users(struct store_fsm *fsm, const char *user, char table, const char *after);
 /* Reads one row directly, for use when no Raft log entry is being applied. If the row does not exist, *row is
  * initialized as empty. Borrows from arena. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_state_feed_read(struct store_fsm *fsm, mesh_arena *arena, const store_key *key,

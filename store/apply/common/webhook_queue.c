@@ -56,17 +56,16 @@ static void save_list(store_fsm *fsm)
 mesh_err store_webhook_queue_load(store_fsm *fsm)
 {
     store_key key;
-    ProtobufCMessage *row;
+    const Mesh__Hooks *row;
     store_key_webhooks(&key);
-    mesh_err err = store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch);
+    mesh_err err = store_row_get(fsm->kv, &key, &mesh__hooks__descriptor, fsm->arena, &fsm->scratch, &row);
     if (err != MESH_OK) {
         return err == MESH_NOT_FOUND ? MESH_OK : err;
     }
-    err = mesh_wire_unpack(&mesh__hooks__descriptor, mesh_buf_slice(&fsm->scratch), fsm->arena, &row);
-    if (err != MESH_OK || ((const Mesh__Hooks *)row)->n_hooks > MESH_HOOKS_MAX) {
+    if (row->n_hooks > MESH_HOOKS_MAX) {
         return MESH_CORRUPT;
     }
-    set_list(fsm, (const Mesh__Hooks *)row);
+    set_list(fsm, row);
     return MESH_OK;
 }
 
@@ -98,18 +97,14 @@ static void event_key(store_key *key, const store_fsm *fsm, const char *chat, co
 mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p)
 {
     mesh_slice value;
-    ProtobufCMessage *row;
     mesh_err err = store_rows_get(fsm->rows, key, false, &value);
     *row_p = NULL;
     /* an empty value marks a row that this log entry has deleted */
     if (err == MESH_NOT_FOUND || (err == MESH_OK && value.size == 0)) {
         return MESH_OK;
     }
-    if (err != MESH_OK || mesh_wire_unpack(&mesh__hook_news__descriptor, value, fsm->arena, &row) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *row_p = (Mesh__HookNews *)row;
-    return MESH_OK;
+    *row_p = err == MESH_OK ? store_row_unpack(value, &mesh__hook_news__descriptor, fsm->arena) : NULL;
+    return *row_p != NULL ? MESH_OK : MESH_CORRUPT;
 }
 
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
@@ -300,18 +295,12 @@ static mesh_err delete_queue(store_fsm *fsm, const Mesh__HookDone *done)
 {
     store_key key;
     store_key_webhook(&key, fsm->slot, done->chat, done->hook);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
-    size_t n = 0;
-    for (store_kv_iter_first(it); store_kv_iter_valid(it) && n < STORE_WEBHOOK_QUEUE_DELETE_ROWS;
-         store_kv_iter_next(it), n++) {
-        mesh_slice k = store_kv_iter_key(it);
-        memcpy(key.data, k.data, k.size);
-        key.size = k.size;
+    store_scan scan = store_scan_prefix(fsm->kv, &key);
+    for (size_t n = 0; store_scan_next(&scan) && n < STORE_WEBHOOK_QUEUE_DELETE_ROWS; n++) {
+        store_key_from(&key, scan.key);
         store_rows_delete(fsm->rows, &key);
     }
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 /* Records the time of the webhook's latest successful request. */

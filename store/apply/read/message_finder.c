@@ -9,37 +9,35 @@ void store_message_finder_init(store_message_finder *finder, store_fsm *fsm, con
 {
     store_key prefix;
     store_key_entries(&prefix, chat->slot, chat->id);
-    *finder = (store_message_finder){ fsm, chat, store_kv_iter_new(fsm->kv, store_key_slice(&prefix)), MESH_OK };
+    *finder = (store_message_finder){ fsm, chat, store_scan_prefix(fsm->kv, &prefix), MESH_OK };
 }
 
 void store_message_finder_fini(store_message_finder *finder)
 {
-    store_kv_iter_destroy(&finder->it);
+    (void)!store_scan_close(&finder->scan, MESH_OK);
 }
 
 uint64_t store_message_finder_upto(store_message_finder *finder, uint64_t seq)
 {
     store_fsm *fsm = finder->fsm;
     store_key key;
-    ProtobufCMessage *message;
     if (finder->error != MESH_OK) {
         return 0;
     }
     store_key_entry(&key, finder->chat->slot, finder->chat->id, seq);
-    store_kv_iter_seek_back(finder->it, store_key_slice(&key));
+    store_scan_seek_back(&finder->scan, store_key_slice(&key));
     mesh_stats_add(fsm->stats, STORE_M_SEARCH_ROWS, 1);
-    if (!store_kv_iter_valid(finder->it)) {
-        finder->error = store_kv_iter_status(finder->it);
+    if (!finder->scan.valid) {
+        finder->error = store_scan_status(&finder->scan);
         return 0;
     }
     mesh_arena_reset(fsm->row_arena);
-    if (mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(finder->it), fsm->row_arena, &message) !=
-        MESH_OK) {
+    const Mesh__Entry *row = store_row_unpack(finder->scan.value, &mesh__entry__descriptor, fsm->row_arena);
+    if (row == NULL) {
         finder->error = MESH_CORRUPT;
         return 0;
     }
-    const Mesh__Entry *row = (const Mesh__Entry *)message;
-    uint64_t at = store_key_number(store_kv_iter_key(finder->it));
+    uint64_t at = store_key_number(finder->scan.key);
     /* If the row at seq `at` is a message, it is the result. Otherwise the row's `plain` field gives the seq of the
      * previous message. The cap ensures that a search moves backward even if that field is damaged. */
     return row->kind < MESH__ENTRY_KIND__ENTRY_EDITED ? at : mesh_min(row->plain, at - 1);

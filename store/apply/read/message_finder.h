@@ -14,7 +14,7 @@
 typedef struct store_message_finder {
     store_fsm *fsm;
     const store_chat *chat;
-    store_kv_iter *it;
+    store_scan scan;
     mesh_err error; /* MESH_CORRUPT after an unreadable row; searches then return 0 */
 } store_message_finder;
 

@@ -217,22 +217,14 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
                           Mesh__InboxPage *page)
 {
     store_key key;
-    store_key_inboxes(&key, fsm->slot, ask->user);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
     size_t bytes = 0;
     size_t elements = 0;
     mesh_err err = MESH_OK;
     store_key_inbox(&key, fsm->slot, ask->user, ask->after + 1);
-    for (store_kv_iter_seek(it, store_key_slice(&key)); store_kv_iter_valid(it) && page->n_entries < limit;
-         store_kv_iter_next(it)) {
-        ProtobufCMessage *message;
-        mesh_slice value = store_kv_iter_value(it);
-        err = mesh_wire_unpack(&mesh__entry__descriptor, value, arena, &message);
-        if (err != MESH_OK) {
-            break;
-        }
-        Mesh__Entry *entry = (Mesh__Entry *)message;
-        err = store_inbox_row_read(fsm, arena, ask->user, &entry);
+    store_scan scan = store_scan_numbered(fsm->kv, &key);
+    while (store_scan_next(&scan) && page->n_entries < limit) {
+        Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, arena);
+        err = entry != NULL ? store_inbox_row_read(fsm, arena, ask->user, &entry) : MESH_CORRUPT;
         if (err != MESH_OK) {
             break;
         }
@@ -244,15 +236,11 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
         }
         Mesh__InboxEntry *row = mesh_arena_alloc(arena, sizeof *row);
         mesh__inbox_entry__init(row);
-        row->inbox_seq = store_key_number(store_kv_iter_key(it));
+        row->inbox_seq = store_key_number(scan.key);
         row->entry = entry;
         page->entries[page->n_entries++] = row;
     }
-    if (err == MESH_OK) {
-        err = store_kv_iter_status(it);
-    }
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 void store_read_inbox(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)

@@ -30,15 +30,13 @@ static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_cha
     page->removed = mesh_arena_alloc(arena, (chat->removals - after + 1) * sizeof *page->removed);
     for (uint64_t number = after + 1; number <= chat->removals; number++) {
         store_key key;
-        mesh_slice value;
-        ProtobufCMessage *row = NULL;
+        Store__RemovalRow *row = NULL;
         store_key_removal(&key, chat->slot, chat->id, number);
-        mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-        err = err == MESH_OK ? mesh_wire_unpack(&store__removal_row__descriptor, value, arena, &row) : err;
+        mesh_err err = store_rows_read(fsm->rows, &key, &store__removal_row__descriptor, arena, &row);
         if (err != MESH_OK && err != MESH_NOT_FOUND) {
             return MESH_CORRUPT;
         }
-        char *user = err == MESH_OK ? ((Store__RemovalRow *)row)->user : NULL;
+        char *user = err == MESH_OK ? row->user : NULL;
         if (user == NULL || user[0] == '\0') {
             page->recheck = true;
         } else if (!may_read(fsm, arena, chat, user)) {

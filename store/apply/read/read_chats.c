@@ -37,19 +37,16 @@ static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row
 static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user, uint64_t *from)
 {
     store_key key;
-    store_key_inboxes(&key, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
     store_key_inbox(&key, user->slot, user->id, user->head - mesh_min(user->head, NEWEST) + 1);
     mesh_err err = MESH_OK;
     *from = user->head;
-    for (store_kv_iter_seek(it, store_key_slice(&key)); err == MESH_OK && store_kv_iter_valid(it);
-         store_kv_iter_next(it)) {
-        ProtobufCMessage *message;
+    store_scan scan = store_scan_numbered(fsm->kv, &key);
+    while (store_scan_next(&scan) && err == MESH_OK) {
         Store__UserChatRow row;
-        uint64_t inbox_seq = store_key_number(store_kv_iter_key(it));
+        uint64_t inbox_seq = store_key_number(scan.key);
         *from = mesh_min(*from, inbox_seq - 1);
-        err = mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), arena, &message);
-        const char *chat = err == MESH_OK ? ((const Mesh__Entry *)message)->chat : "";
+        const Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, arena);
+        const char *chat = entry != NULL ? entry->chat : "";
         if (chat[0] == '\0') {
             continue; /* the empty row that store_placeholder_user_wake writes belongs to no chat */
         }
@@ -59,9 +56,7 @@ static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user,
             add(user, (mesh_slice){ (const uint8_t *)chat, strlen(chat) }, &row);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 /* Adds the chats whose last entry has an inbox_seq of at most `upto`, in ID order, until the list is full. */
@@ -69,22 +64,17 @@ static mesh_err load_rows(store_fsm *fsm, mesh_arena *arena, store_user *user, u
 {
     store_key prefix;
     store_key_user_chats(&prefix, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    mesh_err err = MESH_OK;
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
     size_t rows = 0;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it) && rows < ROWS_MAX &&
-                                  store_recent_chats(user->recent) < STORE_RECENT_LIST_MAX;
-         store_kv_iter_next(it), rows++) {
-        ProtobufCMessage *message;
-        err = mesh_wire_unpack(&store__user_chat_row__descriptor, store_kv_iter_value(it), arena, &message);
-        if (err == MESH_OK && ((const Store__UserChatRow *)message)->inbox_seq <= upto) {
-            add(user, store_key_rest(store_kv_iter_key(it), &prefix), (const Store__UserChatRow *)message);
+    for (; store_scan_next(&scan) && rows < ROWS_MAX && store_recent_chats(user->recent) < STORE_RECENT_LIST_MAX;
+         rows++) {
+        const Store__UserChatRow *row = store_scan_unpack(&scan, &store__user_chat_row__descriptor, arena);
+        if (row != NULL && row->inbox_seq <= upto) {
+            add(user, store_key_rest(scan.key, &prefix), row);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
     mesh_stats_add(fsm->stats, STORE_M_LIST_ROWS, rows);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 /* Loads the user's chats into a new list. An API key's user has no chat limit, so the chats may not all fit. In that
@@ -131,22 +121,18 @@ static void read_next_chat(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCh
     mesh__user_chat_page__init(page);
     store_key_user_chats(&prefix, fsm->slot, ask->user);
     store_key_user_chat(&key, fsm->slot, ask->user, ask->after);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    store_kv_iter_seek(it, store_key_slice(&key));
-    for (; store_kv_iter_valid(it) && page->n_chats == 0; store_kv_iter_next(it)) {
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
-        if (id.size != strlen(ask->after) || memcmp(id.data, ask->after, id.size) != 0) {
-            page->chats = mesh_arena_alloc(arena, sizeof *page->chats);
-            page->chats[0] = mesh_arena_alloc(arena, sizeof **page->chats);
-            mesh__head_ask__init(page->chats[0]);
-            page->chats[0]->chat = mesh_arena_alloc(arena, id.size + 1);
-            memcpy(page->chats[0]->chat, id.data, id.size);
-            page->n_chats = 1;
-        }
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    store_scan_after(&scan, store_key_slice(&key));
+    if (store_scan_next(&scan)) {
+        mesh_slice id = store_key_rest(scan.key, &prefix);
+        page->chats = mesh_arena_alloc(arena, sizeof *page->chats);
+        page->chats[0] = mesh_arena_alloc(arena, sizeof **page->chats);
+        mesh__head_ask__init(page->chats[0]);
+        page->chats[0]->chat = mesh_arena_alloc(arena, id.size + 1);
+        memcpy(page->chats[0]->chat, id.data, id.size);
+        page->n_chats = 1;
     }
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
-    if (err != MESH_OK) {
+    if (store_scan_close(&scan, MESH_OK) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

@@ -30,7 +30,7 @@ typedef struct scanner {
     Mesh__DirectoryScan *scan;
     char *prefix; /* the search prefix, normalized with mesh_text_fold */
     size_t n_tables;
-    store_kv_iter *iters[TABLES_MAX];
+    store_scan iters[TABLES_MAX];
 } scanner;
 
 /* ---- items ---- */
@@ -64,18 +64,16 @@ static mesh_err add_user(scanner *s, const char *id)
 
 static mesh_err add_named(scanner *s, const char *id, mesh_slice value)
 {
-    ProtobufCMessage *row;
-    mesh_err err = mesh_wire_unpack(&store__user_row__descriptor, value, s->arena, &row);
-    return err == MESH_OK && has_word_prefix(((const Store__UserRow *)row)->name, s->prefix) ? add_user(s, id) : err;
+    const Store__UserRow *row = store_row_unpack(value, &store__user_row__descriptor, s->arena);
+    return row == NULL ? MESH_CORRUPT : has_word_prefix(row->name, s->prefix) ? add_user(s, id) : MESH_OK;
 }
 
 static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
 {
-    ProtobufCMessage *message;
-    if (mesh_wire_unpack(&store__chat_row__descriptor, value, s->arena, &message) != MESH_OK) {
+    const Store__ChatRow *row = store_row_unpack(value, &store__chat_row__descriptor, s->arena);
+    if (row == NULL) {
         return MESH_CORRUPT;
     }
-    const Store__ChatRow *row = (const Store__ChatRow *)message;
     bool direct = row->kind == MESH__CHAT_KIND__CHAT_DIRECT;
     Mesh__KindFilter kind = direct         ? MESH__KIND_FILTER__KIND_DIRECT
                             : row->channel ? MESH__KIND_FILTER__KIND_CHANNEL
@@ -106,9 +104,9 @@ static int compare_keys(mesh_slice a, mesh_slice b)
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
-static bool is_before(const store_kv_iter *it, const store_key *key)
+static bool is_before(const store_scan *it, const store_key *key)
 {
-    return store_kv_iter_valid(it) && compare_keys(store_kv_iter_key(it), store_key_slice(key)) < 0;
+    return it->valid && compare_keys(it->key, store_key_slice(key)) < 0;
 }
 
 static void append_text(store_key *key, const char *text)
@@ -119,11 +117,11 @@ static void append_text(store_key *key, const char *text)
 
 /* Moves all iterators past the last user or chat that the scan processed. Returns the iterator with the lowest key, or
  * NULL if all have ended. */
-static store_kv_iter *advance(scanner *s)
+static store_scan *advance(scanner *s)
 {
-    store_kv_iter *lowest = NULL;
+    store_scan *lowest = NULL;
     for (size_t i = 0; i < s->n_tables; i++) {
-        store_kv_iter *it = s->iters[i];
+        store_scan *it = &s->iters[i];
         store_key key;
         store_key_slot_rows(&key, tables[s->scan->target][i], (mesh_slot)s->scan->slot);
         append_text(&key, s->scan->tenant);
@@ -133,13 +131,12 @@ static store_kv_iter *advance(scanner *s)
          * and is not skipped. */
         key.data[key.size++] = 1;
         if (is_before(it, &key)) {
-            store_kv_iter_next(it); /* try one step first: it usually suffices, and is much cheaper than a seek */
+            store_scan_next(it); /* try one step first: it usually suffices, and is much cheaper than a seek */
         }
         if (s->scan->visited == 0 || is_before(it, &key)) {
-            store_kv_iter_seek(it, store_key_slice(&key));
+            store_scan_seek(it, store_key_slice(&key));
         }
-        if (store_kv_iter_valid(it) &&
-            (lowest == NULL || compare_keys(store_kv_iter_key(it), store_kv_iter_key(lowest)) < 0)) {
+        if (it->valid && (lowest == NULL || compare_keys(it->key, lowest->key) < 0)) {
             lowest = it;
         }
     }
@@ -165,8 +162,8 @@ static void skip_to(scanner *s, uint32_t slot)
 static mesh_err visit(scanner *s)
 {
     Mesh__DirectoryScan *scan = s->scan;
-    store_kv_iter *it = advance(s);
-    mesh_slice key = it != NULL ? store_kv_iter_key(it) : (mesh_slice){ 0 };
+    store_scan *it = advance(s);
+    mesh_slice key = it != NULL ? it->key : (mesh_slice){ 0 };
     uint32_t slot = key.size > STORE_KEY_SLOT ? (uint32_t)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
     if (slot == MESH_SLOTS || slot != scan->slot) {
         skip_to(s, slot);
@@ -180,8 +177,8 @@ static mesh_err visit(scanner *s)
     }
     scan->after = mesh_arena_strdup(s->arena, id + strlen(scan->tenant));
     return scan->target == MESH__SCAN_TARGET__SCAN_USERS   ? add_user(s, id)
-           : scan->target == MESH__SCAN_TARGET__SCAN_NAMES ? add_named(s, id, store_kv_iter_value(it))
-                                                           : add_chat(s, id, store_kv_iter_value(it));
+           : scan->target == MESH__SCAN_TARGET__SCAN_NAMES ? add_named(s, id, it->value)
+                                                           : add_chat(s, id, it->value);
 }
 
 /* Creates the response as a copy of the request, with room for a full page of results. The response borrows from the
@@ -206,7 +203,7 @@ static Mesh__DirectoryScan *begin_response(mesh_arena *arena, const Mesh__Direct
 void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     Mesh__DirectoryScan *scan = begin_response(arena, msg->directory_scan);
-    scanner s = { fsm, arena, scan, mesh_text_fold(scan->prefix), strlen(tables[scan->target]), { NULL } };
+    scanner s = { fsm, arena, scan, mesh_text_fold(scan->prefix), strlen(tables[scan->target]), { { 0 } } };
     mesh_err err = MESH_OK;
     if (scan->target == MESH__SCAN_TARGET__SCAN_NAMES && s.prefix[0] == '\0') {
         /* The search prefix is empty after normalization, for example because it consisted only of accents. It matches
@@ -214,15 +211,14 @@ void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *ms
         scan->slot = MESH_SLOTS;
     }
     for (size_t i = 0; i < s.n_tables; i++) {
-        s.iters[i] = store_kv_iter_new(fsm->kv, (mesh_slice){ (const uint8_t *)tables[scan->target] + i, 1 });
+        s.iters[i] = store_scan_table(fsm->kv, tables[scan->target][i]);
     }
     for (; err == MESH_OK && is_here(&s) && scan->n_users + scan->n_chats < scan->limit && scan->visited < VISITS_MAX;
          scan->visited++) {
         err = visit(&s);
     }
     for (size_t i = 0; i < s.n_tables; i++) {
-        err = err == MESH_OK ? store_kv_iter_status(s.iters[i]) : err;
-        store_kv_iter_destroy(&s.iters[i]);
+        err = store_scan_close(&s.iters[i], err);
     }
     free(s.prefix);
     if (err != MESH_OK) {

@@ -9,12 +9,10 @@
 static mesh_err find_sent(store_fsm *fsm, mesh_arena *arena, const Mesh__FileAsk *ask, uint64_t *seq_p)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row;
+    const Store__DedupeRow *row;
     store_key_dedupe(&key, fsm->slot, ask->chat, ask->sender, ask->client_msg_id);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    err = err == MESH_OK ? mesh_wire_unpack(&store__dedupe_row__descriptor, value, arena, &row) : err;
-    *seq_p = err == MESH_OK ? ((const Store__DedupeRow *)row)->seq : 0;
+    mesh_err err = store_rows_read(fsm->rows, &key, &store__dedupe_row__descriptor, arena, &row);
+    *seq_p = err == MESH_OK ? row->seq : 0;
     return err;
 }
 

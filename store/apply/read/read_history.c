@@ -97,11 +97,11 @@ static uint64_t reply_at(const view *v, uint64_t seq, bool up)
 {
     store_key key;
     store_key_replies(&key, v->chat->slot, v->chat->id, v->thread);
-    store_kv_iter *it = store_kv_iter_new(v->fsm->kv, store_key_slice(&key));
+    store_scan scan = store_scan_prefix(v->fsm->kv, &key);
     store_key_reply(&key, v->chat->slot, v->chat->id, v->thread, seq);
-    up ? store_kv_iter_seek(it, store_key_slice(&key)) : store_kv_iter_seek_back(it, store_key_slice(&key));
-    uint64_t found = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
-    store_kv_iter_destroy(&it);
+    uint64_t found =
+        (up ? store_scan_seek : store_scan_seek_back)(&scan, store_key_slice(&key)) ? store_key_number(scan.key) : 0;
+    (void)!store_scan_close(&scan, MESH_OK);
     return found;
 }
 
@@ -147,19 +147,16 @@ static uint64_t visible_upto(const view *v, uint64_t seq)
 
 /* Skips a missing entry. Entries are missing only if the data is damaged. Returns the next visible seq that exists, or
  * 0 if there is none. */
-static uint64_t skip_missing(const view *v, store_kv_iter *it, uint64_t seq, bool up)
+static uint64_t skip_missing(const view *v, store_scan *scan, uint64_t seq, bool up)
 {
     store_key key;
     store_entry_log_missing(v->fsm, v->chat->id, seq);
     store_key_entry(&key, v->chat->slot, v->chat->id, seq);
-    store_kv_iter_seek(it, store_key_slice(&key)); /* the row for seq is missing, so this lands on the next entry */
-    if (!up) {
-        store_kv_iter_valid(it) ? store_kv_iter_prev(it) : store_kv_iter_last(it);
-    }
-    if (!store_kv_iter_valid(it)) {
+    /* The row for seq is missing, so this lands on the neighbouring entry. */
+    if (!(up ? store_scan_seek : store_scan_seek_back)(scan, store_key_slice(&key))) {
         return 0;
     }
-    uint64_t number = store_key_number(store_kv_iter_key(it));
+    uint64_t number = store_key_number(scan->key);
     return up ? visible_from(v, number) : visible_upto(v, number);
 }
 
@@ -185,11 +182,10 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
 /* Unpacks an entry's row into the form that this user may see. */
 static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entry **entry_p)
 {
-    ProtobufCMessage *message;
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, v->arena, &message) != MESH_OK) {
+    Mesh__Entry *entry = *entry_p = store_row_unpack(value, &mesh__entry__descriptor, v->arena);
+    if (entry == NULL) {
         return MESH_CORRUPT;
     }
-    Mesh__Entry *entry = *entry_p = (Mesh__Entry *)message;
     entry->chat = v->chat->id;
     entry->seq = seq;
     mesh_err err = store_entry_resolve_fill(v->fsm, v->arena, entry);
@@ -216,27 +212,27 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
     size_t n = 0;
     store_key key;
     store_key_entries(&key, v->chat->slot, v->chat->id);
-    store_kv_iter *it = store_kv_iter_new(v->fsm->kv, store_key_slice(&key));
+    store_scan scan = store_scan_prefix(v->fsm->kv, &key);
     uint64_t at = 0; /* the iterator's current seq */
     mesh_err err = MESH_OK;
     while (seq != 0 && n < limit) {
         if (at != 0 && seq == (up ? at + 1 : at - 1)) {
-            up ? store_kv_iter_next(it) : store_kv_iter_prev(it);
+            up ? store_scan_next(&scan) : store_scan_prev(&scan);
         } else {
             store_key_entry(&key, v->chat->slot, v->chat->id, seq);
-            store_kv_iter_seek(it, store_key_slice(&key));
+            store_scan_seek(&scan, store_key_slice(&key));
         }
         Mesh__Entry *entry;
-        if (!store_kv_iter_valid(it) || store_key_number(store_kv_iter_key(it)) != seq) {
-            if (store_kv_iter_status(it) != MESH_OK) {
+        if (!scan.valid || store_key_number(scan.key) != seq) {
+            if (store_scan_status(&scan) != MESH_OK) {
                 err = MESH_CORRUPT;
                 break;
             }
-            seq = skip_missing(v, it, seq, up);
+            seq = skip_missing(v, &scan, seq, up);
             at = 0;
             continue;
         }
-        mesh_slice value = store_kv_iter_value(it);
+        mesh_slice value = scan.value;
         if (v->bytes > 0 && v->bytes + value.size > STORE_PAGE_BYTES) {
             break;
         }
@@ -257,7 +253,7 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
         to[n++] = entry;
         seq = up ? visible_from(v, seq + 1) : visible_upto(v, seq - 1);
     }
-    store_kv_iter_destroy(&it);
+    (void)!store_scan_close(&scan, MESH_OK);
     *n_p = n;
     *next_p = seq;
     return err;
@@ -338,13 +334,13 @@ static bool is_match(view *v, store_search_text *search, const Mesh__Entry *entr
  * text withheld. */
 static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mesh_slice value, Mesh__Page *page)
 {
-    ProtobufCMessage *row;
     Mesh__Entry *entry;
     v->bytes += value.size;
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, v->arena, &row) != MESH_OK) {
+    const Mesh__Entry *row = store_row_unpack(value, &mesh__entry__descriptor, v->arena);
+    if (row == NULL) {
         return MESH_CORRUPT;
     }
-    if (!is_match(v, search, (const Mesh__Entry *)row)) {
+    if (!is_match(v, search, row)) {
         return MESH_OK;
     }
     mesh_err err = unpack(v, seq, value, &entry);
@@ -362,7 +358,7 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
     page->entries = mesh_arena_alloc(v->arena, limit * sizeof *page->entries);
     store_key key;
     store_key_entries(&key, v->chat->slot, v->chat->id);
-    store_kv_iter *it = store_kv_iter_new(v->fsm->kv, store_key_slice(&key));
+    store_scan scan = store_scan_prefix(v->fsm->kv, &key);
     uint64_t seq = shown_upto(v, history->before > 0 ? history->before - 1 : UINT64_MAX);
     uint64_t at = 0; /* the iterator's current seq */
     mesh_err err = MESH_OK;
@@ -370,21 +366,20 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
                        v->bytes < STORE_SEARCH_BYTES;
          n++) {
         if (seq + 1 == at) {
-            store_kv_iter_prev(it);
+            store_scan_prev(&scan);
         } else {
             store_key_entry(&key, v->chat->slot, v->chat->id, seq);
-            store_kv_iter_seek_back(it, store_key_slice(&key));
+            store_scan_seek_back(&scan, store_key_slice(&key));
         }
-        at = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
+        at = scan.valid ? store_key_number(scan.key) : 0;
         if (at == seq) {
-            err = search_row(v, search, seq, store_kv_iter_value(it), page);
+            err = search_row(v, search, seq, scan.value, page);
         }
         /* Continue with the entry before seq. If the data is damaged and the entry with this seq is missing, the
          * iterator has found an earlier entry, so continue with that one. */
         seq = shown_upto(v, at == seq ? seq - 1 : at);
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
+    err = store_scan_close(&scan, err);
     page->next_before = seq != 0 ? seq + 1 : 0;
     return err;
 }

@@ -55,23 +55,19 @@ static mesh_err find_shared_group(store_fsm *fsm, mesh_arena *arena, const store
 {
     store_key prefix, key;
     mesh_err err = MESH_OK;
-    size_t n = 0;
     store_key_user_peer(&prefix, user->slot, user->id, watcher, "");
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); err == MESH_OK && !r->peer && n < SHARED_GROUPS_MAX && store_kv_iter_valid(it);
-         store_kv_iter_next(it), n++) {
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    for (size_t n = 0; store_scan_next(&scan) && err == MESH_OK && !r->peer && n < SHARED_GROUPS_MAX; n++) {
         mesh_qid chat;
         Store__UserChatRow row;
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
+        mesh_slice id = store_key_rest(scan.key, &prefix);
         (void)snprintf(chat.s, sizeof chat.s, "%.*s%.*s", (int)(mesh_qid_bare(user->id) - user->id), user->id,
                        (int)id.size, (const char *)id.data);
         store_key_user_chat(&key, user->slot, user->id, chat.s);
         err = store_entry_user_chat(fsm, arena, &key, false, &row);
         r->peer = err == MESH_OK && row.request % 2 == 0;
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 /* ---- visibility ---- */
@@ -224,15 +220,15 @@ void store_read_presence_query(store_fsm *fsm, mesh_arena *arena, const Mesh__Ms
 
 /* ---- contacts ---- */
 
-static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, size_t limit, Mesh__ContactList *list)
+static mesh_err read_page(store_scan *scan, mesh_arena *arena, size_t limit, Mesh__ContactList *list)
 {
     list->contacts = mesh_arena_alloc(arena, limit * sizeof *list->contacts);
-    for (; store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        ProtobufCMessage *row;
-        if (mesh_wire_unpack(&mesh__state_item__descriptor, store_kv_iter_value(it), arena, &row) != MESH_OK) {
+    while (store_scan_next(scan)) {
+        const Mesh__StateItem *row = store_row_unpack(scan->value, &mesh__state_item__descriptor, arena);
+        if (row == NULL) {
             return MESH_CORRUPT;
         }
-        Mesh__Contact *contact = ((const Mesh__StateItem *)row)->contact;
+        Mesh__Contact *contact = row->contact;
         if (contact == NULL || contact->off) {
             continue;
         }
@@ -242,19 +238,17 @@ static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, size_t limit, Me
         }
         list->contacts[list->n_contacts++] = contact;
     }
-    return store_kv_iter_status(it);
+    return MESH_OK;
 }
 
 void store_read_contacts(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Contacts *ask = msg->contacts;
-    store_kv_iter *it = store_state_feed_iter_users(fsm, ask->user, STORE_STATE_CONTACT, ask->after);
+    store_scan scan = store_state_feed_scan_users(fsm, ask->user, STORE_STATE_CONTACT, ask->after);
     Mesh__ContactList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__contact_list__init(list);
-    mesh_err err =
-        read_page(it, arena, mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS), list);
-    store_kv_iter_destroy(&it);
-    if (err != MESH_OK) {
+    size_t limit = mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS);
+    if (store_scan_close(&scan, read_page(&scan, arena, limit, list)) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

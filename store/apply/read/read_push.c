@@ -46,14 +46,8 @@ typedef struct builder {
 static mesh_err get_row(store_fsm *fsm, mesh_arena *arena, const store_key *key, const ProtobufCMessageDescriptor *desc,
                         const void **row_p)
 {
-    mesh_slice value;
-    ProtobufCMessage *row;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(desc, value, arena, &row) == MESH_OK) {
-        *row_p = row;
-        return MESH_OK;
-    }
-    return err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
+    mesh_err err = store_rows_read(fsm->rows, key, desc, arena, row_p);
+    return err == MESH_OK || err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
 }
 
 /* ---- unseen messages ---- */
@@ -153,15 +147,14 @@ static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
 
 static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
 {
-    ProtobufCMessage *message;
     size_t chat;
     bool gone;
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, m->arena, &message) != MESH_OK) {
+    Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, m->arena);
+    if (entry == NULL) {
         return MESH_CORRUPT;
     }
-    const Mesh__Entry *entry = (const Mesh__Entry *)message;
     if (entry->channel_notice != NULL) {
-        return add_notice(m, key, (Mesh__Entry *)message);
+        return add_notice(m, key, entry);
     }
     if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted || strcmp(entry->sender, m->user->id) == 0) {
         return MESH_OK;
@@ -173,7 +166,7 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
     err = is_gone(m, entry, &gone);
     if (err == MESH_OK && !gone) {
         Mesh__PushChat *of = m->chats[chat].chat;
-        of->last = of->last == NULL ? (Mesh__Entry *)message : of->last; /* rows are read newest first */
+        of->last = of->last == NULL ? entry : of->last; /* rows are read newest first */
         m->unseen[m->n_unseen++] =
             (unseen_message){ chat, store_key_number(key), entry->seq, entry->count, entry->ts_ms };
     }
@@ -200,18 +193,14 @@ static mesh_err read_inbox(builder *m)
     uint64_t notified = notified_all(m->user);
     store_key key;
     store_key_inboxes(&key, m->user->slot, m->user->id);
-    store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&key));
+    store_scan scan = store_scan_prefix(m->fsm->kv, &key);
     mesh_err err = MESH_OK;
-    size_t n = 0;
-    for (store_kv_iter_last(it);
-         err == MESH_OK && store_kv_iter_valid(it) && n < STORE_PUSH_ENTRIES &&
-         store_key_number(store_kv_iter_key(it)) > (m->n_unseen > 0 ? seen : mesh_max(seen, notified));
-         store_kv_iter_prev(it), n++) {
-        err = add_row(m, store_kv_iter_key(it), store_kv_iter_value(it));
+    for (size_t n = 0; store_scan_prev(&scan) && err == MESH_OK && n < STORE_PUSH_ENTRIES &&
+                       store_key_number(scan.key) > (m->n_unseen > 0 ? seen : mesh_max(seen, notified));
+         n++) {
+        err = add_row(m, scan.key, scan.value);
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 static bool is_mention(const unseen_chat *w, uint64_t seq)
@@ -356,21 +345,17 @@ static mesh_err count_badge(const builder *m, uint32_t *badge, bool *loud)
 {
     store_key prefix, key;
     store_key_user_chats(&prefix, m->user->slot, m->user->id);
-    store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_prefix(m->fsm->kv, &prefix);
     mesh_err err = MESH_OK;
-    size_t n = 0;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it) && n < STORE_PUSH_BADGE_CHATS;
-         store_kv_iter_next(it), n++) {
-        ProtobufCMessage *message;
+    for (size_t n = 0; store_scan_next(&scan) && err == MESH_OK && n < STORE_PUSH_BADGE_CHATS; n++) {
         const void *item;
         char chat[STORE_KEY_MAX + 1] = "";
-        err = mesh_wire_unpack(&store__user_chat_row__descriptor, store_kv_iter_value(it), m->arena, &message);
-        const Store__UserChatRow *row = (const Store__UserChatRow *)message;
-        if (err != MESH_OK || row->count <= row->own_count || row->request % 2 == 1 ||
+        const Store__UserChatRow *row = store_scan_unpack(&scan, &store__user_chat_row__descriptor, m->arena);
+        if (row == NULL || row->count <= row->own_count || row->request % 2 == 1 ||
             row->standing == STORE_STANDING_LEFT) {
             continue;
         }
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
+        mesh_slice id = store_key_rest(scan.key, &prefix);
         memcpy(chat, id.data, id.size);
         store_key_state(&key, m->user->slot, m->user->id, chat);
         err = get_row(m->fsm, m->arena, &key, &mesh__state_item__descriptor, &item);
@@ -380,9 +365,7 @@ static mesh_err count_badge(const builder *m, uint32_t *badge, bool *loud)
         *loud = *loud || (row->count > read && (state == NULL || state->muted_until_ms <= m->now_ms));
         err = err == MESH_NOT_FOUND ? MESH_OK : err;
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 /* Returns true if the device shows a notification and may be sent a push that clears it. */

@@ -25,21 +25,15 @@ static mesh_err read_lines(query *q, uint64_t upto)
 {
     store_key prefix;
     store_key_push_results(&prefix, q->user->slot, q->user->id);
-    store_kv_iter *it = store_kv_iter_new(q->fsm->kv, store_key_slice(&prefix));
-    mesh_err err = MESH_OK;
+    store_scan scan = store_scan_prefix(q->fsm->kv, &prefix);
     q->told->lines = mesh_arena_alloc(q->arena, STORE_PUSH_LOG_MAX * sizeof *q->told->lines);
-    for (store_kv_iter_last(it); err == MESH_OK && store_kv_iter_valid(it) && q->told->n_lines < STORE_PUSH_LOG_MAX;
-         store_kv_iter_prev(it)) {
-        ProtobufCMessage *row;
-        err = mesh_wire_unpack(&mesh__push_line__descriptor, store_kv_iter_value(it), q->arena, &row);
-        Mesh__PushLine *line = (Mesh__PushLine *)row;
-        if (err == MESH_OK && line->upto >= upto && line->at_ms + STORE_PUSH_LOG_MS > q->now_ms) {
+    while (store_scan_prev(&scan) && q->told->n_lines < STORE_PUSH_LOG_MAX) {
+        Mesh__PushLine *line = store_scan_unpack(&scan, &mesh__push_line__descriptor, q->arena);
+        if (line != NULL && line->upto >= upto && line->at_ms + STORE_PUSH_LOG_MS > q->now_ms) {
             q->told->lines[q->told->n_lines++] = line;
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 static mesh_err read_devices(query *q)
@@ -47,24 +41,22 @@ static mesh_err read_devices(query *q)
     q->told->devices = mesh_arena_alloc(q->arena, STORE_DEVICES_MAX * sizeof *q->told->devices);
     for (size_t i = 0; i < q->user->n_devices; i++) {
         const store_device *device = &q->user->devices[i];
-        mesh_slice value;
-        ProtobufCMessage *row;
+        const Mesh__PushTarget *row;
         store_key key;
         if (device->push == NULL) {
             continue;
         }
         store_key_target(&key, q->user->slot, q->user->id, device->id);
-        if (store_rows_get(q->fsm->rows, &key, false, &value) != MESH_OK ||
-            mesh_wire_unpack(&mesh__push_target__descriptor, value, q->arena, &row) != MESH_OK) {
+        if (store_rows_read(q->fsm->rows, &key, &mesh__push_target__descriptor, q->arena, &row) != MESH_OK) {
             return MESH_CORRUPT;
         }
         Mesh__PushTarget *target = mesh_arena_alloc(q->arena, sizeof *target);
         Mesh__PushDevice *to = mesh_arena_alloc(q->arena, sizeof *to);
         mesh__push_target__init(target);
         mesh__push_device__init(to);
-        target->platform = ((const Mesh__PushTarget *)row)->platform;
-        target->app = ((const Mesh__PushTarget *)row)->app;
-        target->sandbox = ((const Mesh__PushTarget *)row)->sandbox;
+        target->platform = row->platform;
+        target->app = row->app;
+        target->sandbox = row->sandbox;
         to->device = mesh_arena_strdup(q->arena, device->id);
         to->number = to->registered_ms = device->push->number;
         to->target = target;
@@ -87,16 +79,10 @@ static mesh_err find_entry(query *q, const Store__UserChatRow *row, const Mesh__
     mesh_err err = MESH_OK;
     *entry_p = NULL;
     for (size_t n = 0; at > 0 && err == MESH_OK && n < STORE_PUSH_ENTRIES; n++) {
-        mesh_slice value;
-        ProtobufCMessage *message;
+        const Mesh__Entry *entry;
         store_key key;
         store_key_inbox(&key, q->user->slot, q->user->id, at);
-        err = store_rows_get(q->fsm->rows, &key, false, &value);
-        if (err != MESH_OK) {
-            break;
-        }
-        err = mesh_wire_unpack(&mesh__entry__descriptor, value, q->arena, &message);
-        const Mesh__Entry *entry = (const Mesh__Entry *)message;
+        err = store_rows_read(q->fsm->rows, &key, &mesh__entry__descriptor, q->arena, &entry);
         if (err == MESH_OK && entry->seq <= q->ask->seq) {
             *entry_p = entry->seq == q->ask->seq ? entry : NULL;
             *inbox_seq_p = at;
@@ -109,13 +95,12 @@ static mesh_err find_entry(query *q, const Store__UserChatRow *row, const Mesh__
 
 static mesh_err read_state(query *q, const Mesh__ChatState **state_p)
 {
-    mesh_slice value;
-    ProtobufCMessage *item;
+    const Mesh__StateItem *item;
     store_key key;
     store_key_state(&key, q->user->slot, q->user->id, q->ask->chat);
-    mesh_err err = store_rows_get(q->fsm->rows, &key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&mesh__state_item__descriptor, value, q->arena, &item) == MESH_OK) {
-        *state_p = ((const Mesh__StateItem *)item)->chat;
+    mesh_err err = store_rows_read(q->fsm->rows, &key, &mesh__state_item__descriptor, q->arena, &item);
+    if (err == MESH_OK) {
+        *state_p = item->chat;
     } else if (err != MESH_NOT_FOUND) {
         return MESH_CORRUPT;
     }

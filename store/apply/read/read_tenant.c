@@ -10,7 +10,7 @@
 typedef struct scan {
     store_fsm *fsm;
     mesh_arena *arena;
-    store_kv_iter *it;
+    store_scan rows;
     char table;
     mesh_slice tenant; /* the tenant's ID prefix, including the slash */
     size_t limit, steps, bytes;
@@ -43,10 +43,10 @@ static bool is_full(const scan *s)
 
 static mesh_err add_row(scan *s, mesh_slice value)
 {
-    ProtobufCMessage *row;
     bool report = s->table == 'q';
-    if (mesh_wire_unpack(report ? &mesh__report_item__descriptor : &mesh__user_ban__descriptor, value, s->arena,
-                         &row) != MESH_OK) {
+    void *row =
+        store_row_unpack(value, report ? &mesh__report_item__descriptor : &mesh__user_ban__descriptor, s->arena);
+    if (row == NULL) {
         return MESH_CORRUPT;
     }
     /* Each chat also has a row that only holds its number of reported messages. That row has no `entry`, and is
@@ -72,19 +72,18 @@ static mesh_err scan_slot(scan *s)
     append(&from, (mesh_slice){ s->page->after.data, s->page->after.len });
     /* append a NUL, which gives the lowest key above page->after */
     append(&from, (mesh_slice){ (const uint8_t *)"", 1 });
-    for (store_kv_iter_seek(s->it, store_key_slice(&from));
-         err == MESH_OK && store_kv_iter_valid(s->it) && starts_with(store_kv_iter_key(s->it), &prefix);
-         store_kv_iter_next(s->it), s->steps++) {
+    store_scan_from(&s->rows, store_key_slice(&from));
+    for (; store_scan_next(&s->rows) && err == MESH_OK && starts_with(s->rows.key, &prefix); s->steps++) {
         if (is_full(s)) {
             s->page->full = true;
             break;
         }
-        mesh_slice rest = store_key_rest(store_kv_iter_key(s->it), &prefix);
+        mesh_slice rest = store_key_rest(s->rows.key, &prefix);
         s->page->after = (ProtobufCBinaryData){ rest.size, mesh_arena_alloc(s->arena, rest.size + 1) };
         memcpy(s->page->after.data, rest.data, rest.size);
-        err = add_row(s, store_kv_iter_value(s->it));
+        err = add_row(s, s->rows.value);
     }
-    return err == MESH_OK ? store_kv_iter_status(s->it) : err;
+    return err == MESH_OK ? store_scan_status(&s->rows) : err;
 }
 
 /* Skips the slots that have no rows. Stops early at a slot of another shard, because only that shard knows whether the
@@ -92,8 +91,8 @@ static mesh_err scan_slot(scan *s)
 static void next_slot(scan *s)
 {
     uint32_t with_rows = MESH_SLOTS;
-    if (store_kv_iter_valid(s->it) && store_kv_iter_key(s->it).size >= STORE_KEY_SLOT) {
-        const uint8_t *key = store_kv_iter_key(s->it).data;
+    if (s->rows.valid && s->rows.key.size >= STORE_KEY_SLOT) {
+        const uint8_t *key = s->rows.key.data;
         with_rows = (uint32_t)key[1] << 8 | key[2];
     }
     s->page->after.len = 0;
@@ -119,7 +118,7 @@ void store_read_tenant(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     page->reports = mesh_arena_alloc(arena, s.limit * sizeof *page->reports);
     page->slot = mesh_id_slot(fsm->hash_key, msg->key);
     page->after = ask->after;
-    s.it = store_kv_iter_new(fsm->kv, (mesh_slice){ (const uint8_t *)&s.table, 1 });
+    s.rows = store_scan_table(fsm->kv, s.table);
     mesh_err err = MESH_OK;
     while (err == MESH_OK && !page->full && page->slot < MESH_SLOTS && store_fsm_owns(fsm, (mesh_slot)page->slot)) {
         err = scan_slot(&s);
@@ -128,8 +127,7 @@ void store_read_tenant(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
             page->full = s.steps >= STORE_READ_TENANT_STEPS;
         }
     }
-    store_kv_iter_destroy(&s.it);
-    if (err != MESH_OK) {
+    if (store_scan_close(&s.rows, err) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

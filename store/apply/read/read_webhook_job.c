@@ -75,11 +75,10 @@ static mesh_err add_about_entry(builder *m, mesh_slot slot, Mesh__Entry *entry)
 /* Adds one entry. Sets *full if it does not fit, in which case the next job starts with it. */
 static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice value, bool *full)
 {
-    ProtobufCMessage *message;
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, m->arena, &message) != MESH_OK) {
+    Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, m->arena);
+    if (entry == NULL) {
         return MESH_CORRUPT;
     }
-    Mesh__Entry *entry = (Mesh__Entry *)message;
     if (m->probe || !store_webhook_queue_covers_chat(m->hook, m->job->chat) ||
         !store_webhook_queue_wants(m->hook, entry)) {
         return MESH_OK;
@@ -109,39 +108,31 @@ static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t 
     store_key key;
     mesh_err err = MESH_OK;
     bool full = false;
-    store_key_entries(&key, slot, m->job->chat);
-    store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&key));
     from = m->chat != NULL && m->chat->deleted ? head : from;
     store_key_entry(&key, slot, m->job->chat, from);
-    store_kv_iter_seek(it, store_key_slice(&key));
-    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_SCAN && err == MESH_OK && store_kv_iter_valid(it); n++) {
-        uint64_t seq = store_key_number(store_kv_iter_key(it));
-        err = add_entry(m, slot, seq, store_kv_iter_value(it), &full);
+    store_scan scan = store_scan_numbered(m->fsm->kv, &key);
+    for (size_t n = 0; store_scan_next(&scan) && n < STORE_WEBHOOK_QUEUE_SCAN && err == MESH_OK; n++) {
+        uint64_t seq = store_key_number(scan.key);
+        err = add_entry(m, slot, seq, scan.value, &full);
         if (full) {
             break;
         }
         m->done->upto = seq;
-        store_kv_iter_next(it);
     }
-    *whole = !store_kv_iter_valid(it);
+    *whole = !scan.valid;
     /* If no rows are left, mark everything up to the chat's last seq as done. The webhook then catches up even if the
      * last entries have no rows. */
     m->done->upto = *whole ? head : m->done->upto;
-    if (err == MESH_OK) {
-        err = store_kv_iter_status(it);
-    }
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 static mesh_err add_event(builder *m, mesh_slice value)
 {
-    ProtobufCMessage *message;
     Mesh__Entry *of;
-    if (mesh_wire_unpack(&mesh__hook_news__descriptor, value, m->arena, &message) != MESH_OK) {
+    Mesh__HookNews *news = store_row_unpack(value, &mesh__hook_news__descriptor, m->arena);
+    if (news == NULL) {
         return MESH_CORRUPT;
     }
-    Mesh__HookNews *news = (Mesh__HookNews *)message;
     bool reached = news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED &&
                    (m->chat == NULL || store_webhook_undelivered_is_resolved(m->chat, news));
     if (reached || !store_webhook_queue_covers_chat(m->hook, m->job->chat)) {
@@ -184,12 +175,11 @@ static void add_chat(builder *m)
     }
 }
 
-/* Returns true if the iterator is at a row with pending webhook events. Such a row holds either one event, or the seq
+/* Returns true if this is the key of a row with pending webhook events. Such a row holds either one event, or the seq
  * of the first chat entry that the webhook has not received. The rows of store/apply/chat/webhook_undelivered.c sort
  * last and do not count. */
-static bool is_event(const store_kv_iter *it, const store_key *prefix)
+static bool is_event(mesh_slice key, const store_key *prefix)
 {
-    mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ NULL, 0 };
     return key.size > 0 && (key.size == prefix->size || key.data[prefix->size] < STORE_WEBHOOK_QUEUE_DUE);
 }
 
@@ -207,26 +197,18 @@ static mesh_err fill(builder *m, mesh_slot slot, bool *pending)
                mesh_id_is_probe(chat->members[0]->user);
     err = err == MESH_NOT_FOUND ? MESH_OK : err;
     store_key_webhook(&prefix, slot, m->job->chat, m->hook->name);
-    store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&prefix));
-    store_kv_iter_first(it);
-    *pending = is_event(it, &prefix);
-    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_EVENTS && err == MESH_OK && whole && is_event(it, &prefix); n++) {
-        mesh_slice value = store_kv_iter_value(it);
-        ProtobufCMessage *row;
-        if (store_kv_iter_key(it).size > prefix.size) {
-            err = add_event(m, value);
-        } else if (mesh_wire_unpack(&mesh__hook_news__descriptor, value, m->arena, &row) != MESH_OK) {
-            err = MESH_CORRUPT;
+    store_scan scan = store_scan_prefix(m->fsm->kv, &prefix);
+    *pending = store_scan_next(&scan) && is_event(scan.key, &prefix);
+    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_EVENTS && err == MESH_OK && whole && is_event(scan.key, &prefix); n++) {
+        if (scan.key.size > prefix.size) {
+            err = add_event(m, scan.value);
         } else {
-            err = add_entries(m, slot, ((const Mesh__HookNews *)row)->seq, head, &whole);
+            const Mesh__HookNews *row = store_scan_unpack(&scan, &mesh__hook_news__descriptor, m->arena);
+            err = row != NULL ? add_entries(m, slot, row->seq, head, &whole) : MESH_CORRUPT;
         }
-        store_kv_iter_next(it);
+        store_scan_next(&scan);
     }
-    if (err == MESH_OK) {
-        err = store_kv_iter_status(it);
-    }
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,

@@ -15,18 +15,9 @@
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_user *user, Store__PersonRow *row)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *message;
     store__person_row__init(row);
     store_key_person(&key, user->slot, user->id);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err == MESH_OK) {
-        err = mesh_wire_unpack(&store__person_row__descriptor, value, arena, &message);
-    }
-    if (err == MESH_OK) {
-        *row = *(const Store__PersonRow *)message;
-    }
-    return err == MESH_OK || err == MESH_NOT_FOUND ? MESH_OK : MESH_CORRUPT;
+    return store_rows_fill(fsm->rows, &key, false, arena, &row->base);
 }
 
 static void save(store_fsm *fsm, const store_user *user, const Store__PersonRow *row)
@@ -271,19 +262,15 @@ bool store_account_local_profile(store_fsm *fsm, mesh_arena *arena, const char *
                                  char **metadata_p)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row;
     mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
     if (!store_fsm_owns(fsm, slot)) {
         return false;
     }
     store_key_person(&key, slot, user);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&store__person_row__descriptor, value, arena, &row) == MESH_OK) {
-        *avatar_p = ((Store__PersonRow *)row)->avatar;
-        *metadata_p = ((Store__PersonRow *)row)->metadata;
-    } else if (err != MESH_NOT_FOUND) {
-        fsm->error = MESH_CORRUPT;
+    const Store__PersonRow *row = store_row_load(fsm, &key, &store__person_row__descriptor, arena);
+    if (row != NULL) {
+        *avatar_p = row->avatar;
+        *metadata_p = row->metadata;
     }
     return true;
 }

@@ -39,18 +39,9 @@
 static bool row_expired(store_fsm *fsm, const store_user *user, uint64_t inbox_seq, uint64_t before)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *message;
     store_key_inbox(&key, user->slot, user->id, inbox_seq);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err == MESH_NOT_FOUND) {
-        return false;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->arena, &message) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-        return false;
-    }
-    return ((const Mesh__Entry *)message)->ts_ms < before;
+    const Mesh__Entry *row = store_row_load(fsm, &key, &mesh__entry__descriptor, fsm->arena);
+    return row != NULL && row->ts_ms < before;
 }
 
 static uint64_t expiry_cutoff(const store_fsm *fsm)
@@ -104,18 +95,9 @@ void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t
  * Returns NULL if there is no such row, or on failure (see fsm->error). */
 static Mesh__Entry *head_row(store_fsm *fsm, const store_user *user, store_key *key)
 {
-    mesh_slice value;
-    ProtobufCMessage *message;
     store_key_inbox(key, user->slot, user->id, user->head);
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_NOT_FOUND) {
-        return NULL; /* a user who has never connected has no inbox rows */
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->arena, &message) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-        return NULL;
-    }
-    return (Mesh__Entry *)message;
+    /* A user who has never connected has no inbox rows. */
+    return store_row_load(fsm, key, &mesh__entry__descriptor, fsm->arena);
 }
 
 static void tombstone_head(store_fsm *fsm, const store_key *key, Mesh__Entry *row)

@@ -107,11 +107,7 @@ static mesh_err load_log_head(store_fsm *fsm, store_user *user)
     }
     store_key prefix;
     store_key_push_results(&prefix, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    store_kv_iter_last(it);
-    user->push_log_head = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
+    mesh_err err = store_scan_last_number(fsm->kv, &prefix, &user->push_log_head);
     user->push_log_loaded = err == MESH_OK;
     return err;
 }
@@ -166,14 +162,9 @@ static void notify_displaced(store_fsm *fsm, char *user, char *device, uint64_t 
 static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim *claim)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *message;
     Store__TokenRow row = STORE__TOKEN_ROW__INIT;
     store_key_token(&key, mesh_id_slot(fsm->hash_key, token), token);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&store__token_row__descriptor, value, fsm->arena, &message) == MESH_OK) {
-        row = *(const Store__TokenRow *)message;
-    } else if (err != MESH_NOT_FOUND) {
+    if (store_rows_fill(fsm->rows, &key, false, fsm->arena, &row.base) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
@@ -239,15 +230,10 @@ static mesh_err load_target(store_fsm *fsm, const store_user *user, const store_
                             const Mesh__PushTarget **target_p)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row;
     store_key_target(&key, user->slot, user->id, device->id);
-    if (store_rows_get(fsm->rows, &key, false, &value) != MESH_OK ||
-        mesh_wire_unpack(&mesh__push_target__descriptor, value, fsm->arena, &row) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *target_p = (const Mesh__PushTarget *)row;
-    return MESH_OK;
+    return store_rows_read(fsm->rows, &key, &mesh__push_target__descriptor, fsm->arena, target_p) == MESH_OK
+               ? MESH_OK
+               : MESH_CORRUPT;
 }
 
 /* Removes the device's registration and releases its token for other devices. */

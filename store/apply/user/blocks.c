@@ -369,15 +369,15 @@ void store_blocks_set_token_name(store_fsm *fsm, store_user *user, const char *n
 
 /* ---- block list ---- */
 
-static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, size_t limit, Mesh__BlockList *list)
+static mesh_err read_page(store_scan *scan, mesh_arena *arena, size_t limit, Mesh__BlockList *list)
 {
     list->users = mesh_arena_alloc(arena, limit * sizeof *list->users);
-    for (; store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        ProtobufCMessage *row;
-        if (mesh_wire_unpack(&mesh__state_item__descriptor, store_kv_iter_value(it), arena, &row) != MESH_OK) {
+    while (store_scan_next(scan)) {
+        const Mesh__StateItem *row = store_row_unpack(scan->value, &mesh__state_item__descriptor, arena);
+        if (row == NULL) {
             return MESH_CORRUPT;
         }
-        const Mesh__Person *person = ((const Mesh__StateItem *)row)->person;
+        const Mesh__Person *person = row->person;
         if (person == NULL || !person->blocked) {
             continue;
         }
@@ -387,7 +387,7 @@ static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, size_t limit, Me
         }
         list->users[list->n_users++] = person->user;
     }
-    return store_kv_iter_status(it);
+    return MESH_OK;
 }
 
 void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer_p)
@@ -409,15 +409,13 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
         store_entry_respond_fault(arena, answer_p, FAULT_UNAUTHORIZED);
         return;
     }
-    store_kv_iter *it = store_state_feed_iter_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);
+    store_scan scan = store_state_feed_scan_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);
     Mesh__BlockList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__block_list__init(list);
     list->registered = registered;
     list->name = ask_for->token != NULL ? mesh_arena_strdup(arena, user->name) : list->name;
     size_t limit = mesh_min(ask_for->limit == 0 ? STORE_PAGE_ROWS : ask_for->limit, STORE_PAGE_ROWS);
-    mesh_err err = read_page(it, arena, limit, list);
-    store_kv_iter_destroy(&it);
-    if (err != MESH_OK) {
+    if (store_scan_close(&scan, read_page(&scan, arena, limit, list)) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer_p);
         return;
     }

@@ -16,11 +16,10 @@ static char expiry[] = "*";
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameRow *job)
 {
-    ProtobufCMessage *row;
-    mesh_slice value;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&store__erase_name_row__descriptor, value, fsm->arena, &row) == MESH_OK) {
-        *job = *(const Store__EraseNameRow *)row;
+    const Store__EraseNameRow *row;
+    mesh_err err = store_rows_read(fsm->rows, key, &store__erase_name_row__descriptor, fsm->arena, &row);
+    if (err == MESH_OK) {
+        *job = *row;
         return MESH_OK;
     }
     fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
@@ -64,17 +63,13 @@ void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_s
 /* Returns true if a removal job for `user` is pending in the entry's chat, and its range includes the entry. */
 static bool is_covered(store_fsm *fsm, mesh_arena *arena, const Mesh__Entry *entry, const char *user)
 {
-    ProtobufCMessage *job;
-    mesh_slice value;
     store_key key;
     if (!fsm->sweep.has_name_jobs) {
         return false;
     }
     store_key_erase_name(&key, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, user);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    err = err == MESH_OK ? mesh_wire_unpack(&store__erase_name_row__descriptor, value, arena, &job) : err;
-    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
-    return err == MESH_OK && entry->seq <= ((const Store__EraseNameRow *)job)->upto;
+    const Store__EraseNameRow *job = store_row_load(fsm, &key, &store__erase_name_row__descriptor, arena);
+    return job != NULL && entry->seq <= job->upto;
 }
 
 void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
@@ -148,19 +143,18 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
         }
     }
     store_key_copy(&key, slot, job->chat, job->after + 1);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof job->after });
+    store_scan scan = store_scan_numbered(fsm->kv, &key);
     bool more, expires = strcmp(job->user, expiry) == 0;
-    for (store_kv_iter_seek(it, store_key_slice(&key));; store_kv_iter_next(it)) {
-        more = store_kv_iter_valid(it) && store_key_number(store_kv_iter_key(it)) <= job->upto;
+    for (;;) {
+        more = store_scan_next(&scan) && store_key_number(scan.key) <= job->upto;
         if (!more || !store_fsm_sweep_may_continue(fsm, left)) {
             break;
         }
-        job->after = store_key_number(store_kv_iter_key(it));
+        job->after = store_key_number(scan.key);
         store_fsm_sweep_spend(left, expires ? store_copy_expire(fsm, job->chat, job->after)
                                             : store_copy_erase_name(fsm, job->chat, job->after, job->user));
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
     return !more;
 }
 
@@ -169,11 +163,10 @@ bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left)
     Store__EraseNameRow job;
     store_key key;
     store_key_erase_names(&key);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
-    store_kv_iter_first(it);
-    bool found = store_kv_iter_valid(it);
-    for (; store_kv_iter_valid(it) && store_fsm_sweep_may_continue(fsm, left); store_kv_iter_next(it)) {
-        store_key_from(&key, store_kv_iter_key(it));
+    store_scan scan = store_scan_prefix(fsm->kv, &key);
+    bool found = store_scan_next(&scan);
+    for (; scan.valid && store_fsm_sweep_may_continue(fsm, left); store_scan_next(&scan)) {
+        store_key_from(&key, scan.key);
         if (load_job(fsm, &key, &job) != MESH_OK) {
             break;
         }
@@ -184,8 +177,7 @@ bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left)
         }
         store_fsm_sweep_spend(left, 0);
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
     return found;
 }
 
@@ -203,20 +195,16 @@ static void apply_job(const Store__EraseNameRow *job, Mesh__Entry *entry, uint32
 mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
 {
     store_key prefix;
-    mesh_err err = MESH_OK;
     if (!fsm->sweep.has_name_jobs || !mesh_qid_valid(entry->chat)) {
         return MESH_OK;
     }
     store_key_erase_name(&prefix, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, "");
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        ProtobufCMessage *job;
-        err = mesh_wire_unpack(&store__erase_name_row__descriptor, store_kv_iter_value(it), arena, &job);
-        if (err == MESH_OK) {
-            apply_job((const Store__EraseNameRow *)job, entry, fsm->level);
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    while (store_scan_next(&scan)) {
+        const Store__EraseNameRow *job = store_scan_unpack(&scan, &store__erase_name_row__descriptor, arena);
+        if (job != NULL) {
+            apply_job(job, entry, fsm->level);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err == MESH_OK ? MESH_OK : MESH_CORRUPT;
+    return store_scan_close(&scan, MESH_OK) == MESH_OK ? MESH_OK : MESH_CORRUPT;
 }

@@ -49,15 +49,14 @@ static void drop_contacts(store_fsm *fsm, store_user *user)
     size_t n = 0;
     fsm->slot = user->slot;
     store_state_feed_user_key(&prefix, user->slot, user->id, STORE_STATE_CONTACT, "");
-    store_kv_iter *it = store_state_feed_iter_users(fsm, user->id, STORE_STATE_CONTACT, user->erasing->after);
-    for (; store_kv_iter_valid(it) && n < STORE_ERASE_CONTACTS && fsm->error == MESH_OK; store_kv_iter_next(it), n++) {
+    store_scan scan = store_state_feed_scan_users(fsm, user->id, STORE_STATE_CONTACT, user->erasing->after);
+    for (; store_scan_next(&scan) && n < STORE_ERASE_CONTACTS && fsm->error == MESH_OK; n++) {
         Mesh__StateSet off = MESH__STATE_SET__INIT;
-        save_cursor(user, store_key_rest(store_kv_iter_key(it), &prefix));
+        save_cursor(user, store_key_rest(scan.key, &prefix));
         off.person = user->erasing->after;
         (void)store_presence_contact(fsm, user, &off); /* removing a contact is never rejected */
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
     if (n < STORE_ERASE_CONTACTS) {
         enter(user, STORE_ERASE_IN_CHATS);
     }
@@ -109,20 +108,15 @@ static void notify_chats(store_fsm *fsm, store_user *user)
     store_key prefix, key;
     size_t n = 0;
     store_key_user_chats(&prefix, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
     store_key_user_chat(&key, user->slot, user->id, user->erasing->after);
-    store_kv_iter_seek(it, store_key_slice(&key));
-    for (; store_kv_iter_valid(it) && n < STORE_ERASE_CHATS && fsm->error == MESH_OK; store_kv_iter_next(it)) {
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
-        if (id.size == strlen(user->erasing->after) && memcmp(id.data, user->erasing->after, id.size) == 0) {
-            continue;
-        }
-        save_cursor(user, id);
+    store_scan_after(&scan, store_key_slice(&key));
+    while (store_scan_next(&scan) && n < STORE_ERASE_CHATS && fsm->error == MESH_OK) {
+        save_cursor(user, store_key_rest(scan.key, &prefix));
         notify_chat(fsm, user, user->erasing->after);
         n++;
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
     if (n == 0) {
         enter(user, STORE_ERASE_IN_INBOX);
         schedule_next_batch(fsm, user);

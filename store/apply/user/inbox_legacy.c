@@ -89,14 +89,13 @@ void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t in
  * entry's row. */
 static bool may_be_referenced(store_fsm *fsm, mesh_slice value)
 {
-    ProtobufCMessage *message;
     if (value.size > STORE_INBOX_INLINE || fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
         return value.size > STORE_INBOX_INLINE;
     }
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->arena, &message) != MESH_OK) {
+    const Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, fsm->arena);
+    if (entry == NULL) {
         return false;
     }
-    const Mesh__Entry *entry = (const Mesh__Entry *)message;
     /* Inbox rows omit the body of a long message. A message that was deleted or edited may have been long when its
      * inbox rows were written, even if it is short now. */
     bool was_long = entry->deleted || entry->edited_seq > 0;
@@ -139,18 +138,13 @@ static mesh_err rewrite_copy(rewrite *w, uint64_t seq)
     static char none[] = "";
     store_fsm *fsm = w->fsm;
     mesh_slot slot = mesh_id_slot(fsm->hash_key, w->now.chat);
-    ProtobufCMessage *message;
-    mesh_slice value;
+    Mesh__Entry *copy;
     store_key key;
     store_key_legacy_copy(&key, slot, w->now.chat, seq);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
+    mesh_err err = store_rows_read(fsm->rows, &key, &mesh__entry__descriptor, fsm->arena, &copy);
     if (err != MESH_OK) {
         return err == MESH_NOT_FOUND ? MESH_OK : err;
     }
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->arena, &message) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    Mesh__Entry *copy = (Mesh__Entry *)message;
     copy->seq = seq;
     if (store_entry_resolve_concerns(copy, &w->now)) {
         store_entry_resolve_update_copy(fsm->arena, copy, &w->now);
@@ -166,18 +160,13 @@ static mesh_err rewrite_copies(rewrite *w)
     store_key from;
     mesh_err err = MESH_OK;
     store_key_legacy_copy(&from, mesh_id_slot(fsm->hash_key, w->now.chat), w->now.chat, w->now.seq);
-    mesh_slice chat = { from.data, from.size - sizeof w->now.seq };
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, chat);
-    store_kv_iter_seek(it, store_key_slice(&from));
-    for (size_t left = mesh_min(w->rows, ROWS_PER_INBOX); err == MESH_OK && left > 0 && store_kv_iter_valid(it);
+    store_scan scan = store_scan_numbered(fsm->kv, &from);
+    for (size_t left = mesh_min(w->rows, ROWS_PER_INBOX); store_scan_next(&scan) && err == MESH_OK && left > 0;
          left--) {
-        err = rewrite_copy(w, store_key_number(store_kv_iter_key(it)));
-        store_kv_iter_next(it);
+        err = rewrite_copy(w, store_key_number(scan.key));
         w->rows--;
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 static mesh_err rewrite_row(rewrite *w, const store_key *key, Mesh__Entry *row)
@@ -205,19 +194,10 @@ static mesh_err rewrite_row(rewrite *w, const store_key *key, Mesh__Entry *row)
 /* Reads an inbox row. *row_p is NULL if the row was deleted or belongs to another chat. */
 static mesh_err read_row(rewrite *w, const store_key *key, Mesh__Entry **row_p)
 {
-    ProtobufCMessage *message;
-    mesh_slice value;
-    *row_p = NULL;
-    mesh_err err = store_rows_get(w->fsm->rows, key, false, &value);
-    if (err != MESH_OK) {
-        return err == MESH_NOT_FOUND ? MESH_OK : err;
-    }
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, w->fsm->arena, &message) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    Mesh__Entry *row = (Mesh__Entry *)message;
-    *row_p = strcmp(row->chat, w->now.chat) == 0 ? row : NULL;
-    return MESH_OK;
+    Mesh__Entry *row;
+    mesh_err err = store_rows_read(w->fsm->rows, key, &mesh__entry__descriptor, w->fsm->arena, &row);
+    *row_p = err == MESH_OK && strcmp(row->chat, w->now.chat) == 0 ? row : NULL;
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
 static mesh_err rewrite_inbox(rewrite *w, const char *id)

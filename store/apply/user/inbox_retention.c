@@ -17,18 +17,11 @@ static uint64_t first_row_ms(store_fsm *fsm, const store_user *user)
 {
     for (uint64_t seq = user->trimmed + 1;; seq++) {
         store_key key;
-        mesh_slice value;
-        ProtobufCMessage *row;
         store_key_inbox(&key, user->slot, user->id, seq);
-        mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-        if (err == MESH_NOT_FOUND) {
-            return fsm->stamp;
+        const Mesh__Entry *entry = store_row_load(fsm, &key, &mesh__entry__descriptor, fsm->arena);
+        if (entry == NULL) {
+            return fsm->error == MESH_OK ? fsm->stamp : 0;
         }
-        if (err != MESH_OK || mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->arena, &row) != MESH_OK) {
-            fsm->error = MESH_CORRUPT;
-            return 0;
-        }
-        const Mesh__Entry *entry = (const Mesh__Entry *)row;
         if (!entry->deleted || seq > user->trimmed + 1) {
             return entry->ts_ms;
         }

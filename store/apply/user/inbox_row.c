@@ -101,19 +101,12 @@ void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry
 
 void store_inbox_row_release(store_fsm *fsm, const store_key *key)
 {
-    ProtobufCMessage *message;
-    mesh_slice value;
-    mesh_err err = fsm->has_copies ? store_rows_get(fsm->rows, key, false, &value) : MESH_NOT_FOUND;
-    if (err == MESH_NOT_FOUND) {
+    if (!fsm->has_copies) {
         return;
     }
     mesh_arena_reset(fsm->row_arena);
-    if (err != MESH_OK || mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-        return;
-    }
-    const Mesh__Entry *row = (const Mesh__Entry *)message;
-    if (!row->reference || !row->counted) {
+    const Mesh__Entry *row = store_row_load(fsm, key, &mesh__entry__descriptor, fsm->row_arena);
+    if (row == NULL || !row->reference || !row->counted) {
         return;
     }
     store_copy_release(fsm, row->chat, row->seq, 1);

@@ -15,13 +15,12 @@
 
 static size_t convert_inbox_row(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
-    ProtobufCMessage *message;
     mesh_arena_reset(fsm->row_arena);
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
+    Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena);
+    if (entry == NULL) {
         fsm->error = MESH_CORRUPT;
         return 0;
     }
-    Mesh__Entry *entry = (Mesh__Entry *)message;
     bool legacy = !entry->reference;
     if ((!legacy && (entry->counted || !fsm->sweep.counting)) || store_inbox_row_is_blank(entry)) {
         return value.size;
@@ -51,7 +50,7 @@ static size_t delete_unused_copy(store_fsm *fsm, const store_key *key, mesh_slic
 }
 
 static const struct {
-    uint8_t table;
+    char table;
     size_t (*visit)(store_fsm *fsm, const store_key *key, mesh_slice value); /* returns the bytes read */
 } phases[STORE_SWEEP_DONE] = {
     [STORE_SWEEP_INBOXES] = { 'i', convert_inbox_row },
@@ -64,21 +63,15 @@ static const struct {
 static void run_phase(store_fsm *fsm, store_sweep_budget *left)
 {
     store_sweep *sweep = &fsm->sweep;
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ &phases[sweep->phase].table, 1 });
-    sweep->next.size > 0 ? store_kv_iter_seek(it, store_key_slice(&sweep->next)) : store_kv_iter_first(it);
-    for (; store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        store_key_from(&sweep->next, store_kv_iter_key(it));
-        if (!store_fsm_sweep_may_continue(fsm, left)) {
-            break;
-        }
-        store_fsm_sweep_spend(left, phases[sweep->phase].visit(fsm, &sweep->next, store_kv_iter_value(it)));
+    store_scan scan = store_scan_resume(fsm->kv, phases[sweep->phase].table, &sweep->next, left->rows);
+    while (store_scan_next(&scan) && store_fsm_sweep_may_continue(fsm, left)) {
+        store_key key;
+        store_key_from(&key, scan.key);
+        store_fsm_sweep_spend(left, phases[sweep->phase].visit(fsm, &key, scan.value));
     }
-    if (!store_kv_iter_valid(it)) {
+    if (store_fsm_close_scan(fsm, &scan)) {
         sweep->phase = (store_sweep_phase)(sweep->phase + 1);
-        sweep->next.size = 0;
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
 }
 
 static void convert(store_fsm *fsm, store_sweep_budget *left)
@@ -161,26 +154,14 @@ void store_inbox_sweep_step(store_fsm *fsm)
 
 /* ---- loading ---- */
 
-static mesh_err has_rows(store_fsm *fsm, const store_key *prefix, bool *has_p)
-{
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(prefix));
-    store_kv_iter_first(it);
-    *has_p = store_kv_iter_valid(it);
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
-    return err;
-}
-
 mesh_err store_inbox_sweep_load(store_fsm *fsm)
 {
-    ProtobufCMessage *message;
+    const Store__SweepRow *row;
     store_key key;
     store_key_sweep(&key);
-    mesh_err err = store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch);
+    mesh_err err = store_row_get(fsm->kv, &key, &store__sweep_row__descriptor, fsm->arena, &fsm->scratch, &row);
     if (err == MESH_OK) {
-        err = mesh_wire_unpack(&store__sweep_row__descriptor, mesh_buf_slice(&fsm->scratch), fsm->arena, &message);
-        const Store__SweepRow *row = (const Store__SweepRow *)message;
-        if (err != MESH_OK || row->phase > STORE_SWEEP_DONE || row->next.len > STORE_KEY_MAX) {
+        if (row->phase > STORE_SWEEP_DONE || row->next.len > STORE_KEY_MAX) {
             return MESH_CORRUPT;
         }
         fsm->sweep.phase = (store_sweep_phase)row->phase;
@@ -189,7 +170,7 @@ mesh_err store_inbox_sweep_load(store_fsm *fsm)
         store_key_from(&fsm->sweep.next, (mesh_slice){ row->next.data, row->next.len });
     }
     store_key_erase_names(&key);
-    err = err == MESH_OK || err == MESH_NOT_FOUND ? has_rows(fsm, &key, &fsm->sweep.has_name_jobs) : err;
+    err = err == MESH_OK || err == MESH_NOT_FOUND ? store_scan_any(fsm->kv, &key, &fsm->sweep.has_name_jobs) : err;
     store_key_copies(&key);
-    return err == MESH_OK ? has_rows(fsm, &key, &fsm->has_copies) : err;
+    return err == MESH_OK ? store_scan_any(fsm->kv, &key, &fsm->has_copies) : err;
 }

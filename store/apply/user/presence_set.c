@@ -49,13 +49,9 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
 
 mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p)
 {
-    mesh_slice value;
-    ProtobufCMessage *row;
-    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
-    if (err == MESH_OK && mesh_wire_unpack(&store__blocker_row__descriptor, value, arena, &row) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
-    *block_p = err == MESH_OK ? ((const Store__BlockerRow *)row)->block : 0;
+    const Store__BlockerRow *row;
+    mesh_err err = store_rows_read(fsm->rows, key, &store__blocker_row__descriptor, arena, &row);
+    *block_p = err == MESH_OK ? row->block : 0;
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 

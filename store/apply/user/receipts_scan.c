@@ -71,16 +71,13 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
     snprintf(chat, sizeof chat, "%s", sweep->after);
     store_key prefix, key;
     store_key_user_chats(&prefix, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
     store_key_user_chat(&key, user->slot, user->id, sweep->after);
-    store_kv_iter_seek(it, store_key_slice(&key));
-    for (; store_kv_iter_valid(it) && fsm->error == MESH_OK; store_kv_iter_next(it)) {
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
+    store_scan_after(&scan, store_key_slice(&key));
+    while (store_scan_next(&scan) && fsm->error == MESH_OK) {
+        mesh_slice id = store_key_rest(scan.key, &prefix);
         Store__UserChatRow position;
         Mesh__Marks marks = MESH__MARKS__INIT;
-        if (id.size == strlen(sweep->after) && memcmp(id.data, sweep->after, id.size) == 0) {
-            continue;
-        }
         if (notified == STORE_SCAN_CHATS || rows++ == STORE_SCAN_ROWS || store_notice_budget_spent(fsm)) {
             queue_continuation(fsm, user, sweep, chat);
             break;
@@ -99,6 +96,5 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
             store_notice_send(fsm, &marks);
         }
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(fsm, &scan);
 }

@@ -388,14 +388,12 @@ static void add_received(store_fsm *fsm, received *chats, size_t *n_p, const Mes
 
 static mesh_err note_row(store_fsm *fsm, const store_user *user, mesh_slice row, received *chats, size_t *n_p)
 {
-    ProtobufCMessage *message;
     mesh_arena_reset(fsm->row_arena);
-    mesh_err err = mesh_wire_unpack(&mesh__entry__descriptor, row, fsm->row_arena, &message);
-    const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    if (err == MESH_OK && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && strcmp(entry->sender, user->id) != 0) {
+    const Mesh__Entry *entry = store_row_unpack(row, &mesh__entry__descriptor, fsm->row_arena);
+    if (entry != NULL && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && strcmp(entry->sender, user->id) != 0) {
         add_received(fsm, chats, n_p, entry);
     }
-    return err;
+    return entry != NULL ? MESH_OK : MESH_CORRUPT;
 }
 
 /* Reads a few inbox rows by key. Devices usually ack entries just after they arrive, when the rows are still in
@@ -422,17 +420,12 @@ static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from,
 {
     store_key key;
     mesh_err err = MESH_OK;
-    store_key_inboxes(&key, user->slot, user->id);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
     store_key_inbox(&key, user->slot, user->id, from + 1);
-    for (store_kv_iter_seek(it, store_key_slice(&key));
-         err == MESH_OK && store_kv_iter_valid(it) && store_key_number(store_kv_iter_key(it)) <= upto;
-         store_kv_iter_next(it)) {
-        err = note_row(fsm, user, store_kv_iter_value(it), chats, n_p);
+    store_scan scan = store_scan_numbered(fsm->kv, &key);
+    while (store_scan_next(&scan) && err == MESH_OK && store_key_number(scan.key) <= upto) {
+        err = note_row(fsm, user, scan.value, chats, n_p);
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 /* Returns a counter that is odd while the chat is a message request: a stranger started it, and the user has not

@@ -56,20 +56,11 @@ void store_totals_subtract(Store__TotalsRow *sums, store_totals_counts counts)
 
 mesh_err store_totals_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, Store__TotalsRow *sums)
 {
-    ProtobufCMessage *row;
-    mesh_slice value;
     store_key key;
     store__totals_row__init(sums);
     store_key_totals(&key, slot, user);
-    mesh_err err = store_rows_get(fsm->rows, &key, true, &value);
-    if (err == MESH_NOT_FOUND) {
-        return MESH_OK;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&store__totals_row__descriptor, value, arena, &row) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *sums = *(const Store__TotalsRow *)row;
-    return strlen(sums->after) <= MESH_QID_MAX ? MESH_OK : MESH_CORRUPT;
+    mesh_err err = store_rows_fill(fsm->rows, &key, true, arena, &sums->base);
+    return strlen(sums->after) <= MESH_QID_MAX ? err : MESH_CORRUPT;
 }
 
 mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *after, size_t *left_p,
@@ -78,19 +69,17 @@ mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *
     store_key first = *prefix;
     memcpy(first.data + first.size, after, strlen(after) + 1); /* the NUL gives the lowest key above `after` */
     first.size += strlen(after) + 1;
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(prefix));
+    store_scan scan = store_scan_prefix(fsm->kv, prefix);
     mesh_err err = MESH_OK;
-    store_kv_iter_seek(it, store_key_slice(&first));
-    for (; err == MESH_OK && store_kv_iter_valid(it) && *left_p > 0; store_kv_iter_next(it), (*left_p)--) {
+    store_scan_from(&scan, store_key_slice(&first));
+    for (; store_scan_next(&scan) && err == MESH_OK && *left_p > 0; (*left_p)--) {
         char chat[MESH_QID_MAX + 1] = "";
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), prefix);
+        mesh_slice id = store_key_rest(scan.key, prefix);
         memcpy(chat, id.data, mesh_min(id.size, MESH_QID_MAX));
         err = id.size <= MESH_QID_MAX ? visit(arg, chat) : MESH_CORRUPT;
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    *done_p = !store_kv_iter_valid(it);
-    store_kv_iter_destroy(&it);
-    return err;
+    *done_p = !scan.valid;
+    return store_scan_close(&scan, err);
 }
 
 /* ---- changes ---- */

@@ -12,19 +12,11 @@ mesh_err store_user_ban_get(store_fsm *fsm, mesh_arena *arena, const store_user 
                             Mesh__UserBan **ban_p)
 {
     store_key key;
-    mesh_slice value;
-    ProtobufCMessage *row;
-    *ban_p = NULL;
+    Mesh__UserBan *ban;
     store_key_user_ban(&key, user->slot, user->id);
-    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
-    if (err == MESH_NOT_FOUND) {
-        return MESH_OK;
-    }
-    if (err != MESH_OK || mesh_wire_unpack(&mesh__user_ban__descriptor, value, arena, &row) != MESH_OK) {
-        return MESH_CORRUPT;
-    }
-    *ban_p = store_user_ban_is_current((Mesh__UserBan *)row, now_ms) ? (Mesh__UserBan *)row : NULL;
-    return MESH_OK;
+    mesh_err err = store_rows_read(fsm->rows, &key, &mesh__user_ban__descriptor, arena, &ban);
+    *ban_p = err == MESH_OK && store_user_ban_is_current(ban, now_ms) ? ban : NULL;
+    return err == MESH_OK || err == MESH_NOT_FOUND ? MESH_OK : MESH_CORRUPT;
 }
 
 bool store_user_ban_admits(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
