@@ -110,26 +110,21 @@ void store_slot_move_applied(store_slot_move *slot_move)
 static mesh_slot find_pending_deliveries(store_slot_move *slot_move)
 {
     mesh_slot found = MESH_SLOTS;
-    static const uint8_t table = 'w';
-    store_kv_iter *it = store_kv_iter_new(slot_move->fsm->kv, (mesh_slice){ &table, 1 });
-    store_kv_iter_first(it);
-    while (found == MESH_SLOTS && store_kv_iter_valid(it)) {
-        mesh_slice key = store_kv_iter_key(it);
+    store_scan scan = store_scan_table(slot_move->fsm->kv, 'w');
+    while (found == MESH_SLOTS && store_scan_next(&scan)) {
+        mesh_slice key = scan.key;
         unsigned slot = key.size > STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
         if (slot < MESH_SLOTS && store_fsm_owns(slot_move->fsm, (mesh_slot)slot)) {
             found = (mesh_slot)slot;
         } else if (slot + 1 < MESH_SLOTS) { /* This slot is still leaving or arriving, so seek past its rows. */
             store_key next;
             store_key_slot_rows(&next, 'w', (mesh_slot)(slot + 1));
-            store_kv_iter_seek(it, store_key_slice(&next));
+            store_scan_from(&scan, store_key_slice(&next));
         } else {
             break;
         }
     }
-    if (store_kv_iter_status(it) != MESH_OK) {
-        slot_move->fsm->error = MESH_CORRUPT;
-    }
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(slot_move->fsm, &scan);
     return found;
 }
 

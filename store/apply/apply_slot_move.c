@@ -99,11 +99,10 @@ static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole
  * still exist, so this schedules the background job that hides them from this shard's inboxes. */
 static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
-    ProtobufCMessage *message;
-    if (mesh_wire_unpack(&store__chat_row__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
+    const Store__ChatRow *row = store_row_unpack(value, &store__chat_row__descriptor, fsm->row_arena);
+    if (row == NULL) {
         return;
     }
-    const Store__ChatRow *row = (const Store__ChatRow *)message;
     char chat[STORE_KEY_MAX] = "";
     memcpy(chat, key->data + STORE_KEY_SLOT, key->size - STORE_KEY_SLOT);
     if (row->deleted && mesh_qid_chat_valid(chat)) {
@@ -118,13 +117,13 @@ static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice v
  *   row. */
 static void put_row(store_fsm *fsm, const store_slot *s, const store_key *key, mesh_slice value)
 {
-    ProtobufCMessage *entry;
     bool references = fsm->level >= STORE_GROUP_LEVEL_REFERENCES;
     const char *chat = references && !s->stale_copies && key->data[0] == 'm' ? store_key_numbered_id(key) : NULL;
     mesh_arena_reset(fsm->row_arena);
-    if (references && key->data[0] == 'i' &&
-        mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &entry) == MESH_OK) {
-        store_inbox_row_put(fsm, key, (const Mesh__Entry *)entry);
+    bool inbox = references && key->data[0] == 'i';
+    const Mesh__Entry *entry = inbox ? store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena) : NULL;
+    if (entry != NULL) {
+        store_inbox_row_put(fsm, key, entry);
         return;
     }
     if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && key->data[0] == 'c') {
@@ -149,12 +148,11 @@ static void put_rows(store_fsm *fsm, store_slot *s, mesh_slice rows)
 
 static void update_copies(store_fsm *fsm, store_slot_change change, mesh_slice value)
 {
-    ProtobufCMessage *message;
     mesh_arena_reset(fsm->row_arena);
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
+    const Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena);
+    if (entry == NULL) {
         return;
     }
-    const Mesh__Entry *entry = (const Mesh__Entry *)message;
     if (!mesh_qid_chat_valid(entry->chat)) {
         return;
     }
@@ -289,11 +287,10 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
  * rows. Its deliveries are added to this shard's outbox as part of the Raft log entry being applied. */
 static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
 {
-    ProtobufCMessage *message;
-    if (mesh_wire_unpack(&store__outbox_row__descriptor, value, fsm->arena, &message) != MESH_OK) {
+    const Store__OutboxRow *row = store_row_unpack(value, &store__outbox_row__descriptor, fsm->arena);
+    if (row == NULL) {
         return MESH_CORRUPT;
     }
-    const Store__OutboxRow *row = (const Store__OutboxRow *)message;
     for (size_t i = 0; i < row->n_items && i < STORE_SLOT_OUTBOX_ITEMS; i++) {
         const Store__OutboxItem *item = row->items[i];
         Mesh__Entry *entry;
@@ -327,18 +324,15 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         return;
     }
     store_key_slot_rows(&key, 'w', slot);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
-    store_kv_iter_first(it);
+    store_scan scan = store_scan_prefix(fsm->kv, &key);
     mesh_err err = MESH_OK;
-    if (store_kv_iter_valid(it)) {
-        store_key_moved_delivery(&key, slot, store_key_number(store_kv_iter_key(it)));
-        err = adopt_outbox_items(fsm, store_kv_iter_value(it));
+    if (store_scan_next(&scan)) {
+        store_key_moved_delivery(&key, slot, store_key_number(scan.key));
+        err = adopt_outbox_items(fsm, scan.value);
         store_rows_delete(fsm->rows, &key);
         fsm->adopted_outbox_row = true;
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    if (err != MESH_OK) {
+    if (store_scan_close(&scan, err) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     }
 }
@@ -349,16 +343,11 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
  * config. Returns NULL and sets fsm->error on failure. */
 static Mesh__Ring *stored_ring(store_fsm *fsm)
 {
-    ProtobufCMessage *row;
-    mesh_slice value;
     store_key key;
     store_key_ring(&key);
-    if (store_rows_get(fsm->rows, &key, false, &value) != MESH_OK ||
-        mesh_wire_unpack(&mesh__ring__descriptor, value, fsm->arena, &row) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-        return NULL;
-    }
-    return (Mesh__Ring *)row;
+    Mesh__Ring *ring = store_row_load(fsm, &key, &mesh__ring__descriptor, fsm->arena);
+    fsm->error = ring != NULL ? fsm->error : MESH_CORRUPT;
+    return ring;
 }
 
 void store_apply_map_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

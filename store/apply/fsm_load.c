@@ -15,27 +15,15 @@
 #include "store/apply/user/inbox_sweep.h"
 #include "store/apply/user/totals.h"
 
-/* Reads one row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
-static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc,
-                         ProtobufCMessage **row_p)
-{
-    mesh_err err = store_kv_get(fsm->kv, store_key_slice(key), &fsm->scratch);
-    if (err == MESH_OK && mesh_wire_unpack(desc, mesh_buf_slice(&fsm->scratch), fsm->arena, row_p) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
-    return err;
-}
-
 /* Loads the `applied` row, and rejects data whose feature level is higher than this version supports. Danger: without
  * this check, this version would lose the fields that it does not know whenever it rewrites a row. */
 static mesh_err load_applied(store_fsm *fsm, char *why, size_t why_size)
 {
     store_key key;
     store_key_applied(&key);
-    ProtobufCMessage *row;
-    mesh_err err = load_row(fsm, &key, &store__applied_row__descriptor, &row);
+    const Store__AppliedRow *applied;
+    mesh_err err = store_row_get(fsm->kv, &key, &store__applied_row__descriptor, fsm->arena, &fsm->scratch, &applied);
     if (err == MESH_OK) {
-        const Store__AppliedRow *applied = (const Store__AppliedRow *)row;
         fsm->applied = applied->index;
         fsm->term = applied->term;
         fsm->last_id = applied->last_id;
@@ -56,12 +44,11 @@ static mesh_err load_shard(store_fsm *fsm, char *why, size_t why_size)
 {
     store_key key;
     store_key_shard(&key);
-    ProtobufCMessage *row;
-    mesh_err err = load_row(fsm, &key, &store__shard_row__descriptor, &row);
+    const Store__ShardRow *shard;
+    mesh_err err = store_row_get(fsm->kv, &key, &store__shard_row__descriptor, fsm->arena, &fsm->scratch, &shard);
     if (err != MESH_OK) {
         return err == MESH_NOT_FOUND ? MESH_OK : err;
     }
-    const Store__ShardRow *shard = (const Store__ShardRow *)row;
     const char *cluster = mesh_conf_str(fsm->conf, "cluster.name");
     if (strcmp(shard->cluster, cluster) != 0) {
         snprintf(why, why_size, "the data belongs to cluster \"%s\", not \"%s\"", shard->cluster, cluster);
@@ -75,23 +62,23 @@ static mesh_err load_ring(store_fsm *fsm)
 {
     store_key key;
     store_key_ring(&key);
-    ProtobufCMessage *message;
-    mesh_err err = load_row(fsm, &key, &mesh__ring__descriptor, &message);
+    const Mesh__Ring *message;
+    mesh_err err = store_row_get(fsm->kv, &key, &mesh__ring__descriptor, fsm->arena, &fsm->scratch, &message);
     if (err != MESH_OK) {
         return err == MESH_NOT_FOUND ? MESH_OK : err;
     }
-    return mesh_ring_set(fsm->ring, (const Mesh__Ring *)message) == MESH_OK ? MESH_OK : MESH_CORRUPT;
+    return mesh_ring_set(fsm->ring, message) == MESH_OK ? MESH_OK : MESH_CORRUPT;
 }
 
 static mesh_err load_fences(store_fsm *fsm)
 {
     store_key prefix;
     store_key_fences(&prefix);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
     mesh_err err = MESH_OK;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice slot = store_key_rest(store_kv_iter_key(it), &prefix);
-        mesh_slice value = store_kv_iter_value(it);
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        mesh_slice slot = store_key_rest(scan.key, &prefix);
+        mesh_slice value = scan.value;
         unsigned n = slot.size == 2 ? (unsigned)slot.data[0] << 8 | slot.data[1] : MESH_SLOTS;
         if (n >= MESH_SLOTS || value.size != 8) {
             err = MESH_CORRUPT;
@@ -100,11 +87,7 @@ static mesh_err load_fences(store_fsm *fsm)
             fsm->fence_max = fsm->fences[n] > fsm->fence_max ? fsm->fences[n] : fsm->fence_max;
         }
     }
-    if (err == MESH_OK) {
-        err = store_kv_iter_status(it);
-    }
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh_stats *stats, store_fsm **fsm_p,

@@ -9,7 +9,6 @@
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/inbox_legacy.h"
 #include "store/apply/user/inbox_row.h"
-#include "store/kv/omap.h"
 
 /* When the old shard deletes a moved slot's chat entries, it keeps copies of those that its inboxes still reference.
  * This is the limit on bytes copied per cleanup step (SlotGone). Danger: this value affects how log entries are
@@ -26,34 +25,29 @@ typedef struct gone { /* The work that one SlotGone message has done so far. */
  * shard still reference it. Returns true if a copy may have been written. */
 static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
-    ProtobufCMessage *entry;
     const char *chat = store_key_numbered_id(key);
     bool kept = store_fsm_has_legacy_inboxes(fsm) && store_inbox_legacy_keep_entry(fsm, store_key_slice(key), value);
     if (fsm->level < STORE_GROUP_LEVEL_REFERENCES || chat == NULL) {
         return kept;
     }
     mesh_arena_reset(fsm->row_arena);
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &entry) != MESH_OK) {
+    Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena);
+    if (entry == NULL) {
         fsm->error = MESH_CORRUPT;
         return false;
     }
     /* Store the user names in the copy of the entry. They can still be read here, because a chat's member rows (table
      * 'p') are deleted after its entries (table 'm'). */
-    store_names_fill_leaving(fsm, fsm->row_arena, chat, (Mesh__Entry *)entry);
-    store_copy_add(fsm, chat, store_key_number(store_key_slice(key)), (const Mesh__Entry *)entry, 0);
+    store_names_fill_leaving(fsm, fsm->row_arena, chat, entry);
+    store_copy_add(fsm, chat, store_key_number(store_key_slice(key)), entry, 0);
     return true;
 }
 
 /* Positions the iterator at its first key above `after`. */
-static void seek_after(store_kv_iter *it, const store_key *prefix, const mesh_buf *after)
+static void seek_after(store_scan *scan, const store_key *prefix, const mesh_buf *after)
 {
-    if (after->size == 0 || after->data[0] != prefix->data[0]) {
-        store_kv_iter_first(it);
-        return;
-    }
-    store_kv_iter_seek(it, mesh_buf_slice(after));
-    if (store_kv_iter_valid(it) && store_omap_compare(store_kv_iter_key(it), mesh_buf_slice(after)) == 0) {
-        store_kv_iter_next(it);
+    if (after->size > 0 && after->data[0] == prefix->data[0]) {
+        store_scan_after(scan, mesh_buf_slice(after));
     }
 }
 
@@ -68,11 +62,11 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
 {
     store_key key;
     store_key_slot_rows(&key, table, slot);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
-    for (seek_after(it, &key, &fsm->slots[slot].after); store_kv_iter_valid(it) && may_delete_more(g);
-         store_kv_iter_next(it)) {
-        mesh_slice value = store_kv_iter_value(it);
-        store_key_from(&key, store_kv_iter_key(it));
+    store_scan scan = store_scan_prefix(fsm->kv, &key);
+    seek_after(&scan, &key, &fsm->slots[slot].after);
+    while (store_scan_next(&scan) && may_delete_more(g)) {
+        mesh_slice value = scan.value;
+        store_key_from(&key, scan.key);
         if (table == 'm' && fsm->slots[slot].state == STORE_SLOT_LEAVING && keep_entry(fsm, &key, value)) {
             g->copied += value.size;
         } else if (table == 'i') {
@@ -86,9 +80,7 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
         g->rows++;
         g->last = key;
     }
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 /* Returns false on failure. */
@@ -163,21 +155,19 @@ void store_slot_cleanup_copies(store_fsm *fsm, mesh_slot slot)
     store_slot *s = &fsm->slots[slot];
     store_key key;
     store_key_slot_rows(&key, 'X', slot);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
-    seek_after(it, &key, &s->after);
-    for (size_t n = 0; store_kv_iter_valid(it) && n < STORE_SLOT_GONE_ROWS; n++, store_kv_iter_next(it)) {
-        store_key_from(&key, store_kv_iter_key(it));
+    store_scan scan = store_scan_prefix(fsm->kv, &key);
+    seek_after(&scan, &key, &s->after);
+    for (size_t n = 0; store_scan_next(&scan) && n < STORE_SLOT_GONE_ROWS; n++) {
+        store_key_from(&key, scan.key);
         const char *chat = store_key_numbered_id(&key);
         if (chat != NULL) {
             store_copy_strip(fsm, chat, store_key_number(store_key_slice(&key)));
         }
         store_slot_set_after(s, store_key_slice(&key));
     }
-    if (!store_kv_iter_valid(it)) {
+    if (store_fsm_close_scan(fsm, &scan)) {
         s->stale_copies = false;
         mesh_buf_clear(&s->after);
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
     store_slot_save(fsm, slot);
 }

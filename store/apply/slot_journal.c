@@ -167,12 +167,11 @@ static mesh_err read_row(reader *r, mesh_slice key)
  * Errors: MESH_NOT_FOUND if this shard does not have the entry; MESH_CORRUPT. */
 static mesh_err read_copy(reader *r, mesh_slice packed)
 {
-    ProtobufCMessage *message;
     Mesh__Entry *entry;
-    if (mesh_wire_unpack(&mesh__entry__descriptor, packed, r->arena, &message) != MESH_OK) {
+    const Mesh__Entry *bare = store_row_unpack(packed, &mesh__entry__descriptor, r->arena);
+    if (bare == NULL) {
         return MESH_CORRUPT;
     }
-    const Mesh__Entry *bare = (const Mesh__Entry *)message;
     mesh_err err = store_copy_read(r->fsm, r->arena, bare->chat, bare->seq, &entry);
     err = err == MESH_OK ? store_erase_names_apply(r->fsm, r->arena, entry) : err;
     if (err != MESH_OK) {
@@ -204,12 +203,12 @@ static mesh_err read_change(reader *r, mesh_slice record)
     }
 }
 
-static void seek_after(store_kv_iter *it, mesh_slot slot, mesh_slice after)
+static void seek_after(store_scan *scan, mesh_slot slot, mesh_slice after)
 {
     store_key next;
     uint64_t index = key_index(after);
     store_key_journal(&next, slot, index, index > 0 ? store_key_number(after) + 1 : 0);
-    store_kv_iter_seek(it, store_key_slice(&next));
+    store_scan_from(scan, store_key_slice(&next));
 }
 
 mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after, size_t used,
@@ -220,10 +219,10 @@ mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot sl
     store_key prefix;
     mesh_err err = MESH_OK;
     store_key_slot_rows(&prefix, STORE_SLOT_JOURNAL[0], slot);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    seek_after(it, slot, after);
-    for (; store_kv_iter_valid(it) && part->rows < PART_RECORDS; part->rows++, store_kv_iter_next(it)) {
-        mesh_slice record = store_kv_iter_value(it);
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    seek_after(&scan, slot, after);
+    for (; store_scan_next(&scan) && part->rows < PART_RECORDS; part->rows++) {
+        mesh_slice record = scan.value;
         bool is_new;
         record.data = memcpy(mesh_arena_alloc_uninit(arena, record.size + 1), record.data, record.size);
         (void)store_omap_put(seen, record, &is_new);
@@ -237,11 +236,10 @@ mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot sl
         } else if (err != MESH_NOT_FOUND) {
             break;
         }
-        store_key_from(&part->upto, store_kv_iter_key(it));
+        store_key_from(&part->upto, scan.key);
     }
-    part->last = !store_kv_iter_valid(it);
-    err = err == MESH_OK || err == MESH_NOT_FOUND ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
+    part->last = !scan.valid;
+    err = store_scan_close(&scan, err == MESH_NOT_FOUND ? MESH_OK : err);
     store_omap_destroy(&seen);
     mesh_buf_fini(&r.row);
     mesh_buf_fini(&r.whole);

@@ -21,11 +21,10 @@
 
 static mesh_err load_row(store_fsm *fsm, mesh_slot slot, mesh_slice value)
 {
-    ProtobufCMessage *message;
-    if (mesh_wire_unpack(&store__slot_row__descriptor, value, fsm->arena, &message) != MESH_OK) {
+    const Store__SlotRow *row = store_row_unpack(value, &store__slot_row__descriptor, fsm->arena);
+    if (row == NULL) {
         return MESH_CORRUPT;
     }
-    const Store__SlotRow *row = (const Store__SlotRow *)message;
     store_slot *s = &fsm->slots[slot];
     if (row->state > STORE_SLOT_HELD || row->after.len > STORE_KEY_MAX) {
         return MESH_CORRUPT;
@@ -47,18 +46,14 @@ static mesh_err load_row(store_fsm *fsm, mesh_slot slot, mesh_slice value)
 
 mesh_err store_slot_load(store_fsm *fsm)
 {
-    store_key prefix;
     mesh_err err = MESH_OK;
-    store_key_slots(&prefix);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice key = store_kv_iter_key(it);
+    store_scan scan = store_scan_table(fsm->kv, 's');
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        mesh_slice key = scan.key;
         unsigned slot = key.size == STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
-        err = slot < MESH_SLOTS ? load_row(fsm, (mesh_slot)slot, store_kv_iter_value(it)) : MESH_CORRUPT;
+        err = slot < MESH_SLOTS ? load_row(fsm, (mesh_slot)slot, scan.value) : MESH_CORRUPT;
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 void store_slot_save(store_fsm *fsm, mesh_slot slot)
@@ -165,11 +160,8 @@ static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
 {
     store_key prefix;
     store_key_slot_rows(&prefix, 'w', slot);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    store_kv_iter_last(it);
-    *number_p = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) + 1 : 1;
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
+    mesh_err err = store_scan_last_number(fsm->kv, &prefix, number_p);
+    (*number_p)++;
     return err;
 }
 
@@ -180,17 +172,13 @@ static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
 static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
 {
     collector *c = mesh_arena_alloc(fsm->arena, sizeof *c);
-    store_key prefix;
     c->fsm = fsm;
     c->slot = slot;
     mesh_err err = first_number(fsm, slot, &c->number);
-    store_key_outboxes(&prefix);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        ProtobufCMessage *message;
-        err = mesh_wire_unpack(&store__outbox_row__descriptor, store_kv_iter_value(it), fsm->arena, &message);
-        const Store__OutboxRow *row = (const Store__OutboxRow *)message;
-        for (size_t i = 0; err == MESH_OK && i < row->n_items; i++) {
+    store_scan scan = store_scan_table(fsm->kv, 'o');
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        const Store__OutboxRow *row = store_scan_unpack(&scan, &store__outbox_row__descriptor, fsm->arena);
+        for (size_t i = 0; row != NULL && i < row->n_items; i++) {
             /* Only chat entries move with the slot. An item with `marks` set holds notices, such as read receipts.
              * Any shard can send those, so the item stays in this shard's outbox. */
             if (row->items[i]->marks.len == 0) {
@@ -198,8 +186,7 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
             }
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
+    err = store_scan_close(&scan, err);
     for (size_t i = 0; i < fsm->n_pending; i++) {
         if (fsm->pending[i].entry->n_marks > 0) {
             continue;
@@ -263,11 +250,10 @@ static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *
  * therefore cuts it down to the limits. `id` is the user or chat that owns the row. */
 static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, mesh_slice value, mesh_buf *whole)
 {
-    ProtobufCMessage *message;
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, arena, &message) != MESH_OK) {
+    Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, arena);
+    if (entry == NULL) {
         return MESH_CORRUPT;
     }
-    Mesh__Entry *entry = (Mesh__Entry *)message;
     /* Fill in the referenced entry if this is an inbox row. Only inbox rows have `chat` set; a chat's own entry rows
      * have the chat ID in their key. */
     if (entry->chat[0] != '\0' && expand_inbox_row(fsm, arena, id, &entry) != MESH_OK) {
@@ -312,34 +298,19 @@ static mesh_err put_row(part *p, mesh_slice key, mesh_slice value)
     return MESH_OK;
 }
 
-static bool same_key(mesh_slice a, mesh_slice b)
-{
-    return a.size == b.size && memcmp(a.data, b.data, a.size) == 0;
-}
-
 static mesh_err put_table(part *p, mesh_slot slot, char table, mesh_slice after)
 {
     store_key prefix;
     mesh_err err = MESH_OK;
     store_key_slot_rows(&prefix, table, slot);
-    store_kv_iter *it = store_kv_iter_new(p->fsm->kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_prefix(p->fsm->kv, &prefix);
     if (after.size > 0 && after.data[0] == (uint8_t)table) {
-        store_kv_iter_seek(it, after);
-        if (store_kv_iter_valid(it) && same_key(store_kv_iter_key(it), after)) {
-            store_kv_iter_next(it);
-        }
-    } else {
-        store_kv_iter_first(it);
+        store_scan_after(&scan, after);
     }
-    for (; err == MESH_OK && !p->full && store_kv_iter_valid(it);) {
-        err = put_row(p, store_kv_iter_key(it), store_kv_iter_value(it));
-        if (err == MESH_OK && !p->full) {
-            store_kv_iter_next(it);
-        }
+    while (err == MESH_OK && !p->full && store_scan_next(&scan)) {
+        err = put_row(p, scan.key, scan.value);
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 mesh_err store_slot_part(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after, mesh_buf *rows,

@@ -82,22 +82,17 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
 
 mesh_err store_outbox_start(store_outbox *ob)
 {
-    store_key prefix;
-    store_key_outboxes(&prefix);
-    store_kv_iter *it = store_kv_iter_new(ob->fsm->kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_table(ob->fsm->kv, 'o');
     mesh_err err = MESH_OK;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
+    while (store_scan_next(&scan) && err == MESH_OK) {
         const Store__OutboxRow *row;
-        err = store_outbox_unpack(ob, store_key_number(store_kv_iter_key(it)), store_kv_iter_value(it), &row);
+        err = store_outbox_unpack(ob, store_key_number(scan.key), scan.value, &row);
         if (err == MESH_OK) {
             ob->backlog += row->n_items;
             ob->unread++;
         }
     }
-    if (err == MESH_OK) {
-        err = store_kv_iter_status(it);
-    }
-    store_kv_iter_destroy(&it);
+    err = store_scan_close(&scan, err);
     store_outbox_routes_start(ob);
     ob->started = err == MESH_OK;
     return err;
@@ -165,14 +160,13 @@ static bool load(store_outbox *ob)
 {
     store_key key;
     size_t left = LOAD_ITEMS;
-    store_key_outboxes(&key);
-    store_kv_iter *it = store_kv_iter_new(ob->fsm->kv, store_key_slice(&key));
     store_key_outbox(&key, ob->next_row);
-    store_kv_iter_seek(it, store_key_slice(&key));
-    while (ob->unread > 0 && left > 0 && store_kv_iter_valid(it) && ob->fsm->error == MESH_OK) {
+    store_scan scan = store_scan_numbered(ob->fsm->kv, &key);
+    store_scan_next(&scan);
+    while (ob->unread > 0 && left > 0 && scan.valid && ob->fsm->error == MESH_OK) {
         const Store__OutboxRow *stored;
-        uint64_t index = store_key_number(store_kv_iter_key(it));
-        if (store_outbox_unpack(ob, index, store_kv_iter_value(it), &stored) != MESH_OK) {
+        uint64_t index = store_key_number(scan.key);
+        if (store_outbox_unpack(ob, index, scan.value, &stored) != MESH_OK) {
             ob->fsm->error = MESH_CORRUPT;
             break;
         }
@@ -180,13 +174,10 @@ static bool load(store_outbox *ob)
         if (load_row(ob, index, stored, &left)) {
             ob->next_row = index + 1;
             ob->unread--;
-            store_kv_iter_next(it);
+            store_scan_next(&scan);
         }
     }
-    if (store_kv_iter_status(it) != MESH_OK) {
-        ob->fsm->error = MESH_CORRUPT;
-    }
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(ob->fsm, &scan);
     store_chats_evict(ob->fsm->chats);
     return left == 0 && ob->unread > 0;
 }

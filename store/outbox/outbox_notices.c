@@ -7,13 +7,10 @@
 
 Mesh__Entry *store_outbox_notices(store_outbox *ob, const Store__OutboxItem *item)
 {
-    ProtobufCMessage *message;
     mesh_slice packed = { item->marks.data, item->marks.len };
-    if (mesh_wire_unpack(&mesh__entry__descriptor, packed, ob->arena, &message) != MESH_OK) {
-        ob->fsm->error = MESH_CORRUPT;
-        return NULL;
-    }
-    return (Mesh__Entry *)message;
+    Mesh__Entry *entry = store_row_unpack(packed, &mesh__entry__descriptor, ob->arena);
+    ob->fsm->error = entry != NULL ? ob->fsm->error : MESH_CORRUPT;
+    return entry;
 }
 
 store_share *store_outbox_share_notices(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p)
