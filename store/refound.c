@@ -20,6 +20,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
+#include "store/kv/row.h"
 #include "store/replica/group.h"
 
 /* The value of TYPE_COMMAND in store/consensus/consensus_log.c. Log entries of other types have nothing to apply. */
@@ -29,22 +30,14 @@ mesh_err store_refound_inspect(store_kv *kv, store_raft_summary *summary, char *
 {
     mesh_buf value = { 0 };
     mesh_arena *arena = mesh_arena_new();
-    ProtobufCMessage *row;
+    const Store__AppliedRow *row;
     store_key key;
-    uint64_t applied = 0;
     store_key_applied(&key);
-    mesh_err err = store_kv_get(kv, store_key_slice(&key), &value);
-    if (err == MESH_OK) {
-        bool reads = mesh_wire_unpack(&store__applied_row__descriptor, mesh_buf_slice(&value), arena, &row) == MESH_OK;
-        applied = reads ? ((const Store__AppliedRow *)row)->index : 0;
-        err = reads ? MESH_OK : MESH_CORRUPT;
-    } else if (err == MESH_NOT_FOUND) {
-        err = MESH_OK;
-    }
-    if (err != MESH_OK) {
+    mesh_err err = store_row_get(kv, &key, &store__applied_row__descriptor, arena, &value, &row);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
         snprintf(why, why_size, "the applied index cannot be read");
     } else {
-        err = store_consensus_inspect(kv, applied, summary, why, why_size);
+        err = store_consensus_inspect(kv, row != NULL ? row->index : 0, summary, why, why_size);
     }
     mesh_arena_destroy(&arena);
     mesh_buf_fini(&value);

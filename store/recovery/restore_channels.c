@@ -4,24 +4,21 @@
 
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/kv/scan.h"
 
 mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, const char *user,
                                  restore_subscription *result)
 {
     mesh_buf value = { 0 };
-    ProtobufCMessage *queue;
+    const Store__NoticeQueueRow *queue;
     store_key key;
     store_key_subscriber(&key, slot, chat, user);
     mesh_err err = store_kv_get(kv, store_key_slice(&key), &value);
     *result = (restore_subscription){ .subscribed = err == MESH_OK };
     if (err == MESH_OK || err == MESH_NOT_FOUND) {
         store_key_waiting(&key, slot, chat, 0);
-        err = store_kv_get(kv, store_key_slice(&key), &value);
-    }
-    if (err == MESH_OK) {
-        err = mesh_wire_unpack(&store__notice_queue_row__descriptor, mesh_buf_slice(&value), arena, &queue);
-        result->roster_version = err == MESH_OK ? ((const Store__NoticeQueueRow *)queue)->roster_version : 0;
-        err = err == MESH_OK ? MESH_OK : MESH_CORRUPT;
+        err = store_row_get(kv, &key, &store__notice_queue_row__descriptor, arena, &value, &queue);
+        result->roster_version = err == MESH_OK ? queue->roster_version : 0;
     }
     mesh_buf_fini(&value);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -38,14 +35,13 @@ static void put_row(store_kv_batch *extra, const store_key *key, const void *row
 static mesh_err rescan(store_kv_batch *extra, mesh_arena *arena, mesh_slice at, mesh_slice value)
 {
     Store__PassRow due = STORE__PASS_ROW__INIT;
-    ProtobufCMessage *message;
     store_key key, pass;
     store_key_from(&key, at);
     const char *chat = store_key_numbered_id(&key);
-    if (chat == NULL || mesh_wire_unpack(&store__notice_queue_row__descriptor, value, arena, &message) != MESH_OK) {
+    Store__NoticeQueueRow *queue = store_row_unpack(value, &store__notice_queue_row__descriptor, arena);
+    if (chat == NULL || queue == NULL) {
         return MESH_CORRUPT;
     }
-    Store__NoticeQueueRow *queue = (Store__NoticeQueueRow *)message;
     /* The channel will resend the state of each subscription. A subscriber's shard ignores an update that is no newer
      * than the one it already has, so raise the version of the subscriber list. */
     queue->roster_version++;
@@ -60,19 +56,18 @@ static mesh_err rescan(store_kv_batch *extra, mesh_arena *arena, mesh_slice at, 
 mesh_err restore_channels_rescan(store_kv *kv, store_kv_batch *extra)
 {
     mesh_arena *arena = mesh_arena_new();
-    store_kv_iter *it = store_kv_iter_new(kv, (mesh_slice){ (const uint8_t *)"W", 1 });
+    store_scan scan = store_scan_table(kv, 'W');
     mesh_err err = MESH_OK;
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice key = store_kv_iter_key(it);
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        mesh_slice key = scan.key;
         if (key.size <= STORE_KEY_SLOT + sizeof(uint64_t) || key.size > STORE_KEY_MAX) {
             err = MESH_CORRUPT;
         } else if (store_key_number(key) == 0) {
             mesh_arena_reset(arena);
-            err = rescan(extra, arena, key, store_kv_iter_value(it));
+            err = rescan(extra, arena, key, scan.value);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
+    err = store_scan_close(&scan, err);
     mesh_arena_destroy(&arena);
     return err;
 }

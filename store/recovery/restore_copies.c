@@ -3,6 +3,7 @@
 
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/kv/scan.h"
 
 typedef struct repairer {
     const mesh_ring *ring;
@@ -11,34 +12,25 @@ typedef struct repairer {
     mesh_buf value;
 } repairer;
 
-static mesh_err unpack(repairer *m, const ProtobufCMessageDescriptor *desc, mesh_slice value, ProtobufCMessage **row_p)
-{
-    return mesh_wire_unpack(desc, value, m->arena, row_p) == MESH_OK ? MESH_OK : MESH_CORRUPT;
-}
-
 /* Reads and decodes the chat entry at `key`, and leaves its raw bytes in m->value. Sets *entry_p to NULL if there is
  * no such row. */
-static mesh_err get_entry(repairer *m, const restore_shard *shard, const store_key *key, ProtobufCMessage **entry_p)
+static mesh_err get_entry(repairer *m, const restore_shard *shard, const store_key *key, Mesh__Entry **entry_p)
 {
-    *entry_p = NULL;
-    mesh_err err = store_kv_get(shard->kv, store_key_slice(key), &m->value);
-    err = err == MESH_OK ? unpack(m, &mesh__entry__descriptor, mesh_buf_slice(&m->value), entry_p) : err;
+    mesh_err err = store_row_get(shard->kv, key, &mesh__entry__descriptor, m->arena, &m->value, entry_p);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
 /* Like get_entry, but reads the original entry from the shard that stores the chat. The entries of a deleted chat
  * count as absent even if their rows still exist. */
-static mesh_err get_original(repairer *m, const char *chat, uint64_t seq, ProtobufCMessage **entry_p)
+static mesh_err get_original(repairer *m, const char *chat, uint64_t seq, Mesh__Entry **entry_p)
 {
     store_key key;
-    ProtobufCMessage *message = NULL;
+    const Store__ChatRow *row;
     mesh_slot slot = mesh_ring_slot(m->ring, chat);
     const restore_shard *shard = &m->shards[mesh_ring_shard(m->ring, slot)];
     *entry_p = NULL;
     store_key_chat(&key, slot, chat);
-    mesh_err err = store_kv_get(shard->kv, store_key_slice(&key), &m->value);
-    err = err == MESH_OK ? unpack(m, &store__chat_row__descriptor, mesh_buf_slice(&m->value), &message) : err;
-    const Store__ChatRow *row = (const Store__ChatRow *)message;
+    mesh_err err = store_row_get(shard->kv, &key, &store__chat_row__descriptor, m->arena, &m->value, &row);
     if (err == MESH_OK ? row->deleted && seq <= row->expired_seq : err != MESH_NOT_FOUND) {
         return err;
     }
@@ -54,16 +46,16 @@ static bool is_same_version(const Mesh__Entry *copy, const Mesh__Entry *original
 
 static mesh_err repair_copy(repairer *m, const store_key *key, const char *chat, Store__CopyRow *row)
 {
-    ProtobufCMessage *copy, *original;
+    Mesh__Entry *copy, *original;
     store_key long_key;
     mesh_slot slot = mesh_ring_slot(m->ring, chat);
     uint64_t seq = store_key_number(store_key_slice(key));
     store_key_copy_long(&long_key, slot, chat, seq);
     mesh_slice packed = { row->entry.data, row->entry.len };
-    mesh_err err =
-        row->is_long ? get_entry(m, m->shard, &long_key, &copy) : unpack(m, &mesh__entry__descriptor, packed, &copy);
+    copy = row->is_long ? NULL : store_row_unpack(packed, &mesh__entry__descriptor, m->arena);
+    mesh_err err = row->is_long ? get_entry(m, m->shard, &long_key, &copy) : copy != NULL ? MESH_OK : MESH_CORRUPT;
     err = err == MESH_OK ? get_original(m, chat, seq, &original) : err;
-    if (err != MESH_OK || is_same_version((const Mesh__Entry *)copy, (const Mesh__Entry *)original)) {
+    if (err != MESH_OK || is_same_version(copy, original)) {
         return err;
     }
     row->entry = (ProtobufCBinaryData){ 0 };
@@ -86,20 +78,19 @@ mesh_err restore_copies_repair(const mesh_ring *ring, restore_shard *shards, siz
     mesh_err err = MESH_OK;
     store_key key;
     store_key_copies(&key);
-    store_kv_iter *it = store_kv_iter_new(m.shard->kv, store_key_slice(&key));
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        ProtobufCMessage *message = NULL;
+    store_scan scan = store_scan_prefix(m.shard->kv, &key);
+    while (store_scan_next(&scan) && err == MESH_OK) {
         mesh_arena_reset(m.arena);
-        store_key_from(&key, store_kv_iter_key(it));
+        store_key_from(&key, scan.key);
         const char *chat = store_key_numbered_id(&key);
-        err = chat != NULL ? unpack(&m, &store__copy_row__descriptor, store_kv_iter_value(it), &message) : MESH_CORRUPT;
-        Store__CopyRow *row = (Store__CopyRow *)message;
-        if (err == MESH_OK && (row->is_long || row->entry.len > 0)) {
+        Store__CopyRow *row = store_scan_unpack(&scan, &store__copy_row__descriptor, m.arena);
+        if (chat == NULL || row == NULL) {
+            err = MESH_CORRUPT;
+        } else if (row->is_long || row->entry.len > 0) {
             err = repair_copy(&m, &key, chat, row);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
+    err = store_scan_close(&scan, err);
     mesh_arena_destroy(&m.arena);
     mesh_buf_fini(&m.value);
     return err;

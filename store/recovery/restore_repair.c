@@ -16,6 +16,7 @@
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/unread.h"
 #include "store/kv/key.h"
+#include "store/kv/scan.h"
 #include "store/recovery/restore_channels.h"
 #include "store/recovery/restore_copies.h"
 
@@ -54,13 +55,9 @@ typedef struct repairer {
 /* ---- rows ---- */
 
 static mesh_err get_row(repairer *m, const restore_shard *shard, const store_key *key,
-                        const ProtobufCMessageDescriptor *desc, ProtobufCMessage **row_p)
+                        const ProtobufCMessageDescriptor *desc, void *row_p)
 {
-    mesh_err err = store_kv_get(shard->kv, store_key_slice(key), &m->value);
-    if (err != MESH_OK) {
-        return err;
-    }
-    return mesh_wire_unpack(desc, mesh_buf_slice(&m->value), m->arena, row_p) == MESH_OK ? MESH_OK : MESH_CORRUPT;
+    return store_row_get(shard->kv, key, desc, m->arena, &m->value, row_p);
 }
 
 void restore_put_row(restore_shard *shard, const store_key *key, const void *row)
@@ -78,23 +75,15 @@ static mesh_err last_entry(repairer *m, const restore_shard *shard, const char *
 {
     store_key prefix;
     store_key_entries(&prefix, mesh_ring_slot(m->ring, chat), chat);
-    store_kv_iter *it = store_kv_iter_new(shard->kv, store_key_slice(&prefix));
-    store_kv_iter_last(it);
-    mesh_err err = store_kv_iter_valid(it) ? MESH_OK : store_kv_iter_status(it);
-    if (err == MESH_OK && !store_kv_iter_valid(it)) {
-        err = MESH_NOT_FOUND;
+    store_scan scan = store_scan_prefix(shard->kv, &prefix);
+    const Mesh__Entry *entry =
+        store_scan_prev(&scan) ? store_scan_unpack(&scan, &mesh__entry__descriptor, m->arena) : NULL;
+    if (entry != NULL) {
+        *seq_p = store_key_number(scan.key);
+        *count_p = entry->count;
     }
-    ProtobufCMessage *entry;
-    if (err == MESH_OK &&
-        mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), m->arena, &entry) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
-    if (err == MESH_OK) {
-        *seq_p = store_key_number(store_kv_iter_key(it));
-        *count_p = ((const Mesh__Entry *)entry)->count;
-    }
-    store_kv_iter_destroy(&it);
-    return err;
+    mesh_err err = store_scan_close(&scan, MESH_OK);
+    return err == MESH_OK && entry == NULL ? MESH_NOT_FOUND : err;
 }
 
 /* Returns the last seq, up to head, that the member may read, or 0 if there is none. */
@@ -116,26 +105,23 @@ typedef mesh_err row_fn(repairer *m, const char *id, const char *second, const P
 static mesh_err each_row(repairer *m, char table, const ProtobufCMessageDescriptor *desc, row_fn *fn)
 {
     mesh_err err = MESH_OK;
-    store_kv_iter *it = store_kv_iter_new(m->shards[m->at].kv, (mesh_slice){ (const uint8_t *)&table, 1 });
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice key = store_kv_iter_key(it);
-        ProtobufCMessage *row;
+    store_scan scan = store_scan_table(m->shards[m->at].kv, table);
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        mesh_slice key = scan.key;
         mesh_buf_clear(&m->key);
         mesh_buf_put(&m->key, key.data, key.size);
         mesh_buf_put(&m->key, "", 1);
         const char *id = (const char *)m->key.data + KEY_HEAD;
         size_t size = key.size > KEY_HEAD ? strlen(id) : 0;
         mesh_arena_reset(m->arena);
-        if (size == 0 || KEY_HEAD + size + 1 >= key.size ||
-            mesh_wire_unpack(desc, store_kv_iter_value(it), m->arena, &row) != MESH_OK) {
+        ProtobufCMessage *row = store_scan_unpack(&scan, desc, m->arena);
+        if (size == 0 || KEY_HEAD + size + 1 >= key.size || row == NULL) {
             err = MESH_CORRUPT;
         } else if (mesh_ring_shard_of(m->ring, id) == m->at) { /* skip leftover rows of a slot that has moved away */
             err = fn(m, id, id + size + 1, row);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 static bool is_current(const mesh_buf *current, const char *id)
@@ -156,15 +142,14 @@ static void set_current(mesh_buf *current, const char *id)
 static mesh_err end_user(repairer *m)
 {
     restore_shard *shard = &m->shards[m->at];
-    ProtobufCMessage *message;
+    Store__UserRow *row;
     store_key key;
     if (m->left == 0) {
         return MESH_OK;
     }
     store_key_user(&key, mesh_ring_slot(m->ring, (const char *)m->user.data), (const char *)m->user.data);
-    mesh_err err = get_row(m, shard, &key, &store__user_row__descriptor, &message);
+    mesh_err err = get_row(m, shard, &key, &store__user_row__descriptor, &row);
     if (err == MESH_OK) {
-        Store__UserRow *row = (Store__UserRow *)message;
         row->chats -= mesh_min(m->left, row->chats);
         row->answered -= (uint32_t)mesh_min(m->answered, row->answered);
         row->asked -= (uint32_t)mesh_min(m->asked, row->asked);
@@ -180,7 +165,7 @@ static mesh_err end_user(repairer *m)
 static mesh_err end_for(repairer *m, const char *chat, const char *user, uint64_t *end_p, uint64_t *count_p)
 {
     const restore_shard *shard = &m->shards[mesh_ring_shard_of(m->ring, chat)];
-    ProtobufCMessage *member;
+    const Store__MemberRow *member;
     store_key key;
     uint64_t head = 0;
     *end_p = 0;
@@ -189,7 +174,7 @@ static mesh_err end_for(repairer *m, const char *chat, const char *user, uint64_
     mesh_err err = get_row(m, shard, &key, &store__member_row__descriptor, &member);
     err = err == MESH_OK ? last_entry(m, shard, chat, &head, count_p) : err;
     if (err == MESH_OK) {
-        *end_p = end_of((const Store__MemberRow *)member, head);
+        *end_p = end_of(member, head);
     }
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
@@ -207,32 +192,23 @@ static uint32_t mentions_up_to(const Store__UserChatRow *row, uint64_t end)
  * because the chat's backup may predate some of the deletions. */
 static mesh_err recount_deleted(repairer *m, const char *user, const char *chat, Store__UserChatRow *row)
 {
-    store_key prefix, key;
-    store_key_entries(&prefix, mesh_ring_slot(m->ring, chat), chat);
+    store_key key;
     store_key_entry(&key, mesh_ring_slot(m->ring, chat), chat, row->last_seq);
-    store_kv_iter *it = store_kv_iter_new(m->shards[mesh_ring_shard_of(m->ring, chat)].kv, store_key_slice(&prefix));
+    store_scan scan = store_scan_numbered(m->shards[mesh_ring_shard_of(m->ring, chat)].kv, &key);
     mesh_arena *arena = mesh_arena_new();
-    mesh_err err = MESH_OK;
     row->deleted_unread = row->n_deleted_counts = 0;
-    for (store_kv_iter_seek(it, store_key_slice(&key)); store_kv_iter_valid(it); store_kv_iter_prev(it)) {
-        ProtobufCMessage *message;
+    for (store_scan_next(&scan); scan.valid; store_scan_prev(&scan)) {
         mesh_arena_reset(arena);
-        if (mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), arena, &message) != MESH_OK) {
-            err = MESH_CORRUPT;
-            break;
-        }
-        const Mesh__Entry *entry = (const Mesh__Entry *)message;
-        if (entry->count <= store_unread_position(row, NULL)) {
+        const Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, arena);
+        if (entry == NULL || entry->count <= store_unread_position(row, NULL)) {
             break;
         }
         if (store_unread_is_deletion(entry, user)) {
             store_unread_delete(m->arena, row, NULL, entry->ref_count);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
     mesh_arena_destroy(&arena);
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 /* Lowers the seqs and message counts in the user's row for a chat to those of the restored chat. On input, *count_p is
@@ -262,11 +238,11 @@ static mesh_err rewind_row(repairer *m, const char *user, const char *chat, uint
 static mesh_err repair_state(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t count,
                              uint32_t mentions)
 {
-    ProtobufCMessage *message;
+    Mesh__StateItem *message;
     store_key key;
     store_key_state(&key, mesh_ring_slot(m->ring, user), user, chat);
     mesh_err err = get_row(m, &m->shards[m->at], &key, &mesh__state_item__descriptor, &message);
-    Mesh__ChatState *state = err == MESH_OK ? ((Mesh__StateItem *)message)->chat : NULL;
+    Mesh__ChatState *state = err == MESH_OK ? message->chat : NULL;
     if (state != NULL) {
         state->read_seq = mesh_min(state->read_seq, end);
         state->read_count = mesh_min(state->read_count, count);
@@ -424,11 +400,11 @@ static void queue_read_notice(repairer *m, const char *chat, const char *user, c
 static mesh_err raise_member(repairer *m, const char *chat, const char *user, Store__MemberRow member, uint64_t seq,
                              uint64_t count)
 {
-    ProtobufCMessage *message;
+    const Store__ChatRow *message;
     store_key key;
     store_key_chat(&key, mesh_ring_slot(m->ring, chat), chat);
     mesh_err err = get_row(m, &m->shards[m->at], &key, &store__chat_row__descriptor, &message);
-    const Store__ChatRow *row = err == MESH_OK ? (const Store__ChatRow *)message : NULL;
+    const Store__ChatRow *row = err == MESH_OK ? message : NULL;
     if (row == NULL || row->expired_seq == 0 || count > row->expired_count) {
         member.read_seq = mesh_max(member.read_seq, seq);
         member.read_count = mesh_max(member.read_count, count);
@@ -445,7 +421,7 @@ static mesh_err match_read_position(repairer *m, const char *chat, const char *u
                                     const Store__UserChatRow *position, uint64_t end)
 {
     static const Mesh__ChatState none = MESH__CHAT_STATE__INIT;
-    ProtobufCMessage *item;
+    const Mesh__StateItem *item;
     store_key key;
     store_key_state(&key, mesh_ring_slot(m->ring, user), user, chat);
     mesh_err err =
@@ -453,7 +429,7 @@ static mesh_err match_read_position(repairer *m, const char *chat, const char *u
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         return err;
     }
-    const Mesh__ChatState *state = err == MESH_OK ? ((const Mesh__StateItem *)item)->chat : NULL;
+    const Mesh__ChatState *state = err == MESH_OK ? item->chat : NULL;
     state = state != NULL ? state : &none;
     uint64_t seq = mesh_min(state->read_seq, end);
     uint64_t count = mesh_min(mesh_min(state->read_count, store_unread_position(position, state)), m->head_count);
@@ -482,14 +458,14 @@ static mesh_err on_member(repairer *m, const char *chat, const char *user, const
     if (err != MESH_OK || shard == m->at || end == 0) {
         return err;
     }
-    ProtobufCMessage *row;
+    const Store__UserChatRow *row;
     store_key key;
     store_key_user_chat(&key, mesh_ring_slot(m->ring, user), user, chat);
     err = get_row(m, &m->shards[shard], &key, &store__user_chat_row__descriptor, &row);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         return err;
     }
-    const Store__UserChatRow *position = err == MESH_OK ? (const Store__UserChatRow *)row : &none;
+    const Store__UserChatRow *position = err == MESH_OK ? row : &none;
     if (position->last_seq < end) {
         add_end(m, end);
     }

@@ -12,6 +12,7 @@
 #include "store/apply/model/slot_move_state.h"
 #include "store/consensus/consensus.h"
 #include "store/kv/key.h"
+#include "store/kv/scan.h"
 #include "store/recovery/salvage.h"
 #include "store/replica/group.h"
 
@@ -31,13 +32,10 @@ mesh_err restore_refuse(restore *r, mesh_err err, const char *what, const char *
 /* ---- checks ---- */
 
 static mesh_err get_row(restore *r, size_t shard, const store_key *key, const ProtobufCMessageDescriptor *desc,
-                        ProtobufCMessage **row_p)
+                        void *row_p)
 {
     mesh_buf value = { 0 };
-    mesh_err err = store_kv_get(r->shards[shard].kv, store_key_slice(key), &value);
-    if (err == MESH_OK && mesh_wire_unpack(desc, mesh_buf_slice(&value), r->arena, row_p) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
+    mesh_err err = store_row_get(r->shards[shard].kv, key, desc, r->arena, &value, row_p);
     mesh_buf_fini(&value);
     return err;
 }
@@ -45,13 +43,12 @@ static mesh_err get_row(restore *r, size_t shard, const store_key *key, const Pr
 static mesh_err load_shard(restore *r, size_t i)
 {
     restore_shard *shard = &r->shards[i];
-    ProtobufCMessage *row;
+    const Store__AppliedRow *applied;
     store_key key;
     shard->extra = store_kv_batch_new();
     store_key_applied(&key);
-    mesh_err err = get_row(r, i, &key, &store__applied_row__descriptor, &row);
+    mesh_err err = get_row(r, i, &key, &store__applied_row__descriptor, &applied);
     if (err == MESH_OK) {
-        const Store__AppliedRow *applied = (const Store__AppliedRow *)row;
         shard->index = applied->index;
         shard->term = applied->term;
         shard->last_id = applied->last_id;
@@ -73,17 +70,13 @@ static mesh_err load_shard(restore *r, size_t i)
 /* Raises *epoch to the highest fence of shard i. A fence is the lowest ring epoch that the shard accepts for a slot. */
 static mesh_err fences_epoch(restore *r, size_t i, uint64_t *epoch)
 {
-    store_key prefix;
-    store_key_fences(&prefix);
-    store_kv_iter *it = store_kv_iter_new(r->shards[i].kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice value = store_kv_iter_value(it);
+    store_scan scan = store_scan_table(r->shards[i].kv, 'f');
+    while (store_scan_next(&scan)) {
+        mesh_slice value = scan.value;
         uint64_t fence = value.size == 8 ? mesh_get_u64be(value.data) : 0;
         *epoch = mesh_max(*epoch, fence);
     }
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 /* Returns true if both rings assign every slot to the same shard. */
@@ -108,7 +101,7 @@ static bool knows_all_shards(const restore *r)
 
 static mesh_err load_ring(restore *r, size_t i, uint64_t *epoch)
 {
-    ProtobufCMessage *row;
+    const Mesh__Ring *row;
     store_key key;
     store_key_ring(&key);
     mesh_err err = get_row(r, i, &key, &mesh__ring__descriptor, &row);
@@ -116,7 +109,7 @@ static mesh_err load_ring(restore *r, size_t i, uint64_t *epoch)
         return err == MESH_NOT_FOUND ? MESH_OK : err;
     }
     mesh_ring *ring = i == 0 ? r->ring : mesh_ring_new(r->conf);
-    err = mesh_ring_set(ring, (const Mesh__Ring *)row) == MESH_OK ? MESH_OK : MESH_CORRUPT;
+    err = mesh_ring_set(ring, row) == MESH_OK ? MESH_OK : MESH_CORRUPT;
     if (err == MESH_OK && i == 0 && !knows_all_shards(r)) {
         err = restore_refuse(r, MESH_CONFLICT, "the config has fewer shards than the backup's slot map", r->dir);
     }
@@ -139,17 +132,16 @@ static mesh_err check_slots(restore *r, size_t i)
     store_key prefix;
     mesh_err err = MESH_OK;
     store_key_slots(&prefix);
-    store_kv_iter *it = store_kv_iter_new(r->shards[i].kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice rest = store_key_rest(store_kv_iter_key(it), &prefix);
-        ProtobufCMessage *row;
-        if (rest.size != 2 ||
-            mesh_wire_unpack(&store__slot_row__descriptor, store_kv_iter_value(it), r->arena, &row) != MESH_OK) {
+    store_scan scan = store_scan_prefix(r->shards[i].kv, &prefix);
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        mesh_slice rest = store_key_rest(scan.key, &prefix);
+        const Store__SlotRow *row = store_scan_unpack(&scan, &store__slot_row__descriptor, r->arena);
+        if (rest.size != 2 || row == NULL) {
             err = MESH_CORRUPT;
             break;
         }
         unsigned slot = (unsigned)rest.data[0] << 8 | rest.data[1];
-        unsigned state = ((const Store__SlotRow *)row)->state;
+        unsigned state = row->state;
         bool mine = slot < MESH_SLOTS && mesh_ring_shard(r->ring, (mesh_slot)slot) == i;
         bool settled =
             state == STORE_SLOT_BY_MAP || (state == STORE_SLOT_HELD && mine) || (state == STORE_SLOT_GONE && !mine);
@@ -158,9 +150,7 @@ static mesh_err check_slots(restore *r, size_t i)
                                  "slots were moving between shards during the backup; take a new backup", r->dir);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 mesh_err restore_rows_check(restore *r, uint64_t *epoch)

@@ -21,12 +21,13 @@
 #include "store/apply/model/slot_move_state.h"
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
+#include "store/kv/scan.h"
 
 #define MISSING_PER_GAP_MAX 10000 /* maximum report lines per gap; further missing entries are only counted */
 
 typedef struct checker {
     store_kv *kv;
-    store_kv_iter *seek; /* an iterator over all keys, for lookups */
+    store_scan seek; /* an iterator over all keys, for lookups */
     FILE *report;
     mesh_arena *arena;
     mesh_table *reported;    /* the report lines already written */
@@ -46,24 +47,24 @@ typedef struct noted {
 static bool has_key(checker *c, const store_key *key)
 {
     mesh_slice want = store_key_slice(key);
-    store_kv_iter_seek(c->seek, want);
-    if (!store_kv_iter_valid(c->seek)) {
-        return false;
-    }
-    mesh_slice got = store_kv_iter_key(c->seek);
-    return got.size == want.size && memcmp(got.data, want.data, want.size) == 0;
+    return store_scan_seek(&c->seek, want) && c->seek.key.size == want.size &&
+           memcmp(c->seek.key.data, want.data, want.size) == 0;
 }
 
 /* Returns the number at the end of the last key with this prefix, or 0 if there is no such key. */
 static uint64_t last_number(checker *c, const store_key *prefix)
 {
-    uint64_t number = 0;
-    store_kv_iter *it = store_kv_iter_new(c->kv, store_key_slice(prefix));
-    store_kv_iter_last(it);
-    if (store_kv_iter_valid(it)) {
-        number = store_key_number(store_kv_iter_key(it));
-    }
-    store_kv_iter_destroy(&it);
+    uint64_t number;
+    (void)!store_scan_last_number(c->kv, prefix, &number);
+    return number;
+}
+
+/* `key` ends with a number. Returns the highest number up to that one for which a row exists, or 0. */
+static uint64_t number_upto(checker *c, const store_key *key)
+{
+    store_scan scan = store_scan_numbered(c->kv, key);
+    uint64_t number = store_scan_seek_back(&scan, store_key_slice(key)) ? store_key_number(scan.key) : 0;
+    (void)!store_scan_close(&scan, MESH_OK);
     return number;
 }
 
@@ -115,12 +116,11 @@ static uint64_t trimmed_up_to(checker *c, mesh_slot slot, const char *user)
 {
     store_key key;
     mesh_buf value = { 0 };
-    ProtobufCMessage *row;
+    const Store__UserRow *row;
     uint64_t trimmed = 0;
     store_key_user(&key, slot, user);
-    if (store_kv_get(c->kv, store_key_slice(&key), &value) == MESH_OK &&
-        mesh_wire_unpack(&store__user_row__descriptor, mesh_buf_slice(&value), c->arena, &row) == MESH_OK) {
-        trimmed = ((const Store__UserRow *)row)->trimmed;
+    if (store_row_get(c->kv, &key, &store__user_row__descriptor, c->arena, &value, &row) == MESH_OK) {
+        trimmed = row->trimmed;
     }
     mesh_buf_fini(&value);
     return trimmed;
@@ -142,10 +142,9 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
 {
     mesh_buf key = { 0 };
     mesh_err err = MESH_OK;
-    store_kv_iter *it = store_kv_iter_new(c->kv, (mesh_slice){ (const uint8_t *)&table, 1 });
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice k = store_kv_iter_key(it);
-        ProtobufCMessage *row = NULL;
+    store_scan scan = store_scan_table(c->kv, table);
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        mesh_slice k = scan.key;
         if (k.size < STORE_KEY_SLOT) {
             snprintf(c->why, c->why_size, "a key of table %c is too short", table);
             err = MESH_CORRUPT;
@@ -164,22 +163,19 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
                           .second = second,
                           .number = k.size >= 8 ? store_key_number(k) : 0 };
         mesh_arena_reset(c->arena);
-        if (desc != NULL) {
-            err = mesh_wire_unpack(desc, store_kv_iter_value(it), c->arena, &row);
-        }
-        if (err == MESH_OK) {
+        const ProtobufCMessage *row = desc != NULL ? store_row_unpack(scan.value, desc, c->arena) : NULL;
+        if (desc == NULL || row != NULL) {
             err = fn(c, &parts, row);
         } else {
             snprintf(c->why, c->why_size, "a row of table %c cannot be read", table);
             err = MESH_CORRUPT;
         }
     }
-    mesh_err status = store_kv_iter_status(it);
+    mesh_err status = store_scan_close(&scan, MESH_OK);
     if (status != MESH_OK) {
         snprintf(c->why, c->why_size, "table %c cannot be read completely", table);
         err = status;
     }
-    store_kv_iter_destroy(&it);
     mesh_buf_fini(&key);
     return err;
 }
@@ -195,10 +191,7 @@ static mesh_err check_entry(checker *c, const row_key *at, const ProtobufCMessag
     store_key key;
     store_key_entry(&key, at->slot, chat, seq - 1);
     if (seq > gone + 1 && !has_key(c, &key)) {
-        store_kv_iter *it = store_kv_iter_new(c->kv, (mesh_slice){ key.data, key.size - 8 });
-        store_kv_iter_seek_back(it, store_key_slice(&key));
-        uint64_t before = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
-        store_kv_iter_destroy(&it);
+        uint64_t before = number_upto(c, &key);
         missing_range(c, "chat", chat, "seq", mesh_max(before, gone) + 1, seq - 1);
     }
     return MESH_OK;
@@ -221,11 +214,7 @@ static mesh_err check_inbox(checker *c, const row_key *at, const ProtobufCMessag
     store_key key;
     store_key_inbox(&key, at->slot, user, seq - 1);
     if (seq > 1 && !has_key(c, &key)) {
-        store_kv_iter *it = store_kv_iter_new(c->kv, (mesh_slice){ key.data, key.size - 8 });
-        store_kv_iter_seek_back(it, store_key_slice(&key));
-        uint64_t before = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
-        store_kv_iter_destroy(&it);
-        before = mesh_max(before, trimmed_up_to(c, at->slot, user));
+        uint64_t before = mesh_max(number_upto(c, &key), trimmed_up_to(c, at->slot, user));
         if (before + 1 < seq) {
             missing_range(c, "user", user, "inbox_seq", before + 1, seq - 1);
         }
@@ -334,7 +323,7 @@ static mesh_err check_log(checker *c)
     char *cluster = NULL;
     store_key key;
     mesh_buf value = { 0 };
-    ProtobufCMessage *row;
+    const Store__AppliedRow *row;
     uint64_t applied = 0;
     consensus_log_init(&log, STORE_LOG_TRAIL);
     mesh_err err = consensus_hard_get(c->kv, &hard, &cluster, c->why, c->why_size);
@@ -344,9 +333,9 @@ static mesh_err check_log(checker *c)
     }
     err = err == MESH_OK ? consensus_log_load(c->kv, 0, &log, &snapshot, c->why, c->why_size) : err;
     store_key_applied(&key);
-    if (err == MESH_OK && store_kv_get(c->kv, store_key_slice(&key), &value) == MESH_OK &&
-        mesh_wire_unpack(&store__applied_row__descriptor, mesh_buf_slice(&value), c->arena, &row) == MESH_OK) {
-        applied = ((const Store__AppliedRow *)row)->index;
+    if (err == MESH_OK &&
+        store_row_get(c->kv, &key, &store__applied_row__descriptor, c->arena, &value, &row) == MESH_OK) {
+        applied = row->index;
     }
     if (err == MESH_OK && applied > log.last) {
         snprintf(c->why, c->why_size, "the applied index is %" PRIu64 ", but the log ends at %" PRIu64, applied,
@@ -385,15 +374,14 @@ static mesh_err check_acks(checker *c, FILE *acks)
 
 static mesh_err count_rows(checker *c)
 {
-    store_kv_iter *it = store_kv_iter_new(c->kv, (mesh_slice){ NULL, 0 });
-    for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
+    store_scan scan = store_scan_prefix(c->kv, &(store_key){ 0 });
+    while (store_scan_next(&scan)) {
         c->totals->rows++;
     }
-    mesh_err err = store_kv_iter_status(it);
+    mesh_err err = store_scan_close(&scan, MESH_OK);
     if (err != MESH_OK) {
         snprintf(c->why, c->why_size, "the rows cannot be read completely");
     }
-    store_kv_iter_destroy(&it);
     return err;
 }
 
@@ -401,7 +389,7 @@ mesh_err store_salvage_check(store_kv *kv, FILE *acks, FILE *report, salvage_tot
 {
     *totals = (salvage_totals){ 0 };
     checker c = { .kv = kv, .report = report, .totals = totals, .why = why, .why_size = why_size };
-    c.seek = store_kv_iter_new(kv, (mesh_slice){ NULL, 0 });
+    c.seek = store_scan_prefix(kv, &(store_key){ 0 });
     c.arena = mesh_arena_new();
     c.reported = mesh_table_new(NULL);
     c.chats = mesh_table_new(NULL);
@@ -439,6 +427,6 @@ mesh_err store_salvage_check(store_kv *kv, FILE *acks, FILE *report, salvage_tot
     }
     mesh_table_destroy(&c.chats);
     mesh_arena_destroy(&c.arena);
-    store_kv_iter_destroy(&c.seek);
+    (void)!store_scan_close(&c.seek, MESH_OK);
     return err;
 }

@@ -11,40 +11,30 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
+#include "store/kv/scan.h"
 #include "store/recovery/salvage.h"
 
 static mesh_err read_ring(store_kv *kv, mesh_arena *arena, Mesh__Ring **ring_p)
 {
     mesh_buf value = { 0 };
-    ProtobufCMessage *row;
     store_key key;
     store_key_ring(&key);
-    mesh_err err = store_kv_get(kv, store_key_slice(&key), &value);
-    if (err == MESH_OK && mesh_wire_unpack(&mesh__ring__descriptor, mesh_buf_slice(&value), arena, &row) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
-    if (err == MESH_OK) {
-        *ring_p = (Mesh__Ring *)row;
-    }
+    mesh_err err = store_row_get(kv, &key, &mesh__ring__descriptor, arena, &value, ring_p);
     mesh_buf_fini(&value);
     return err;
 }
 
 static mesh_err highest_fence(store_kv *kv, uint64_t *epoch)
 {
-    store_key prefix;
     mesh_err err = MESH_OK;
-    store_key_fences(&prefix);
-    store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice value = store_kv_iter_value(it);
+    store_scan scan = store_scan_table(kv, 'f');
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        mesh_slice value = scan.value;
         err = value.size == 8 ? MESH_OK : MESH_CORRUPT;
         uint64_t fence = err == MESH_OK ? mesh_get_u64be(value.data) : 0;
         *epoch = mesh_max(*epoch, fence);
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, err);
 }
 
 static void put_ring(Mesh__Ring *ring, uint64_t epoch, bool whole, store_kv_batch *batch)

@@ -10,16 +10,14 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
+#include "store/kv/scan.h"
 #include "store/recovery/salvage.h"
 
-static mesh_err read_row(store_kv *kv, mesh_slice key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
-                         ProtobufCMessage **row_p)
+static mesh_err read_row(store_kv *kv, const store_key *key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
+                         void *row_p)
 {
     mesh_buf value = { 0 };
-    mesh_err err = store_kv_get(kv, key, &value);
-    if (err == MESH_OK && mesh_wire_unpack(desc, mesh_buf_slice(&value), arena, row_p) != MESH_OK) {
-        err = MESH_CORRUPT;
-    }
+    mesh_err err = store_row_get(kv, key, desc, arena, &value, row_p);
     mesh_buf_fini(&value);
     return err;
 }
@@ -33,11 +31,11 @@ static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
     store_key key;
     store_key_shard(&key);
     store__shard_row__init(row);
-    mesh_err err = read_row(kv, store_key_slice(&key), &store__shard_row__descriptor, arena, &stored);
+    mesh_err err = read_row(kv, &key, &store__shard_row__descriptor, arena, &stored);
     if (err == MESH_OK) {
         *row = *(const Store__ShardRow *)stored;
     } else if (err == MESH_NOT_FOUND) {
-        err = read_row(kv, (mesh_slice){ (const uint8_t *)"\0H", 2 }, &store__hard_row__descriptor, arena, &stored);
+        err = read_row(kv, &(store_key){ 2, "\0H" }, &store__hard_row__descriptor, arena, &stored);
         if (err == MESH_OK) {
             row->cluster = ((const Store__HardRow *)stored)->cluster;
         }
@@ -49,41 +47,30 @@ static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
  * that the shard's new era applies to all slots. */
 static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch *batch)
 {
-    store_key prefix;
     mesh_buf value = { 0 };
-    mesh_err err = MESH_OK;
-    store_key_slots(&prefix);
-    store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        ProtobufCMessage *message;
-        if (mesh_wire_unpack(&store__slot_row__descriptor, store_kv_iter_value(it), arena, &message) != MESH_OK) {
-            err = MESH_CORRUPT;
-        } else if (((Store__SlotRow *)message)->era != 0) {
-            ((Store__SlotRow *)message)->era = 0;
+    store_scan scan = store_scan_table(kv, 's');
+    while (store_scan_next(&scan)) {
+        Store__SlotRow *row = store_scan_unpack(&scan, &store__slot_row__descriptor, arena);
+        if (row != NULL && row->era != 0) {
+            row->era = 0;
             mesh_buf_clear(&value);
-            mesh_wire_pack(message, &value);
-            store_kv_batch_put(batch, store_kv_iter_key(it), mesh_buf_slice(&value));
+            mesh_wire_pack(row, &value);
+            store_kv_batch_put(batch, scan.key, mesh_buf_slice(&value));
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    store_kv_iter_destroy(&it);
     mesh_buf_fini(&value);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 /* Adds deletions of the stored unread totals (store/apply/user/totals.h) to batch. A restore or a salvage can change
  * the rows from which the totals were computed, so the store must compute them again. */
 static mesh_err forget_totals(store_kv *kv, store_kv_batch *batch)
 {
-    store_key prefix;
-    store_key_all_totals(&prefix);
-    store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
-    for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        store_kv_batch_delete(batch, store_kv_iter_key(it));
+    store_scan scan = store_scan_table(kv, 'T');
+    while (store_scan_next(&scan)) {
+        store_kv_batch_delete(batch, scan.key);
     }
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
-    return err;
+    return store_scan_close(&scan, MESH_OK);
 }
 
 mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, store_kv_batch *batch)
