@@ -12,12 +12,12 @@
  * the start is more than STORE_NOTICE_PASS_EVERY_MS away, which means that the clock was set back. */
 static mesh_ms wait_of(store_fsm *fsm, mesh_arena *arena, mesh_slice value, mesh_time now)
 {
-    ProtobufCMessage *row;
-    if (mesh_wire_unpack(&store__pass_row__descriptor, value, arena, &row) != MESH_OK) {
+    const Store__PassRow *row = store_row_unpack(value, &store__pass_row__descriptor, arena);
+    if (row == NULL) {
         fsm->error = MESH_CORRUPT;
         return STORE_NOTICE_PASS_EVERY_MS;
     }
-    uint64_t start = ((const Store__PassRow *)row)->start_ms, wall = (uint64_t)now.wall;
+    uint64_t start = row->start_ms, wall = (uint64_t)now.wall;
     return start > wall && start - wall <= STORE_NOTICE_PASS_EVERY_MS ? (mesh_ms)(start - wall) : 0;
 }
 
@@ -39,20 +39,19 @@ static uint32_t share_of(store_fsm *fsm, mesh_arena *arena, const char *chat, ui
     return visits_all ? left : (uint32_t)mesh_min(left, mesh_max(queue->added - queue->taken, 1));
 }
 
-/* Finds the channels that are due to notify their subscribers, starting at the iterator `it`. Adds one ChannelPass
- * request to `steps` for each, and returns the number added. Leaves `it` at the first row that was not examined. */
-static size_t collect(store_channel_passes *p, store_fsm *fsm, mesh_time now, mesh_arena *arena, store_kv_iter *it,
+/* Finds the channels in the scan that are due to notify their subscribers. Adds one ChannelPass request to `steps` for
+ * each, and returns the number added. */
+static size_t collect(store_channel_passes *p, store_fsm *fsm, mesh_time now, mesh_arena *arena, store_scan *scan,
                       Mesh__ChannelPass *steps)
 {
     uint32_t left = STORE_PASS_STEP_USERS;
     size_t n = 0;
-    for (size_t rows = 0; rows < STORE_PASS_STEP_ROWS && left > 0 && store_kv_iter_valid(it);
-         rows++, store_kv_iter_next(it)) {
-        char *chat = chat_of(fsm, arena, store_kv_iter_key(it));
+    while (store_scan_next(scan) && left > 0) {
+        char *chat = chat_of(fsm, arena, scan->key);
         if (chat == NULL) {
             continue;
         }
-        mesh_ms wait = wait_of(fsm, arena, store_kv_iter_value(it), now);
+        mesh_ms wait = wait_of(fsm, arena, scan->value, now);
         p->counted++;
         p->earliest = mesh_earlier(p->earliest, now.mono + wait);
         if (wait == 0) {
@@ -76,25 +75,16 @@ size_t store_channel_passes_turn(store_channel_passes *p, store_fsm *fsm, mesh_t
     if (outbox_items >= STORE_PASS_OUTBOX_MAX) {
         return 0;
     }
-    store_key prefix;
-    store_key_passes(&prefix);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
     if (p->next.size == 0) {
-        p->next = prefix;
         p->counted = 0;
         p->earliest = MESH_NEVER;
     }
-    store_kv_iter_seek(it, store_key_slice(&p->next));
-    p->logged = collect(p, fsm, now, arena, it, steps);
-    if (store_kv_iter_valid(it)) {
-        store_key_from(&p->next, store_kv_iter_key(it));
-    } else {
-        p->next.size = 0;
+    store_scan scan = store_scan_resume(fsm->kv, 'N', &p->next, STORE_PASS_STEP_ROWS);
+    p->logged = collect(p, fsm, now, arena, &scan, steps);
+    if (store_fsm_close_scan(fsm, &scan)) {
         p->due = mesh_later(p->due, p->earliest);
         mesh_stats_set(fsm->stats, STORE_M_PASSES_DUE, p->counted);
     }
-    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
     return p->logged;
 }
 

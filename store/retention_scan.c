@@ -30,8 +30,8 @@ struct store_retention_scan {
     mesh_ms look;     /* time of the next scan step */
     mesh_ms ticked;   /* when the last Tick message was built, or else when this leadership began */
     mesh_ms tick_due; /* wall time of the next Tick message, which advances the clock that is used for expiry */
-    store_key at;     /* the last key scanned */
-    bool again;       /* check the last key again, because one Expire may not delete all of its expired data */
+    store_key cursor; /* where the scan resumes */
+    bool again;       /* check the same row again, because one Expire may not delete all of its expired data */
     bool logging;     /* an Expire or Tick message is in the Raft log but is not applied yet */
     /* Sequence number of the oldest entry of the current chat or inbox when the last Expire message was added to the
      * Raft log. If that entry is still the oldest, the Expire deleted nothing. */
@@ -42,8 +42,7 @@ struct store_retention_scan {
 static void begin_table(store_retention_scan *e, size_t table)
 {
     e->table = table;
-    e->at.size = 1;
-    e->at.data[0] = (uint8_t)tables[table];
+    e->cursor.size = 0;
     e->again = false;
     e->tries = 0;
 }
@@ -81,13 +80,10 @@ typedef struct found {
     bool read;      /* the check had to load a chat or inbox entry */
 } found;
 
-static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor *desc, mesh_slice value)
+static void *unpack(const found *f, const ProtobufCMessageDescriptor *desc, mesh_slice value)
 {
-    ProtobufCMessage *row;
-    if (mesh_wire_unpack(desc, value, f->arena, &row) != MESH_OK) {
-        f->e->fsm->error = MESH_CORRUPT;
-        return NULL;
-    }
+    void *row = store_row_unpack(value, desc, f->arena);
+    f->e->fsm->error = row != NULL ? f->e->fsm->error : MESH_CORRUPT;
     return row;
 }
 
@@ -97,28 +93,25 @@ static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor
 static bool is_expired(found *f, const store_key *from, uint64_t before)
 {
     bool old = false;
-    store_kv_iter *it = store_kv_iter_new(f->e->fsm->kv, (mesh_slice){ from->data, from->size - sizeof(uint64_t) });
-    store_kv_iter_seek(it, store_key_slice(from));
+    store_scan scan = store_scan_numbered(f->e->fsm->kv, from);
     f->read = true;
-    if (store_kv_iter_valid(it)) {
-        const Mesh__Entry *entry = (const Mesh__Entry *)unpack(f, &mesh__entry__descriptor, store_kv_iter_value(it));
-        f->first = store_key_number(store_kv_iter_key(it));
+    if (store_scan_next(&scan)) {
+        const Mesh__Entry *entry = unpack(f, &mesh__entry__descriptor, scan.value);
+        f->first = store_key_number(scan.key);
         old = entry != NULL && store_retention_rules_stored_ms(entry) < before;
         bool has_content = old && store_retention_rules_has_content(entry);
         if (old && !has_content) {
-            store_kv_iter_next(it);
-            old = store_kv_iter_valid(it);
+            old = store_scan_next(&scan);
         }
     }
-    f->e->fsm->error = store_kv_iter_status(it) == MESH_OK ? f->e->fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    store_fsm_close_scan(f->e->fsm, &scan);
     return old;
 }
 
 static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
 {
     store_key key;
-    const Store__ChatRow *row = (const Store__ChatRow *)unpack(f, &store__chat_row__descriptor, value);
+    const Store__ChatRow *row = unpack(f, &store__chat_row__descriptor, value);
     if (row == NULL) {
         return false;
     }
@@ -145,7 +138,7 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
 static bool inbox_has_expired(found *f, mesh_slot slot, mesh_slice value)
 {
     store_key key;
-    const Store__UserRow *row = (const Store__UserRow *)unpack(f, &store__user_row__descriptor, value);
+    const Store__UserRow *row = unpack(f, &store__user_row__descriptor, value);
     if (row == NULL) {
         return false;
     }
@@ -160,7 +153,7 @@ static bool inbox_has_expired(found *f, mesh_slot slot, mesh_slice value)
 
 static bool copy_is_expired(found *f, mesh_slice value)
 {
-    const Mesh__Entry *entry = (const Mesh__Entry *)unpack(f, &mesh__entry__descriptor, value);
+    const Mesh__Entry *entry = unpack(f, &mesh__entry__descriptor, value);
     f->read = true;
     return entry != NULL && store_retention_rules_copy_expired(entry, f->now_ms, f->e->keep_days);
 }
@@ -183,17 +176,6 @@ static bool check_row(found *f, char table, mesh_slice key, mesh_slice value)
 
 /* ---- the scan ---- */
 
-/* Positions the iterator on the next row to check. */
-static void seek(const store_retention_scan *e, store_kv_iter *it)
-{
-    store_kv_iter_seek(it, store_key_slice(&e->at));
-    mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ 0 };
-    /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): at is never empty, so key is not either */
-    if (!e->again && key.size == e->at.size && memcmp(key.data, e->at.data, key.size) == 0) {
-        store_kv_iter_next(it);
-    }
-}
-
 /* Returns true if an Expire message for the data in f should be added to the Raft log. Returns false if the last TRIES
  * such messages had no effect. */
 static bool should_log(store_retention_scan *e, const found *f)
@@ -205,28 +187,21 @@ static bool should_log(store_retention_scan *e, const found *f)
 
 /* Runs one step of the scan. Returns true if it found expired data, and describes the data in f. Otherwise sets *end
  * if it reached the end of the table, as opposed to the row limit for one step. */
-static bool scan(store_retention_scan *e, found *f, bool *end)
+static bool scan_step(store_retention_scan *e, found *f, bool *end)
 {
-    size_t looks = 0, rows = 0;
+    size_t looks = 0;
     bool due = false;
     const char table = tables[e->table];
-    store_kv_iter *it = store_kv_iter_new(e->fsm->kv, (mesh_slice){ (const uint8_t *)&table, 1 });
-    seek(e, it);
-    for (; store_kv_iter_valid(it) && !due && looks < STORE_RETENTION_SCAN_LOOKS && rows < STORE_RETENTION_SCAN_ROWS;
-         rows++) {
-        mesh_slice key = store_kv_iter_key(it);
+    store_scan scan = store_scan_resume(e->fsm->kv, table, &e->cursor, STORE_RETENTION_SCAN_ROWS);
+    /* Stop on a row that is due, so that the next step starts with it. */
+    while (!due && store_scan_next(&scan) && looks < STORE_RETENTION_SCAN_LOOKS) {
         mesh_arena_reset(f->arena);
-        due = check_row(f, table, key, store_kv_iter_value(it)) && should_log(e, f);
+        due = check_row(f, table, scan.key, scan.value) && should_log(e, f);
         looks += f->read ? 1 : 0;
         e->again = due;
-        e->at.size = key.size;
-        memcpy(e->at.data, key.data, key.size);
-        store_kv_iter_next(it);
     }
     e->again = due;
-    *end = !due && !store_kv_iter_valid(it);
-    e->fsm->error = store_kv_iter_status(it) == MESH_OK ? e->fsm->error : MESH_CORRUPT;
-    store_kv_iter_destroy(&it);
+    *end = store_fsm_close_scan(e->fsm, &scan);
     return due;
 }
 
@@ -289,7 +264,7 @@ mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_a
     if (tables[e->table] == '\0') {
         begin_table(e, 0);
     }
-    if (scan(e, &f, &end)) {
+    if (scan_step(e, &f, &end)) {
         build_expire(e, &f, msg);
         e->logging = true;
     } else if (end) {

@@ -43,7 +43,6 @@ void store_pusher_destroy(store_pusher **p_p)
         free(user);
     }
     mesh_table_destroy(&p->users);
-    mesh_buf_fini(&p->after);
     free(p->heap.users);
     free(p->nodes);
     free(p);

@@ -9,7 +9,7 @@
 
 void store_pusher_scan(store_pusher *p)
 {
-    if (p->scanning && p->after.size > 0) {
+    if (p->scanning && p->cursor.size > 0) {
         /* A scan is in progress, so start the new scan only when this one has finished. If every call restarted the
          * scan, it might never finish. */
         p->rescan = true;
@@ -18,7 +18,7 @@ void store_pusher_scan(store_pusher *p)
     p->scanning = true;
     p->rescan = false;
     p->scan_at = MESH_NEVER;
-    mesh_buf_clear(&p->after);
+    p->cursor.size = 0;
 }
 
 /* Returns the user ID in a registration key. It points into the key, where the ID is NUL-terminated. */
@@ -39,32 +39,16 @@ static mesh_err look(store_pusher *p, const char *user, mesh_time now)
 
 static void scan_step(store_pusher *p, mesh_time now)
 {
-    store_key all;
-    store_key_targets(&all);
-    store_kv_iter *it = store_kv_iter_new(p->fsm->kv, store_key_slice(&all));
+    store_scan scan = store_scan_resume(p->fsm->kv, 'y', &p->cursor, STORE_PUSH_SCAN_ROWS);
     mesh_err err = MESH_OK;
     char last[MESH_QID_MAX + 1] = "";
-    size_t n = 0;
-    if (p->after.size > 0) {
-        /* Resume at the last scanned key. That row is checked again if it still exists. */
-        store_kv_iter_seek(it, mesh_buf_slice(&p->after));
-    } else {
-        store_kv_iter_first(it);
-    }
-    for (; err == MESH_OK && store_kv_iter_valid(it) && n < STORE_PUSH_SCAN_ROWS; store_kv_iter_next(it), n++) {
-        mesh_slice key = store_kv_iter_key(it);
-        mesh_buf_clear(&p->after);
-        mesh_buf_put(&p->after, key.data, key.size);
-        if (strcmp(user_of(key), last) != 0) {
-            (void)strncpy(last, user_of(key), MESH_QID_MAX);
+    while (store_scan_next(&scan) && err == MESH_OK) {
+        if (strcmp(user_of(scan.key), last) != 0) {
+            (void)strncpy(last, user_of(scan.key), MESH_QID_MAX);
             err = look(p, last, now);
         }
     }
-    if (err == MESH_OK && !store_kv_iter_valid(it)) {
-        err = store_kv_iter_status(it);
-        p->scanning = false;
-    }
-    store_kv_iter_destroy(&it);
+    p->scanning = !store_fsm_close_scan(p->fsm, &scan);
     p->fsm->error = err == MESH_OK ? p->fsm->error : MESH_CORRUPT;
 }
 

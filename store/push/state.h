@@ -70,7 +70,7 @@ struct store_pusher {
     /* To save memory, a user whose notification is deferred for a long time may be dropped from `users`. This is the
      * time of the scan that finds such users again. */
     mesh_ms scan_at;
-    mesh_buf after; /* the last key scanned */
+    store_key cursor; /* where the scan resumes */
 };
 
 /* heap.c */

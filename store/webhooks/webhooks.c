@@ -106,7 +106,6 @@ static void queue_close(hook_queue *q)
         free(chat);
     }
     mesh_table_destroy(&q->chats);
-    mesh_buf_fini(&q->after);
     q->name[0] = '\0';
 }
 
@@ -127,7 +126,7 @@ static void sync_queues(store_webhooks *h)
         if (h->queues[i].name[0] != '\0' && store_webhook_queue_find(h->fsm, h->queues[i].name) == NULL) {
             queue_close(&h->queues[i]);
             h->cleaning = true;
-            mesh_buf_clear(&h->clean_after);
+            h->clean_cursor.size = 0;
         }
     }
     for (size_t i = 0; i < h->fsm->n_hooks; i++) {
@@ -160,9 +159,7 @@ void store_webhooks_destroy(store_webhooks **h_p)
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         queue_close(&h->queues[i]);
     }
-    mesh_buf_fini(&h->clean_after);
     mesh_buf_fini(&h->cleanup_msg);
-    mesh_buf_fini(&h->missed_after);
     for (size_t i = 0; i < STORE_WEBHOOKS_TURN; i++) {
         mesh_buf_fini(&h->undelivered[i]);
     }

@@ -43,7 +43,7 @@ typedef struct hook_queue {                     /* the state of one webhook */
     /* State of the scan for pending events (webhooks_scan.c). scanning: a scan is running. rescan: a new scan is
      * due. */
     bool scanning, rescan;
-    mesh_buf after; /* the last key scanned */
+    store_key cursor; /* where the scan resumes */
 } hook_queue;
 
 struct store_webhooks {
@@ -58,11 +58,11 @@ struct store_webhooks {
     bool cleaning, cleaned;
     char dropped[MESH_HOOKS_MAX][MESH_NODE_NAME_MAX + 1]; /* the webhooks that this cleanup has warned about */
     size_t n_dropped;
-    mesh_buf clean_after;
+    store_key clean_cursor;
     mesh_buf cleanup_msg; /* a packed Msg for the Raft log that deletes a removed webhook's events */
     /* the scan for undelivered messages (webhooks_undelivered.c) */
-    mesh_ms missed_at;     /* time of the next scan */
-    mesh_buf missed_after; /* scan position */
+    mesh_ms missed_at; /* time of the next scan */
+    store_key missed_cursor;
     /* serialized Msgs for the Raft log, one per chat whose messages must be checked for delivery */
     mesh_buf undelivered[STORE_WEBHOOKS_TURN];
     size_t n_undelivered;
@@ -81,11 +81,6 @@ mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now);
 const char *store_webhooks_chat_of(mesh_slice key, const char **hook_p);
 /* Returns the kind of event in a queue row's key, or 0 for the row that holds the webhook's cursor in the chat. */
 unsigned store_webhooks_kind_of(mesh_slice key);
-/* Returns an iterator over the webhook queue rows, starting at `after`, or at the first row if `after` is empty. */
-store_kv_iter *store_webhooks_rows_after(const store_webhooks *h, const mesh_buf *after);
-/* Destroys the iterator. Returns true if it had reached the end. */
-bool store_webhooks_close_rows(store_webhooks *h, store_kv_iter **it_p);
-void store_webhooks_save_position(mesh_buf *after, mesh_slice key);
 
 /* Continues the scan for undelivered messages (webhooks_undelivered.c). Returns the next deadline. */
 mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now);

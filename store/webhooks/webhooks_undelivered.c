@@ -7,22 +7,18 @@
 #include "mesh/num.h"
 #include "store/webhooks/webhooks_state.h"
 
-/* Returns the chat ID if the iterator's row schedules a check for undelivered messages (STORE_WEBHOOK_QUEUE_DUE) for
+/* Returns the chat ID if the scan's row schedules a check for undelivered messages (STORE_WEBHOOK_QUEUE_DUE) for
  * this webhook, and that check is due. Otherwise returns NULL. The result points into the key. */
-static const char *due_chat(const store_webhooks *h, const store_webhook *hook, store_kv_iter *it, mesh_time now)
+static const char *due_chat(const store_webhooks *h, const store_webhook *hook, store_scan *scan, mesh_time now)
 {
     const char *name;
-    ProtobufCMessage *row;
-    mesh_slice key = store_kv_iter_key(it);
+    mesh_slice key = scan->key;
     const char *chat = store_webhooks_chat_of(key, &name);
     if (store_webhooks_kind_of(key) != STORE_WEBHOOK_QUEUE_DUE || strcmp(name, hook->name) != 0) {
         return NULL;
     }
-    if (mesh_wire_unpack(&mesh__hook_news__descriptor, store_kv_iter_value(it), h->fsm->arena, &row) != MESH_OK) {
-        h->fsm->error = MESH_CORRUPT;
-        return NULL;
-    }
-    return store_webhook_queue_is_due(hook, ((const Mesh__HookNews *)row)->ts_ms, (uint64_t)now.wall) ? chat : NULL;
+    const Mesh__HookNews *row = store_scan_unpack(scan, &mesh__hook_news__descriptor, h->fsm->arena);
+    return row != NULL && store_webhook_queue_is_due(hook, row->ts_ms, (uint64_t)now.wall) ? chat : NULL;
 }
 
 static void log_missed(store_webhooks *h, const char *chat)
@@ -42,22 +38,16 @@ mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
     if (hook == NULL || now.mono < h->missed_at) {
         return hook == NULL ? MESH_NEVER : h->missed_at;
     }
-    store_kv_iter *it = store_webhooks_rows_after(h, &h->missed_after);
-    for (size_t n = 0;
-         n < STORE_WEBHOOKS_SCAN_ROWS && h->n_undelivered < STORE_WEBHOOKS_TURN && store_kv_iter_valid(it); n++) {
-        const char *chat = due_chat(h, hook, it, now);
+    store_scan scan = store_scan_resume(h->fsm->kv, 'H', &h->missed_cursor, STORE_WEBHOOKS_SCAN_ROWS);
+    while (store_scan_next(&scan) && h->n_undelivered < STORE_WEBHOOKS_TURN) {
+        const char *chat = due_chat(h, hook, &scan, now);
         if (chat != NULL) {
             log_missed(h, chat);
         }
-        store_webhooks_save_position(&h->missed_after, store_kv_iter_key(it));
-        /* Append a zero byte, so that the scan resumes just after this row. */
-        mesh_buf_put(&h->missed_after, "", 1);
-        store_kv_iter_next(it);
     }
-    if (!store_webhooks_close_rows(h, &it)) {
+    if (!store_fsm_close_scan(h->fsm, &scan)) {
         return now.mono + 1; /* Continue after 1 ms, so that the event loop can handle messages in between. */
     }
-    mesh_buf_clear(&h->missed_after);
     h->missed_at = now.mono + mesh_later(1000 * (mesh_ms)hook->undelivered_s / STORE_WEBHOOKS_UNDELIVERED_SCANS, 1000);
     return h->missed_at;
 }
