@@ -79,7 +79,7 @@ size_t store_channel_passes_turn(store_channel_passes *p, store_fsm *fsm, mesh_t
         p->counted = 0;
         p->earliest = MESH_NEVER;
     }
-    store_scan scan = store_scan_resume(fsm->kv, 'N', &p->next, STORE_PASS_STEP_ROWS);
+    store_scan scan = store_scan_resume(fsm->kv, STORE_TABLE_PASS, &p->next, STORE_PASS_STEP_ROWS);
     p->logged = collect(p, fsm, now, arena, &scan, steps);
     if (store_fsm_close_scan(fsm, &scan)) {
         p->due = mesh_later(p->due, p->earliest);

@@ -19,7 +19,8 @@
  * chat. */
 #define TRIES 3
 
-static const char tables[] = "chx"; /* key prefixes of chats, users and copied entries, in Mesh__ExpireWhat order */
+/* The tables to scan, in Mesh__ExpireWhat order. */
+static const char tables[] = { STORE_TABLE_CHAT, STORE_TABLE_USER, STORE_TABLE_LEGACY_COPY, '\0' };
 
 struct store_retention_scan {
     store_fsm *fsm;
@@ -162,16 +163,18 @@ static bool copy_is_expired(found *f, mesh_slice value)
 static bool check_row(found *f, char table, mesh_slice key, mesh_slice value)
 {
     mesh_slot slot = (mesh_slot)(key.data[1] << 8 | key.data[2]);
-    size_t size = table == 'x' ? key.size - STORE_KEY_SLOT - 1 - sizeof(uint64_t) : key.size - STORE_KEY_SLOT;
+    size_t size =
+        table == STORE_TABLE_LEGACY_COPY ? key.size - STORE_KEY_SLOT - 1 - sizeof(uint64_t) : key.size - STORE_KEY_SLOT;
     size = mesh_min(size, MESH_QID_MAX);
     memcpy(f->id, key.data + STORE_KEY_SLOT, size);
     f->id[size] = '\0';
     f->read = false;
     f->first = store_key_number(key);
-    if (table == 'x') {
+    if (table == STORE_TABLE_LEGACY_COPY) {
         return copy_is_expired(f, value);
     }
-    return store_fsm_owns(f->e->fsm, slot) && (table == 'c' ? chat_has_expired : inbox_has_expired)(f, slot, value);
+    return store_fsm_owns(f->e->fsm, slot) &&
+           (table == STORE_TABLE_CHAT ? chat_has_expired : inbox_has_expired)(f, slot, value);
 }
 
 /* ---- the scan ---- */

@@ -110,7 +110,7 @@ void store_slot_move_applied(store_slot_move *slot_move)
 static mesh_slot find_pending_deliveries(store_slot_move *slot_move)
 {
     mesh_slot found = MESH_SLOTS;
-    store_scan scan = store_scan_table(slot_move->fsm->kv, 'w');
+    store_scan scan = store_scan_table(slot_move->fsm->kv, STORE_TABLE_MOVED_DELIVERY);
     while (found == MESH_SLOTS && store_scan_next(&scan)) {
         mesh_slice key = scan.key;
         unsigned slot = key.size > STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
@@ -118,7 +118,7 @@ static mesh_slot find_pending_deliveries(store_slot_move *slot_move)
             found = (mesh_slot)slot;
         } else if (slot + 1 < MESH_SLOTS) { /* This slot is still leaving or arriving, so seek past its rows. */
             store_key next;
-            store_key_slot_rows(&next, 'w', (mesh_slot)(slot + 1));
+            store_key_slot_rows(&next, STORE_TABLE_MOVED_DELIVERY, (mesh_slot)(slot + 1));
             store_scan_from(&scan, store_key_slice(&next));
         } else {
             break;

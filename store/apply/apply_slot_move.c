@@ -118,15 +118,16 @@ static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice v
 static void put_row(store_fsm *fsm, const store_slot *s, const store_key *key, mesh_slice value)
 {
     bool references = fsm->level >= STORE_GROUP_LEVEL_REFERENCES;
-    const char *chat = references && !s->stale_copies && key->data[0] == 'm' ? store_key_numbered_id(key) : NULL;
+    const char *chat =
+        references && !s->stale_copies && key->data[0] == STORE_TABLE_ENTRY ? store_key_numbered_id(key) : NULL;
     mesh_arena_reset(fsm->row_arena);
-    bool inbox = references && key->data[0] == 'i';
+    bool inbox = references && key->data[0] == STORE_TABLE_INBOX;
     const Mesh__Entry *entry = inbox ? store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena) : NULL;
     if (entry != NULL) {
         store_inbox_row_put(fsm, key, entry);
         return;
     }
-    if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && key->data[0] == 'c') {
+    if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && key->data[0] == STORE_TABLE_CHAT) {
         hide_deleted_chat(fsm, key, value);
     }
     store_rows_put(fsm->rows, key, value, chat != NULL ? STORE_ROW_ENTRY : STORE_ROW_ONLY);
@@ -177,7 +178,7 @@ static void apply_changes(store_fsm *fsm, const store_slot *s, mesh_slice change
             continue;
         }
         store_key_from(&key, bytes);
-        if (key.data[0] == 'i') {
+        if (key.data[0] == STORE_TABLE_INBOX) {
             store_inbox_row_release(fsm, &key);
         }
         if (change == STORE_SLOT_CHANGE_PUT) {
@@ -323,7 +324,7 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     if (fsm->adopted_outbox_row || !store_fsm_owns(fsm, slot)) {
         return;
     }
-    store_key_slot_rows(&key, 'w', slot);
+    store_key_slot_rows(&key, STORE_TABLE_MOVED_DELIVERY, slot);
     store_scan scan = store_scan_prefix(fsm->kv, &key);
     mesh_err err = MESH_OK;
     if (store_scan_next(&scan)) {

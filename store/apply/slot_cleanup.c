@@ -67,15 +67,16 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
     while (store_scan_next(&scan) && may_delete_more(g)) {
         mesh_slice value = scan.value;
         store_key_from(&key, scan.key);
-        if (table == 'm' && fsm->slots[slot].state == STORE_SLOT_LEAVING && keep_entry(fsm, &key, value)) {
+        if (table == STORE_TABLE_ENTRY && fsm->slots[slot].state == STORE_SLOT_LEAVING &&
+            keep_entry(fsm, &key, value)) {
             g->copied += value.size;
-        } else if (table == 'i') {
+        } else if (table == STORE_TABLE_INBOX) {
             store_inbox_row_release(fsm, &key);
         }
         /* Deleting an inbox row decrements the reference count of this shard's copy of the chat entry, which must
          * happen only once. One Raft log entry can contain two cleanup steps. store_rows_remove hides the row
          * immediately, so the second step cannot decrement the count again. */
-        bool counted = table == 'i' && fsm->has_copies;
+        bool counted = table == STORE_TABLE_INBOX && fsm->has_copies;
         (counted ? store_rows_remove : store_rows_delete)(fsm->rows, &key);
         g->rows++;
         g->last = key;
@@ -87,7 +88,8 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
 static bool delete_batch(store_fsm *fsm, mesh_slot slot, gone *g)
 {
     const mesh_buf *after = &fsm->slots[slot].after;
-    for (const char *table = STORE_SLOT_TABLES STORE_SLOT_JOURNAL; *table != '\0' && may_delete_more(g); table++) {
+    const store_tables tables = store_tables_list(STORE_TABLES_SLOT_DELETED);
+    for (const char *table = tables.letters; *table != '\0' && may_delete_more(g); table++) {
         bool finished = after->size > 0 && (uint8_t)*table < after->data[0];
         if (!finished && delete_some(fsm, slot, *table, g) != MESH_OK) {
             fsm->error = MESH_CORRUPT;
@@ -154,7 +156,7 @@ void store_slot_cleanup_copies(store_fsm *fsm, mesh_slot slot)
 {
     store_slot *s = &fsm->slots[slot];
     store_key key;
-    store_key_slot_rows(&key, 'X', slot);
+    store_key_slot_rows(&key, STORE_TABLE_COPY, slot);
     store_scan scan = store_scan_prefix(fsm->kv, &key);
     seek_after(&scan, &key, &s->after);
     for (size_t n = 0; store_scan_next(&scan) && n < STORE_SLOT_GONE_ROWS; n++) {

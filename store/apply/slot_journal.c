@@ -32,7 +32,7 @@ static mesh_slice tagged(mesh_arena *arena, store_slot_change change, mesh_slice
 /* Returns the log index in a journal key, or 0 for any other key. */
 static uint64_t key_index(mesh_slice key)
 {
-    if (key.size != JOURNAL_KEY_SIZE || key.data[0] != (uint8_t)STORE_SLOT_JOURNAL[0]) {
+    if (key.size != JOURNAL_KEY_SIZE || key.data[0] != STORE_TABLE_JOURNAL) {
         return 0;
     }
     return store_key_number((mesh_slice){ key.data, key.size - sizeof(uint64_t) });
@@ -218,7 +218,7 @@ mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot sl
     store_omap *seen = store_omap_new(fsm->applied);
     store_key prefix;
     mesh_err err = MESH_OK;
-    store_key_slot_rows(&prefix, STORE_SLOT_JOURNAL[0], slot);
+    store_key_slot_rows(&prefix, STORE_TABLE_JOURNAL, slot);
     store_scan scan = store_scan_prefix(fsm->kv, &prefix);
     seek_after(&scan, slot, after);
     for (; store_scan_next(&scan) && part->rows < PART_RECORDS; part->rows++) {

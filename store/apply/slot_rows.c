@@ -47,7 +47,7 @@ static mesh_err load_row(store_fsm *fsm, mesh_slot slot, mesh_slice value)
 mesh_err store_slot_load(store_fsm *fsm)
 {
     mesh_err err = MESH_OK;
-    store_scan scan = store_scan_table(fsm->kv, 's');
+    store_scan scan = store_scan_table(fsm->kv, STORE_TABLE_SLOT);
     while (store_scan_next(&scan) && err == MESH_OK) {
         mesh_slice key = scan.key;
         unsigned slot = key.size == STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
@@ -102,7 +102,7 @@ mesh_slot store_slot_leaving(const store_fsm *fsm)
 
 bool store_slot_has(mesh_slot slot, mesh_slice key)
 {
-    return key.size > STORE_KEY_SLOT && key.data[0] != 0 && strchr(STORE_SLOT_TABLES, key.data[0]) != NULL &&
+    return key.size > STORE_KEY_SLOT && store_tables_contain(STORE_TABLES_MOVED, key.data[0]) &&
            key.data[1] == slot >> 8 && key.data[2] == (slot & 0xff);
 }
 
@@ -159,7 +159,7 @@ static void collect(collector *c, const char *chat, uint64_t seq)
 static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
 {
     store_key prefix;
-    store_key_slot_rows(&prefix, 'w', slot);
+    store_key_slot_rows(&prefix, STORE_TABLE_MOVED_DELIVERY, slot);
     mesh_err err = store_scan_last_number(fsm->kv, &prefix, number_p);
     (*number_p)++;
     return err;
@@ -175,7 +175,7 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
     c->fsm = fsm;
     c->slot = slot;
     mesh_err err = first_number(fsm, slot, &c->number);
-    store_scan scan = store_scan_table(fsm->kv, 'o');
+    store_scan scan = store_scan_table(fsm->kv, STORE_TABLE_OUTBOX);
     while (store_scan_next(&scan) && err == MESH_OK) {
         const Store__OutboxRow *row = store_scan_unpack(&scan, &store__outbox_row__descriptor, fsm->arena);
         for (size_t i = 0; row != NULL && i < row->n_items; i++) {
@@ -267,7 +267,7 @@ static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, me
 
 mesh_err store_slot_export_row(store_fsm *fsm, mesh_arena *arena, mesh_slice key, mesh_slice *value, mesh_buf *whole)
 {
-    if (key.data[0] != 'i' && (key.data[0] != 'm' || value->size <= STORE_SLOT_PART)) {
+    if (key.data[0] != STORE_TABLE_INBOX && (key.data[0] != STORE_TABLE_ENTRY || value->size <= STORE_SLOT_PART)) {
         return MESH_OK;
     }
     const char *id = (const char *)key.data + STORE_KEY_SLOT; /* NUL-terminated within the key */
@@ -319,7 +319,8 @@ mesh_err store_slot_part(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh
     part p = { .fsm = fsm, .arena = arena, .rows = rows };
     mesh_err err = MESH_OK;
     mesh_buf_clear(rows);
-    for (const char *table = STORE_SLOT_TABLES; *table != '\0' && err == MESH_OK && !p.full; table++) {
+    const store_tables tables = store_tables_list(STORE_TABLES_MOVED);
+    for (const char *table = tables.letters; *table != '\0' && err == MESH_OK && !p.full; table++) {
         if (after.size == 0 || after.data[0] <= (uint8_t)*table) {
             err = put_table(&p, slot, *table, after);
         }

@@ -78,150 +78,145 @@ void store_key_applied(store_key *key)
 
 void store_key_shard(store_key *key)
 {
-    start(key, 'e');
+    start(key, STORE_TABLE_SHARD);
 }
 
 void store_key_ring(store_key *key)
 {
-    start(key, 'g');
+    start(key, STORE_TABLE_RING);
 }
 
 void store_key_fence(store_key *key, mesh_slot slot)
 {
-    start(key, 'f');
+    start(key, STORE_TABLE_FENCE);
     put_slot(key, slot);
 }
 
 void store_key_fences(store_key *key)
 {
-    start(key, 'f');
+    start(key, STORE_TABLE_FENCE);
 }
 
 void store_key_chat(store_key *key, mesh_slot slot, const char *chat)
 {
-    one(key, 'c', slot, chat);
+    one(key, STORE_TABLE_CHAT, slot, chat);
 }
 
 void store_key_entry(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
-    numbered(key, 'm', slot, chat, seq);
+    numbered(key, STORE_TABLE_ENTRY, slot, chat, seq);
 }
 
 void store_key_entries(store_key *key, mesh_slot slot, const char *chat)
 {
-    prefix(key, 'm', slot, chat);
+    prefix(key, STORE_TABLE_ENTRY, slot, chat);
 }
 
 void store_key_dedupe(store_key *key, mesh_slot slot, const char *chat, const char *sender, const char *client_msg_id)
 {
-    prefix(key, 'd', slot, chat);
+    prefix(key, STORE_TABLE_DEDUPE, slot, chat);
     put_id_end(key, sender);
     put_id(key, client_msg_id);
 }
 
 void store_key_member(store_key *key, mesh_slot slot, const char *chat, const char *user)
 {
-    pair(key, 'p', slot, chat, user);
+    pair(key, STORE_TABLE_MEMBER, slot, chat, user);
 }
 
 void store_key_members(store_key *key, mesh_slot slot, const char *chat)
 {
-    prefix(key, 'p', slot, chat);
+    prefix(key, STORE_TABLE_MEMBER, slot, chat);
 }
 
 void store_key_subscriber(store_key *key, mesh_slot slot, const char *chat, const char *user)
 {
-    pair(key, 'S', slot, chat, user);
+    pair(key, STORE_TABLE_SUBSCRIBER, slot, chat, user);
 }
 
 void store_key_subscribers(store_key *key, mesh_slot slot, const char *chat)
 {
-    prefix(key, 'S', slot, chat);
+    prefix(key, STORE_TABLE_SUBSCRIBER, slot, chat);
 }
 
 void store_key_removal(store_key *key, mesh_slot slot, const char *chat, uint64_t number)
 {
-    numbered(key, 'R', slot, chat, number);
+    numbered(key, STORE_TABLE_REMOVAL, slot, chat, number);
 }
 
 void store_key_inbox(store_key *key, mesh_slot slot, const char *user, uint64_t inbox_seq)
 {
-    numbered(key, 'i', slot, user, inbox_seq);
+    numbered(key, STORE_TABLE_INBOX, slot, user, inbox_seq);
 }
 
 void store_key_inboxes(store_key *key, mesh_slot slot, const char *user)
 {
-    prefix(key, 'i', slot, user);
+    prefix(key, STORE_TABLE_INBOX, slot, user);
 }
 
 void store_key_user_chat(store_key *key, mesh_slot slot, const char *user, const char *chat)
 {
-    pair(key, 'u', slot, user, chat);
+    pair(key, STORE_TABLE_USER_CHAT, slot, user, chat);
 }
 
 void store_key_user_chats(store_key *key, mesh_slot slot, const char *user)
 {
-    prefix(key, 'u', slot, user);
+    prefix(key, STORE_TABLE_USER_CHAT, slot, user);
 }
 
 void store_key_totals(store_key *key, mesh_slot slot, const char *user)
 {
-    one(key, 'T', slot, user);
+    one(key, STORE_TABLE_TOTALS, slot, user);
 }
 
 void store_key_totals_unsure(store_key *key, mesh_slot slot, const char *user, const char *chat)
 {
-    pair(key, 'T', slot, user, chat);
-}
-
-void store_key_all_totals(store_key *key)
-{
-    start(key, 'T');
+    pair(key, STORE_TABLE_TOTALS, slot, user, chat);
 }
 
 void store_key_device(store_key *key, mesh_slot slot, const char *user, const char *device)
 {
-    pair(key, 'v', slot, user, device);
+    pair(key, STORE_TABLE_DEVICE, slot, user, device);
 }
 
 void store_key_devices(store_key *key, mesh_slot slot, const char *user)
 {
-    prefix(key, 'v', slot, user);
+    prefix(key, STORE_TABLE_DEVICE, slot, user);
 }
 
 void store_key_user(store_key *key, mesh_slot slot, const char *user)
 {
-    one(key, 'h', slot, user);
+    one(key, STORE_TABLE_USER, slot, user);
 }
 
 void store_key_state(store_key *key, mesh_slot slot, const char *user, const char *name)
 {
-    pair(key, 'k', slot, user, name);
+    pair(key, STORE_TABLE_STATE, slot, user, name);
 }
 
 void store_key_change(store_key *key, mesh_slot slot, const char *user, uint64_t state_seq)
 {
-    numbered(key, 'l', slot, user, state_seq);
+    numbered(key, STORE_TABLE_CHANGE, slot, user, state_seq);
 }
 
 void store_key_changes(store_key *key, mesh_slot slot, const char *user)
 {
-    prefix(key, 'l', slot, user);
+    prefix(key, STORE_TABLE_CHANGE, slot, user);
 }
 
 void store_key_blocker(store_key *key, mesh_slot slot, const char *user, const char *person)
 {
-    pair(key, 'b', slot, user, person);
+    pair(key, STORE_TABLE_BLOCKER, slot, user, person);
 }
 
 void store_key_slot(store_key *key, mesh_slot slot)
 {
-    store_key_slot_rows(key, 's', slot);
+    store_key_slot_rows(key, STORE_TABLE_SLOT, slot);
 }
 
 void store_key_slots(store_key *key)
 {
-    start(key, 's');
+    start(key, STORE_TABLE_SLOT);
 }
 
 void store_key_slot_rows(store_key *key, char table, mesh_slot slot)
@@ -232,51 +227,51 @@ void store_key_slot_rows(store_key *key, char table, mesh_slot slot)
 
 void store_key_moved_delivery(store_key *key, mesh_slot slot, uint64_t number)
 {
-    store_key_slot_rows(key, 'w', slot);
+    store_key_slot_rows(key, STORE_TABLE_MOVED_DELIVERY, slot);
     put_number(key, number);
 }
 
 void store_key_journal(store_key *key, mesh_slot slot, uint64_t index, uint64_t number)
 {
-    store_key_slot_rows(key, '~', slot);
+    store_key_slot_rows(key, STORE_TABLE_JOURNAL, slot);
     put_number(key, index);
     put_number(key, number);
 }
 
 void store_key_legacy_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
-    numbered(key, 'x', slot, chat, seq);
+    numbered(key, STORE_TABLE_LEGACY_COPY, slot, chat, seq);
 }
 
 void store_key_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
-    numbered(key, 'X', slot, chat, seq);
+    numbered(key, STORE_TABLE_COPY, slot, chat, seq);
 }
 
 void store_key_copy_long(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
-    numbered(key, 'Y', slot, chat, seq);
+    numbered(key, STORE_TABLE_COPY_LONG, slot, chat, seq);
 }
 
 void store_key_copies(store_key *key)
 {
-    start(key, 'X');
+    start(key, STORE_TABLE_COPY);
 }
 
 void store_key_erase_name(store_key *key, mesh_slot slot, const char *chat, const char *user)
 {
-    prefix(key, 'E', slot, chat);
+    prefix(key, STORE_TABLE_ERASE_NAME, slot, chat);
     put_id(key, user);
 }
 
 void store_key_erase_names(store_key *key)
 {
-    start(key, 'E');
+    start(key, STORE_TABLE_ERASE_NAME);
 }
 
 void store_key_sweep(store_key *key)
 {
-    start(key, 'V');
+    start(key, STORE_TABLE_SWEEP);
 }
 
 void store_key_from(store_key *key, mesh_slice bytes)
@@ -289,66 +284,61 @@ void store_key_from(store_key *key, mesh_slice bytes)
 
 void store_key_ban(store_key *key, mesh_slot slot, const char *chat, const char *user)
 {
-    pair(key, 'B', slot, chat, user);
+    pair(key, STORE_TABLE_BAN, slot, chat, user);
 }
 
 void store_key_bans(store_key *key, mesh_slot slot, const char *chat)
 {
-    prefix(key, 'B', slot, chat);
+    prefix(key, STORE_TABLE_BAN, slot, chat);
 }
 
 void store_key_deleted(store_key *key, mesh_slot slot, const char *chat, const char *user, uint64_t node)
 {
-    prefix(key, 'U', slot, chat);
+    prefix(key, STORE_TABLE_DELETED, slot, chat);
     put_id_end(key, user);
     put_number(key, node);
 }
 
 void store_key_cooldown(store_key *key, mesh_slot slot, const char *chat, const char *user)
 {
-    pair(key, 'P', slot, chat, user);
+    pair(key, STORE_TABLE_COOLDOWN, slot, chat, user);
 }
 
 void store_key_invites(store_key *key, mesh_slot slot, const char *chat)
 {
-    one(key, 'I', slot, chat);
+    one(key, STORE_TABLE_INVITES, slot, chat);
 }
 
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
-    numbered(key, 'q', slot, chat, seq);
-}
-
-void store_key_reports(store_key *key)
-{
-    start(key, 'q');
+    numbered(key, STORE_TABLE_REPORT, slot, chat, seq);
 }
 
 void store_key_user_ban(store_key *key, mesh_slot slot, const char *user)
 {
-    one(key, 'J', slot, user);
+    one(key, STORE_TABLE_USER_BAN, slot, user);
 }
 
 void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat)
 {
-    one(key, 'K', slot, chat);
+    one(key, STORE_TABLE_PEERS, slot, chat);
 }
 
 void store_key_user_peers(store_key *key, mesh_slot slot, const char *user, const char *chat)
 {
-    pair(key, 'K', slot, user, chat);
+    pair(key, STORE_TABLE_PEERS, slot, user, chat);
 }
 
 void store_key_user_peer(store_key *key, mesh_slot slot, const char *user, const char *peer, const char *chat)
 {
-    prefix(key, 'K', slot, user);
+    prefix(key, STORE_TABLE_PEERS, slot, user);
     put_id_end(key, peer);
     put_id(key, chat[0] != '\0' ? mesh_qid_bare(chat) : chat);
 }
 
 void store_key_note(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
-    numbered(key, 'n', slot, chat, seq);
+    numbered(key, STORE_TABLE_NOTE, slot, chat, seq);
 }
 
 void store_key_own_note(store_key *key, mesh_slot slot, const char *chat, uint64_t seq, const char *user)
@@ -359,7 +349,7 @@ void store_key_own_note(store_key *key, mesh_slot slot, const char *chat, uint64
 
 void store_key_own_notes(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
-    numbered(key, 'r', slot, chat, seq);
+    numbered(key, STORE_TABLE_OWN_NOTE, slot, chat, seq);
 }
 
 void store_key_reply(store_key *key, mesh_slot slot, const char *chat, uint64_t thread, uint64_t seq)
@@ -370,37 +360,32 @@ void store_key_reply(store_key *key, mesh_slot slot, const char *chat, uint64_t 
 
 void store_key_replies(store_key *key, mesh_slot slot, const char *chat, uint64_t thread)
 {
-    numbered(key, 't', slot, chat, thread);
+    numbered(key, STORE_TABLE_REPLY, slot, chat, thread);
 }
 
 void store_key_target(store_key *key, mesh_slot slot, const char *user, const char *device)
 {
-    pair(key, 'y', slot, user, device);
-}
-
-void store_key_targets(store_key *key)
-{
-    start(key, 'y');
+    pair(key, STORE_TABLE_TARGET, slot, user, device);
 }
 
 void store_key_token(store_key *key, mesh_slot slot, const char *token)
 {
-    one(key, 'a', slot, token);
+    one(key, STORE_TABLE_TOKEN, slot, token);
 }
 
 void store_key_push_result(store_key *key, mesh_slot slot, const char *user, uint64_t number)
 {
-    numbered(key, 'j', slot, user, number);
+    numbered(key, STORE_TABLE_PUSH_RESULT, slot, user, number);
 }
 
 void store_key_push_results(store_key *key, mesh_slot slot, const char *user)
 {
-    prefix(key, 'j', slot, user);
+    prefix(key, STORE_TABLE_PUSH_RESULT, slot, user);
 }
 
 void store_key_webhook(store_key *key, mesh_slot slot, const char *chat, const char *hook)
 {
-    prefix(key, 'H', slot, chat);
+    prefix(key, STORE_TABLE_WEBHOOK_QUEUE, slot, chat);
     put_id_end(key, hook);
 }
 
@@ -415,43 +400,33 @@ void store_key_webhook_update(store_key *key, mesh_slot slot, const char *chat, 
 
 void store_key_webhook_queues(store_key *key)
 {
-    start(key, 'H');
+    start(key, STORE_TABLE_WEBHOOK_QUEUE);
 }
 
 void store_key_webhooks(store_key *key)
 {
-    start(key, 'G');
+    start(key, STORE_TABLE_WEBHOOKS);
 }
 
 void store_key_person(store_key *key, mesh_slot slot, const char *user)
 {
-    one(key, 'z', slot, user);
+    one(key, STORE_TABLE_PERSON, slot, user);
 }
 
 void store_key_waiting(store_key *key, mesh_slot slot, const char *chat, uint64_t number)
 {
-    numbered(key, 'W', slot, chat, number);
+    numbered(key, STORE_TABLE_WAITING, slot, chat, number);
 }
 
 void store_key_pass(store_key *key, mesh_slot slot, const char *chat)
 {
-    one(key, 'N', slot, chat);
-}
-
-void store_key_passes(store_key *key)
-{
-    start(key, 'N');
+    one(key, STORE_TABLE_PASS, slot, chat);
 }
 
 void store_key_outbox(store_key *key, uint64_t index)
 {
-    start(key, 'o');
+    start(key, STORE_TABLE_OUTBOX);
     put_number(key, index);
-}
-
-void store_key_outboxes(store_key *key)
-{
-    start(key, 'o');
 }
 
 uint64_t store_key_number(mesh_slice key)

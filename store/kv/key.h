@@ -11,6 +11,7 @@
 
 #include "mesh/buf.h"
 #include "mesh/id.h"
+#include "store/kv/tables.h"
 
 /* Maximum key size. The longest key is a dedupe key: the slot, two qualified IDs and a client_msg_id. */
 #define STORE_KEY_MAX (STORE_KEY_SLOT + 2 * (MESH_QID_MAX + 1) + MESH_ID_MAX)
@@ -49,7 +50,6 @@ void store_key_user_chat(store_key *key, mesh_slot slot, const char *user, const
 void store_key_user_chats(store_key *key, mesh_slot slot, const char *user);
 void store_key_totals(store_key *key, mesh_slot slot, const char *user);
 void store_key_totals_unsure(store_key *key, mesh_slot slot, const char *user, const char *chat);
-void store_key_all_totals(store_key *key);
 void store_key_device(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_devices(store_key *key, mesh_slot slot, const char *user);
 void store_key_user(store_key *key, mesh_slot slot, const char *user);
@@ -78,7 +78,6 @@ void store_key_cooldown(store_key *key, mesh_slot slot, const char *chat, const 
 void store_key_deleted(store_key *key, mesh_slot slot, const char *chat, const char *user, uint64_t node);
 void store_key_invites(store_key *key, mesh_slot slot, const char *chat);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
-void store_key_reports(store_key *key);
 void store_key_user_ban(store_key *key, mesh_slot slot, const char *user);
 /* Keys for group presence (store/apply/chat/group_presence.h). Peers are members who see each other's presence. */
 void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat); /* the group's list of peers */
@@ -93,7 +92,6 @@ void store_key_own_notes(store_key *key, mesh_slot slot, const char *chat, uint6
 void store_key_reply(store_key *key, mesh_slot slot, const char *chat, uint64_t thread, uint64_t seq);
 void store_key_replies(store_key *key, mesh_slot slot, const char *chat, uint64_t thread);
 void store_key_target(store_key *key, mesh_slot slot, const char *user, const char *device);
-void store_key_targets(store_key *key);
 void store_key_token(store_key *key, mesh_slot slot, const char *token);
 void store_key_push_result(store_key *key, mesh_slot slot, const char *user, uint64_t number);
 void store_key_push_results(store_key *key, mesh_slot slot, const char *user);
@@ -108,9 +106,7 @@ void store_key_person(store_key *key, mesh_slot slot, const char *user);
 /* Builds the key of an element of a channel's notice queue. The row with number 0 describes the queue. */
 void store_key_waiting(store_key *key, mesh_slot slot, const char *chat, uint64_t number);
 void store_key_pass(store_key *key, mesh_slot slot, const char *chat);
-void store_key_passes(store_key *key);
 void store_key_outbox(store_key *key, uint64_t index);
-void store_key_outboxes(store_key *key);
 
 /* Returns the number stored in the last 8 bytes of a key. */
 uint64_t store_key_number(mesh_slice key);

@@ -115,17 +115,11 @@ void store_kv_filter_add(store_kv_filter *filter, mesh_slice key)
 
 /* ---- ranges ---- */
 
-/* The filter covers the deduplication records and the copies, in which every new message looks up an absent key. */
-static bool is_covered(uint8_t table)
-{
-    return table == 'd' || table == 'X';
-}
-
 /* Returns the prefix of the key's range, which ends with the zero byte after the first ID. The result is empty if the
  * key has no such byte, or is in a table that the filter does not cover. */
 static mesh_slice prefix_of(mesh_slice key)
 {
-    const uint8_t *end = key.size > STORE_KEY_SLOT && is_covered(key.data[0])
+    const uint8_t *end = key.size > STORE_KEY_SLOT && store_tables_contain(STORE_TABLES_FILTERED, key.data[0])
                              ? memchr(key.data + STORE_KEY_SLOT, 0, key.size - STORE_KEY_SLOT)
                              : NULL;
     return (mesh_slice){ key.data, end != NULL ? (size_t)(end - key.data) + 1 : 0 };

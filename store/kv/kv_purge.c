@@ -24,17 +24,6 @@
 #include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 
-/* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-keys.md). */
-#define TEXT_TABLES "HSXYchikmopqxz"
-/* The tables that hold copies of chat entries from other shards. The purge compacts every slot of these tables, because
- * it cannot know which slots hold deleted copies. A copy is stored under its chat's slot, but is deleted when an inbox
- * is trimmed, and trimming does not mark the chat's slot for purging. Neither does moving or expiring the inbox
- * later. */
-#define COPY_TABLES "XY"
-/* Key prefix of the outbox table. Outbox keys contain no slot, but the two bytes after the prefix are zero, so the
- * purge treats them as slot 0. */
-#define OUTBOX 'o'
-
 /* The default purge rate in bytes per second. It is low to leave disk bandwidth for writes. The purge runs faster only
  * to finish within the time passed to store_kv_purge, and never faster than store_kv_options.purge_rate_max. */
 #define KV_PURGE_RATE (4u * 1024 * 1024)
@@ -60,7 +49,7 @@ static bool is_empty(const kv_slots *slots)
 static bool add(kv_slots *slots, mesh_slice key)
 {
     unsigned slot = key.size >= STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
-    if (slot >= MESH_SLOTS || key.data[0] == 0 || key.data[0] == OUTBOX || has(slots, slot)) {
+    if (slot >= MESH_SLOTS || key.data[0] == 0 || key.data[0] == STORE_TABLE_OUTBOX || has(slots, slot)) {
         return false;
     }
     slots->bits[slot / 8] |= (uint8_t)(1u << slot % 8);
@@ -235,7 +224,10 @@ static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
 
 static bool may_have(const store_kv *kv, char table, unsigned slot)
 {
-    return table == OUTBOX ? slot == 0 : strchr(COPY_TABLES, table) != NULL || has(&kv->merging, slot);
+    /* Outbox keys contain no slot, but the two bytes after the letter are zero, so treat them as slot 0. */
+    return table == STORE_TABLE_OUTBOX
+               ? slot == 0
+               : store_tables_contain(STORE_TABLES_COPIED, (uint8_t)table) || has(&kv->merging, slot);
 }
 
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms, uint64_t max)
@@ -262,7 +254,8 @@ static void plan(store_kv *kv, mesh_buf *ranges)
     /* The first and last key prefix (table and slot) of the range being built. `first` is 0 while that range is
      * empty. */
     uint32_t first = 0, last = 0;
-    for (const char *table = TEXT_TABLES; *table != '\0'; table++) {
+    const store_tables tables = store_tables_list(STORE_TABLES_TEXT);
+    for (const char *table = tables.letters; *table != '\0'; table++) {
         for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {
             uint32_t prefix = (uint32_t)*table << 16 | slot;
             if (!may_have(kv, *table, slot)) {

@@ -82,7 +82,7 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
 
 mesh_err store_outbox_start(store_outbox *ob)
 {
-    store_scan scan = store_scan_table(ob->fsm->kv, 'o');
+    store_scan scan = store_scan_table(ob->fsm->kv, STORE_TABLE_OUTBOX);
     mesh_err err = MESH_OK;
     while (store_scan_next(&scan) && err == MESH_OK) {
         const Store__OutboxRow *row;

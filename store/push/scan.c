@@ -39,7 +39,7 @@ static mesh_err look(store_pusher *p, const char *user, mesh_time now)
 
 static void scan_step(store_pusher *p, mesh_time now)
 {
-    store_scan scan = store_scan_resume(p->fsm->kv, 'y', &p->cursor, STORE_PUSH_SCAN_ROWS);
+    store_scan scan = store_scan_resume(p->fsm->kv, STORE_TABLE_TARGET, &p->cursor, STORE_PUSH_SCAN_ROWS);
     mesh_err err = MESH_OK;
     char last[MESH_QID_MAX + 1] = "";
     while (store_scan_next(&scan) && err == MESH_OK) {

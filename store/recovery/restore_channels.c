@@ -56,7 +56,7 @@ static mesh_err rescan(store_kv_batch *extra, mesh_arena *arena, mesh_slice at, 
 mesh_err restore_channels_rescan(store_kv *kv, store_kv_batch *extra)
 {
     mesh_arena *arena = mesh_arena_new();
-    store_scan scan = store_scan_table(kv, 'W');
+    store_scan scan = store_scan_table(kv, STORE_TABLE_WAITING);
     mesh_err err = MESH_OK;
     while (store_scan_next(&scan) && err == MESH_OK) {
         mesh_slice key = scan.key;

@@ -21,9 +21,7 @@
 #include "store/recovery/restore_copies.h"
 
 #define REDELIVERIES_PER_ROW 1024 /* items in one outbox row */
-#define TABLE_POSITIONS 'u'
-#define TABLE_MEMBERS 'p'
-#define KEY_HEAD STORE_KEY_SLOT /* bytes of a key before its first id */
+#define KEY_HEAD STORE_KEY_SLOT   /* bytes of a key before its first id */
 
 typedef struct repairer {
     const mesh_ring *ring;
@@ -478,9 +476,9 @@ static mesh_err repair_shard(repairer *m)
 {
     mesh_buf_clear(&m->user);
     mesh_buf_clear(&m->chat);
-    mesh_err err = each_row(m, TABLE_POSITIONS, &store__user_chat_row__descriptor, on_position);
+    mesh_err err = each_row(m, STORE_TABLE_USER_CHAT, &store__user_chat_row__descriptor, on_position);
     err = err == MESH_OK ? end_user(m) : err;
-    err = err == MESH_OK ? each_row(m, TABLE_MEMBERS, &store__member_row__descriptor, on_member) : err;
+    err = err == MESH_OK ? each_row(m, STORE_TABLE_MEMBER, &store__member_row__descriptor, on_member) : err;
     if (err == MESH_OK) {
         end_chat(m);
         flush_redeliveries(m);

@@ -70,7 +70,7 @@ static mesh_err load_shard(restore *r, size_t i)
 /* Raises *epoch to the highest fence of shard i. A fence is the lowest ring epoch that the shard accepts for a slot. */
 static mesh_err fences_epoch(restore *r, size_t i, uint64_t *epoch)
 {
-    store_scan scan = store_scan_table(r->shards[i].kv, 'f');
+    store_scan scan = store_scan_table(r->shards[i].kv, STORE_TABLE_FENCE);
     while (store_scan_next(&scan)) {
         mesh_slice value = scan.value;
         uint64_t fence = value.size == 8 ? mesh_get_u64be(value.data) : 0;

@@ -150,7 +150,7 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
             err = MESH_CORRUPT;
             break;
         }
-        if (table != 'o' && c->moving[(k.data[1] << 8 | k.data[2]) % MESH_SLOTS]) {
+        if (table != STORE_TABLE_OUTBOX && c->moving[(k.data[1] << 8 | k.data[2]) % MESH_SLOTS]) {
             continue;
         }
         mesh_buf_clear(&key);
@@ -398,17 +398,17 @@ mesh_err store_salvage_check(store_kv *kv, FILE *acks, FILE *report, salvage_tot
         const ProtobufCMessageDescriptor *desc;
         row_fn *fn;
     } tables[] = {
-        { 's', &store__slot_row__descriptor, note_slot },
-        { 'c', &store__chat_row__descriptor, note_chat },
-        { 'm', NULL, note_chat },
-        { 'm', NULL, check_entry },
-        { 'd', &store__dedupe_row__descriptor, check_dedupe },
-        { 'i', &mesh__entry__descriptor, check_inbox },
-        { 'u', &store__user_chat_row__descriptor, check_user_chat },
-        { 'v', &store__device_row__descriptor, check_device },
-        { 'k', &mesh__state_item__descriptor, check_state },
-        { 'o', &store__outbox_row__descriptor, check_outbox },
-        { 'w', &store__outbox_row__descriptor, check_outbox },
+        { STORE_TABLE_SLOT, &store__slot_row__descriptor, note_slot },
+        { STORE_TABLE_CHAT, &store__chat_row__descriptor, note_chat },
+        { STORE_TABLE_ENTRY, NULL, note_chat },
+        { STORE_TABLE_ENTRY, NULL, check_entry },
+        { STORE_TABLE_DEDUPE, &store__dedupe_row__descriptor, check_dedupe },
+        { STORE_TABLE_INBOX, &mesh__entry__descriptor, check_inbox },
+        { STORE_TABLE_USER_CHAT, &store__user_chat_row__descriptor, check_user_chat },
+        { STORE_TABLE_DEVICE, &store__device_row__descriptor, check_device },
+        { STORE_TABLE_STATE, &mesh__state_item__descriptor, check_state },
+        { STORE_TABLE_OUTBOX, &store__outbox_row__descriptor, check_outbox },
+        { STORE_TABLE_MOVED_DELIVERY, &store__outbox_row__descriptor, check_outbox },
     };
     mesh_err err = count_rows(&c);
     err = err == MESH_OK ? check_log(&c) : err;

@@ -27,7 +27,7 @@ static mesh_err read_ring(store_kv *kv, mesh_arena *arena, Mesh__Ring **ring_p)
 static mesh_err highest_fence(store_kv *kv, uint64_t *epoch)
 {
     mesh_err err = MESH_OK;
-    store_scan scan = store_scan_table(kv, 'f');
+    store_scan scan = store_scan_table(kv, STORE_TABLE_FENCE);
     while (store_scan_next(&scan) && err == MESH_OK) {
         mesh_slice value = scan.value;
         err = value.size == 8 ? MESH_OK : MESH_CORRUPT;

@@ -48,7 +48,7 @@ static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
 static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch *batch)
 {
     mesh_buf value = { 0 };
-    store_scan scan = store_scan_table(kv, 's');
+    store_scan scan = store_scan_table(kv, STORE_TABLE_SLOT);
     while (store_scan_next(&scan)) {
         Store__SlotRow *row = store_scan_unpack(&scan, &store__slot_row__descriptor, arena);
         if (row != NULL && row->era != 0) {
@@ -66,7 +66,7 @@ static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch
  * the rows from which the totals were computed, so the store must compute them again. */
 static mesh_err forget_totals(store_kv *kv, store_kv_batch *batch)
 {
-    store_scan scan = store_scan_table(kv, 'T');
+    store_scan scan = store_scan_table(kv, STORE_TABLE_TOTALS);
     while (store_scan_next(&scan)) {
         store_kv_batch_delete(batch, scan.key);
     }

@@ -45,7 +45,7 @@ mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now
     if (!q->scanning) {
         return MESH_NEVER;
     }
-    store_scan scan = store_scan_resume(h->fsm->kv, 'H', &q->cursor, STORE_WEBHOOKS_SCAN_ROWS);
+    store_scan scan = store_scan_resume(h->fsm->kv, STORE_TABLE_WEBHOOK_QUEUE, &q->cursor, STORE_WEBHOOKS_SCAN_ROWS);
     while (store_scan_next(&scan)) {
         const char *hook;
         const char *chat = store_webhooks_chat_of(scan.key, &hook);
@@ -94,7 +94,8 @@ mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
     if (!h->cleaning || h->cleanup_msg.size > 0) {
         return MESH_NEVER;
     }
-    store_scan scan = store_scan_resume(h->fsm->kv, 'H', &h->clean_cursor, STORE_WEBHOOKS_SCAN_ROWS);
+    store_scan scan =
+        store_scan_resume(h->fsm->kv, STORE_TABLE_WEBHOOK_QUEUE, &h->clean_cursor, STORE_WEBHOOKS_SCAN_ROWS);
     while (store_scan_next(&scan) && h->cleanup_msg.size == 0) {
         mesh_slice key = scan.key;
         const char *hook;

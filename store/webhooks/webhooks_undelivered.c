@@ -38,7 +38,8 @@ mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
     if (hook == NULL || now.mono < h->missed_at) {
         return hook == NULL ? MESH_NEVER : h->missed_at;
     }
-    store_scan scan = store_scan_resume(h->fsm->kv, 'H', &h->missed_cursor, STORE_WEBHOOKS_SCAN_ROWS);
+    store_scan scan =
+        store_scan_resume(h->fsm->kv, STORE_TABLE_WEBHOOK_QUEUE, &h->missed_cursor, STORE_WEBHOOKS_SCAN_ROWS);
     while (store_scan_next(&scan) && h->n_undelivered < STORE_WEBHOOKS_TURN) {
         const char *chat = due_chat(h, hook, &scan, now);
         if (chat != NULL) {

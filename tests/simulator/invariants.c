@@ -166,6 +166,15 @@ static void check_rows(sim_node *n, uint64_t index)
     }
 }
 
+static void check_tables(sim_node *n)
+{
+    uint8_t letter = sim_disk_undeclared_table(n->disk);
+    if (letter && !n->s->invariants->complained) {
+        n->s->invariants->complained = true;
+        sim_violation(n->s, "%s wrote to table '%c', which store/kv/tables.h does not declare", n->name, letter);
+    }
+}
+
 static void applied(void *arg, mesh_slice value)
 {
     sim_node *n = arg;
@@ -181,6 +190,7 @@ static void applied(void *arg, mesh_slice value)
     }
     invariants->looked[n->self] = index;
     check_rows(n, index);
+    check_tables(n);
 }
 
 void sim_invariants_watch_disk(sim_node *n)

@@ -14,6 +14,7 @@
 #include "store/kv/kv_plan.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/omap.h"
+#include "store/kv/tables.h"
 
 #define FREE_BYTES (1ull << 40)
 
@@ -61,6 +62,7 @@ struct sim_disk {
     store_omap *old;  /* the database that a switch moved aside (<path>.old), or NULL */
     store_omap *kept; /* image saved by sim_disk_keep, or NULL */
     uint64_t digest;  /* sum of the row hashes, except for keys that begin with a zero byte */
+    uint8_t stray;    /* see sim_disk_undeclared_table */
     mesh_buf watched; /* the key given to sim_disk_watch */
     sim_disk_wrote *wrote;
     void *wrote_arg;
@@ -390,6 +392,9 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
             q->log = q->log && kv_log_index(r.key) != 0;
             if (disk->watched.size > 0 && store_omap_compare(mesh_buf_slice(&disk->watched), r.key) == 0) {
                 watched = r.value;
+            }
+            if (r.key.size > 0 && r.key.data[0] != 0 && !store_tables_contain(STORE_TABLES_ALL, r.key.data[0])) {
+                disk->stray = r.key.data[0];
             }
             q->undos[i].now = r.deleted ? NULL : row_new(r.key, r.value);
             q->undos[i].old = rows_set(disk, r.key, q->undos[i].now);

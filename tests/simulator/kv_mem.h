@@ -62,6 +62,8 @@ uint64_t sim_disk_hash(const sim_disk *disk); /* hash of all rows in key order *
 /* Returns a hash of all rows except Raft's own, whose keys begin with a zero byte. Each write updates the hash
  * incrementally. */
 uint64_t sim_disk_digest(const sim_disk *disk);
+/* Returns the letter of a table that a batch has written although store/kv/tables.h does not declare it, or 0. */
+uint8_t sim_disk_undeclared_table(const sim_disk *disk);
 /* Returns the hash of the row with this key, or 0 if it does not exist. */
 uint64_t sim_disk_row_hash(const sim_disk *disk, mesh_slice key);
 /* sim_disk_watch calls `fn` after each batch that writes `key`. The key is copied, and an empty key stops watching.

@@ -166,6 +166,11 @@ uint64_t sim_disk_hash(const sim_disk *disk)
     return h;
 }
 
+uint8_t sim_disk_undeclared_table(const sim_disk *disk)
+{
+    return disk->stray;
+}
+
 uint64_t sim_disk_digest(const sim_disk *disk)
 {
     return disk->digest;

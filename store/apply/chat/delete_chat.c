@@ -11,9 +11,6 @@
 
 #define ROW_WORK 10 /* units of work per deleted row; STORE_NOTICE_WORK limits the total per log entry */
 
-/* The tables whose keys start with a chat ID and a zero byte, in the order of deletion. */
-static const char tables[] = "SmdnrtWRBPU";
-
 static char empty[] = "";
 
 /* Schedules the next step of the deletion, which starts at the key `at`. The step is triggered by an internal message
@@ -129,7 +126,7 @@ void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     store_erase_names_schedule_chat(fsm, chat->id, entry->seq);
     /* Queue the first deletion step instead of running it now. A step finds rows with an iterator, which does not
      * see the rows written by the current log entry. */
-    store_key first = prefix_of(chat, tables[0]);
+    store_key first = prefix_of(chat, store_tables_list(STORE_TABLES_CHAT_DELETED).letters[0]);
     queue_step(fsm, chat, store_key_slice(&first));
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = (uint32_t)entry->n_users;
@@ -171,10 +168,10 @@ static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
            !store_notice_budget_spent(fsm)) {
         store_key key;
         store_key_from(&key, scan.key);
-        if (key.data[0] == 'm' && store_key_number(store_key_slice(&key)) == s->chat->head_seq) {
+        if (key.data[0] == STORE_TABLE_ENTRY && store_key_number(store_key_slice(&key)) == s->chat->head_seq) {
             continue;
         }
-        if (key.data[0] == 'S') {
+        if (key.data[0] == STORE_TABLE_SUBSCRIBER) {
             notify_subscriber(s, store_key_rest(store_key_slice(&key), prefix));
         }
         size_t size = key.size + scan.value.size;
@@ -205,7 +202,8 @@ void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks)
     store_erase_names_schedule_chat(fsm, chat->id, chat->head_seq);
     step s = { .fsm = fsm, .chat = chat };
     const mesh_slice at = { marks->purge_at.data, marks->purge_at.len };
-    const char *first = strchr(tables, at.data[0]);
+    const store_tables tables = store_tables_list(STORE_TABLES_CHAT_DELETED);
+    const char *first = strchr(tables.letters, at.data[0]);
     bool complete = true;
     for (const char *table = first; table != NULL && *table != '\0' && complete; table++) {
         store_key prefix = prefix_of(chat, *table);

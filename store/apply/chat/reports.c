@@ -202,7 +202,7 @@ static mesh_err fill_quotes(store_fsm *fsm, mesh_arena *arena, const Mesh__Repor
 
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer)
 {
-    store_scan scan = store_scan_table(fsm->kv, 'q');
+    store_scan scan = store_scan_table(fsm->kv, STORE_TABLE_REPORT);
     store_scan_after(&scan, (mesh_slice){ ask->after.data, ask->after.len });
     Mesh__ReportPage *page = mesh_arena_alloc(arena, sizeof *page);
     mesh__report_page__init(page);

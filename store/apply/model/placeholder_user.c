@@ -60,7 +60,7 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
 {
     char id[STORE_KEY_MAX + 1] = "";
     store_key prefix;
-    store_key_slot_rows(&prefix, 'u', slot);
+    store_key_slot_rows(&prefix, STORE_TABLE_USER_CHAT, slot);
     store_scan scan = store_scan_prefix(kv, &prefix);
     mesh_err err = MESH_OK;
     while (store_scan_next(&scan) && err == MESH_OK) {

@@ -234,7 +234,7 @@ void store_rows_defer(store_rows *rows, const store_key *key, mesh_slice value, 
 
 void store_rows_pack(store_rows *rows, const store_key *key, const void *message, store_row_use use)
 {
-    if ((key->data[0] == 'u' || key->data[0] == 'k') && rows->watcher != NULL) {
+    if ((key->data[0] == STORE_TABLE_USER_CHAT || key->data[0] == STORE_TABLE_STATE) && rows->watcher != NULL) {
         rows->watcher(rows->watcher_arg, key);
     }
     mesh_buf_clear(&rows->packed);

@@ -49,10 +49,6 @@
  * at once, which takes 10 to 20 ms for such a backlog. */
 #define STORE_SLOT_MOVE_BACKLOG_MAX 20000
 #define STORE_SLOT_RETRY_MS 50 /* retry delay for a request whose slot is on another shard */
-/* The tables whose rows move with their slot, one letter each, in ascending order. */
-#define STORE_SLOT_TABLES "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz"
-/* The table that records which keys change while a slot is moving. It must sort after all of STORE_SLOT_TABLES. */
-#define STORE_SLOT_JOURNAL "~"
 
 /* The state of a slot on this shard, according to the shard's own log:
  *   BY_MAP -> LEAVING -> GONE -> ARRIVING -> HELD -> LEAVING ...

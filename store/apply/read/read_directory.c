@@ -18,10 +18,11 @@
 
 /* The tables to scan for each target, one letter each. An ID is a user if it has a profile, an account, a device or
  * a chat membership. */
-static const char *const tables[] = {
-    [MESH__SCAN_TARGET__SCAN_USERS] = "hzvu",
-    [MESH__SCAN_TARGET__SCAN_NAMES] = "h",
-    [MESH__SCAN_TARGET__SCAN_CHATS] = "c",
+static const char tables[][TABLES_MAX + 1] = {
+    [MESH__SCAN_TARGET__SCAN_USERS] = { STORE_TABLE_USER, STORE_TABLE_PERSON, STORE_TABLE_DEVICE,
+                                        STORE_TABLE_USER_CHAT },
+    [MESH__SCAN_TARGET__SCAN_NAMES] = { STORE_TABLE_USER },
+    [MESH__SCAN_TARGET__SCAN_CHATS] = { STORE_TABLE_CHAT },
 };
 
 typedef struct scanner {

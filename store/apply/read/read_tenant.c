@@ -43,7 +43,7 @@ static bool is_full(const scan *s)
 
 static mesh_err add_row(scan *s, mesh_slice value)
 {
-    bool report = s->table == 'q';
+    bool report = s->table == STORE_TABLE_REPORT;
     void *row =
         store_row_unpack(value, report ? &mesh__report_item__descriptor : &mesh__user_ban__descriptor, s->arena);
     if (row == NULL) {
@@ -109,7 +109,7 @@ void store_read_tenant(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     Mesh__TenantPage *page = mesh_arena_alloc(arena, sizeof *page);
     scan s = { .fsm = fsm,
                .arena = arena,
-               .table = ask->reports ? 'q' : 'J',
+               .table = ask->reports ? STORE_TABLE_REPORT : STORE_TABLE_USER_BAN,
                .tenant = { (const uint8_t *)msg->key, strcspn(msg->key, "/") + 1 },
                .limit = mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS),
                .page = page };

@@ -110,7 +110,7 @@ bool store_inbox_legacy_keep_entry(store_fsm *fsm, mesh_slice key, mesh_slice va
         return false;
     }
     store_key_from(&copy, key);
-    copy.data[0] = 'x';
+    copy.data[0] = STORE_TABLE_LEGACY_COPY;
     store_rows_put(fsm->rows, &copy, value, STORE_ROW_ONLY);
     return true;
 }

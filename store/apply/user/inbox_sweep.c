@@ -53,9 +53,9 @@ static const struct {
     char table;
     size_t (*visit)(store_fsm *fsm, const store_key *key, mesh_slice value); /* returns the bytes read */
 } phases[STORE_SWEEP_DONE] = {
-    [STORE_SWEEP_INBOXES] = { 'i', convert_inbox_row },
-    [STORE_SWEEP_LEGACY_COPIES] = { 'x', delete_legacy_copy },
-    [STORE_SWEEP_UNUSED_COPIES] = { 'X', delete_unused_copy },
+    [STORE_SWEEP_INBOXES] = { STORE_TABLE_INBOX, convert_inbox_row },
+    [STORE_SWEEP_LEGACY_COPIES] = { STORE_TABLE_LEGACY_COPY, delete_legacy_copy },
+    [STORE_SWEEP_UNUSED_COPIES] = { STORE_TABLE_COPY, delete_unused_copy },
 };
 
 /* Continues the current phase of the legacy row conversion. Each phase visits one table. At the end of that table,

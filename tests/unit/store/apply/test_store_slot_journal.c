@@ -31,7 +31,7 @@ static void finish(const cast *c, const char *qid)
 {
     pair_end_move(c->p, qid, c->home);
     pair_settle(c->p);
-    assert_int_equal(fixture_rows(c->home, STORE_SLOT_JOURNAL), 0);
+    assert_int_equal(fixture_rows(c->home, "~"), 0);
     assert_false(slot_on(c->p->shards[1], qid)->stale_copies);
 }
 

@@ -1,0 +1,97 @@
+/* Declares the tables of the store's database. The first byte of a key is the letter of its table. Keys that start with
+ * a zero byte hold a replica's own state and belong to no table. docs/internals/storage-keys.md describes the rows.
+ *
+ * slot      What happens to the rows when their slot moves to another shard.
+ *             MOVES    They are sent to the new shard, and then deleted here.
+ *             DROPPED  They are only deleted.
+ *             STAYS    They belong to the shard.
+ * text      Whether the rows can contain user-written text or names, which store_kv_purge must remove from the disk.
+ *             NO_TEXT  They cannot.
+ *             TEXT     The purge compacts the slots in which text was deleted.
+ *             COPIED   The purge compacts every slot. A copy is stored under its chat's slot, but is deleted when an
+ *                      inbox is trimmed, moved or expired, which does not mark the chat's slot for purging.
+ * chat      The table's position, from 1, in the deletion of a chat's rows (store/apply/chat/delete_chat.h). Its keys
+ *           must start with a chat ID and a zero byte. 0 if the deletion does not scan the table.
+ * filtered  Whether the lookup filter (store/kv/kv_filter.h) covers the table. That pays off if every new message looks
+ *           up an absent key in it.
+ *
+ * Keep the letters in ascending order. JOURNAL must sort after every table that moves. Danger: the letters are stored
+ * on disk, and the columns `slot` and `chat` affect how log entries are applied. To change them, follow rule 6 in
+ * proto/README.md. */
+#ifndef STORE_TABLES_H
+#define STORE_TABLES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* clang-format off */
+#define STORE_TABLES(X)                                         \
+    /* name           letter slot     text     chat filtered */ \
+    X(BAN,            'B',   MOVES,   NO_TEXT, 9,   false)      \
+    X(ERASE_NAME,     'E',   STAYS,   NO_TEXT, 0,   false)      \
+    X(WEBHOOKS,       'G',   STAYS,   NO_TEXT, 0,   false)      \
+    X(WEBHOOK_QUEUE,  'H',   MOVES,   TEXT,    0,   false)      \
+    X(INVITES,        'I',   MOVES,   NO_TEXT, 0,   false)      \
+    X(USER_BAN,       'J',   MOVES,   NO_TEXT, 0,   false)      \
+    X(PEERS,          'K',   MOVES,   NO_TEXT, 0,   false)      \
+    X(PASS,           'N',   MOVES,   NO_TEXT, 0,   false)      \
+    X(COOLDOWN,       'P',   MOVES,   NO_TEXT, 10,  false)      \
+    X(REMOVAL,        'R',   MOVES,   NO_TEXT, 8,   false)      \
+    X(SUBSCRIBER,     'S',   MOVES,   TEXT,    1,   false)      \
+    X(TOTALS,         'T',   MOVES,   NO_TEXT, 0,   false)      \
+    X(DELETED,        'U',   MOVES,   NO_TEXT, 11,  false)      \
+    X(SWEEP,          'V',   STAYS,   NO_TEXT, 0,   false)      \
+    X(WAITING,        'W',   MOVES,   NO_TEXT, 7,   false)      \
+    X(COPY,           'X',   STAYS,   COPIED,  0,   true)       \
+    X(COPY_LONG,      'Y',   STAYS,   COPIED,  0,   false)      \
+    X(TOKEN,          'a',   MOVES,   NO_TEXT, 0,   false)      \
+    X(BLOCKER,        'b',   MOVES,   NO_TEXT, 0,   false)      \
+    X(CHAT,           'c',   MOVES,   TEXT,    0,   false)      \
+    X(DEDUPE,         'd',   MOVES,   NO_TEXT, 3,   true)       \
+    X(SHARD,          'e',   STAYS,   NO_TEXT, 0,   false)      \
+    X(FENCE,          'f',   STAYS,   NO_TEXT, 0,   false)      \
+    X(RING,           'g',   STAYS,   NO_TEXT, 0,   false)      \
+    X(USER,           'h',   MOVES,   TEXT,    0,   false)      \
+    X(INBOX,          'i',   MOVES,   TEXT,    0,   false)      \
+    X(PUSH_RESULT,    'j',   MOVES,   NO_TEXT, 0,   false)      \
+    X(STATE,          'k',   MOVES,   TEXT,    0,   false)      \
+    X(CHANGE,         'l',   MOVES,   NO_TEXT, 0,   false)      \
+    X(ENTRY,          'm',   MOVES,   TEXT,    2,   false)      \
+    X(NOTE,           'n',   MOVES,   NO_TEXT, 4,   false)      \
+    X(OUTBOX,         'o',   STAYS,   TEXT,    0,   false)      \
+    X(MEMBER,         'p',   MOVES,   TEXT,    0,   false)      \
+    X(REPORT,         'q',   MOVES,   TEXT,    0,   false)      \
+    X(OWN_NOTE,       'r',   MOVES,   NO_TEXT, 5,   false)      \
+    X(SLOT,           's',   STAYS,   NO_TEXT, 0,   false)      \
+    X(REPLY,          't',   MOVES,   NO_TEXT, 6,   false)      \
+    X(USER_CHAT,      'u',   MOVES,   NO_TEXT, 0,   false)      \
+    X(DEVICE,         'v',   MOVES,   NO_TEXT, 0,   false)      \
+    X(MOVED_DELIVERY, 'w',   MOVES,   NO_TEXT, 0,   false)      \
+    X(LEGACY_COPY,    'x',   STAYS,   TEXT,    0,   false)      \
+    X(TARGET,         'y',   MOVES,   NO_TEXT, 0,   false)      \
+    X(PERSON,         'z',   MOVES,   TEXT,    0,   false)      \
+    X(JOURNAL,        '~',   DROPPED, NO_TEXT, 0,   false)
+
+#define STORE_TABLES_NAME(name, letter, ...) STORE_TABLE_##name = (letter),
+enum { STORE_TABLES(STORE_TABLES_NAME) };
+/* clang-format on */
+
+typedef enum store_tables_set {
+    STORE_TABLES_ALL,
+    STORE_TABLES_MOVED,        /* sent to a slot's new shard */
+    STORE_TABLES_SLOT_DELETED, /* deleted when a slot has left */
+    STORE_TABLES_TEXT,         /* purged */
+    STORE_TABLES_COPIED,       /* purged in every slot */
+    STORE_TABLES_CHAT_DELETED, /* deleted with a chat */
+    STORE_TABLES_FILTERED
+} store_tables_set;
+
+typedef struct store_tables {
+    char letters[128]; /* NUL-terminated */
+} store_tables;
+
+bool store_tables_contain(store_tables_set set, uint8_t letter);
+/* Lists the tables in ascending order, except that STORE_TABLES_CHAT_DELETED is in the order of deletion. */
+store_tables store_tables_list(store_tables_set set);
+
+#endif

@@ -1,0 +1,37 @@
+/* Pins the lists that are derived from store/kv/tables.h. Replicas of different releases must move and delete the same
+ * tables in the same order. */
+#include <string.h>
+
+#include "store/kv/tables.h"
+#include "tests/fixtures/test.h"
+
+static void assert_tables(store_tables_set set, const char *expected)
+{
+    store_tables list = store_tables_list(set);
+    assert_string_equal(list.letters, expected);
+    for (int letter = 0; letter <= UINT8_MAX; letter++) {
+        assert_int_equal(store_tables_contain(set, (uint8_t)letter), letter != 0 && strchr(expected, letter) != NULL);
+    }
+}
+
+TEST(slot_moves_and_deletes_its_tables_in_key_order)
+{
+    assert_tables(STORE_TABLES_MOVED, "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz");
+    assert_tables(STORE_TABLES_SLOT_DELETED, "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz~");
+}
+
+TEST(chat_deletion_keeps_its_order)
+{
+    assert_tables(STORE_TABLES_CHAT_DELETED, "SmdnrtWRBPU");
+}
+
+TEST(purge_covers_the_tables_with_text)
+{
+    assert_tables(STORE_TABLES_TEXT, "HSXYchikmopqxz");
+    assert_tables(STORE_TABLES_COPIED, "XY");
+}
+
+TEST(filter_covers_copies_and_deduplication_records)
+{
+    assert_tables(STORE_TABLES_FILTERED, "Xd");
+}
