@@ -32,7 +32,7 @@
     X(WEBHOOKS,       'G',   STAYS,   NO_TEXT, 0,   false)      \
     X(WEBHOOK_QUEUE,  'H',   MOVES,   TEXT,    0,   false)      \
     X(INVITES,        'I',   MOVES,   NO_TEXT, 0,   false)      \
-    X(USER_BAN,       'J',   MOVES,   NO_TEXT, 0,   false)      \
+    X(USER_BAN,       'J',   MOVES,   TEXT,    0,   false)      \
     X(PEERS,          'K',   MOVES,   NO_TEXT, 0,   false)      \
     X(PASS,           'N',   MOVES,   NO_TEXT, 0,   false)      \
     X(COOLDOWN,       'P',   MOVES,   NO_TEXT, 10,  false)      \
@@ -57,11 +57,11 @@
     X(STATE,          'k',   MOVES,   TEXT,    0,   false)      \
     X(CHANGE,         'l',   MOVES,   NO_TEXT, 0,   false)      \
     X(ENTRY,          'm',   MOVES,   TEXT,    2,   false)      \
-    X(NOTE,           'n',   MOVES,   NO_TEXT, 4,   false)      \
+    X(NOTE,           'n',   MOVES,   TEXT,    4,   false)      \
     X(OUTBOX,         'o',   STAYS,   TEXT,    0,   false)      \
     X(MEMBER,         'p',   MOVES,   TEXT,    0,   false)      \
     X(REPORT,         'q',   MOVES,   TEXT,    0,   false)      \
-    X(OWN_NOTE,       'r',   MOVES,   NO_TEXT, 5,   false)      \
+    X(OWN_NOTE,       'r',   MOVES,   TEXT,    5,   false)      \
     X(SLOT,           's',   STAYS,   NO_TEXT, 0,   false)      \
     X(REPLY,          't',   MOVES,   NO_TEXT, 6,   false)      \
     X(USER_CHAT,      'u',   MOVES,   NO_TEXT, 0,   false)      \

@@ -27,7 +27,7 @@ TEST(chat_deletion_keeps_its_order)
 
 TEST(purge_covers_the_tables_with_text)
 {
-    assert_tables(STORE_TABLES_TEXT, "HSXYchikmopqxz");
+    assert_tables(STORE_TABLES_TEXT, "HJSXYchikmnopqrxz");
     assert_tables(STORE_TABLES_COPIED, "XY");
 }
 
