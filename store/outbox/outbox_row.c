@@ -63,14 +63,13 @@ void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id)
 
 mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value, const Store__OutboxRow **row_p)
 {
-    ProtobufCMessage *message;
     mesh_arena_reset(ob->row_arena);
-    ob->read_row = NULL;
-    if (mesh_wire_unpack(&store__outbox_row__descriptor, value, ob->row_arena, &message) != MESH_OK) {
+    ob->read_row = store_row_unpack(value, &store__outbox_row__descriptor, ob->row_arena);
+    if (ob->read_row == NULL) {
         return MESH_CORRUPT;
     }
     ob->read_index = index;
-    *row_p = ob->read_row = (const Store__OutboxRow *)message;
+    *row_p = ob->read_row;
     return MESH_OK;
 }
 
