@@ -126,7 +126,7 @@ static void send_watcher(store_core *core, const store_presence_update *news, me
 
 void store_core_watchers(store_core *core, mesh_peer from)
 {
-    for (const store_presence_update *news = core->fsm->presence_updates; news != NULL && core->out != NULL;
+    for (const store_presence_update *news = core->fsm->entry.presence_updates; news != NULL && core->out != NULL;
          news = news->next) {
         mesh_peer owner = mesh_ring_router_of(core->fsm->ring, news->user);
         send_watcher(core, news, from);
@@ -134,12 +134,12 @@ void store_core_watchers(store_core *core, mesh_peer from)
             send_watcher(core, news, owner);
         }
     }
-    core->fsm->presence_updates = NULL;
+    core->fsm->entry.presence_updates = NULL;
 }
 
 void store_core_send_state_updates(store_core *core)
 {
-    for (const store_state *state = core->fsm->states; state != NULL && core->out != NULL; state = state->next) {
+    for (const store_state *state = core->fsm->entry.states; state != NULL && core->out != NULL; state = state->next) {
         mesh_peer router = mesh_ring_router_of(core->fsm->ring, state->id);
         if (state->head > state->before && router != MESH_NO_PEER && core->up[router] != 0) {
             send_news(core, state, router);

@@ -221,18 +221,18 @@ static void applied_own(store_core *core, uint64_t index)
     store_core_send_state_updates(core);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
-    if (core->fsm->slots_changed) {
+    if (core->fsm->entry.slots_changed) {
         store_pusher_scan(core->pusher);
         store_webhooks_scan(core->hooks);
         store_outbox_slots(core->outbox);
     }
-    if (core->fsm->slots_changed || core->fsm->adopted_outbox_row) {
+    if (core->fsm->entry.slots_changed || core->fsm->entry.adopted_outbox_row) {
         store_slot_move_applied(core->slot_move);
     }
-    if (core->fsm->pass_scheduled || core->fsm->slots_changed || core->fsm->ring_changed) {
+    if (core->fsm->entry.pass_scheduled || core->fsm->entry.slots_changed || core->fsm->entry.ring_changed) {
         store_channel_passes_wake(&core->passes);
     }
-    if (core->fsm->ring_changed) {
+    if (core->fsm->entry.ring_changed) {
         store_core_notify_routers(core);
         store_outbox_ring(core->outbox, core->now, core->out);
     }

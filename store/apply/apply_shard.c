@@ -53,7 +53,7 @@ void store_apply_ring_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     store_key key;
     store_key_ring(&key);
     store_rows_pack(fsm->rows, &key, &ring, STORE_ROW_ENTRY);
-    fsm->ring_changed = true;
+    fsm->entry.ring_changed = true;
 }
 
 /* Applies a ring that shard 0 created and a router forwarded. The ring goes through the log so that all replicas of
@@ -67,7 +67,7 @@ void store_apply_ring(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     store_key key;
     store_key_ring(&key);
     store_rows_pack(fsm->rows, &key, msg->ring, STORE_ROW_ENTRY);
-    fsm->ring_changed = true;
+    fsm->entry.ring_changed = true;
 }
 
 void store_apply_outbox_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

@@ -25,7 +25,7 @@ static void start_copy(store_fsm *fsm, mesh_slot slot, uint32_t shard)
     fsm->slots[slot].online = true;
     fsm->slots[slot].shard = shard;
     fsm->any_slot_left = true;
-    fsm->slots_changed = true;
+    fsm->entry.slots_changed = true;
     store_slot_save(fsm, slot);
     store_slot_journal_start(fsm, slot);
 }
@@ -172,7 +172,7 @@ static void apply_changes(store_fsm *fsm, const store_slot *s, mesh_slice change
     while (store_slot_journal_next_change(&changes, &change, &bytes, &value) == MESH_OK) {
         /* The source shard may have deleted message text after sending it here. This change would then overwrite that
          * text, so purge the old value from disk. */
-        fsm->needs_purge = true;
+        fsm->entry.needs_purge = true;
         if (change == STORE_SLOT_CHANGE_COPY || change == STORE_SLOT_CHANGE_JOBS) {
             update_copies(fsm, change, value);
             continue;
@@ -217,10 +217,10 @@ static void arrive(store_fsm *fsm, const Mesh__SlotRows *part)
 static bool is_touched(const store_fsm *fsm, mesh_slot slot)
 {
     size_t i = 0;
-    while (i < fsm->n_moved && fsm->moved[i] != slot) {
+    while (i < fsm->entry.n_moved && fsm->moved[i] != slot) {
         i++;
     }
-    return i < fsm->n_moved;
+    return i < fsm->entry.n_moved;
 }
 
 /* Returns true if this batch of rows starts at the key where the previously received batch ended. */
@@ -305,7 +305,7 @@ static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
             (fsm->level < STORE_GROUP_LEVEL_REFERENCES && store_inbox_legacy_adopted(fsm, entry) != MESH_OK)) {
             return MESH_CORRUPT;
         }
-        fsm->pending[fsm->n_pending++] = (store_pending_entry){ .entry = entry };
+        fsm->pending[fsm->entry.n_pending++] = (store_pending_entry){ .entry = entry };
     }
     return MESH_OK;
 }
@@ -321,7 +321,7 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         }
         return;
     }
-    if (fsm->adopted_outbox_row || !store_fsm_owns(fsm, slot)) {
+    if (fsm->entry.adopted_outbox_row || !store_fsm_owns(fsm, slot)) {
         return;
     }
     store_key_slot_rows(&key, STORE_TABLE_MOVED_DELIVERY, slot);
@@ -331,7 +331,7 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_key_moved_delivery(&key, slot, store_key_number(scan.key));
         err = adopt_outbox_items(fsm, scan.value);
         store_rows_delete(fsm->rows, &key);
-        fsm->adopted_outbox_row = true;
+        fsm->entry.adopted_outbox_row = true;
     }
     if (store_scan_close(&scan, err) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
@@ -380,5 +380,5 @@ void store_apply_map_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     store_rows_pack(fsm->rows, &key, ring, STORE_ROW_ENTRY);
     fsm->slots[slot].mapped = set->move;
     store_slot_save(fsm, slot);
-    fsm->ring_changed = true;
+    fsm->entry.ring_changed = true;
 }

@@ -44,12 +44,12 @@ static void pack_notices(store_fsm *fsm, const Mesh__Entry *entry, Store__Outbox
 
 static void write_outbox_row(store_fsm *fsm, uint64_t index)
 {
-    if (fsm->n_pending == 0) {
+    if (fsm->entry.n_pending == 0) {
         return;
     }
-    Store__OutboxItem *items = mesh_arena_alloc(fsm->arena, fsm->n_pending * sizeof *items);
-    Store__OutboxItem **list = mesh_arena_alloc(fsm->arena, fsm->n_pending * sizeof *list);
-    for (size_t i = 0; i < fsm->n_pending; i++) {
+    Store__OutboxItem *items = mesh_arena_alloc(fsm->arena, fsm->entry.n_pending * sizeof *items);
+    Store__OutboxItem **list = mesh_arena_alloc(fsm->arena, fsm->entry.n_pending * sizeof *list);
+    for (size_t i = 0; i < fsm->entry.n_pending; i++) {
         store__outbox_item__init(&items[i]);
         if (fsm->pending[i].entry->n_marks > 0) {
             pack_notices(fsm, fsm->pending[i].entry, &items[i]);
@@ -60,7 +60,7 @@ static void write_outbox_row(store_fsm *fsm, uint64_t index)
         list[i] = &items[i];
     }
     Store__OutboxRow row = STORE__OUTBOX_ROW__INIT;
-    row.n_items = fsm->n_pending;
+    row.n_items = fsm->entry.n_pending;
     row.items = list;
     store_key key;
     store_key_outbox(&key, index);
@@ -112,7 +112,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         fsm->quota_fault = NULL;
         fsm->registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
         store_admin_begin(fsm, msg);
-        size_t first_pending = fsm->n_pending;
+        size_t first_pending = fsm->entry.n_pending;
         type->apply(fsm, msg, answer);
         if (msg->body_case == MESH__MSG__BODY_APPEND) {
             store_slot_journal_note_entry(fsm, msg->append->entry);
@@ -176,21 +176,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         return fsm->error;
     }
     mesh_arena_reset(fsm->arena);
-    fsm->n_pending = 0;
-    fsm->states = NULL;
-    fsm->presence_updates = NULL;
-    fsm->push_candidates = NULL;
-    fsm->erasing = NULL;
-    fsm->expiring = NULL;
-    fsm->webhook_chats = NULL;
-    fsm->n_notices = fsm->notice_work = fsm->notice_bytes = 0;
-    fsm->totals_budget = store_fsm_totals_limits.load_chats;
-    fsm->needs_purge = false;
-    fsm->pass_scheduled = false;
-    fsm->ring_changed = false;
-    fsm->slots_changed = false;
-    fsm->n_moved = 0;
-    fsm->adopted_outbox_row = false;
+    fsm->entry = (store_fsm_entry){ .totals_budget = store_fsm_totals_limits.load_chats };
     if (index <= fsm->applied) {
         return MESH_OK;
     }
@@ -211,7 +197,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         store_push_settle(fsm);
         err = fsm->error;
     }
-    for (size_t i = 0; i < fsm->n_pending; i++) {
+    for (size_t i = 0; i < fsm->entry.n_pending; i++) {
         /* Sanitize the entries that go to recipients. The chat's rows keep the original content. */
         mesh_content_repair(fsm->pending[i].entry, fsm->arena);
     }
@@ -227,7 +213,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     if (fsm->error != MESH_OK) {
         return fsm->error;
     }
-    if (fsm->needs_purge) {
+    if (fsm->entry.needs_purge) {
         /* write_applied_row stores purge_index, and every replica must write an identical row. Older versions do not
          * write the field, so it stays 0 until every voter supports it. */
         fsm->purge_index = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;

@@ -19,7 +19,7 @@
 
 void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 {
-    fsm->notice_work++;
+    fsm->entry.notice_work++;
     if (marks->purge_step > 0) {
         store_delete_chat_step(fsm, marks);
     } else if (marks->claim != NULL) {
@@ -47,7 +47,7 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 static void apply_local(store_fsm *fsm)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < fsm->n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
+    for (size_t i = 0; i < fsm->entry.n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
         if (marks->sweep == NULL && marks->erasing == NULL && marks->purge_step == 0 && marks->person[0] == '\0' &&
             marks->channel_notice == NULL && store_fsm_owns_id(fsm, marks->to) &&
@@ -57,16 +57,16 @@ static void apply_local(store_fsm *fsm)
             fsm->notices[kept++] = marks;
         }
     }
-    fsm->n_notices = kept;
+    fsm->entry.n_notices = kept;
 }
 
 void store_notice_dispatch_settle(store_fsm *fsm)
 {
     apply_local(fsm);
-    for (size_t at = 0; at < fsm->n_notices; at += STORE_NOTICES_PER_ITEM) {
+    for (size_t at = 0; at < fsm->entry.n_notices; at += STORE_NOTICES_PER_ITEM) {
         Mesh__Entry *entry = mesh_arena_alloc(fsm->arena, sizeof *entry);
         mesh__entry__init(entry);
-        entry->n_marks = mesh_min(fsm->n_notices - at, STORE_NOTICES_PER_ITEM);
+        entry->n_marks = mesh_min(fsm->entry.n_notices - at, STORE_NOTICES_PER_ITEM);
         entry->marks = mesh_arena_alloc(fsm->arena, entry->n_marks * sizeof *entry->marks);
         memcpy(entry->marks, fsm->notices + at, entry->n_marks * sizeof *entry->marks);
         /* This entry belongs to no chat, but routers reject an entry without a valid ID in `chat`. Use the first
@@ -75,5 +75,5 @@ void store_notice_dispatch_settle(store_fsm *fsm)
         entry->ts_ms = fsm->stamp;
         store_entry_enqueue(fsm, entry);
     }
-    fsm->n_notices = 0;
+    fsm->entry.n_notices = 0;
 }

@@ -113,10 +113,10 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         return;
     }
     mesh_stats_add(fsm->stats, STORE_M_SLOT_STEPS, 1);
-    fsm->slots_changed = true;
+    fsm->entry.slots_changed = true;
     /* Request a purge, which removes the deleted rows from the database files. If a user later deletes one of these
      * messages, only the slot's new shard learns of it, so the text must not stay on this shard's disk. */
-    fsm->needs_purge = fsm->needs_purge || g.rows > 0;
+    fsm->entry.needs_purge = fsm->entry.needs_purge || g.rows > 0;
     if (g.rows == 0) {
         s->state = STORE_SLOT_GONE;
         s->online = false;
@@ -141,7 +141,7 @@ void store_slot_cleanup_discard(store_fsm *fsm, mesh_slot slot, uint64_t era)
         s->discard_from = fsm->applied + 1;
         mesh_buf_clear(&s->after);
     } else if (s->discard_from <= fsm->applied && delete_batch(fsm, slot, &g)) {
-        fsm->needs_purge = true;
+        fsm->entry.needs_purge = true;
         mesh_buf_clear(&s->after);
         if (g.rows > 0) {
             store_slot_set_after(s, store_key_slice(&g.last));

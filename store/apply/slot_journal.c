@@ -130,7 +130,7 @@ void store_slot_journal_settle(store_fsm *fsm)
     if (!fsm->journaling) {
         return;
     }
-    for (size_t i = 0; i < fsm->n_pending; i++) {
+    for (size_t i = 0; i < fsm->entry.n_pending; i++) {
         store_slot_journal_note_entry(fsm, fsm->pending[i].entry);
     }
     if (fsm->journal.size > 0) {

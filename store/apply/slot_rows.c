@@ -110,9 +110,9 @@ bool store_slot_has(mesh_slot slot, mesh_slice key)
 
 void store_slot_touch(store_fsm *fsm, mesh_slot slot)
 {
-    MESH_ARRAY_GROW(fsm->moved, fsm->n_moved, fsm->cap_moved, 4);
-    fsm->moved[fsm->n_moved++] = slot;
-    fsm->slots_changed = true;
+    MESH_ARRAY_GROW(fsm->moved, fsm->entry.n_moved, fsm->cap_moved, 4);
+    fsm->moved[fsm->entry.n_moved++] = slot;
+    fsm->entry.slots_changed = true;
 }
 
 /* Collects the pending deliveries of a slot that is moving to another shard. They are saved in table 'w', whose rows
@@ -187,7 +187,7 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
         }
     }
     err = store_scan_close(&scan, err);
-    for (size_t i = 0; i < fsm->n_pending; i++) {
+    for (size_t i = 0; i < fsm->entry.n_pending; i++) {
         if (fsm->pending[i].entry->n_marks > 0) {
             continue;
         }
@@ -199,7 +199,7 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
 
 void store_slot_settle(store_fsm *fsm)
 {
-    for (size_t i = 0; i < fsm->n_moved && fsm->error == MESH_OK; i++) {
+    for (size_t i = 0; i < fsm->entry.n_moved && fsm->error == MESH_OK; i++) {
         mesh_slot slot = fsm->moved[i];
         store_slot *s = &fsm->slots[slot];
         if (s->state == STORE_SLOT_LEAVING && s->after.size == 0) {
@@ -216,7 +216,7 @@ void store_slot_settle(store_fsm *fsm)
 
 void store_slot_evict(store_fsm *fsm)
 {
-    for (size_t i = 0; i < fsm->n_moved; i++) {
+    for (size_t i = 0; i < fsm->entry.n_moved; i++) {
         store_chats_evict_slot(fsm->chats, fsm->moved[i]);
         store_users_evict_slot(fsm->users, fsm->moved[i]);
         store_rows_evict_slot(fsm->rows, fsm->moved[i]);

@@ -56,19 +56,19 @@ static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, c
 void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out)
 {
     const store_fsm *fsm = ob->fsm;
-    if (!ob->started || fsm->n_pending == 0) {
+    if (!ob->started || fsm->entry.n_pending == 0) {
         return;
     }
-    ob->backlog += fsm->n_pending;
+    ob->backlog += fsm->entry.n_pending;
     if (ob->unread > 0) {
         ob->unread++;
         return;
     }
-    store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_pending);
+    store_outbox_row *row = store_outbox_row_new(ob, index, fsm->entry.n_pending);
     /* Record when the row's items started waiting. Normally that is the timestamp of this Raft log entry. A delivery
      * that moved here from another shard has been waiting since its message was stored. */
-    row->ts_ms = fsm->adopted_outbox_row ? store_retention_rules_stored_ms(fsm->pending[0].entry) : fsm->stamp;
-    for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
+    row->ts_ms = fsm->entry.adopted_outbox_row ? store_retention_rules_stored_ms(fsm->pending[0].entry) : fsm->stamp;
+    for (size_t i = 0; i < fsm->entry.n_pending && fsm->error == MESH_OK; i++) {
         if (fsm->pending[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->pending[i].entry->chat)) {
             dispatch(ob, row, i, &fsm->pending[i], now, out);
         }

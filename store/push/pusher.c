@@ -110,7 +110,7 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
 
 void store_pusher_noted(store_pusher *p, mesh_time now)
 {
-    for (const store_push_candidate *ring = p->fsm->push_candidates; ring != NULL; ring = ring->next) {
+    for (const store_push_candidate *ring = p->fsm->entry.push_candidates; ring != NULL; ring = ring->next) {
         store_pusher_add(p, ring->id, now);
     }
 }

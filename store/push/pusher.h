@@ -53,7 +53,7 @@ void store_pusher_destroy(store_pusher **p_p);
 
 void store_pusher_scan(store_pusher *p); /* starts a scan of all registrations */
 /* Call after applying a Raft log entry that this leader submitted. Applying it lists the users who may need a push
- * notification in fsm->push_candidates. This function schedules a check for each of them. */
+ * notification in fsm->entry.push_candidates. This function schedules a check for each of them. */
 void store_pusher_noted(store_pusher *p, mesh_time now);
 /* Handles a router's response, which lists the users that have no active session. */
 void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake);

@@ -169,7 +169,7 @@ void store_webhooks_destroy(store_webhooks **h_p)
 
 void store_webhooks_noted(store_webhooks *h)
 {
-    for (const store_webhook_pending *hooked = h->fsm->webhook_chats; hooked != NULL; hooked = hooked->next) {
+    for (const store_webhook_pending *hooked = h->fsm->entry.webhook_chats; hooked != NULL; hooked = hooked->next) {
         hook_queue *q = find(h, hooked->hook);
         /* If the webhook has no queue yet, store_webhooks_turn creates one, and its initial scan finds this chat. */
         if (q != NULL) {

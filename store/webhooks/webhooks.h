@@ -50,8 +50,8 @@ store_webhooks *store_webhooks_new(store_fsm *fsm, uint64_t seed); /* fsm is bor
 void store_webhooks_destroy(store_webhooks **h_p);
 
 void store_webhooks_scan(store_webhooks *h); /* starts a scan of all stored webhook events */
-/* Queues the chats in fsm->webhook_chats, which have new events. Call it after applying a log entry that this leader
- * submitted. */
+/* Queues the chats in fsm->entry.webhook_chats, which have new events. Call it after applying a log entry that this
+ * leader submitted. */
 void store_webhooks_noted(store_webhooks *h);
 /* Handles a push node's result for job `corr`. */
 void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, const Mesh__HookAnswer *answer,

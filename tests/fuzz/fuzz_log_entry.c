@@ -44,7 +44,7 @@ static void grown(mesh_slice entry, mesh_buf *out)
 /* Checks that the outbox items and history responses built from the rows are small enough to send. */
 static void read_all(store_fsm *fsm, mesh_arena *arena)
 {
-    for (size_t i = 0; i < fsm->n_pending; i++) {
+    for (size_t i = 0; i < fsm->entry.n_pending; i++) {
         const Mesh__Entry *entry = fsm->pending[i].entry;
         if (mesh_wire_size(entry) > MESH_MSG_MAX - 256u * 1024 || /* leaves space for a thousand recipients */
             mesh_content_text((mesh_slice){ entry->body.data, entry->body.len }) != MESH_TEXT_VALID) {

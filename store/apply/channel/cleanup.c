@@ -100,7 +100,7 @@ static void visit(step *s, unsigned table, store_scan *scan, const store_key *pr
     if (table == REACTIONS || (table == DEDUPE ? dedupe_is_obsolete(s, &key) : cooldown_is_obsolete(s, &key))) {
         store_rows_remove(s->fsm->rows, &key);
         store_kv_deleted(s->fsm->kv, store_key_slice(&key), key.size);
-        s->fsm->needs_purge = true;
+        s->fsm->entry.needs_purge = true;
     }
 }
 

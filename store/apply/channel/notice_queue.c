@@ -75,5 +75,5 @@ void store_notice_queue_schedule(store_fsm *fsm, const store_chat *chat, const S
     }
     row.start_ms = is_running(queue) ? 0 : queue->pass_ms + STORE_NOTICE_PASS_EVERY_MS;
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    fsm->pass_scheduled = true;
+    fsm->entry.pass_scheduled = true;
 }

@@ -50,7 +50,7 @@ static Mesh__ChannelNotice describe(const channel *c, Mesh__NoticeReason reason)
 {
     Mesh__ChannelNotice notice = MESH__CHANNEL_NOTICE__INIT;
     notice.reason = reason;
-    notice.name = c->fsm->notice_bytes < NAMED_BYTES ? c->chat->name : notice.name;
+    notice.name = c->fsm->entry.notice_bytes < NAMED_BYTES ? c->chat->name : notice.name;
     notice.last_seq = c->chat->head_seq;
     notice.count = c->chat->head_count;
     notice.role = MESH__ROLE__ROLE_MEMBER;

@@ -86,7 +86,7 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
 static void rewrite_message(store_fsm *fsm, change *c)
 {
     const Mesh__Entry now = store_entry_resolve_changed(c->entry);
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
     store_notices_changing(fsm, c->chat, c->message, c->entry);
     store_entry_resolve_update_copy(fsm->arena, c->message, &now);
     store_entry_save(fsm, c->chat, c->message);

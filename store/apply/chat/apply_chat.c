@@ -98,7 +98,7 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
             e->users[e->n_users++] = added[i];
         }
     }
-    if (e->grows && e->n_users > 0 && fsm->n_pending >= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
+    if (e->grows && e->n_users > 0 && fsm->entry.n_pending >= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         /* The group must become a channel to fit the new users, and some of them are bots (e->users). That takes two
          * chat entries: one for the conversion and one that adds the bots. This Raft log entry has reached its limit on
          * such extra chat entries. */
@@ -286,7 +286,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     }
     store_member *successor = owner_leaves ? pass_ownership(fsm, e->chat) : NULL;
     if (successor != NULL && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
-        fsm->n_pending <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
+        fsm->entry.n_pending <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         announce_owner(fsm, e, successor);
     }
     if (e->request->op == MESH__EDIT_OP__EDIT_RENAME && e->request->metadata[0] != '\0') {

@@ -79,7 +79,7 @@ static void close_chat(store_fsm *fsm, store_chat *chat)
     store_rows_remove(fsm->rows, &key);
     store_key_pass(&key, chat->slot, chat->id);
     store_rows_remove(fsm->rows, &key);
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
 }
 
 /* Responds to a request to delete a chat that is already deleted. The request succeeds only if it comes from the user
@@ -177,7 +177,7 @@ static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
         size_t size = key.size + scan.value.size;
         store_rows_remove(fsm->rows, &key);
         store_kv_deleted(fsm->kv, store_key_slice(&key), size);
-        fsm->notice_work += ROW_WORK;
+        fsm->entry.notice_work += ROW_WORK;
         s->rows++;
         s->bytes += size;
     }

@@ -242,7 +242,8 @@ void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh
     if (member != NULL && marks->named > member->name_version) {
         store_member_rename(member, marks->name);
         member->name_version = marks->named;
-        fsm->needs_purge = fsm->needs_purge || marks->name[0] == '\0'; /* purge the name of an erased user */
+        fsm->entry.needs_purge =
+            fsm->entry.needs_purge || marks->name[0] == '\0'; /* purge the name of an erased user */
         store_chat_save_member(chat, member, fsm->rows);
     }
 }

@@ -32,8 +32,8 @@ void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
     }
     store_erase_job *job = mesh_arena_alloc(fsm->arena, sizeof *job);
     job->marks = marks;
-    job->next = fsm->erasing;
-    fsm->erasing = job;
+    job->next = fsm->entry.erasing;
+    fsm->entry.erasing = job;
 }
 
 static size_t subtract(size_t left, size_t used)
@@ -52,7 +52,7 @@ static bool may_continue(const store_fsm *fsm, const budget *left)
  * entry as part of an erasure, so that clients remove the user's name. */
 static void flag_departure(store_fsm *fsm, const store_chat *chat, size_t from)
 {
-    for (size_t i = from; i < fsm->n_pending && fsm->level >= STORE_GROUP_LEVEL_REFERENCES; i++) {
+    for (size_t i = from; i < fsm->entry.n_pending && fsm->level >= STORE_GROUP_LEVEL_REFERENCES; i++) {
         Mesh__Entry *entry = fsm->pending[i].entry;
         if (entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT) {
             entry->erased = true;
@@ -79,7 +79,7 @@ static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *mar
     edit.op = MESH__EDIT_OP__EDIT_DECLINE;
     msg.key = chat->id;
     fsm->slot = chat->slot;
-    size_t queued = fsm->n_pending;
+    size_t queued = fsm->entry.n_pending;
     store_apply_chat_dismiss(fsm, &msg, &answer);
     flag_departure(fsm, chat, queued);
     return answer.body_case != MESH__MSG__BODY_FAULT || answer.fault->code != FAULT_BUSY;
@@ -260,7 +260,7 @@ static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
 static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
 {
     Mesh__Erasing at = *marks->erasing;
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
     store_chat *chat;
     if (!store_fsm_owns_id(fsm, marks->to)) {
         /* The chat started moving to another shard during this Raft log entry. Queue this erasure step again, so that
@@ -322,11 +322,11 @@ void store_erase_chat_settle(store_fsm *fsm)
     budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
     /* Deleting a message or removing a user can create two chat entries. All chat entries of one Raft log entry must
      * fit in one outbox row. If that row might overflow, postpone the deletions and removals to a later log entry. */
-    if (fsm->n_pending + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
+    if (fsm->entry.n_pending + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
         left.texts = 0;
     }
-    for (const store_erase_job *job = fsm->erasing; job != NULL && fsm->error == MESH_OK; job = job->next) {
+    for (const store_erase_job *job = fsm->entry.erasing; job != NULL && fsm->error == MESH_OK; job = job->next) {
         erase_chat(fsm, job->marks, &left);
     }
-    fsm->erasing = NULL;
+    fsm->entry.erasing = NULL;
 }

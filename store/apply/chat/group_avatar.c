@@ -35,7 +35,7 @@ void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, 
     /* Announce the avatar's removal in an extra chat entry, unless this Raft log entry has reached its limit on extra
      * chat entries. The limit does not apply when a user is being erased, because store/apply/chat/erase_chat.c
      * reserves space for the announcement. */
-    if (by->erased || fsm->n_pending <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
+    if (by->erased || fsm->entry.n_pending <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         Mesh__Entry *entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RENAMED, by->sender, by->sender_name, none);
         entry->name = mesh_arena_strdup(fsm->arena, chat->name);
         entry->off = true;

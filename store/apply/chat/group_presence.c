@@ -116,7 +116,7 @@ void store_group_presence_update(store_fsm *fsm, const Mesh__Msg *msg, size_t fi
     if (fsm->level < STORE_GROUP_LEVEL_CHANNELS) {
         return;
     }
-    for (size_t i = first_pending; i < fsm->n_pending; i++) {
+    for (size_t i = first_pending; i < fsm->entry.n_pending; i++) {
         if (may_change_members(fsm->pending[i].entry->kind)) {
             refresh(fsm, fsm->pending[i].entry->chat, false);
         }

@@ -25,7 +25,7 @@
 /* Returns true if the leader should set Msg.group_presence in the log entry of this request. */
 bool store_group_presence_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg);
 /* If the request changed the membership of a small group, sends the new member list to each member's shard. Call it
- * after applying the request. first_pending is the value of fsm->n_pending before the request was applied. */
+ * after applying the request. first_pending is the value of fsm->entry.n_pending before the request was applied. */
 void store_group_presence_update(store_fsm *fsm, const Mesh__Msg *msg, size_t first_pending);
 /* Runs on the shard of the user marks->to. Stores the member list (marks->peers) that one of the user's groups has
  * sent. */

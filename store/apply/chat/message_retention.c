@@ -58,7 +58,7 @@ void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat)
 
 static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
 {
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
     store_rows_delete(fsm->rows, key);
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + bytes);
 }
@@ -68,7 +68,7 @@ static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
  * has written. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
-    for (size_t i = 0; i < fsm->n_pending; i++) {
+    for (size_t i = 0; i < fsm->entry.n_pending; i++) {
         const Mesh__Entry *entry = fsm->pending[i].entry;
         if ((entry->ref_seq != 0 || entry->thread != 0) && strcmp(entry->chat, chat) == 0) {
             return true;
@@ -138,7 +138,7 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     drop_thread_row(fsm, chat, entry);
     store_deleted_index_expire(fsm, chat, entry);
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
     store_retention_rules_tombstone(entry);
     store_entry_save(fsm, chat, entry);
     chat->expired_count = entry->count;
@@ -259,15 +259,15 @@ void store_apply_expire(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     (void)answer;
     store_message_retention_job *job = mesh_arena_alloc(fsm->arena, sizeof *job);
     job->ask = msg->expire;
-    job->next = fsm->expiring;
-    fsm->expiring = job;
+    job->next = fsm->entry.expiring;
+    fsm->entry.expiring = job;
 }
 
 /* Runs the queued expiry jobs. Skips the chats and inboxes whose slot started to move during this log entry, because
  * the rows of a moving slot must not change. */
 void store_message_retention_settle(store_fsm *fsm)
 {
-    for (const store_message_retention_job *job = fsm->expiring; job != NULL && fsm->error == MESH_OK;
+    for (const store_message_retention_job *job = fsm->entry.expiring; job != NULL && fsm->error == MESH_OK;
          job = job->next) {
         if (job->ask->what == MESH__EXPIRE_WHAT__EXPIRE_COPIES) {
             expire_copies(fsm, job->ask);
@@ -279,5 +279,5 @@ void store_message_retention_settle(store_fsm *fsm)
             expire_chat(fsm, job->ask);
         }
     }
-    fsm->expiring = NULL;
+    fsm->entry.expiring = NULL;
 }

@@ -166,7 +166,7 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
 {
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
-    fsm->notice_work++;
+    fsm->entry.notice_work++;
     mesh_err err = store_entry_read(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;

@@ -102,7 +102,7 @@ bool store_redelivery_step(store_fsm *fsm, store_chat *chat)
     if (chat->redelivered || !store_redelivery_is_enabled(fsm)) {
         return false;
     }
-    if (fsm->n_pending + STORE_REDELIVERY_CHANGES >= STORE_ENTRY_OPS) {
+    if (fsm->entry.n_pending + STORE_REDELIVERY_CHANGES >= STORE_ENTRY_OPS) {
         /* This log entry's outbox row might overflow. Do nothing now, and let the leader repeat the step. */
         return true;
     }

@@ -150,7 +150,7 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
      * that later messages of this log entry treat the row as deleted. */
     store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, &key);
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
     counter->count -= counter->count > 0 ? 1 : 0;
     save(fsm, done->chat, 0, counter);
     store_entry_respond_done(fsm->arena, answer);

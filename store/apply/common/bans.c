@@ -76,7 +76,7 @@ static void remove_ended(store_fsm *fsm, store_chat *chat)
             chat->n_bans--;
         }
         /* Count the row toward this log entry's work limit, so that one log entry cannot run many of these scans. */
-        fsm->notice_work++;
+        fsm->entry.notice_work++;
     }
     store_fsm_close_scan(fsm, &scan);
     store_chat_save(chat, fsm->rows);

@@ -179,7 +179,7 @@ static bool merge(copy *c, const Mesh__Entry *from)
     if (!store_copy_merge(c->arena, entry, from, c->fsm->level)) {
         return false;
     }
-    c->fsm->needs_purge = c->fsm->needs_purge || from->deleted || from->edited_seq > 0;
+    c->fsm->entry.needs_purge = c->fsm->entry.needs_purge || from->deleted || from->edited_seq > 0;
     set_entry(c, entry);
     return true;
 }
@@ -221,7 +221,7 @@ void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq)
 {
     copy c = locate(fsm, fsm->copy_arena, chat, seq);
     if (load_for_write(&c) && has_entry(&c)) {
-        fsm->needs_purge = true;
+        fsm->entry.needs_purge = true;
         clear_entry(&c);
         save(&c);
     }
@@ -250,7 +250,7 @@ size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, con
         store_retention_rules_tombstone(entry);
     }
     if (user[0] == '\0' || store_entry_resolve_erase_user(entry, user, fsm->level)) {
-        fsm->needs_purge = true;
+        fsm->entry.needs_purge = true;
         set_entry(&c, entry);
         save(&c);
     }
@@ -280,7 +280,7 @@ size_t store_copy_expire(store_fsm *fsm, const char *chat, uint64_t seq)
     }
     size_t size = mesh_wire_size(entry);
     if (store_copy_expire_entry(entry)) {
-        fsm->needs_purge = true;
+        fsm->entry.needs_purge = true;
         set_entry(&c, entry);
         save(&c);
     }

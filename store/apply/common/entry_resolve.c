@@ -278,7 +278,7 @@ void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target)
 
 void store_entry_resolve_pending(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *now)
 {
-    for (size_t i = 0; i < fsm->n_pending; i++) {
+    for (size_t i = 0; i < fsm->entry.n_pending; i++) {
         Mesh__Entry *entry = fsm->pending[i].entry;
         if (strcmp(entry->chat, now->chat) == 0 && store_entry_resolve_concerns(entry, now)) {
             store_entry_resolve_update_copy(fsm->arena, entry, now);

@@ -7,7 +7,7 @@
 
 bool store_notice_budget_spent(const store_fsm *fsm)
 {
-    return fsm->notice_work >= STORE_NOTICE_WORK || fsm->notice_bytes >= STORE_NOTICE_BYTES;
+    return fsm->entry.notice_work >= STORE_NOTICE_WORK || fsm->entry.notice_bytes >= STORE_NOTICE_BYTES;
 }
 
 void store_notice_send(store_fsm *fsm, const Mesh__Marks *marks)
@@ -21,7 +21,7 @@ void store_notice_send(store_fsm *fsm, const Mesh__Marks *marks)
 
 void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
 {
-    MESH_ARRAY_GROW(fsm->notices, fsm->n_notices, fsm->cap_notices, 64);
+    MESH_ARRAY_GROW(fsm->notices, fsm->entry.n_notices, fsm->cap_notices, 64);
     Mesh__Marks *copy = mesh_arena_alloc(fsm->arena, sizeof *copy);
     *copy = *marks;
     copy->to = mesh_arena_strdup(fsm->arena, marks->to);
@@ -53,7 +53,7 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
         copy->channel_notice->name = mesh_arena_strdup(fsm->arena, marks->channel_notice->name);
         copy->channel_notice->adder_chat = mesh_arena_strdup(fsm->arena, marks->channel_notice->adder_chat);
     }
-    fsm->notices[fsm->n_notices++] = copy;
-    fsm->notice_bytes += mesh_wire_size(copy);
+    fsm->notices[fsm->entry.n_notices++] = copy;
+    fsm->entry.notice_bytes += mesh_wire_size(copy);
     mesh_stats_add(fsm->stats, STORE_M_MARKS_OWED, 1);
 }

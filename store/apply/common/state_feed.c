@@ -66,8 +66,8 @@ static store_state *state_of(store_fsm *fsm, store_user *user)
     state->user = user;
     state->id = mesh_arena_strdup(fsm->arena, user->id);
     state->before = state->head = head;
-    state->next = fsm->states;
-    fsm->states = user->state = state;
+    state->next = fsm->entry.states;
+    fsm->entry.states = user->state = state;
     return state;
 }
 
@@ -217,7 +217,7 @@ static void save_item(store_fsm *fsm, store_state *state, store_state_item *item
 
 void store_state_feed_save(store_fsm *fsm)
 {
-    for (store_state *state = fsm->states; state != NULL; state = state->next) {
+    for (store_state *state = fsm->entry.states; state != NULL; state = state->next) {
         for (store_state_item *item = state->items; item != NULL; item = item->next) {
             if (item->changed) {
                 save_item(fsm, state, item);

@@ -71,7 +71,7 @@ MESH_MUST mesh_err store_state_feed_read(struct store_fsm *fsm, mesh_arena *aren
 /* Stores the state_seq of the user's latest change in *head_p. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_state_feed_head(struct store_fsm *fsm, store_user *user, uint64_t *head_p);
 /* Writes the state feed items that the current Raft log entry has changed. Call it at the end of that log entry. The
- * items remain in fsm->states until the next log entry, so that the leader can send them to the routers. */
+ * items remain in fsm->entry.states until the next log entry, so that the leader can send them to the routers. */
 void store_state_feed_save(struct store_fsm *fsm);
 
 /* Fills a page with the items whose state_seq is above `after`, in ascending order. Errors: MESH_CORRUPT. */

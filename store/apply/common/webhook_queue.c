@@ -115,13 +115,14 @@ void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
     store_rows_delete(fsm->rows, key);
 }
 
-/* Lists the chat in fsm->webhook_chats, so that the leader schedules a job for it once this log entry is applied. */
+/* Lists the chat in fsm->entry.webhook_chats, so that the leader schedules a job for it once this log entry is applied.
+ */
 static void schedule(store_fsm *fsm, const store_webhook *hook, const char *chat)
 {
     store_webhook_pending *hooked = mesh_arena_alloc(fsm->arena, sizeof *hooked);
-    *hooked = (store_webhook_pending){ fsm->webhook_chats, mesh_arena_strdup(fsm->arena, hook->name),
+    *hooked = (store_webhook_pending){ fsm->entry.webhook_chats, mesh_arena_strdup(fsm->arena, hook->name),
                                        mesh_arena_strdup(fsm->arena, chat) };
-    fsm->webhook_chats = hooked;
+    fsm->entry.webhook_chats = hooked;
 }
 
 static Mesh__HookKind kind_of(const Mesh__Entry *entry)

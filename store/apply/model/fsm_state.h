@@ -109,6 +109,27 @@ typedef struct store_sweep_budget { /* The remaining budget of one step of backg
     size_t rows, bytes;
 } store_sweep_budget;
 
+/* The state that store_fsm_apply resets before each log entry. It stays valid until the next entry. */
+typedef struct store_fsm_entry {
+    size_t n_pending, n_notices, n_moved; /* lengths of the arrays in store_fsm, which are reused */
+    bool needs_purge;                     /* this entry deletes or replaces text, which must be purged from disk */
+    bool pass_scheduled; /* a channel has subscribers to notify; see store/apply/channel/notice_queue.h */
+    bool ring_changed;
+    bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */
+    /* True if this log entry has already added one row of moved deliveries to the outbox. Such rows (table 'w') hold
+     * the pending deliveries of a slot that moved here from another shard. */
+    bool adopted_outbox_row;
+    struct store_push_candidate *push_candidates; /* users who may need a push notification; store/apply/user/push.h */
+    struct store_webhook_pending *webhook_chats; /* chats with new webhook events; store/apply/common/webhook_queue.h */
+    struct store_state *states;                  /* state feed items in use; store/apply/common/state_feed.h */
+    struct store_presence_update *presence_updates; /* presence visibility changes; store/apply/user/presence.h */
+    struct store_erase_job *erasing;                /* pending erasure steps; store/apply/user/erase.h */
+    struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
+    /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
+    size_t notice_work, notice_bytes;
+    size_t totals_budget; /* number of chats that this log entry may still add to stored unread totals */
+} store_fsm_entry;
+
 typedef struct store_fsm {
     const mesh_conf *conf; /* conf, kv and stats are borrowed */
     const mesh_hash_key *hash_key;
@@ -151,6 +172,7 @@ typedef struct store_fsm {
     bool has_copies;
     store_sweep sweep;
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
+    store_fsm_entry entry;
     mesh_arena *arena;
     uint64_t stamp;
     uint64_t trace; /* trace ID of the current message */
@@ -168,30 +190,13 @@ typedef struct store_fsm {
     mesh_slot slot; /* slot of the current message's key */
     /* wall-clock time of the read request being served; log entry handlers must use `stamp` instead */
     uint64_t read_ms;
-    bool needs_purge;    /* this entry deletes or replaces text, which must be purged from disk */
-    bool pass_scheduled; /* a channel has subscribers to notify; see store/apply/channel/notice_queue.h */
-    bool ring_changed;
-    bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */
-    mesh_slot *moved;   /* moving slots that this log entry has changed; see store_slot_settle */
-    size_t n_moved, cap_moved;
-    /* True if this log entry has already added one row of moved deliveries to the outbox. Such rows (table 'w') hold
-     * the pending deliveries of a slot that moved here from another shard. */
-    bool adopted_outbox_row;
+    mesh_slot *moved; /* moving slots that this log entry has changed; see store_slot_settle */
+    size_t cap_moved;
     bool absent_logged;
     store_pending_entry *pending; /* chat entries for the outbox, in creation order */
-    size_t n_pending;
-    size_t at;                                    /* index of the current message, counting those inside a send_many */
-    struct store_push_candidate *push_candidates; /* users who may need a push notification; store/apply/user/push.h */
-    struct store_webhook_pending *webhook_chats; /* chats with new webhook events; store/apply/common/webhook_queue.h */
-    struct store_state *states;                  /* state feed items in use; store/apply/common/state_feed.h */
-    struct store_presence_update *presence_updates; /* presence visibility changes; store/apply/user/presence.h */
-    struct store_erase_job *erasing;                /* pending erasure steps; store/apply/user/erase.h */
-    struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
-    Mesh__Marks **notices;                          /* queued notices; store/apply/common/notice.h */
-    size_t n_notices, cap_notices;
-    /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
-    size_t notice_work, notice_bytes;
-    size_t totals_budget;   /* number of chats that this log entry may still add to stored unread totals */
+    size_t at;                    /* index of the current message, counting those inside a send_many */
+    Mesh__Marks **notices;        /* queued notices; store/apply/common/notice.h */
+    size_t cap_notices;
     mesh_arena *row_arena;  /* scratch space for one row at a time */
     mesh_arena *ban_arena;  /* scratch space of store/apply/common/bans.c */
     mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */

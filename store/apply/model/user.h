@@ -135,7 +135,7 @@ typedef struct store_user {
      * since been deleted. */
     uint64_t seen;
     uint32_t n_push_devices;       /* number of devices registered for push notifications */
-    bool push_scheduled;           /* the user is already listed in fsm->push_candidates */
+    bool push_scheduled;           /* the user is already listed in fsm->entry.push_candidates */
     bool push_log_loaded;          /* `push_log_head` is loaded */
     bool is_placeholder;           /* placeholder user; see store/apply/model/placeholder_user.h */
     bool state_known;              /* `state_head` is loaded */

@@ -158,13 +158,13 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (!store_user_ban_admits(fsm, fsm->arena, user, fsm->stamp, answer)) {
         /* The request was written to the Raft log before this check, and it contains the user's name. An erased user's
          * name must not stay on disk, so ask for a purge. */
-        fsm->needs_purge = fsm->needs_purge || user->erasing != NULL;
+        fsm->entry.needs_purge = fsm->entry.needs_purge || user->erasing != NULL;
         return;
     }
     if (store_revoked_tokens_contains(user, attach->device, attach->token)) {
         /* The request was written to the Raft log before this check, and it contains the user's name. An erased user's
          * name must not stay on disk, so ask for a purge. */
-        fsm->needs_purge = fsm->needs_purge || user->erasing != NULL;
+        fsm->entry.needs_purge = fsm->entry.needs_purge || user->erasing != NULL;
         store_entry_respond_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
     }

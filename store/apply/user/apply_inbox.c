@@ -146,12 +146,12 @@ void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before, uint6
     store_key key;
     uint64_t trimmed = user->trimmed;
     trim(fsm, user, 0, before, rows);
-    fsm->needs_purge = fsm->needs_purge || user->trimmed > trimmed;
+    fsm->entry.needs_purge = fsm->entry.needs_purge || user->trimmed > trimmed;
     store_key_inbox(&key, user->slot, user->id, 0);
     store_kv_deleted(fsm->kv, store_key_slice(&key), (user->trimmed - trimmed) * (key.size + ROW_BYTES));
     Mesh__Entry *row = user->head > 0 && user->trimmed == user->head - 1 ? head_row(fsm, user, &key) : NULL;
     if (row != NULL && row->ts_ms < before && store_retention_rules_has_content(row)) {
-        fsm->needs_purge = true;
+        fsm->entry.needs_purge = true;
         tombstone_head(fsm, &key, row);
     }
 }
@@ -189,7 +189,7 @@ static delivery begin_delivery(store_fsm *fsm, const Mesh__Entry *entry, size_t 
 static void end_delivery(store_fsm *fsm, const delivery *d)
 {
     if (d->counted && d->accepted) {
-        fsm->needs_purge = fsm->needs_purge || store_copy_merge_is_change(d->entry);
+        fsm->entry.needs_purge = fsm->entry.needs_purge || store_copy_merge_is_change(d->entry);
         store_inbox_row_hold(fsm, d->entry, d->rows);
     }
 }
@@ -466,7 +466,7 @@ static mesh_err append_own(store_fsm *fsm, store_pending_entry *pending, const s
 void store_apply_inboxes(store_fsm *fsm)
 {
     size_t room = STORE_ENTRY_APPENDS_MAX;
-    for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
+    for (size_t i = 0; i < fsm->entry.n_pending && fsm->error == MESH_OK; i++) {
         store_chat *chat;
         mesh_err err = store_chats_get(fsm->chats, fsm->pending[i].entry->chat, &chat);
         if (err == MESH_OK && chat->n_members <= room) {

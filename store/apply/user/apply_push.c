@@ -20,8 +20,8 @@ void store_push_schedule(store_fsm *fsm, store_user *user)
     user->push_scheduled = true;
     ring->user = user;
     ring->id = mesh_arena_strdup(fsm->arena, user->id);
-    ring->next = fsm->push_candidates;
-    fsm->push_candidates = ring;
+    ring->next = fsm->entry.push_candidates;
+    fsm->entry.push_candidates = ring;
 }
 
 void store_push_read(store_fsm *fsm, store_user *user)
@@ -43,7 +43,7 @@ void store_push_read(store_fsm *fsm, store_user *user)
 
 void store_push_settle(store_fsm *fsm)
 {
-    for (store_push_candidate *ring = fsm->push_candidates; ring != NULL; ring = ring->next) {
+    for (store_push_candidate *ring = fsm->entry.push_candidates; ring != NULL; ring = ring->next) {
         ring->user->push_scheduled = false;
         ring->user = NULL;
     }

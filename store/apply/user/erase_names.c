@@ -42,7 +42,7 @@ static void put_job(store_fsm *fsm, char *chat, char *user, uint64_t upto)
     fsm->sweep.has_name_jobs = true;
     /* Request a purge from disk even if the job finds nothing to change. LevelDB's files may still hold deleted copies
      * of chat entries that contain the erased user's name. */
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
 }
 
 static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)

@@ -125,7 +125,7 @@ static void notify_chats(store_fsm *fsm, store_user *user)
 
 static void run_batch(store_fsm *fsm, store_user *user)
 {
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
     switch (user->erasing->phase) {
     case STORE_ERASE_IN_CONTACTS:
         drop_contacts(fsm, user);

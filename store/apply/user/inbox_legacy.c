@@ -127,7 +127,7 @@ typedef struct rewrite {
 /* Prepares to rewrite the inbox rows of the message that `by` edits or deletes. Borrows `by`. */
 static rewrite rewrite_begin(store_fsm *fsm, const Mesh__Entry *by, size_t inboxes)
 {
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
     return (rewrite){ fsm, store_entry_resolve_changed(by), inboxes, ROWS_PER_CHANGE };
 }
 

@@ -31,14 +31,14 @@ static size_t convert_inbox_row(store_fsm *fsm, const store_key *key, mesh_slice
     }
     /* The legacy row contains message text, so purge its old value from disk now. If the message is deleted later, the
      * purge for that deletion covers only the chat's slot, not the slot of this inbox. */
-    fsm->needs_purge = fsm->needs_purge || legacy;
+    fsm->entry.needs_purge = fsm->entry.needs_purge || legacy;
     store_inbox_row_put(fsm, key, entry);
     return mesh_wire_size(entry);
 }
 
 static size_t delete_legacy_copy(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
-    fsm->needs_purge = true;
+    fsm->entry.needs_purge = true;
     store_rows_delete(fsm->rows, key);
     return value.size;
 }
@@ -117,7 +117,7 @@ static bool log_shows_other_shards(const store_fsm *fsm)
 void store_inbox_sweep_settle(store_fsm *fsm)
 {
     store_sweep *sweep = &fsm->sweep;
-    bool may_differ = fsm->ring_changed || fsm->slots_changed || sweep->step_ms == 0;
+    bool may_differ = fsm->entry.ring_changed || fsm->entry.slots_changed || sweep->step_ms == 0;
     if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES && !sweep->counting && may_differ && log_shows_other_shards(fsm)) {
         sweep->counting = true;
         sweep->phase = STORE_SWEEP_INBOXES;

@@ -107,8 +107,8 @@ void store_presence_notify_router(store_fsm *fsm, const char *user, bool more)
     store_presence_update *news = mesh_arena_alloc(fsm->arena, sizeof *news);
     news->user = mesh_arena_strdup(fsm->arena, user);
     news->only_widened = more;
-    news->next = fsm->presence_updates;
-    fsm->presence_updates = news;
+    news->next = fsm->entry.presence_updates;
+    fsm->entry.presence_updates = news;
 }
 
 void store_presence_apply_block(store_fsm *fsm, const Mesh__Marks *marks)

@@ -10,8 +10,8 @@
  * An ack alone only means that a device has stored the message. For example, an unattended laptop acks everything, and
  * the user's phone must still be notified.
  *
- * A log entry only records which users received a message (fsm->push_candidates). The leader checks them a few seconds
- * later (store/push/pusher.h), and the push node's delivery results are logged as PushFates.
+ * A log entry only records which users received a message (fsm->entry.push_candidates). The leader checks them a few
+ * seconds later (store/push/pusher.h), and the push node's delivery results are logged as PushFates.
  *
  * A push token may belong to only one device, because a phone can change owners without the app having logged out. Each
  * token has an 'a' row, stored in the slot that the token's own ID hashes to. The row records the token's latest
@@ -56,7 +56,7 @@ typedef struct store_push_candidate {
     char *id;
 } store_push_candidate;
 
-/* Lists the user in fsm->push_candidates, so that the leader checks for notifications to send. */
+/* Lists the user in fsm->entry.push_candidates, so that the leader checks for notifications to send. */
 void store_push_schedule(store_fsm *fsm, store_user *user);
 void store_push_settle(store_fsm *fsm); /* call at the end of a log entry */
 /* Call when the user has read something, so that outdated notifications can be cleared from phones. */

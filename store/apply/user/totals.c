@@ -134,7 +134,7 @@ static mesh_err load_step(change *c)
     store_key prefix;
     bool done;
     store_key_user_chats(&prefix, c->user->slot, c->user->id);
-    mesh_err err = store_totals_scan(c->fsm, &prefix, c->sums.after, &c->fsm->totals_budget, load_chat, c, &done);
+    mesh_err err = store_totals_scan(c->fsm, &prefix, c->sums.after, &c->fsm->entry.totals_budget, load_chat, c, &done);
     c->sums.loaded = done;
     c->sums.after = done ? (char *)"" : c->sums.after;
     return err;
@@ -175,7 +175,7 @@ static mesh_err update(store_fsm *fsm, const char *id, char *chat)
     }
     change c = { .fsm = fsm, .user = user };
     err = store_totals_get(fsm, fsm->arena, user->slot, id, &c.sums);
-    bool loads = !c.sums.loaded && first && fsm->totals_budget > 0;
+    bool loads = !c.sums.loaded && first && fsm->entry.totals_budget > 0;
     /* `chat` comes from the key of the row being written. A state feed key can also name other things, such as the
      * user's settings, so check that it is a chat ID. */
     bool opens = chat != NULL && !is_open(&c.sums, chat) && mesh_qid_chat_valid(chat);
