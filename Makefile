@@ -153,6 +153,11 @@ TEST_MODE := $(if $(filter command line,$(origin MODE)),$(MODE),asan)
 TEST_B := $(if $(filter command line,$(origin B)),$(B),build/$(TEST_MODE))
 RUN := scripts/run-tests.sh
 
+# `make test T=store_edits NAME=delete`. NAME counts only on the command line, because some systems export that variable.
+test: export TEST_NAME := $(if $(filter command line,$(origin NAME)),$(value NAME))
+test:
+	@set -f; scripts/test.sh $(TEST_MODE) $(TEST_B) $(T)
+
 unit simulation random corpus live push http web client:
 	$(MAKE) -s -j2 MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
@@ -267,6 +272,6 @@ clean:
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
 .PHONY: always all page unit simulation story random corpus live push http web client fuzz chaos upgrade check check-build check-long \
-    $(LONG) build-valgrind \
+    $(LONG) build-valgrind test \
     lint lint-flags test-scripts format install install-command deb clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client

@@ -3,7 +3,7 @@
 # are listed above it. The output of each test is in BUILD_DIR/log.
 #
 # usage: run-tests.sh BUILD_DIR STAGE…
-# stages: lint scripts unit simulation random corpus nodes live-long client-long fuzz valgrind
+# stages: lint scripts unit simulation random corpus nodes live-long client-long fuzz valgrind files
 #         `nodes` combines the stages live, push, http, web and client.
 #         `lint` runs in the background during the stages that follow it. So does `background:STAGE`, which suits only
 #         tests that do not depend on real time.
@@ -14,6 +14,9 @@
 # NODE_JOBS (4)         number of Node test files that run in parallel
 # TEST_SECONDS (300)    time limit for one C test program
 # FILE_SECONDS (480)    time limit for one Node test file
+# TEST_FILES            paths of the C and Node test sources for the `files` stage
+# TEST_NAME             regular expression; only the C and Node tests with a matching name run
+# RERUN_MAX (5)         if more files fail in one stage, machine load is an unlikely cause, so none is rerun
 # UNIT_SKIP             names of unit test programs to skip
 # VALGRIND_TESTS        names of the unit test programs for the valgrind stage
 # RANDOM_SECONDS (30)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
@@ -28,7 +31,8 @@ logs=$(realpath "$build/log")
 
 TEST_JOBS=${TEST_JOBS:-2}
 NODE_JOBS=${NODE_JOBS:-4}
-RERUN_MAX=5 # if more files fail in one stage, machine load is an unlikely cause, so none is rerun
+RERUN_MAX=${RERUN_MAX:-5}
+TEST_NAME=${TEST_NAME:-}
 node_dirs=(live push http web client)
 # These slow test files start first. CPU-heavy browser tests alternate with tests that mostly wait.
 slow_node_files=(web/page live/presence client/tabs web/navigation live/library web/people live/websocket_invalid web/panel
@@ -149,7 +153,7 @@ cmocka_done() { # NAME STATUS SECONDS
     log=$(log_of "$1")
     ok=$(grep -c '^\[       OK \]' "$log")
     mapfile -t -O ${#skipped[@]} skipped < <(sed -nE "s|^\[  SKIPPED \] ([a-z_0-9]+)$|\1: see $log|p" "$log" | sort -u)
-    if [ "$2" -eq 0 ] && [ "$ok" -gt 0 ]; then
+    if [[ $2 -eq 0 && ($ok -gt 0 || -n $TEST_NAME) ]]; then
         record_pass "$1" "$ok" "$3"
     else # cmocka logs each failed test twice
         record_failure "$1" "$ok" "$(grep '^\[  FAILED  \] [a-z_0-9]*$' "$log" | sort -u | wc -l)"
@@ -161,7 +165,10 @@ node_done() { # FILE STATUS SECONDS
     log=$(log_of "$1")
     ok=$(sed -nE 's/^(# |ℹ )pass ([0-9]+)$/\2/p' "$log" | tail -n 1)
     bad=$(sed -nE 's/^(# |ℹ )fail ([0-9]+)$/\2/p' "$log" | tail -n 1)
-    mapfile -t -O ${#skipped[@]} skipped < <(sed -nE 's/^ *ok [0-9]+ - (.*) # SKIP (.*)$/\1: \2/p
+    # If no test has a matching name, Node 22 reports the file itself as a passed test.
+    if [ -n "$TEST_NAME" ] && grep -qE "^(ok 1 -|✔) (.*/)?$1" "$log"; then ok=0; fi
+    mapfile -t -O ${#skipped[@]} skipped < <(sed -nE '/test name does not match pattern/d
+        s/^ *ok [0-9]+ - (.*) # SKIP (.*)$/\1: \2/p
         s/^﹣ (.*) \([0-9.]+ms\) # (.*)$/\1: \2/p' "$log")
     if [ "$2" -eq 0 ] && [ -n "$ok" ]; then
         record_pass "$1" "$ok" "$3"
@@ -204,15 +211,23 @@ start_node_file() { # JOBS HANDLER FILE
     marker=$(log_of "$3").spawned
     rm -f "$marker"
     start_job "$1" "$2" "$3" $((FILE_SECONDS + 30)) env SPAWN_MARKER="$marker" \
-        NODE_OPTIONS="--require=$PWD/tests/lib/limit.cjs --require=$PWD/tests/lib/spawned.cjs" node --test "$3"
+        NODE_OPTIONS="--require=$PWD/tests/lib/limit.cjs --require=$PWD/tests/lib/spawned.cjs" \
+        node --test ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$3"
 }
 
 run_node() { # JOBS DIRECTORY…
-    local jobs=$1 file log line
+    local jobs=$1 files
     shift
     scripts/npm-install.sh "${@/#/tests/}"
+    mapfile -t files < <(node_files "$@")
+    run_node_files "$jobs" "${files[@]}"
+}
+
+run_node_files() { # JOBS FILE…
+    local jobs=$1 file log line
+    shift
     rerun_candidates=()
-    for file in $(node_files "$@"); do
+    for file in "$@"; do
         start_node_file "$jobs" node_first_run_done "$file"
     done
     wait_for_jobs 0
@@ -229,6 +244,27 @@ run_node() { # JOBS DIRECTORY…
         echo "  $file: failed, rerunning once; the first run is in $log"
         start_node_file 1 node_done "$file"
     done
+}
+
+start_program() { # SOURCE
+    local name
+    name=$(basename "$1" .c)
+    [[ " ${UNIT_SKIP:-} " == *" $name "* ]] ||
+        start_job "$TEST_JOBS" cmocka_done "$name" "${TEST_SECONDS:-300}" "$build/${1%.c}"
+}
+
+run_files() {
+    local file node=()
+    for file in $TEST_FILES; do
+        if [[ $file == *.c ]]; then
+            start_program "$file"
+        else
+            scripts/npm-install.sh "$(cut -d / -f 1,2 <<<"$file")" "${file%/*}"
+            node+=("$file")
+        fi
+    done
+    wait_for_jobs 0
+    run_node_files "$NODE_JOBS" "${node[@]}"
 }
 
 run_random() { # two processes with different seeds; the second one also deletes old messages and users (--keep)
@@ -251,9 +287,7 @@ for stage in "$@"; do
         ;;
     unit | simulation)
         for t in $(find tests/"$stage" -name 'test_*.c' | sort); do
-            t=${t%.c}
-            [[ " ${UNIT_SKIP:-} " != *" ${t##*/} "* ]] || continue
-            start_job "$TEST_JOBS" cmocka_done "${t##*/}" "${TEST_SECONDS:-300}" "$build/$t"
+            start_program "$t"
         done
         ;;
     valgrind)
@@ -262,6 +296,7 @@ for stage in "$@"; do
                 --errors-for-leak-kinds=definite "$(find "$build/tests/unit" -name "$t")"
         done
         ;;
+    files) run_files ;;
     random) run_random ;;
     live-long | client-long) run_node 1 "${stage%-long}/long" ;;
     nodes) run_node "$NODE_JOBS" "${node_dirs[@]}" ;;
@@ -293,5 +328,6 @@ echo "total: $SECONDS s"
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
 [ ${#reruns[@]} -eq 0 ] || printf 'rerun after failure: %s\n' "${reruns[@]}"
 [ ${#failures[@]} -eq 0 ] || printf 'failed: %s\n' "${failures[@]}"
+[[ -z $TEST_NAME || $((passed + failed + ${#skipped[@]})) -gt 0 ]] || echo "no test name matches \"$TEST_NAME\""
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
