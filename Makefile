@@ -211,9 +211,12 @@ long-valgrind:
 	$(MAKE) -s -j2 MODE=release B=build/valgrind LTO= build-valgrind
 	VALGRIND_TESTS="$(VALGRIND_TESTS)" $(RUN) build/valgrind valgrind
 
-long-tests: check-build
-	LINT_TEST_FULL=1 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 \
-	    $(RUN) build/asan lint background:simulation scripts unit corpus nodes
+# These files have a longer mode than the one that `make check` runs.
+long-tests:
+	$(MAKE) -s -j2 MODE=asan build-live
+	LINT_TEST_FULL=1 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 NODE_JOBS=1 \
+	    TEST_FILES="tests/scripts/lint.test.mjs tests/live/chaos.test.mjs tests/live/crash_recovery.test.mjs" \
+	    $(RUN) build/asan files
 
 # The long tests with real processes mostly wait, so the random tests run at the same time.
 long-random: check-build
