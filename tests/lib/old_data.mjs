@@ -1,7 +1,16 @@
 // Reads a server's data through the client protocol. With this code, tests/data/formats/create.mjs records the
 // responses of an old version, and tests/live/old_data.test.mjs compares them with the current version's responses.
+// Also unpacks and inspects the data sets.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { until } from './cluster.mjs';
 import { Connection } from './connection.mjs';
+import { appliedIndex, readRows, storeMetric } from './rows.mjs';
 
+const LEVEL = 9; // old data rises to this feature level when it is opened, and no further
 export const USERS = ['ann', 'bob', 'cat', 'dan', 'eve'];
 export const ACCOUNT = { user: 'fay', password: 'a throwaway test password' };
 
@@ -32,7 +41,8 @@ export class Session {
 
   // Waits for the first frame that matches.
   frame(what, matches) {
-    return this.server.until(what, () => this.frames.find(matches));
+    const logs = () => this.server.tails?.() ?? this.server.log; // of a Cluster or a Server
+    return until(what, () => this.frames.find(matches), undefined, logs);
   }
 
   ofType(type) {
@@ -74,4 +84,57 @@ export async function readUser(server, user, state) {
   }
   session.close();
   return view;
+}
+
+// Unpacks a data set into the directory `data`, and returns the content of its JSON file.
+export function unpack(set, data) {
+  const path = fileURLToPath(new URL(`../data/formats/${set}`, import.meta.url));
+  execFileSync('tar', ['--no-same-owner', '-xmzf', `${path}.tar.gz`, '-C', data]);
+  return JSON.parse(readFileSync(`${path}.json`, 'utf8'));
+}
+
+// Waits until the shard's leader reports at least LEVEL, and asserts that it reports exactly that level for the shard and
+// for the cluster. metrics() returns Prometheus text.
+export async function assertLevel(metrics) {
+  let levels;
+  const hasRisen = () => {
+    const text = metrics();
+    const leader = /^parley_store_leader\{node="(\w+)"[^}]*\} 1$/m.exec(text)?.[1];
+    levels = ['level', 'cluster_level'].map((name) => storeMetric(text, leader, name));
+    return levels.every((level) => level >= LEVEL);
+  };
+  await until(`the store level and the cluster level are ${LEVEL}`, hasRisen, undefined, () => `levels: ${levels}`);
+  assert.deepEqual(levels, [LEVEL, LEVEL]);
+}
+
+// Returns a stopped store's applied index, and how many of `messages` have a row or are only in its Raft log.
+function position(directory, messages) {
+  const rows = readRows(directory);
+  const keys = [...rows.keys()];
+  const files = readdirSync(directory).filter((name) => name.endsWith('.raft'));
+  const log = Buffer.concat([
+    ...files.map((name) => readFileSync(join(directory, name))),
+    ...keys.filter((key) => key.startsWith('\0L')).map((key) => rows.get(key)), // format 2 stores the log as rows
+  ]);
+  const hasRow = ({ chat, seq }) => {
+    const end = `${chat}\0${Buffer.from(seq.toString(16).padStart(16, '0'), 'hex').toString('latin1')}`;
+    return keys.some((key) => key[0] === 'm' && key.endsWith(end));
+  };
+  return {
+    index: appliedIndex(rows),
+    applied: messages.filter(hasRow).length,
+    unapplied: messages.filter((message) => log.includes(message.client_msg_id) && !hasRow(message)).length,
+  };
+}
+
+// Asserts that the stores in `data` have different applied indexes, and that a majority of them has acknowledged
+// messages that exist only in the Raft log. Returns the position of each store.
+export function assertCrashed(data, stores, acknowledged) {
+  const positions = stores.map((store) => position(join(data, store), acknowledged));
+  const count = (field) => positions.filter((store) => store[field] > 0).length;
+  const details = JSON.stringify(positions);
+  assert.ok(count('applied') > 0, `no store has the row of any message: ${details}`);
+  assert.ok(count('unapplied') > stores.length / 2, `too few stores have unapplied messages: ${details}`);
+  assert.equal(new Set(positions.map(({ index }) => index)).size, stores.length, `equal indexes: ${details}`);
+  return positions;
 }

@@ -1,17 +1,12 @@
 // Starts the current server on data directories that earlier versions wrote. tests/data/formats/README.md describes the
 // data sets and explains why these tests do not depend on the date.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { tempDir } from '../lib/cluster.mjs';
-import { ACCOUNT, post, readUser, Session, USERS } from '../lib/old_data.mjs';
+import { ACCOUNT, assertLevel, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
 import { startServer } from '../lib/server.mjs';
 
-const FORMATS = [2, 3];
-
-const path = (name) => fileURLToPath(new URL(`../data/formats/${name}`, import.meta.url));
+const SETS = ['format-2', 'format-3', 'format-3-35c4deb3'];
 
 // An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
 // of `role` and `kind`.
@@ -38,17 +33,14 @@ function assertRecorded(actual, recorded) {
   );
 }
 
-for (const format of FORMATS) {
-  test(`the server opens data of format ${format}`, async (t) => {
-    const { extended, settings, chats, sent, offline, users } = JSON.parse(
-      readFileSync(path(`format-${format}.json`), 'utf8'),
-    );
+for (const set of SETS) {
+  test(`the server opens the data set ${set}`, async (t) => {
+    const data = tempDir('old-data');
+    const { extended, settings, chats, sent, offline, users } = unpack(set, data);
     // The old servers counted unread messages in chats that the user had left. The correct count is 0.
     for (const chat of Object.values(users).flatMap((user) => user.chats)) {
       if ((chat.role ?? 'none') === 'none') chat.unread = 0;
     }
-    const data = tempDir('old-data');
-    execFileSync('tar', ['--no-same-owner', '-xmzf', path(`format-${format}.tar.gz`), '-C', data]);
     const server = await startServer({ data, settings, ready: ({ output }) => output.includes('parley is up') });
     t.after(() => server.stop());
 
@@ -112,6 +104,10 @@ for (const format of FORMATS) {
         assert.equal(other.ofType('live').length, 1);
       });
     }
+
+    await t.test('the store level and the cluster level are 9', () =>
+      assertLevel(() => server.command('status', '--metrics')),
+    );
 
     assert.deepEqual(await server.stop(), { code: 0, signal: null }, server.log);
   });

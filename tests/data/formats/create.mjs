@@ -1,20 +1,18 @@
 // Creates a data set with an old version of parley: format-N.tar.gz and format-N.json in this folder. See README.md.
 //
-//   PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT
+//   PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { hostname, userInfo } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { sleep, tempDir } from '../../lib/cluster.mjs';
 import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
 import { startServer } from '../../lib/server.mjs';
+import { archive } from './archive.mjs';
 
 const format = Number(process.argv[2]);
-assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT');
+assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]');
 const extended = format >= 3; // format 3 adds edits, reactions, per-user state, accounts and revocation
-const output = fileURLToPath(new URL(`format-${format}`, import.meta.url));
+const output = fileURLToPath(new URL(['format', ...process.argv.slice(2)].join('-'), import.meta.url));
 const settings = extended ? { CLUSTER_ACCOUNTS: 'on' } : {};
 
 // A relative data path keeps the temporary directory's name out of the files.
@@ -100,25 +98,6 @@ async function writeAccount() {
   assert.equal((await post(server, 'account.logout', { device: 'lost' }, token)).type, 'done');
 }
 
-// Archives a copy of the data directory, with all host-specific information removed.
-function archive() {
-  const copy = tempDir('archive');
-  cpSync(server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
-  for (const log of ['LOG', 'LOG.old']) rmSync(join(copy, 'store1', log), { force: true }); // LevelDB's diagnostics
-  const config = readFileSync(join(copy, 'cluster.conf'), 'utf8')
-    .replace(/^ *web_dir = .*\n/m, '')
-    .replace(/(token_key_file = ").*\//, '$1');
-  writeFileSync(join(copy, 'cluster.conf'), config);
-  for (const name of readdirSync(copy, { recursive: true })) {
-    if (!statSync(join(copy, name)).isFile()) continue;
-    const content = readFileSync(join(copy, name));
-    for (const text of [cwd, process.cwd(), hostname(), userInfo().username])
-      assert.ok(!content.includes(text), `${name} contains "${text}"`);
-  }
-  const anonymous = ['--owner=0', '--group=0', '--numeric-owner', '--mtime=@0', '--sort=name'];
-  execFileSync('tar', [...anonymous, '-czf', `${output}.tar.gz`, '-C', copy, '.']);
-}
-
 await connectAll();
 const { cursor, sent, ...chats } = await writeFirstHalf();
 closeAll();
@@ -140,7 +119,7 @@ closeAll();
 for (const user of USERS) await readUser(server, user, extended);
 await sleep(3000);
 assert.equal((await server.kill('SIGTERM')).code, 0);
-archive();
+archive(server.data, `${output}.tar.gz`);
 
 // Record the responses after archiving, so that the old and the current version both start from the archived files.
 await server.start();

@@ -1,0 +1,29 @@
+// Writes the archive of a data set, for create.mjs and create_crashed.mjs.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { hostname, tmpdir, userInfo } from 'node:os';
+import { basename, join } from 'node:path';
+import { tempDir } from '../../lib/cluster.mjs';
+
+// The nodes' logs, LevelDB's diagnostics, and the file that only reserves disk space.
+const OMITTED = /^(log|LOG|LOG\.old|reserve)$/i;
+
+// Archives a copy of the data directory, with all host-specific information removed.
+export function archive(data, file) {
+  const copy = tempDir('archive');
+  cpSync(data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() && !OMITTED.test(basename(path)) });
+  const config = readFileSync(join(copy, 'cluster.conf'), 'utf8')
+    .replace(/^ *web_dir = .*\n/m, '')
+    .replace(/(token_key_file = ").*\//, '$1');
+  writeFileSync(join(copy, 'cluster.conf'), config);
+  // Shorter strings occur in binary files by chance.
+  const hostDetails = [tmpdir(), process.cwd(), hostname(), userInfo().username].filter((text) => text.length >= 4);
+  for (const name of readdirSync(copy, { recursive: true })) {
+    if (!statSync(join(copy, name)).isFile()) continue;
+    const content = readFileSync(join(copy, name));
+    for (const text of hostDetails) assert.ok(!content.includes(text), `${name} contains "${text}"`);
+  }
+  const anonymous = ['--owner=0', '--group=0', '--numeric-owner', '--mtime=@0', '--sort=name'];
+  execFileSync('tar', [...anonymous, '-czf', file, '-C', copy, '.']);
+}

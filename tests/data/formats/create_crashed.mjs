@@ -1,0 +1,100 @@
+// Creates a data set from a cluster of an old version whose stores are killed with unapplied log entries:
+// crashed-COMMIT-REPLICAS.tar.gz and .json in this folder. See README.md.
+//
+//   PARLEY=OLD_BINARY node tests/data/formats/create_crashed.mjs FORMAT COMMIT REPLICAS
+import assert from 'node:assert/strict';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Cluster, run, sleep, until } from '../../lib/cluster.mjs';
+import { assertCrashed, Session } from '../../lib/old_data.mjs';
+import { archive } from './archive.mjs';
+
+const [format, commit, replicas] = [Number(process.argv[2]), process.argv[3], Number(process.argv[4])];
+assert.ok(format >= 2 && [1, 3].includes(replicas), 'usage: PARLEY=OLD_BINARY node create_crashed.mjs FORMAT COMMIT 1|3');
+const output = fileURLToPath(new URL(`crashed-${commit}-${replicas}`, import.meta.url));
+
+const cluster = await Cluster.up({ edges: 1, routers: 1, replicas });
+const stores = cluster.names('store');
+await sleep(5000); // lets the shard reach its highest level
+const ann = await Session.open(cluster, 'ann', 'laptop');
+
+const rowsWritten = () => sleep(2000); // a store keeps applied rows in memory for up to a second
+const acknowledged = [];
+let writes = 0;
+const write = (type, fields) => ann.request(type, { client_msg_id: `write-${++writes}`, ...fields });
+
+async function send(target, body) {
+  const client_msg_id = `send-${++writes}-id`;
+  const { chat, seq, message_id } = await ann.request('send', { ...target, client_msg_id, body });
+  acknowledged.push({ chat, seq, message_id, client_msg_id, body });
+  return acknowledged.at(-1);
+}
+
+// Delays the store's writes to LevelDB, as a slow disk would. This leaves time to kill the store between an ack and the
+// write of the rows.
+async function slowDown(store) {
+  const directory = join(cluster.data, store);
+  const log = join(directory, readdirSync(directory).findLast((name) => name.endsWith('.log')));
+  const inject = ['-e', 'trace=write', '-e', 'inject=write:delay_enter=200ms', '-P', log];
+  const strace = run('strace', ['-f', '-o', '/dev/null', ...inject, '-p', cluster.nodes[store].child.pid]);
+  let messages = '';
+  strace.stderr.on('data', (text) => (messages += text));
+  await until('strace is attached', () => messages.includes('attached'), undefined, () => messages);
+}
+
+// Bob's phone acks the first message and goes offline. Cat has connected before, and the other members never have.
+(await Session.open(cluster, 'cat', 'laptop')).close();
+const phone = await Session.open(cluster, 'bob', 'phone');
+const first = await send({ to: 'bob' }, 'Hello, Bob');
+const { era, inbox_seq } = await phone.frame('the first entry', ({ message_id }) => message_id === first.message_id);
+phone.connection.send(JSON.stringify({ type: 'ack', inbox_seq }));
+await phone.request('read', { chat: first.chat, seq: first.seq });
+phone.close();
+const { chat } = await write('chat.create', { name: 'Lunch', members: ['bob', 'cat'] });
+await rowsWritten();
+
+// Sends a burst of writes, and kills the store as soon as all are acknowledged.
+async function writeAndKill(store, newcomer) {
+  const typo = await send({ chat }, 'A tpyo');
+  const { seq } = typo;
+  await slowDown(store);
+  const burst = [
+    write('chat.add', { chat, members: [newcomer] }),
+    write('chat.update', { chat, name: `Lunch with ${newcomer}` }),
+    ann.request('read', { chat, seq }),
+  ];
+  if (format >= 3) {
+    typo.editedBody = 'A typo';
+    burst.push(write('message.edit', { chat, seq, body: typo.editedBody }));
+    burst.push(write('message.react', { chat, seq, reaction: '👍' }), ann.request('contact.add', { user: newcomer }));
+  }
+  burst.push(send({ to: newcomer }, 'A new chat'), send({ to: 'bob' }, 'A long text. '.repeat(100)));
+  for (const body of ['One', 'Two', 'Grüße, 你好, 👋']) burst.push(send({ chat }, body));
+  await Promise.all(burst);
+  await cluster.kill(store);
+}
+
+if (replicas === 1) {
+  await writeAndKill(stores[0], 'dan');
+} else {
+  // Each follower is needed for the quorum just before it is killed, so its log has all entries acknowledged until then.
+  const [early, late] = stores.filter((store) => !cluster.leads(store));
+  cluster.signal(late, 'SIGSTOP');
+  await writeAndKill(early, 'dan');
+  cluster.signal(late, 'SIGCONT');
+  await rowsWritten();
+  await writeAndKill(late, 'eve');
+  // The leader writes its rows, which the test compares with those that the followers derive from the log. Its own log
+  // ends with an entry that it cannot commit.
+  ann.connection.send(JSON.stringify({ type: 'send', id: 999, chat, client_msg_id: 'unacknowledged', body: 'Late' }));
+  await rowsWritten();
+}
+await cluster.stop({ quiet: true, keep: true });
+ann.close();
+
+const positions = assertCrashed(cluster.data, stores, acknowledged);
+archive(cluster.data, `${output}.tar.gz`);
+const set = { port: cluster.port, positions, cursor: { era, inbox_seq }, bobsChats: [first.chat, chat], acknowledged };
+writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);
+console.log(positions);

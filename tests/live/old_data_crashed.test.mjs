@@ -1,0 +1,98 @@
+// Starts the current version on clusters of earlier versions whose stores were killed with unapplied log entries.
+// tests/data/formats/README.md describes the data sets.
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Cluster } from '../lib/cluster.mjs';
+import { assertCrashed, assertLevel, Session, unpack } from '../lib/old_data.mjs';
+import { assertSameRows, stopAndCompareReplicas, storeMetric } from '../lib/rows.mjs';
+
+const COMMITS = ['0f31460', 'd5a4e597', '35c4deb3'];
+
+// Replaces the files of a new cluster with those of the data set, and moves the old config to the new cluster's ports.
+function install(cluster, name) {
+  for (const file of readdirSync(cluster.data))
+    if (file !== 'log') rmSync(join(cluster.data, file), { recursive: true });
+  const set = unpack(name, cluster.data);
+  const path = join(cluster.data, 'cluster.conf');
+  const config = readFileSync(path, 'utf8')
+    .replace(/(?<=127\.0\.0\.1:| port = )\d+/g, (port) => Number(port) - set.port + cluster.port)
+    .replace('token_key_file = "', `$&${cluster.data}/`);
+  writeFileSync(path, config);
+  return set;
+}
+
+// Returns the texts among a chat's entries. The send that the old leader could not commit may or may not survive.
+const texts = (entries, chat) =>
+  entries
+    .filter((entry) => (entry.chat ?? chat) === chat && /^send-/.test(entry.client_msg_id))
+    .map(({ seq, message_id, body, editedBody }) => ({ seq, message_id, body: editedBody ?? body }));
+
+async function checkSet(t, commit, replicas) {
+  const cluster = await Cluster.make({ edges: 1, routers: 1, replicas });
+  const sessions = [];
+  t.after(() => {
+    for (const session of sessions) session.close();
+    return cluster.stop({ quiet: true });
+  });
+  const { positions, cursor, bobsChats, acknowledged } = install(cluster, `crashed-${commit}-${replicas}`);
+  const stores = cluster.names('store');
+  const chats = new Set(acknowledged.map(({ chat }) => chat));
+
+  await t.test('the set has acknowledged messages that are not applied', () => {
+    assert.deepEqual(assertCrashed(cluster.data, stores, acknowledged), positions);
+    if (replicas > 1) assert.throws(() => assertSameRows(stores.map((store) => join(cluster.data, store))), /indexes/);
+  });
+
+  for (const name of cluster.names()) cluster.start(name);
+  await cluster.wait();
+  sessions.push(await Session.open(cluster, 'ann', 'laptop'), await Session.open(cluster, 'bob', 'phone', { cursor }));
+  const [ann, phone] = sessions;
+  const history = (chat) => ann.request('history', { chat, from_start: true, limit: 200 });
+
+  await t.test('every acknowledged message is at its seq', async () => {
+    for (const chat of chats) assert.deepEqual(texts((await history(chat)).messages, chat), texts(acknowledged, chat));
+  });
+
+  await t.test('a retry of each send is recognised as a duplicate', async () => {
+    for (const { chat, client_msg_id, body, seq } of acknowledged) {
+      const ack = await ann.request('send', { chat, client_msg_id, body });
+      assert.deepEqual([ack.seq, ack.dup], [seq, true]);
+    }
+  });
+
+  await t.test('new messages continue the sequence of each chat', async () => {
+    for (const chat of chats) {
+      const { last_seq } = await history(chat);
+      const ack = await ann.request('send', { chat, client_msg_id: 'new', body: 'After the upgrade' });
+      assert.equal(ack.seq, last_seq + 1);
+      if (bobsChats.includes(chat))
+        await phone.frame('the new entry', ({ message_id }) => message_id === ack.message_id);
+    }
+  });
+
+  await t.test('an offline device receives every message after its cursor once, without a resync', () => {
+    assert.deepEqual(phone.ofType('resync'), []);
+    for (const chat of bobsChats)
+      assert.deepEqual(texts(phone.ofType('message'), chat), texts(acknowledged.slice(1), chat));
+  });
+
+  for (const session of sessions) session.close();
+  await t.test('the store level and the cluster level are 9', () => assertLevel(() => cluster.metrics()));
+
+  if (replicas > 1) {
+    await t.test('the replicas derive identical rows from the log', async () => {
+      // A snapshot would make the rows identical even if the versions applied an entry differently.
+      const metrics = cluster.metrics();
+      for (const store of stores) assert.equal(storeMetric(metrics, store, 'copy_begun_total'), 0);
+      await stopAndCompareReplicas(cluster);
+    });
+  }
+  await cluster.stop();
+}
+
+for (const commit of COMMITS) {
+  test(`a killed store of ${commit} opens`, (t) => checkSet(t, commit, 1));
+  test(`three killed replicas of ${commit} open`, (t) => checkSet(t, commit, 3));
+}
