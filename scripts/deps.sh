@@ -165,15 +165,17 @@ esac
 command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
 
 # Installs a program that Debian lacks from conda-forge. Without micromamba, the tests that need the program are skipped.
-install_from_conda() { # PACKAGE PROGRAM
-    local dir=${XDG_CACHE_HOME:-$HOME/.cache}/parley/$1
-    command -v "$2" >/dev/null || [ -x "$dir/bin/$2" ] || ! command -v micromamba >/dev/null && return
+install_from_conda() { # PACKAGE[=VERSION] PROGRAM [ARGUMENT…]: an installed PROGRAM must succeed with the arguments
+    local dir=${XDG_CACHE_HOME:-$HOME/.cache}/parley/${1%=*}
+    command -v "$2" >/dev/null && { [ $# -eq 2 ] || "${@:2}" &>/dev/null; } && return
+    [ -x "$dir/bin/$2" ] || ! command -v micromamba >/dev/null && return
     echo "deps.sh: installing $1 in $dir"
     micromamba create -y -q -p "$dir" -c conda-forge "$1" >/dev/null ||
         echo "deps.sh: micromamba could not install $1; the tests that need it will be skipped" >&2
 }
 [[ ${1:-run} =~ run|peers ]] || install_from_conda seaweedfs weed # S3-compatible storage
 [ "${1:-run}" != long ] || install_from_conda geckodriver geckodriver # drives Firefox
+[ "${1:-run}" != long ] || install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
 
 missing=()
 for package in "${want[@]}"; do

@@ -15,12 +15,10 @@ class PollingClient extends BaseClient {
   }
 }
 
-test('polling and WebSocket clients exchange messages across a server crash', async (t) => {
+test('polling and WebSocket clients exchange messages across a server crash', async () => {
   const real = await Real.up();
   const clients = [];
   try {
-    const { status } = await fetch(`http://127.0.0.1:${real.port}/v1/poll`, { method: 'POST' });
-    if (status === 404 || status === 405) return t.skip('this server does not support long polling');
     const ann = real.client('ann', {}, PollingClient);
     const bob = real.client('bob');
     clients.push(ann, bob);

@@ -82,7 +82,7 @@ test('the client works with a custom storage', async () => {
 
 test('the SQLite storage in the README works', async (t) => {
   const sqlite = await import('node:sqlite').catch(() => undefined);
-  if (!sqlite) return t.skip('this Node has no SQLite');
+  if (!sqlite) return t.skip('this Node has no SQLite; make check-long runs the test with a newer one');
   const [, program] = /```js\n(\/\/ In SQLite[\s\S]*?)```/.exec(
     readFileSync(new URL('../../web/client/README.md', import.meta.url), 'utf8'),
   );
