@@ -158,6 +158,10 @@ test: export TEST_NAME := $(if $(filter command line,$(origin NAME)),$(value NAM
 test:
 	@set -f; scripts/test.sh $(TEST_MODE) $(TEST_B) $(T)
 
+# Lints the files that differ from main (or from BASE), and runs the unit tests of their folders.
+quick:
+	@scripts/quick.sh $(TEST_MODE) $(TEST_B) $(BASE)
+
 unit simulation random corpus live push http web client:
 	$(MAKE) -s -j2 MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
@@ -275,6 +279,6 @@ clean:
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
 .PHONY: always all page unit simulation story random corpus live push http web client fuzz chaos upgrade check check-build check-long \
-    $(LONG) build-valgrind test \
+    $(LONG) build-valgrind test quick \
     lint lint-flags test-scripts format install install-command deb clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client

@@ -141,6 +141,7 @@ for (const page of pagesOf('docs/reference/limits')) {
 // ---- files named in comments and scripts ----
 
 for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makefile$/.test(name))) {
+  if (file === 'tests/scripts/quick.test.mjs') continue; // its paths refer to a temporary repository
   read(file)
     .split('\n')
     .forEach((line, i) => {

@@ -9,8 +9,9 @@ const PAGE = 'docs/internals/source-layout.md';
 const SHARED_STATE = /^(core|state|\w+_state|\w+_priv)$/;
 
 const problems = [];
+const untracked = process.env.LINT_FILES ? ['--cached', '--others', '--exclude-standard'] : [];
 const sources = new Map(
-  execFileSync('git', ['ls-files', '*.c', '*.h', ':!tests'], { encoding: 'utf8' })
+  execFileSync('git', ['ls-files', ...untracked, '*.c', '*.h', ':!tests'], { encoding: 'utf8' })
     .split('\n')
     .filter(existsSync)
     .map((file) => [file, readFileSync(file, 'utf8')]),

@@ -6,6 +6,8 @@
 #        The default is all steps except clang-analyzer. `fast` also skips cppcheck and clang-tidy.
 #
 # LINT_JOBS (one per core)    number of cppcheck and clang-tidy processes
+# LINT_FILES                  the files to check, one per line; by default all that Git tracks. The steps layout, docs
+#                             and tsc compare files with each other, so they run in full if one of theirs is listed.
 #
 # tests/scripts/lint.test.mjs plants bugs to verify that each step covers each folder.
 # shellcheck disable=SC2317 # the step functions are called by name
@@ -14,19 +16,28 @@ cd "$(dirname "$0")/.." || exit 1
 jobs=${LINT_JOBS:-$(nproc)}
 tools=scripts/lint/node_modules/.bin
 
+files() { # REGEX: prints the matching paths among the files to check
+    grep -E "$1" <<<"${LINT_FILES-$(git ls-files)}" || true
+}
+
+is_needed() { # REGEX
+    [[ ! -v LINT_FILES || -n $(files "$1") ]]
+}
+
 step_clang-format() {
-    git ls-files '*.c' '*.h' | xargs -r clang-format --dry-run --Werror
+    files '\.[ch]$' | xargs -r clang-format --dry-run --Werror
 }
 
 # Shell scripts are recognized by their extension or by their first line.
 step_shellcheck() {
     {
-        git ls-files '*.sh' '*.bash'
-        git grep -InE '^#!.*[/ ](ba|da)?sh\b' | sed -n 's/^\([^:]*\):1:.*/\1/p'
+        files '\.(ba)?sh$'
+        files . | xargs -r -d '\n' grep -sHInE '^#!.*[/ ](ba|da)?sh\b' | sed -n 's/^\([^:]*\):1:.*/\1/p' || true
     } | sort -u | xargs -r shellcheck
 }
 
 step_layout() {
+    is_needed '\.[ch]$|layout' || return 0
     node scripts/lint-layout.mjs
 }
 
@@ -35,13 +46,17 @@ step_docs() {
 }
 
 step_biome() {
+    local paths=() pattern='\.([cm]?js|jsx|ts)$'
+    is_needed "$pattern" || return 0
+    [[ ! -v LINT_FILES ]] || mapfile -t paths < <(echo --no-errors-on-unmatched && files "$pattern")
     scripts/npm-install.sh scripts/lint &&
-        "$tools/biome" check --error-on-warnings --max-diagnostics=none --colors=off
+        "$tools/biome" check --error-on-warnings --max-diagnostics=none --colors=off "${paths[@]}"
 }
 
 # web/client is not checked here, because tests/client/types.test.mjs already runs tsc on it.
 step_tsc() {
     local project errors status=0
+    is_needed '^(web|scripts)/.*\.(m?js|ts|json)$' || return 0
     scripts/npm-install.sh scripts/lint tests/client || return # tests/client provides @types/node
     for project in web/app/tsconfig*.json web/console/tsconfig.json; do
         "$tools/tsc" -p "$project" || status=1
@@ -63,9 +78,10 @@ step_tsc() {
 # - With more than one job, the cross-file analysis runs only if there is a build directory. It starts empty: no caching.
 # System headers and generated protobuf headers are left out on purpose: the latter slow the analysis down severalfold.
 step_cppcheck() (
+    is_needed '\.c$' || exit 0
     analysis=$(mktemp -d) || exit 1
     trap 'rm -rf "$analysis"' EXIT
-    if ! findings=$(git ls-files '*.c' | cppcheck --file-list=- --quiet --std=c11 --library=bsd --force -I. \
+    if ! findings=$(files '\.c$' | cppcheck --file-list=- --quiet --std=c11 --library=bsd --force -I. \
         -j "$jobs" --cppcheck-build-dir="$analysis" --enable=warning,portability,information --inline-suppr \
         -DRAFT_VERSION_NUMBER=2201 '-DTAILQ_FOREACH(item,head,field)=while((item=next_item(head)))' \
         --suppress=missingInclude --suppress=missingIncludeSystem --suppress=unmatchedSuppression \
@@ -86,13 +102,14 @@ clang_tidy() { # OPTION…
 
 # Runs the checks in .clang-tidy, which include clang's compiler warnings.
 step_clang-tidy() {
-    git ls-files '*.c' | clang_tidy
+    is_needed '\.c$' || return 0
+    files '\.c$' | clang_tidy
 }
 
 # Runs clang's path-sensitive analyzer on everything except the tests. Only `make check-long` runs it.
 # The shallow mode inlines only small functions. The default mode is many times slower.
 step_clang-analyzer() {
-    git ls-files '*.c' ':!tests' | clang_tidy --checks='-*,clang-analyzer-core.*,clang-analyzer-unix.*' \
+    files '\.c$' | sed '/^tests\//d' | clang_tidy --checks='-*,clang-analyzer-core.*,clang-analyzer-unix.*' \
         --extra-arg={-Xclang,-analyzer-config,-Xclang,mode=shallow\,max-nodes=10000}
 }
 

@@ -1,0 +1,82 @@
+#!/usr/bin/env bash
+# `make quick`: lints the changed files, and runs the unit tests of their top-level folders.
+#
+# usage: quick.sh MODE BUILD_DIR [BASE]
+# A file has changed if it is untracked, or differs from the commit at which HEAD branched from BASE (by default, main).
+set -euo pipefail
+cd "$(dirname "$0")/.."
+mode=$1 build=$2 base=${3:-}
+
+exists() { # COMMIT
+    git rev-parse -q --verify "$1^{commit}" &>/dev/null
+}
+
+changed_since() { # COMMIT
+    git -c core.quotePath=false diff --name-only --no-renames --merge-base "$1" -- &&
+        git -c core.quotePath=false ls-files --others --exclude-standard
+}
+
+unit_folders() { # FILE: prints the folders of tests/unit that cover it
+    case "$1" in
+    store/* | tests/fixtures/store/* | proto/store.proto) echo store disk ;;
+    proto/client.proto) echo mesh edge ;;
+    proto/*) echo mesh ;;
+    tests/fixtures/replica/*) echo store/replica ;;
+    tests/fixtures/*/* | tests/unit/*/*) cut -d / -f 3 <<<"$1" ;;
+    tests/fixtures/*) echo mesh ;; # all programs use these fixtures, so one folder serves as a sample
+    tests/simulator/*) echo sim ;;
+    *) echo "${1%%/*}" ;;
+    esac
+}
+
+if [ -z "$base" ]; then
+    base=$(exists main && echo main || echo origin/main)
+    # On main itself, a commit leaves no difference, so the last commit is checked.
+    if [[ $(git branch --show-current) == main && -z $(changed_since main) ]] && exists HEAD~1; then base=HEAD~1; fi
+fi
+if ! exists "$base"; then
+    echo "make quick: there is no commit \"$base\" to compare with; use BASE=COMMIT" >&2
+    exit 2
+fi
+changed=$(changed_since "$base")
+if [ -z "$changed" ]; then
+    echo "quick: no file differs from $base"
+    exit 0
+fi
+echo "quick: files that differ from $base: $(wc -l <<<"$changed")"
+
+existing=()
+declare -A folders=() selected=() omitted=()
+while IFS= read -r file; do
+    [ ! -f "$file" ] || existing+=("$file")
+    case "$file" in
+    tests/unit/*/test_*.c) [ ! -f "$file" ] || selected[$file]=1 ;;
+    tests/simulation/test_*.c | *.test.mjs) [ ! -f "$file" ] || omitted[$file]=1 ;;
+    *.c | *.h | *.proto | *.awk) for folder in $(unit_folders "$file"); do folders[$folder]=1; done ;;
+    esac
+done <<<"$changed"
+
+slow=$'\n'$(<scripts/slow-tests.txt)$'\n'
+shopt -s globstar nullglob
+for folder in "${!folders[@]}"; do
+    for file in tests/unit/"$folder"/**/test_*.c; do
+        name=${file##*/}
+        if [[ $slow != *$'\n'${name%.c}$'\n'* ]]; then selected[$file]=1; fi
+        [ -n "${selected[$file]:-}" ] || omitted[${name%.c}]=1
+    done
+done
+
+failed=()
+LINT_FILES=$(printf '%s\n' "${existing[@]}") scripts/lint.sh || failed+=(lint)
+if [ ${#selected[@]} -gt 0 ]; then
+    scripts/test.sh "$mode" "$build" "${!selected[@]}" || failed+=(tests)
+else
+    echo "quick: no unit tests cover the changed files"
+fi
+[ ${#omitted[@]} -eq 0 ] ||
+    echo "quick: to run the slower tests: make test T='$(printf '%s\n' "${!omitted[@]}" | sort | paste -s -d ' ')'"
+if [ ${#failed[@]} -gt 0 ]; then
+    printf 'quick: %s failed\n' "${failed[@]}" >&2
+    exit 1
+fi
+echo "quick: passed"
