@@ -176,10 +176,10 @@ fuzz:
 chaos: $(B)/parley
 	PARLEY=$(B)/parley node tests/live/chaos.mjs
 
-# Tests a rolling upgrade under load from the version in tests/live/previous. It then tests the rollback, or verifies that
-# a rollback is impossible.
+# Upgrades a cluster and `parley serve` under load from the version in tests/live/previous, goes back, and finalizes.
 upgrade: $(B)/parley
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
+	PARLEY=$(B)/parley node --test tests/live/long/upgrade_serve.test.mjs
 
 check: check-build
 	$(RUN) build/asan lint background:simulation scripts unit random corpus nodes
