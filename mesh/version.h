@@ -37,7 +37,7 @@
 #define STORE_GROUP_LEVEL_CHANNELS 7
 #define STORE_GROUP_LEVEL_OPERATIONS 8 /* adds online slot moves, stored unread totals and inbox caps */
 #define STORE_GROUP_LEVEL_EARLY_TRIM 9 /* deletes acknowledged inbox rows sooner */
-#define STORE_GROUP_LEVEL_V1 10        /* the features and fixes of release 1.0 that change rows */
+#define STORE_GROUP_LEVEL_V1 10        /* the features and fixes between 0.1.0 and 1.0 that change rows */
 #define STORE_CONF_FORMAT 1            /* encoding of the Raft configuration in the log */
 #define STORE_FETCH_VERSION 1          /* format of the record that tracks the progress of a snapshot download */
 #define STORE_BACKUP_FORMAT 1          /* backup manifest */

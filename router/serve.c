@@ -78,7 +78,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     s->edges_up += mesh_conf_node(s->conf, peer)->role == MESH_EDGE;
     s->stores_up += mesh_conf_node(s->conf, peer)->role == MESH_STORE;
     router_command_up(s->commands, peer);
-    router_core_peer_level(s->core, peer, mesh_link_level(s->link, peer));
+    router_core_peer_level(s->core, peer, mesh_link_level(s->link, peer), mesh_link_cluster_level(s->link, peer));
     router_core_up(s->core, peer, boot, now, s->out);
 }
 
@@ -186,7 +186,7 @@ static mesh_err start(serve *s)
     }
     for (mesh_peer peer = 0; peer < mesh_conf_nodes(s->conf); peer++) {
         if (is_inproc(s)) { /* All nodes run in this process, so every peer has this binary's feature level. */
-            router_core_peer_level(s->core, peer, STORE_GROUP_LEVEL);
+            router_core_peer_level(s->core, peer, STORE_GROUP_LEVEL, 0);
         }
         if (mesh_conf_node(s->conf, peer)->role == MESH_STORE) {
             mesh_link_dial(s->link, peer);

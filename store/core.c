@@ -62,7 +62,10 @@ void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *
 
 uint32_t store_core_cluster_level(const store_core *core)
 {
-    return mesh_ring_level(core->fsm->ring);
+    /* The shard's level exceeds its ring's after the restore of a backup that overlapped `finalize`. */
+    const store_fsm *fsm = core->fsm;
+    return mesh_ring_epoch(fsm->ring) > 0 && fsm->level > mesh_ring_level(fsm->ring) ? fsm->level
+                                                                                     : mesh_ring_level(fsm->ring);
 }
 
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)

@@ -72,7 +72,7 @@ void store_core_destroy(store_core **core_p);
  * encoding. A malformed message is counted and rejected. msg and packed are not retained. */
 void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                         mesh_out *out);
-uint32_t store_core_cluster_level(const store_core *core); /* the cluster's feature level (mesh_ring_level) */
+uint32_t store_core_cluster_level(const store_core *core); /* the cluster's feature level, or 0 if unknown */
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
 /* Call after nodes were added to the config (mesh_conf_grow). */

@@ -29,7 +29,7 @@ struct store_leases {
     mesh_ms length; /* lease duration */
     mesh_ms last_tick;
     bool finalize;
-    uint32_t routers_level; /* the highest cluster level in any router's ring */
+    uint32_t routers_level; /* the highest cluster level that a router has reported */
     lease *of;              /* the lease of each router, indexed by peer */
 };
 
@@ -148,7 +148,8 @@ static bool first_level(const store_leases *leases, mesh_time now, uint32_t *lev
 
 bool store_leases_differ(store_leases *leases, uint32_t min_level, mesh_time now, mesh_arena *arena, Mesh__RingSet *set)
 {
-    uint32_t level = leases->finalize ? STORE_GROUP_LEVEL : 0;
+    uint32_t level =
+        leases->finalize ? STORE_GROUP_LEVEL : (uint32_t)mesh_min(leases->routers_level, STORE_GROUP_LEVEL);
     bool ready = mesh_ring_epoch(leases->ring) > 0 || first_level(leases, now, &level);
     level = (uint32_t)mesh_max(level, min_level);
     level = level > mesh_ring_level(leases->ring) ? level : 0;

@@ -10,7 +10,9 @@
  *   - A new cluster waits at most STORE_LEASES_FIRST_RING_MS for missing nodes, and then starts at the lowest level of
  *     the nodes that are present.
  *   - An existing cluster keeps its level until the operator finalizes the upgrade, so that its nodes can go back to
- *     the previous release. */
+ *     the previous release.
+ *   - If shard 0 has lost its ring, or has an outdated one, it takes the level that the routers and other shards use.
+ */
 #ifndef STORE_LEASES_H
 #define STORE_LEASES_H
 

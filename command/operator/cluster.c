@@ -304,11 +304,13 @@ static bool all_upgraded(const cmd_cluster *c)
     for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
         char build[CMD_VIEW_BUILD_SIZE];
         const cmd_node_view *n = cmd_view_node(c->view, (mesh_peer)i);
-        if (n->node->role == MESH_OPERATOR || n->supported_level == STORE_GROUP_LEVEL) {
+        if (n->node->role == MESH_OPERATOR || (n->supported_level == STORE_GROUP_LEVEL && !n->config_differs)) {
             continue;
         }
         all = false;
-        if (n->up) {
+        if (n->config_differs) {
+            cmd_args_fail("finalize: %s has a different node list; run `parley cluster roll`", n->node->name);
+        } else if (n->up) {
             cmd_args_fail("finalize: %s runs %s, not " MESH_VERSION, n->node->name, cmd_view_build(n, build));
         } else {
             cmd_args_fail("finalize: %s is down; start it, or remove it from the config", n->node->name);
@@ -341,7 +343,7 @@ int cmd_cluster_finalize(cmd_cluster *c)
         return 0;
     }
     if (!raised && !all_upgraded(c)) {
-        cmd_args_fail("finalize: nothing was changed, because every node must run the release of this command");
+        cmd_args_fail("finalize: nothing was changed, because not every node is known to run this release");
         return 1;
     }
     puts("finalizing the upgrade. This cannot be undone: no node can go back to " MESH_VERSION_PREVIOUS ".");

@@ -66,6 +66,7 @@ static Mesh__NodeHello own_hello(const mesh_link *link)
     hello.min_version = LINK_VERSION_MIN;
     hello.max_version = LINK_VERSION;
     hello.level = STORE_GROUP_LEVEL;
+    hello.cluster_level = link->min_level;
     if (link->node->role == MESH_OPERATOR) {
         hello.by = (char *)(uintptr_t)mesh_os_user();
     }
@@ -125,6 +126,7 @@ static void come_up(mesh_link *link, mesh_link_peer *peer, const Mesh__NodeHello
     uint64_t boot = hello->boot;
     move_to(peer, LINK_UP);
     peer->level = hello->level;
+    peer->cluster_level = hello->cluster_level;
     peer->broken = false;
     peer->boot = boot;
     peer->received_at = now.mono;
@@ -227,6 +229,11 @@ mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dia
 uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer)
 {
     return link->peers[peer].level;
+}
+
+uint32_t mesh_link_cluster_level(const mesh_link *link, mesh_peer peer)
+{
+    return link->peers[peer].cluster_level;
 }
 
 void mesh_link_require_level(mesh_link *link, uint32_t level)

@@ -49,9 +49,9 @@ typedef struct mesh_link_peer {
     bool dialed;
     /* only for peers that we dial: the transport handshake is done, so a hello can be sent */
     bool connected;
-    bool broken;    /* the connection is lost; the next tick takes the peer down */
-    uint64_t boot;  /* boot ID from the peer's last hello */
-    uint32_t level; /* feature level from the peer's last hello */
+    bool broken;                   /* the connection is lost; the next tick takes the peer down */
+    uint64_t boot;                 /* boot ID from the peer's last hello */
+    uint32_t level, cluster_level; /* from the peer's last hello */
     /* Last part of the routing ID `rid`. The node that dials increments this number for each new socket. */
     uint64_t socket_n;
     char rid[LINK_RID_MAX + 1]; /* ZeroMQ routing ID (identity) of the node that dialed this connection */

@@ -349,9 +349,12 @@ static void edge_down(const mesh_turn *turn, router_core *core, mesh_peer edge)
     }
 }
 
-void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level)
+void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level, uint32_t cluster_level)
 {
     mesh_peer_levels_set(&core->levels, peer, level);
+    if (mesh_conf_node(core->conf, peer)->role == MESH_STORE && cluster_level > core->stored_level) {
+        core->stored_level = cluster_level;
+    }
     if (mesh_ring_level(core->ring) < mesh_peer_levels_lowest(&core->levels)) {
         /* The cluster's feature level may now be able to rise. Shard 0 decides that from the levels that routers report
          * when they renew their ring membership (the lease), so renew at once. */

@@ -42,8 +42,8 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now);
 void router_core_destroy(router_core **core_p);
 void router_core_message(router_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                          mesh_out *out);
-/* Records the feature level from a peer's hello. Call it before router_core_up. */
-void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level);
+/* Records the supported level and the cluster level from a peer's hello. Call it before router_core_up. */
+void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level, uint32_t cluster_level);
 uint32_t router_core_cluster_level(const router_core *core); /* the cluster's feature level (mesh_ring_level) */
 void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void router_core_down(router_core *core, mesh_peer peer, mesh_time now, mesh_out *out);

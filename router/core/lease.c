@@ -6,6 +6,7 @@
  * (router/state/leaders.h). */
 #include "router/core/lease.h"
 
+#include "mesh/num.h"
 #include "router/inbox/session.h"
 #include "router/inbox/state_feed.h"
 #include "router/presence/focus.h"
@@ -141,7 +142,7 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     lease.router = (char *)mesh_conf_node(core->conf, core->self)->name;
     lease.boot = core->boot;
     lease.leaving = core->leaving;
-    lease.cluster_level = mesh_ring_level(core->ring);
+    lease.cluster_level = (uint32_t)mesh_max(mesh_ring_level(core->ring), core->stored_level);
     lease.level = mesh_peer_levels_lowest(&core->levels);
     /* lease.level is the lowest feature level among the peers that have reported one. A peer that has not reported may
      * run an older release, so flag the level as incomplete. Edges do not count before the first ring exists (epoch 0):

@@ -68,6 +68,7 @@ struct router_core {
     mesh_ms ttl_ms;
     mesh_ring *ring;
     mesh_peer_levels levels;
+    uint32_t stored_level; /* the highest cluster level that a store has stated */
     router_leaders *leaders;
     router_requests *requests;
     router_registry *registry;

@@ -97,7 +97,8 @@ static void peer_up(sim_node *n, mesh_peer peer, uint64_t boot)
     if (n->edge) {
         edge_core_up(n->edge, peer, boot, now, n->out);
     } else if (n->router) {
-        router_core_peer_level(n->router, peer, level);
+        const store_core *store = n->s->nodes[peer].store;
+        router_core_peer_level(n->router, peer, level, store ? store_core_cluster_level(store) : 0);
         router_core_up(n->router, peer, boot, now, n->out);
     } else if (n->store) {
         store_core_up(n->store, peer, boot, now, n->out);
