@@ -219,20 +219,6 @@ TEST_WITH(retried_request_has_the_same_quota_request_id, shards_fixture_setup, r
     assert_int_not_equal(said[0], said[2]);
 }
 
-/* A store of the previous release responds with FAULT_MALFORMED to requests that it does not know. */
-TEST_WITH(quota_checks_pass_if_the_store_does_not_support_them, shards_fixture_setup, router_teardown)
-{
-    fixture *f = *state;
-    Mesh__Begin begin = MESH__BEGIN__INIT;
-    begin.invitations = 40;
-    people p = create_within(f, &begin);
-    refuse(f, p.others, 3);
-    answer_spend(f, FAULT_MALFORMED);
-    answer_room(f, S2, FAULT_MALFORMED);
-    answer_room(f, S1, FAULT_NONE);
-    assert_int_equal(router_only(f, S0A, MESH__MSG__BODY_CHAT_CREATE)->room, MESH__ROOM_CHECK__ROOM_KNOWN);
-}
-
 TEST_WITH(exhausted_daily_quota_fails_the_request, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;

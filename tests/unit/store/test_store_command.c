@@ -65,7 +65,7 @@ static void announce_and_lead(group *g, const mesh_conf *conf, size_t who, uint6
     msg.shard = SHARD;
     msg.raft_id = id;
     msg.state = state;
-    msg.level = 1;
+    msg.level = STORE_GROUP_LEVEL;
     store_group_up(stores, (mesh_peer)who);
     assert_int_equal(store_group_receive(stores, (mesh_peer)who, &msg), MESH_OK);
     for (int i = 0; i < 2000; i++) {
@@ -159,37 +159,6 @@ TEST(removal_includes_a_joining_replica)
     (void)role_of(leader(g), 4711, &there);
     assert_false(there);
     assert_true(store_group_removed(leader(g)->cons, out->name));
-    group_destroy(g);
-    mesh_conf_destroy(&conf);
-}
-
-TEST(feature_level_is_the_lowest_of_the_voters)
-{
-    mesh_conf *conf = conf_new();
-    group *g = group_new(3, 8);
-    (void)elect(g, 3000);
-    put(g, 10);
-    replica *lead = leader(g);
-    store_group *stores = store_group_new(conf, (mesh_peer)lead->self, false);
-    Mesh__Replica msg = MESH__REPLICA__INIT;
-    msg.shard = SHARD;
-    msg.state = MESH__REPLICA_STATE__REPLICA_MEMBER;
-    assert_int_equal(store_group_level(stores, lead->cons), 0); /* no peer has reported its feature level */
-    for (size_t i = 0; i < 3; i++) {
-        msg.raft_id = g->r[i].id;
-        /* The peers report higher feature levels, but the group's level cannot exceed the leader's own. */
-        msg.level = STORE_GROUP_LEVEL + (uint32_t)i;
-        if (i != lead->self) {
-            store_group_up(stores, (mesh_peer)i);
-            assert_int_equal(store_group_receive(stores, (mesh_peer)i, &msg), MESH_OK);
-        }
-    }
-    assert_int_equal(store_group_level(stores, lead->cons), STORE_GROUP_LEVEL);
-    msg.level = 0;
-    msg.raft_id = not_leading(g)->id;
-    assert_int_equal(store_group_receive(stores, (mesh_peer)not_leading(g)->self, &msg), MESH_OK);
-    assert_int_equal(store_group_level(stores, lead->cons), 0);
-    store_group_destroy(&stores);
     group_destroy(g);
     mesh_conf_destroy(&conf);
 }

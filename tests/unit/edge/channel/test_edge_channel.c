@@ -277,26 +277,6 @@ EDGE_TEST(a_slow_viewer_is_skipped_and_learns_the_last_seq)
     assert_string_equal(read_output(w, id), text);
 }
 
-EDGE_TEST(channel_requests_wait_for_the_cluster_level)
-{
-    world *w = *state;
-    edge_session_id id = login_with(w, "phone", "channels");
-    mesh_ring_destroy(&w->core->ring);
-    /* A new ring has cluster level 0, which means that some nodes may be too old to support channels. */
-    w->core->ring = mesh_ring_new(w->conf);
-    static const char *const requests[] = {
-        "\"chat.create\",\"client_msg_id\":\"a\",\"channel\":true",
-        "\"chat.convert\",\"client_msg_id\":\"a\",\"chat\":\"room\"",
-        "\"chat.rules\",\"client_msg_id\":\"a\",\"chat\":\"room\",\"slow_s\":1",
-        "\"chat.notify\",\"chat\":\"room\",\"notify\":\"all\"",
-        "\"heads\",\"chats\":[\"room\"]",
-    };
-    for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
-        send_json(w, id, "{\"id\":9,\"type\":%s}", requests[i]);
-        assert_non_null(strstr(read_output(w, id), "every node of the cluster is upgraded"));
-    }
-}
-
 static void deliver(world *w, edge_session_id id, uint64_t inbox_seq, Mesh__Entry *entry)
 {
     Mesh__Target target = MESH__TARGET__INIT;

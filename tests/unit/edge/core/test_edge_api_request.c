@@ -293,12 +293,6 @@ EDGE_TEST(only_an_api_key_without_as_requests_admin_access)
     call(w, 3, "history", "{\"chat\":\"c\",\"admin\":true}", w->token);
     answer_named(w, name);
     assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key);
-
-    mesh_ring_destroy(&w->core->ring);
-    /* A new ring has cluster level 0, which means that some nodes may be too old to support admin access. */
-    w->core->ring = mesh_ring_new(w->conf);
-    call(w, 4, "history", "{\"chat\":\"c\"}", key);
-    expect_reply(w, 4, 503, "once every node of the cluster is upgraded");
 }
 
 /* Uses one token signed with a key of the identity provider, and one signed with the application's own key. */

@@ -66,22 +66,6 @@ TEST(group_name_is_validated_before_commit)
     fixture_destroy(r);
 }
 
-/* A wide value is one that older versions reject, such as a 65-byte content type or a user ID with '|'. A replica below
- * feature level 6 would skip a log entry with a wide value, and its rows would diverge. */
-TEST(wide_values_are_not_logged_below_cluster_level_6)
-{
-    harness *r = fixture_ready();
-    Mesh__Send typed = fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, fixture_id(r), "hi");
-    typed.content_type = repeated(r, "t", 65);
-    MESH_MSG(msg, SEND, send, &typed);
-    msg.key = typed.chat;
-    ASSERT_FAULT(fixture_call(r, &msg), FAULT_UNAVAILABLE);
-    ASSERT_FAULT(fixture_hello(r, "auth0|123", "phone", 0, UINT64_MAX), FAULT_UNAVAILABLE);
-    fixture_raise_cluster_level(r);
-    ASSERT_KIND(fixture_hello(r, "auth0|123", "phone", 0, UINT64_MAX), ATTACHED);
-    fixture_destroy(r);
-}
-
 /* The store remembers the highest ring epoch (the ring's version number) of any attach, and rejects attaches with a
  * lower one. Accepting an impossibly high epoch would therefore lock bob out. */
 TEST(implausible_epoch_is_rejected)

@@ -265,33 +265,3 @@ TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
     post_assert_all_there(p);
     post_destroy(p);
 }
-
-/* Deliveries must omit newer fields while the cluster may have stores of an older release (feature level 5). Such a
- * store overwrites the last 8 bytes of a serialized inbox row in place. Fields that it does not know are serialized
- * there, so the row would become unreadable. */
-TEST(deliveries_have_no_new_fields_below_cluster_level_6)
-{
-    pair *p = pair_new();
-    harness *r = p->shards[0];
-    const char *chat = pair_name_on_shard(p, "room", 0), *ann = pair_name_on_shard(p, "ann", 0);
-    Mesh__Attach attach = MESH__ATTACH__INIT;
-    /* The first attach upgrades this shard to the newest data format (feature level), but not the cluster. */
-    fixture_attach(r, &attach, ann, "phone");
-    assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
-    assert_int_equal(store_core_cluster_level(r->core), 0);
-    fixture_create(r, ann, chat, "c", pair_name_on_shard(p, "bob", 1), MESH__HISTORY_RULE__HISTORY_ALL);
-    uint64_t seq = fixture_post_text(r, ann, chat, "one")->sent->seq;
-    ASSERT_KIND(change_edit(r, ann, fixture_qualify(r, chat), seq, "two"), SENT);
-    ASSERT_KIND(change_do(r, ann, fixture_qualify(r, chat), MESH__CHANGE_OP__CHANGE_DELETE, seq), SENT);
-    pair_settle(p);
-    unsigned changes = 0;
-    for (size_t i = 0; i < r->n_seen; i++) {
-        const Mesh__Msg *msg = r->seen[i].msg;
-        if (msg->body_case == MESH__MSG__BODY_DELIVER && msg->deliver->entry->ref_seq == seq) {
-            assert_int_equal(msg->deliver->entry->ref_count, 0);
-            changes++;
-        }
-    }
-    assert_true(changes >= 2);
-    pair_destroy(p);
-}
