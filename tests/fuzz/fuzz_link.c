@@ -126,6 +126,7 @@ static void send_hello(link_under_test *t, void *edge, bool store)
     hello.cluster = (char *)(uintptr_t)mesh_conf_str(fuzz_conf_nodes(), "cluster.name");
     hello.min_version = LINK_VERSION_MIN;
     hello.max_version = LINK_VERSION;
+    hello.level = STORE_GROUP_LEVEL;
     MESH_MSG(msg, NODE_HELLO, node_hello, &hello);
     mesh_buf frame = { 0 };
     mesh_frame_put(&frame, &msg);

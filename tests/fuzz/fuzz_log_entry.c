@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
@@ -64,7 +65,25 @@ static void read_all(store_fsm *fsm, mesh_arena *arena)
     }
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+/* Applies the first log entry: a ring that sets the shard level and the cluster level. */
+static void start_at(store_fsm *fsm, uint32_t level, mesh_buf *answer)
+{
+    static const uint8_t stamp[STORE_STAMP_SIZE] = { 1 };
+    Mesh__RingSet set = MESH__RING_SET__INIT;
+    set.level = level;
+    MESH_MSG(msg, RING_SET, ring_set, &set);
+    mesh_buf frame = { 0 }, entry = { 0 };
+    mesh_frame_put(&frame, &msg);
+    mesh_buf_put(&entry, stamp, sizeof stamp);
+    mesh_buf_put(&entry, frame.data, frame.size);
+    if (store_fsm_apply(fsm, 1, 1, mesh_buf_slice(&entry), on_answer, answer) != MESH_OK) {
+        abort();
+    }
+    mesh_buf_fini(&frame);
+    mesh_buf_fini(&entry);
+}
+
+static void run_input(const uint8_t *data, size_t size, uint32_t level)
 {
     char why[256];
     sim_disk *disk = sim_disk_new("fuzz", 1);
@@ -79,7 +98,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     }
     mesh_slice rest = { data, size }, entry;
-    for (uint64_t index = 1; fuzz_chunk(&rest, &entry); index++) {
+    if (level > 0) {
+        start_at(fsm, level, &answer);
+    }
+    for (uint64_t index = fsm->applied + 1; fuzz_chunk(&rest, &entry); index++) {
         if (entry.size > STORE_STAMP_SIZE) {
             grown(entry, &whole);
             entry = mesh_buf_slice(&whole);
@@ -97,5 +119,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_buf_fini(&answer);
     mesh_buf_fini(&whole);
     mesh_arena_destroy(&arena);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    run_input(data, size, STORE_GROUP_LEVEL);
+    run_input(data, size, 0); /* the logs of older releases start at level 0 */
     return 0;
 }

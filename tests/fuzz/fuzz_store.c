@@ -3,6 +3,7 @@
  * is replaced with the store's real ID, which the fuzzer could not guess. */
 #include <stdlib.h>
 
+#include "mesh/version.h"
 #include "store/core.h"
 #include "store/core_state.h"
 #include "tests/fuzz/fuzz.h"
@@ -104,6 +105,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         store_core_new(&conf, kv, now, &core, why, sizeof why) != MESH_OK) {
         abort();
     }
+    core->min_level = STORE_GROUP_LEVEL; /* whatever level the input's leases report */
     run_input(core, disk, now, (mesh_slice){ data, size }, out);
     store_core_destroy(&core);
     store_kv_close(&kv);

@@ -241,12 +241,14 @@ static void fill_requests(mesh_samples *m, const char *direct)
     node.boot = 7;
     static Mesh__Ring ring = MESH__RING__INIT;
     ring.epoch = 1;
+    ring.level = STORE_GROUP_LEVEL;
     ring.n_routers = 1;
     ring.routers = nodes;
     SAMPLE(ring, RING, ring, &ring);
     static Mesh__Lease lease = MESH__LEASE__INIT;
     lease.router = "router1";
     lease.boot = 7;
+    lease.level = STORE_GROUP_LEVEL;
     SAMPLE(lease, LEASE, lease, &lease);
     static Mesh__Send send = MESH__SEND__INIT;
     send.user = "default/ann";

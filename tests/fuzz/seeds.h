@@ -2,6 +2,7 @@
 #ifndef TESTS_FUZZ_SEEDS_H
 #define TESTS_FUZZ_SEEDS_H
 
+#include "mesh/version.h"
 #include "mesh/wire.h"
 
 /* Starts a corpus: the next inputs are written to DIR/NAME/00, 01, ... Any failure ends the program. */

@@ -60,6 +60,7 @@ static void put_links(const char *dir, mesh_buf *out)
     hello.cluster = "parley";
     hello.boot = 5;
     hello.max_version = 2;
+    hello.level = STORE_GROUP_LEVEL;
     MESH_MSG(first, NODE_HELLO, node_hello, &hello);
     seeds_begin(dir, "link");
     seeds_chunk(out, "\2", frame.data, frame.size);

@@ -20,7 +20,7 @@ void seeds_empty_stores(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;
     word.state = MESH__REPLICA_STATE__REPLICA_EMPTY;
-    word.level = 2;
+    word.level = STORE_GROUP_LEVEL;
     chunk_replica(out, "\1", &word);
     chunk_replica(out, "\2", &word);
 }
@@ -43,7 +43,7 @@ void seeds_replicas(mesh_buf *out)
     seeds_empty_stores(out);
     word.state = MESH__REPLICA_STATE__REPLICA_JOINING;
     word.raft_id = 2;
-    word.level = 2;
+    word.level = STORE_GROUP_LEVEL;
     word.asks = 1;
     chunk_replica(out, "\101", &word);
     chunk_hold(out, "\1", 1);
@@ -89,7 +89,7 @@ void seeds_followers(mesh_buf *out)
     word.raft_id = 2;
     word.term = 3;
     word.last_index = 10;
-    word.level = 2;
+    word.level = STORE_GROUP_LEVEL;
     word.asks = 1;
     chunk_replica(out, "\1", &word);
     word.no_vote = 1;
