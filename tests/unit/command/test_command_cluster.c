@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "command/node/upgrade.h"
 #include "command/operator/cluster.h"
 #include "command/operator/metrics.h"
 #include "mesh/alloc.h"
@@ -343,4 +344,57 @@ TEST(node_placeholder_is_substituted_in_a_command)
     char *text = cmd_cluster_fill("start {node} && wait {node}; {no}", "store1");
     assert_string_equal(text, "start store1 && wait store1; {no}");
     free(text);
+}
+
+/* Returns a cluster at `level` whose first `upgraded` nodes run this release. The others report no supported level. */
+static world *world_at_level(unsigned level, size_t upgraded)
+{
+    world *w = world_new();
+    put_leader(w, STORE1, voters, all_there);
+    line(w, STORE1, "parley_store_cluster_level{node=\"x\"} %u\n", level);
+    for (size_t i = 0; i < upgraded; i++) {
+        line(w, i, "parley_supported_level{node=\"x\"} %d\n", STORE_GROUP_LEVEL);
+    }
+    look(w);
+    return w;
+}
+
+TEST(upgraded_cluster_awaits_finalize_and_is_healthy)
+{
+    char out[CMD_VIEW_UPGRADE_SIZE];
+    world *w = world_at_level(STORE_GROUP_LEVEL_MIN, OPERATOR);
+    assert_int_equal(cmd_view_level(w->view), STORE_GROUP_LEVEL_MIN);
+    assert_true(cmd_view_awaits_finalize(w->view));
+    assert_string_equal(cmd_view_upgrade(w->view, out), CMD_UPGRADE_PENDING);
+    assert_int_equal(cmd_view_problems(w->view), 0);
+    assert_non_null(strstr(text_of(w, cmd_view_text), "upgraded, not finalized"));
+    assert_non_null(strstr(text_of(w, cmd_view_json), "\"awaits_finalize\":true"));
+    world_destroy(w);
+}
+
+TEST(partial_upgrade_counts_the_running_nodes_of_the_previous_release)
+{
+    char out[CMD_VIEW_UPGRADE_SIZE];
+    world *w = world_at_level(STORE_GROUP_LEVEL_MIN, 3);
+    w->seen[EDGE1] = NULL;
+    look(w);
+    assert_string_equal(cmd_view_upgrade(w->view, out),
+                        "partly " CMD_UPGRADE_PENDING " Nodes on the previous release: 2.");
+    world_destroy(w);
+}
+
+TEST(nothing_awaits_finalize_without_a_pending_upgrade)
+{
+    world *worlds[] = {
+        world_at_level(STORE_GROUP_LEVEL_MIN, 0),    /* not upgraded */
+        world_at_level(STORE_GROUP_LEVEL, OPERATOR), /* finalized */
+        world_at_level(0, OPERATOR),                 /* no ring yet */
+    };
+    for (size_t i = 0; i < sizeof worlds / sizeof *worlds; i++) {
+        char out[CMD_VIEW_UPGRADE_SIZE];
+        assert_false(cmd_view_awaits_finalize(worlds[i]->view));
+        assert_null(cmd_view_upgrade(worlds[i]->view, out));
+        assert_non_null(strstr(text_of(worlds[i], cmd_view_json), "\"awaits_finalize\":false"));
+        world_destroy(worlds[i]);
+    }
 }

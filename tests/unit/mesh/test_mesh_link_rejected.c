@@ -156,13 +156,13 @@ TEST(node_below_the_cluster_level_is_disconnected_and_rejected)
     mesh_link_keys keys;
     own_keys(EDGE1, &keys);
     void *s = raw_dialer("edge1.0000000000000064.1", &keys);
-    raw_hello(s, "edge1", 100, "parley"); /* states no level */
+    raw_hello_at_level(s, "edge1", 100, STORE_GROUP_LEVEL_MIN);
     TURN_UNTIL(&router, &nobody, router.ups == 1);
-    assert_int_equal(mesh_link_level(router.link, EDGE1), 0);
+    assert_int_equal(mesh_link_level(router.link, EDGE1), STORE_GROUP_LEVEL_MIN);
     mesh_link_require_level(router.link, STORE_GROUP_LEVEL);
     (void)mesh_link_tick(router.link, now_of(&router));
     assert_int_equal(router.downs, 1);
-    raw_hello(s, "edge1", 100, "parley");
+    raw_hello_at_level(s, "edge1", 100, STORE_GROUP_LEVEL_MIN);
     TURN_UNTIL(&router, &nobody, stat_of(router.link, REFUSED_VERSION) == 1);
     raw_close(s);
     start(&edge, conf, EDGE1, 101);
@@ -170,6 +170,20 @@ TEST(node_below_the_cluster_level_is_disconnected_and_rejected)
     TURN_UNTIL(&router, &edge, router.ups == 2);
     assert_int_equal(mesh_link_level(router.link, EDGE1), STORE_GROUP_LEVEL);
     stop(&edge);
+    stop(&router);
+}
+
+TEST(node_older_than_the_previous_release_is_rejected_before_the_first_ring)
+{
+    static node router, nobody;
+    start(&router, conf, ROUTER1, 900);
+    mesh_link_keys keys;
+    own_keys(EDGE1, &keys);
+    void *s = raw_dialer("edge1.0000000000000064.1", &keys);
+    raw_hello_at_level(s, "edge1", 100, STORE_GROUP_LEVEL_MIN - 1);
+    TURN_UNTIL(&router, &nobody, stat_of(router.link, REFUSED_VERSION) == 1);
+    assert_int_equal(router.ups, 0);
+    raw_close(s);
     stop(&router);
 }
 

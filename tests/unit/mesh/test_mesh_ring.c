@@ -251,6 +251,8 @@ TEST(only_the_first_ring_has_the_map)
     lease.router = (char *)"router1";
     lease.boot = 7;
     assert_int_equal(store_leases_renew(leases, mesh_conf_find(conf, "router1"), &lease, now), MESH_OK);
+    assert_false(store_leases_differ(leases, 0, now, arena, &first)); /* waits for the other routers */
+    now.mono += STORE_LEASES_FIRST_RING_MS;
     assert_true(store_leases_differ(leases, 0, now, arena, &first));
     assert_int_equal(first.n_map, 2);
     assert_int_equal(first.map[1]->first, MESH_SLOTS / 2);
