@@ -125,6 +125,9 @@ $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/libfixtures.a $(B)/tests/simulator/k
 $(B)/tests/simulation/%: $(B)/tests/simulation/%.o $(SIM_O) $(B)/libfixtures.a $(B)/libparley.a
 	$(LINK) -lcmocka $(LDLIBS)
 
+# Fails a store test that writes below the current feature level (tests/fixtures/store/level.h).
+$(B)/tests/unit/store/% $(B)/tests/unit/disk/%: private LDLIBS += -Wl,--wrap=store_fsm_apply,--undefined=__wrap_store_fsm_apply
+
 # This test counts allocations.
 $(B)/tests/simulation/test_costs: private LDLIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 

@@ -60,7 +60,7 @@ struct store_core {
     store_transfer_counts transfer_counts;
     store_fetch_counts fetch_counts;
     store_verdict verdict;
-    uint32_t min_level; /* a leader raises older data to this level: STORE_GROUP_LEVEL_MIN, or less in tests */
+    uint32_t min_level; /* a leader raises older data to this level: STORE_GROUP_LEVEL_MIN, except in tests */
     mesh_rand rand;
     mesh_arena *arena; /* scratch memory for one message or event loop iteration */
     uint64_t *up;      /* boot ID by peer; 0 if the link is down */

@@ -379,17 +379,6 @@ TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fi
     mesh_arena_destroy(&arena);
 }
 
-static void put_level(unsigned shard)
-{
-    store_key key;
-    Store__AppliedRow applied = STORE__APPLIED_ROW__INIT;
-    applied.index = INDEX;
-    applied.term = TERM;
-    applied.level = STORE_GROUP_LEVEL;
-    store_key_applied(&key);
-    restore_fixture_pack(restore_fixture_to[shard].batch, &key, &applied);
-}
-
 /* Writes a chat of five messages on shard 0, which the member has read up to `read`. */
 static void put_read_chat(const char *chat, const char *user, uint64_t read)
 {
@@ -413,7 +402,6 @@ TEST_WITH(chat_and_state_feed_get_the_later_read_position, restore_fixture_setup
     ProtobufCMessage *message;
     store_key key;
     restore_fixture_open_shards();
-    put_level(0);
     put_read_chat(behind, ann, 2);
     put_position(1, ann, behind, 7);
     put_state(1, ann, behind, 7);

@@ -97,9 +97,9 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    (void)state;
+    int result = fixture_teardown(state);
     shell("rm -rf %s", root);
-    return 0;
+    return result;
 }
 
 TEST_WITH(salvage_raises_the_epoch_and_fences_per_shard, setup, teardown)
@@ -139,6 +139,7 @@ static void lease(trio *t, uint64_t boot)
     mesh_buf packed = { 0 };
     renewal.router = (char[]){ "router1" };
     renewal.boot = boot;
+    renewal.level = STORE_GROUP_LEVEL;
     MESH_MSG(msg, LEASE, lease, &renewal);
     mesh_wire_pack(&msg, &packed);
     store_core_message(t->core[leader], TRIO_ROUTER, &msg, mesh_buf_slice(&packed), t->now, t->out[leader]);

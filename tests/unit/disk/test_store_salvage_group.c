@@ -122,21 +122,24 @@ static mesh_err salvage_replica(const char *from, bool cut)
     return err;
 }
 
-/* Dumps the state machine's rows as hex lines. Omits the shard row, because salvage changes the inbox history ID (era)
- * in that row. */
+/* Dumps the state machine's rows as hex lines. Omits the rows that salvage changes: the inbox history ID (era) in the
+ * shard row, and the epochs in the ring and the fences (test_store_salvage_epoch.c). */
 static char *rows_of(const char *path)
 {
     char why[512] = "", *text = NULL;
     size_t size = 0;
     store_kv *kv = NULL;
     FILE *out = open_memstream(&text, &size);
-    store_key shard;
+    store_key shard, ring, fences;
+    store_key_ring(&ring);
+    store_key_fences(&fences);
     store_key_shard(&shard);
     assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     store_kv_iter *it = store_kv_iter_new(kv, (mesh_slice){ NULL, 0 });
     for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
         mesh_slice key = store_kv_iter_key(it), value = store_kv_iter_value(it);
-        if (key.data[0] == 0 || key.data[0] == store_key_slice(&shard).data[0]) {
+        if (key.data[0] == 0 || key.data[0] == shard.data[0] || key.data[0] == ring.data[0] ||
+            key.data[0] == fences.data[0]) {
             continue;
         }
         for (size_t i = 0; i < key.size; i++) {

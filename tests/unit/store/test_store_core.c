@@ -20,7 +20,7 @@ TEST(new_database_gets_an_era_before_serving)
     msg.key = send.chat;
     uint64_t corr = fixture_post(r, FIXTURE_R1, &msg);
     ASSERT_FAULT(fixture_find_response(r, corr), FAULT_UNAVAILABLE);
-    fixture_run(r);
+    fixture_with_router(r);
     Mesh__Msg *answer = fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     ASSERT_KIND(answer, ATTACHED);
     uint64_t era = answer->attached->era;

@@ -31,20 +31,16 @@ TEST(new_era_also_covers_a_slot_that_came_from_another_shard)
     pair_destroy(p);
 }
 
-TEST(new_era_waits_for_the_feature_level_across_restarts)
+TEST(data_of_an_older_release_gets_its_new_era_at_the_first_start)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_APPS);
     harness *r = fixture_new();
     fixture_run(r);
     uint64_t era = r->core->fsm->era;
     note_lost_tail(r);
-    for (int life = 0; life < 2; life++) {
-        fixture_close(r);
-        fixture_open(r);
-        fixture_run(r);
-        assert_true(r->core->fsm->level < STORE_GROUP_LEVEL_OPERATIONS);
-        assert_int_equal(r->core->fsm->era, era);
-    }
-    fixture_raise_cluster_level(r);
+    fixture_close(r);
+    fixture_at_level(STORE_GROUP_LEVEL_MIN);
+    fixture_open(r);
     fixture_run(r);
     assert_int_not_equal(r->core->fsm->era, era);
     fixture_destroy(r);

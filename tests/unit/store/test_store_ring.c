@@ -8,6 +8,7 @@ TEST(ring_is_pushed_when_it_changes)
     fixture_run(r);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
+    fixture_lease(r, FIXTURE_R1, 11, true); /* the first ring waits until every router has reported */
     fixture_lease(r, FIXTURE_R2, 22, false);
     fixture_run(r);
     const Mesh__Ring *ring = ring_fixture_last_ring(r, FIXTURE_R1);

@@ -33,7 +33,6 @@ static Mesh__Msg *create_by_key(harness *r, const char *chat, const char *member
 static harness *ready(const char *users, const char *requests)
 {
     harness *r = fixture_with_users(users, requests);
-    fixture_raise_cluster_level(r);
     return r;
 }
 

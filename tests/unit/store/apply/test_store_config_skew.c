@@ -1,4 +1,5 @@
 /* Tests that two replicas with different configs, as during a rollout, produce the same rows from the same log. */
+#include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "tests/fixtures/store/store.h"
@@ -154,6 +155,7 @@ static void put_ring_set(twins *ts, size_t n, bool map)
         nodes[i].boot = 7 + i;
         list[i] = &nodes[i];
     }
+    set.level = STORE_GROUP_LEVEL;
     set.n_routers = n;
     set.routers = list;
     if (map) {
@@ -223,6 +225,7 @@ TEST(received_ring_does_not_depend_on_the_config)
     range.shard = 1;
     ring.n_routers = ring.n_map = 1;
     ring.routers = nodes;
+    ring.level = STORE_GROUP_LEVEL;
     ring.map = map;
     for (uint64_t epoch = 9; epoch >= 8; epoch--) { /* the second ring is older */
         ring.epoch = epoch;

@@ -156,6 +156,7 @@ static char *longest_names(harness *r)
 TEST(oversized_text_is_delivered_truncated)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "ann");
     char *cut = repeated(r, "x", MESH_TEXT_MAX);
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", longest_names(r), MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", repeated(r, "x", 990 * 1024));
@@ -220,6 +221,7 @@ TEST(row_with_an_oversized_key_is_rejected)
 TEST(invalid_utf8_is_replaced)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "bob");
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", "caf\xe9 \xed\xa0\x80!");
     restart(r);

@@ -64,6 +64,7 @@ static void create_large_group(harness *r)
 TEST(pages_are_limited_by_the_number_of_listed_users)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "ann");
     create_large_group(r);
     uint64_t at = 0;
     while (at < 21) {
@@ -314,6 +315,7 @@ static void append(harness *r, const char *chat, uint64_t seq, const char *user)
 TEST(old_inbox_entries_are_trimmed_without_acks)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "bob");
     uint64_t seq = 0;
     while (seq < 600) {
         append(r, "g1", ++seq, "bob");
@@ -382,14 +384,16 @@ TEST(inbox_keeps_rows_for_a_recent_device_and_below_level_8)
     receive_on_phone(r, 640);
     assert_int_equal(fixture_rows(r, "i"), 640);
     r->now.wall += 120000;
+    fixture_at_level(STORE_GROUP_LEVEL_CHANNELS);
     r->core->fsm->level = STORE_GROUP_LEVEL_CHANNELS;
     receive_on_phone(r, 768);
     assert_false(fixture_hello(r, "bob", "tab", era, 0)->attached->resync);
     fixture_destroy(r);
 }
 
-TEST(chats_per_user_are_limited)
+TEST(unanswered_chats_count_toward_the_chat_limit_below_level_4)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_SPARSE);
     harness *r = fixture_ready();
     fixture_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -432,6 +436,7 @@ TEST(chats_per_user_are_limited)
 TEST(new_era_invalidates_every_cursor)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "bob");
     for (uint64_t seq = 1; seq <= 5; seq++) {
         append(r, "g1", seq, "bob");
     }

@@ -60,6 +60,7 @@ static uint64_t missing_count(harness *r)
 static harness *with_messages(const char **chat_p)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "ann bob");
     memset(long_text, 'x', sizeof long_text - 1);
     (void)fixture_send_direct(r, "ann", "bob", "one");
     Mesh__Msg *sent = fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "second", long_text);

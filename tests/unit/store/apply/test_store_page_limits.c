@@ -111,6 +111,7 @@ TEST(inbox_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     harness *r = fixture_ready();
+    fixture_connect(r, "zoe");
     write_history(r, sizes);
     for (uint64_t at = 0; at < ENTRIES;) {
         Mesh__Page *page = page_of(r, history_request(at, 0, 0));
@@ -143,6 +144,7 @@ TEST(history_and_inbox_pages_are_limited_by_rows)
 {
     enum { N = 2 * STORE_PAGE_ROWS + 1 };
     harness *r = fixture_ready();
+    fixture_connect(r, "zoe");
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     for (unsigned i = 1; i < N; i++) {
         ASSERT_KIND(fixture_post_text(r, "ann", GROUP, "x"), SENT);
@@ -322,7 +324,6 @@ static Mesh__Msg *send_with(harness *r, fields f)
 TEST(send_fields_are_limited)
 {
     harness *r = fixture_ready();
-    fixture_raise_cluster_level(r);
     ASSERT_KIND(send_with(r, (fields){ 256, 255, 1, 1024, 1020, 255 }), SENT);
     ASSERT_KIND(send_with(r, (fields){ 5, 5, 10, 5, 5, 5 }), SENT);
     static const fields beyond[] = { { 257, 5, 1, 5, 5, 5 },  { 5, 256, 1, 5, 5, 5 },  { 5, 5, 11, 5, 5, 5 },

@@ -3,6 +3,8 @@
 #include <time.h>
 
 #include "store/apply/model/slot_move_state.h"
+#include "store/apply/slot_rows.h"
+#include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 typedef struct backlog {
@@ -90,6 +92,17 @@ static Mesh__Msg *ask_move(backlog *o)
     return fixture_call(o->r, &msg);
 }
 
+/* Ends the copy phase of the move, which hands the slot's pending deliveries over. */
+static Mesh__Msg *freeze(backlog *o)
+{
+    Mesh__SlotMove move = MESH__SLOT_MOVE__INIT;
+    move.slot = o->slot;
+    move.shard = 1;
+    move.freeze_move = store_slot_outgoing_move(&o->r->core->fsm->slots[o->slot]);
+    MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
+    return fixture_call(o->r, &msg);
+}
+
 static double seconds(void)
 {
     struct timespec t;
@@ -112,6 +125,7 @@ TEST(pending_deliveries_move_with_their_slot)
         backlog *o = backlog_new(STORE_SLOT_MOVE_BACKLOG_MAX - 1, row_items[i]);
         double begun = seconds();
         ASSERT_KIND(ask_move(o), DONE);
+        ASSERT_KIND(freeze(o), DONE);
         print_message("%d items in rows of %zu: %.1f ms\n", STORE_SLOT_MOVE_BACKLOG_MAX - 1, row_items[i],
                       1000 * (seconds() - begun));
         assert_int_equal(fixture_rows(o->r, "w"), (STORE_SLOT_MOVE_BACKLOG_MAX - 2) / STORE_SLOT_OUTBOX_ITEMS + 1);

@@ -25,6 +25,7 @@ static void give_ring(harness *r, uint64_t epoch, uint32_t shard)
     Mesh__SlotRange range = MESH__SLOT_RANGE__INIT;
     Mesh__SlotRange *map[1] = { &range };
     Mesh__Ring ring = MESH__RING__INIT;
+    ring.level = STORE_GROUP_LEVEL;
     range.first = 0;
     range.last = MESH_SLOTS - 1;
     range.shard = shard;

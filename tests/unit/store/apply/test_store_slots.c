@@ -135,6 +135,7 @@ TEST(leaving_slot_rejects_requests)
  * create the user's rows, because the destination shard may run an older release that requires them. */
 TEST(placeholder_user_gets_full_rows_before_a_move)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_CHANNELS);
     harness *r = sharded();
     const char *ann = user_in_half(r, false);
     const char *bob = "b0";
@@ -147,7 +148,6 @@ TEST(placeholder_user_gets_full_rows_before_a_move)
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 1, "zoe", "hi");
     ASSERT_KIND(fixture_append(r, &entry, 0, bob), APPENDED);
     assert_int_equal(fixture_rows(r, "i") + fixture_rows(r, "h"), 0);
-    r->core->fsm->level = STORE_GROUP_LEVEL_CHANNELS;
     ASSERT_KIND(ask_move(r, slot_of(r, fixture_qualify(r, bob)), 1), DONE);
     assert_int_equal(fixture_rows(r, "i"), 1);
     assert_int_equal(fixture_rows(r, "h"), 1);

@@ -7,6 +7,7 @@
 TEST(entry_reaches_every_members_inbox)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
     relay y = { 0 };
     fixture_send_direct(r, "ann", "bob", "hi");
     assert_int_equal(delivery_count(r), 1);
@@ -55,6 +56,7 @@ TEST(completed_row_is_deleted_with_the_next_entry)
 TEST(prev_skips_entries_outside_the_membership)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob cat");
     relay y = { 0 };
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 2 */
@@ -114,6 +116,7 @@ TEST(lost_delivery_is_retried_with_backoff)
 TEST(lost_confirmation_causes_no_duplicates)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
     relay y = { .mute = true };
     for (int i = 0; i < 10; i++) {
         fixture_send_direct(r, "ann", "bob", "hi");
@@ -151,6 +154,7 @@ static void confirm_without_appending(harness *r, relay *y)
 TEST(gap_is_filled_before_the_delivery_is_retried)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
     relay y = { 0 };
     /* The outbox resends at most 256 missing entries at a time, so this gap needs two rounds. */
     for (int i = 0; i < 300; i++) {
@@ -174,6 +178,7 @@ TEST(gap_is_filled_before_the_delivery_is_retried)
 TEST(gap_filling_sends_each_user_only_the_missing_entries)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob cat");
     relay y = { 0 };
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "2");
@@ -196,6 +201,7 @@ TEST(gap_filling_sends_each_user_only_the_missing_entries)
 TEST(pending_entries_are_not_resent_as_gap_fills)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     for (int i = 0; i < 300; i++) {
         fixture_send_direct(r, "ann", "bob", "hi");
@@ -294,6 +300,7 @@ TEST(deliveries_wait_until_a_router_connects)
 TEST(ring_change_reassigns_pending_deliveries)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann u000 u199");
     relay y = { .two = true, .deaf = { [FIXTURE_R2] = true } };
     store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
     fixture_lease(r, FIXTURE_R2, 22, false);
@@ -320,6 +327,7 @@ TEST(ring_change_reassigns_pending_deliveries)
 TEST(ring_change_does_not_resend_unmoved_deliveries)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "u199");
     relay y = { .two = true, .deaf = { [FIXTURE_R1] = true } };
     char names[200 * 6] = "";
     for (int i = 0; i < 200; i++) {

@@ -11,6 +11,7 @@ static size_t packed_size(const fixture_seen *seen)
 TEST(unconfirmed_bytes_per_router_are_limited)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
     enum { MANY = 4096 };
     relay y = { 0 };
     char *text = mesh_alloc(8001);
@@ -62,6 +63,7 @@ TEST(unconfirmed_bytes_per_router_are_limited)
 TEST(lost_link_resets_the_in_flight_limit)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     char *text = mesh_alloc(100001);
     memset(text, 'x', 100000);
@@ -92,6 +94,7 @@ TEST(lost_link_resets_the_in_flight_limit)
 TEST(pending_deliveries_are_sent_after_a_restart)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     for (int i = 0; i < 20; i++) {
         fixture_send_direct(r, "ann", "bob", "hi");
@@ -114,6 +117,7 @@ TEST(pending_deliveries_are_sent_after_a_restart)
 TEST(deferred_deliveries_are_reloaded_from_rows)
 {
     harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
     relay y = { 0 };
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     const unsigned n = STORE_OUTBOX_START + 4000;
@@ -250,6 +254,7 @@ TEST(crash_loses_no_acknowledged_message)
 {
     for (uint64_t seed = 1; seed <= 60; seed++) {
         harness *r = seed % 2 == 0 ? fixture_ready() : fixture_ready_remote();
+        fixture_connect(r, "ann bob");
         mesh_rand rand = { seed };
         relay y = { 0 };
         uint64_t acked[400] = { 0 };

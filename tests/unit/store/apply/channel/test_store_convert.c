@@ -42,7 +42,7 @@ static void check_round_trip(unsigned shard, bool delayed)
 {
     cast c = cast_new(2, shard);
     const char *bob = c.members[0], *admin = c.members[1], *late = pair_name_on_shard(c.p, "late", shard);
-    cast_attach(c.there, late, STORE_GROUP_LEVEL);
+    fixture_connect(c.there, late);
     set_role(&c, admin, MESH__ROLE__ROLE_ADMIN);
     for (unsigned seq = 3; seq <= 7; seq++) { /* 4 and 6 are the conversions */
         ASSERT_KIND(seq % 2 == 1 ? fixture_post_text(c.home, c.ann, c.group, "text")

@@ -12,7 +12,6 @@
 static harness *with_chat(bool channel)
 {
     harness *r = fixture_ready();
-    fixture_raise_cluster_level(r);
     Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
     MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
     create.user = fixture_qualify(r, "ann");

@@ -67,6 +67,7 @@ static char *many(harness *r, const char *prefix, unsigned n)
 TEST(group_is_limited_to_1000_members)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "ann");
     ASSERT_FAULT(fixture_create(r, "ann", "g1", "c", many(r, "u", MESH_GROUP_MAX), MESH__HISTORY_RULE__HISTORY_ALL),
                  FAULT_TOO_MANY_MEMBERS);
     ASSERT_KIND(fixture_create(r, "ann", "g1", "d", many(r, "u", MESH_GROUP_MAX - 1), MESH__HISTORY_RULE__HISTORY_ALL),
@@ -111,9 +112,21 @@ TEST(direct_chat_is_the_same_for_both_users)
     assert_int_equal(other->seq, 1);
     assert_int_equal(other->id, first->id);
     assert_int_equal(fixture_send_direct(r, "bob", "ann", "hi")->seq, 2);
-    for (int op = MESH__EDIT_OP__EDIT_RENAME; op <= MESH__EDIT_OP__EDIT_LEAVE; op++) {
+    for (int op = MESH__EDIT_OP__EDIT_RENAME; op < MESH__EDIT_OP__EDIT_LEAVE; op++) {
         ASSERT_FAULT(fixture_edit(r, "ann", chat, fixture_id(r), (Mesh__EditOp)op, "cat"), FAULT_DENIED);
     }
+    /* Leaving a direct chat is allowed, and adds no entry. */
+    ASSERT_KIND(fixture_edit(r, "ann", chat, fixture_id(r), MESH__EDIT_OP__EDIT_LEAVE, "cat"), SENT);
+    assert_int_equal(fixture_rows(r, "m"), 2);
+    fixture_destroy(r);
+}
+
+TEST(direct_chat_cannot_be_left_below_level_4)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_SPARSE);
+    harness *r = fixture_ready();
+    const char *chat = fixture_send_direct(r, "bob", "ann", "hi")->chat;
+    ASSERT_FAULT(fixture_edit(r, "ann", chat, fixture_id(r), MESH__EDIT_OP__EDIT_LEAVE, ""), FAULT_DENIED);
     fixture_destroy(r);
 }
 

@@ -42,7 +42,6 @@ TEST(reactions_are_counted_and_bounded)
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "a\tb", false), FAULT_INVALID);
     char overlong[MESH_NAME_BYTES(MESH_REACTION_MAX) + 2] = "";
     memset(overlong, 'x', sizeof overlong - 1);
-    fixture_raise_cluster_level(r);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, overlong, false), FAULT_MALFORMED);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
     assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 0);
@@ -64,12 +63,12 @@ static void assert_one_reaction(harness *r, const char *user, uint32_t count, bo
 
 TEST(spellings_of_an_emoji_become_one_reaction_with_the_level)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_APPS);
     harness *r = group("bob cat");
-    r->core->fsm->level = STORE_GROUP_LEVEL_APPS;
     ASSERT_KIND(change_react(r, "ann", "g", 2, EMOJI_HEART, false), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, HEART, false), SENT);
     assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 2);
-    r->core->fsm->level = STORE_GROUP_LEVEL_REFERENCES;
+    fixture_raise_level(r, STORE_GROUP_LEVEL_REFERENCES);
     assert_one_reaction(r, "bob", 2, true);
     uint64_t seq = change_react(r, "cat", "g", 2, HEART, false)->sent->seq;
     assert_string_equal(change_fetch(r, "ann", "g", seq)->reaction, EMOJI_HEART);
@@ -97,7 +96,6 @@ static Mesh__Msg *react_in_nfd(harness *r, const char *user, bool off)
 TEST(reaction_that_was_stored_without_normalization_can_be_removed)
 {
     harness *r = group("bob cat");
-    fixture_raise_cluster_level(r);
     ASSERT_KIND(change_react(r, "ann", "g", 2, NFD, false), SENT);
     ASSERT_KIND(react_in_nfd(r, "cat", false), SENT);
     assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 1);

@@ -51,7 +51,6 @@ static void assert_only_event(const Mesh__Msg *job, Mesh__HookKind kind, const c
 TEST(webhook_ends_with_the_latest_state_of_each_subscriber)
 {
     harness *r = fixture_with_webhook("joined left");
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob");
     const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_only_event(job, MESH__HOOK_KIND__HOOK_JOINED, "default/bob");
@@ -79,7 +78,6 @@ TEST(webhook_ends_with_the_latest_state_of_each_subscriber)
 TEST(read_webhook_covers_only_the_staff)
 {
     harness *r = fixture_with_webhook("read");
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob cat");
     uint64_t seq = fixture_post_text(r, "cat", "g", "text")->sent->seq;
     ASSERT_KIND(fixture_read(r, "bob", "default/g", seq), DONE);
@@ -133,7 +131,6 @@ TEST(export_includes_the_posts_of_a_former_subscriber)
 {
     harness *r = fixture_ready();
     Mesh__History ask = MESH__HISTORY__INIT;
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob");
     ASSERT_KIND(fixture_post_text(r, "bob", "g", CANARY), SENT);
     edit(r, "bob", MESH__EDIT_OP__EDIT_LEAVE, "");
@@ -150,7 +147,6 @@ TEST(retention_deletes_posts_and_keeps_subscribers)
 {
     harness *r = fixture_ready();
     fixture_keep_days(r, "2");
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob cat");
     ASSERT_KIND(fixture_post_text(r, "bob", "g", CANARY), SENT);
     ASSERT_KIND(change_react(r, "cat", "g", 3, "+1", false), SENT);
@@ -167,7 +163,6 @@ TEST(export_of_a_subscriber_is_paginated)
 {
     harness *r = fixture_ready();
     Mesh__History ask = MESH__HISTORY__INIT;
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob");
     for (unsigned i = 0; i < STORE_PAGE_ROWS; i++) {
         ASSERT_KIND(fixture_post_text(r, "ann", "g", "text"), SENT);
@@ -193,7 +188,6 @@ TEST(undelivered_webhook_covers_only_the_staff)
     };
     assert_int_equal(mesh_conf_add_hook(r->conf, &hook), MESH_OK);
     fixture_push_up(r, FIXTURE_P1, 21);
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob cat");
     ASSERT_KIND(fixture_post_text(r, "cat", "g", "text"), SENT);
     assert_only_event(fixture_wait_webhook_job(r, 120000), MESH__HOOK_KIND__HOOK_UNDELIVERED, "default/ann");
@@ -229,7 +223,6 @@ static const store_chat *channel_of(harness *r)
 TEST(cleanup_deletes_the_remaining_reactions_of_a_deleted_post)
 {
     harness *r = fixture_ready();
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob");
     for (uint64_t seq = 3; seq <= 5; seq++) {
         ASSERT_KIND(fixture_post_text(r, "ann", "g", "text"), SENT);
@@ -249,7 +242,6 @@ TEST(expiry_deletes_reactions_and_dedupe_rows_in_bounded_steps)
 {
     harness *r = fixture_ready();
     fixture_keep_days(r, "2");
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob");
     ASSERT_KIND(fixture_post_text(r, "bob", "g", "old"), SENT);
     edit(r, "ann", MESH__EDIT_OP__EDIT_ADD, "cat");
@@ -292,7 +284,6 @@ static void post_and_leave(harness *r, const char *user, const char *chat)
 TEST(cleanup_deletes_slow_mode_rows_once_their_delay_has_ended)
 {
     harness *r = fixture_ready();
-    fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob cat");
     set_slow_mode(r, "g", 86400);
     post_and_leave(r, "bob", "g");

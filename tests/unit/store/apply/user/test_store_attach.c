@@ -162,6 +162,7 @@ TEST(attach_from_an_older_log_keeps_its_old_meaning)
  * them too, so that all replicas have the same rows. */
 TEST(fields_unknown_to_an_older_leader_change_no_row)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_SPARSE);
     harness *r = fixture_ready();
     char *bob = fixture_qualify(r, "bob");
     store_user *user;
@@ -208,6 +209,7 @@ static mesh_err open_at_level(harness *r, uint32_t level, char *why, size_t why_
 
 TEST(applied_row_records_the_required_feature_level)
 {
+    fixture_at_level(0);
     char why[256] = "";
     harness *r = fixture_ready();
     (void)apply(r, 11, false);
@@ -233,6 +235,7 @@ TEST(session_is_not_stored_below_its_feature_level)
     (void)fixture_send_direct(r, "ann", "bob", "and");
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 1), DONE);
     assert_int_equal(session_in_row(r), 11);
+    fixture_at_level(0);
     r->core->fsm->level = 0;
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 2), DONE);
     assert_int_equal(session_in_row(r), 0);

@@ -25,6 +25,7 @@ static Mesh__AppendResult *append(harness *r, uint64_t seq, uint64_t prev, const
 TEST(inbox_accepts_each_entry_once_and_in_order)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "bob");
     Mesh__AppendResult *result = append(r, 3, 0, "bob"); /* bob joined the chat at seq 3 */
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DONE);
     assert_int_equal(result->inbox_seq, 1);
@@ -75,6 +76,7 @@ TEST(append_results_follow_the_order_of_recipients)
 TEST(long_bodies_are_read_from_the_chat)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "bob");
     char text[2000];
     memset(text, 'x', sizeof text - 1);
     text[sizeof text - 1] = '\0';
@@ -119,6 +121,7 @@ TEST(router_with_an_outdated_epoch_is_rejected)
 TEST(unusable_cursor_causes_a_resync)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "bob");
     for (uint64_t seq = 1; seq <= 5; seq++) {
         append(r, seq, seq - 1, "bob");
     }
@@ -291,11 +294,10 @@ TEST(cursors_only_move_forward)
 }
 
 /* Returns a store in which bob's phone has 100 inbox entries to acknowledge. */
-static harness *inbox_at_level(uint32_t level)
+static harness *with_unacked_inbox(void)
 {
     harness *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    r->core->fsm->level = level;
     for (uint64_t seq = 1; seq <= 100; seq++) {
         append(r, seq, seq - 1, "bob");
     }
@@ -304,7 +306,7 @@ static harness *inbox_at_level(uint32_t level)
 
 TEST(acknowledged_rows_are_trimmed_every_16_entries)
 {
-    harness *r = inbox_at_level(STORE_GROUP_LEVEL_EARLY_TRIM);
+    harness *r = with_unacked_inbox();
     fixture_ack(r, "bob", "phone", 15);
     assert_int_equal(fixture_rows(r, "i"), 100);
     fixture_ack(r, "bob", "phone", 17);
@@ -317,7 +319,7 @@ TEST(acknowledged_rows_are_trimmed_every_16_entries)
 
 TEST(early_trimming_keeps_the_rows_that_another_device_lacks)
 {
-    harness *r = inbox_at_level(STORE_GROUP_LEVEL_EARLY_TRIM);
+    harness *r = with_unacked_inbox();
     fixture_hello(r, "bob", "tablet", 0, UINT64_MAX); /* a new device starts at the head, which is 100 */
     for (uint64_t seq = 101; seq <= 120; seq++) {
         append(r, seq, seq - 1, "bob");
@@ -330,7 +332,7 @@ TEST(early_trimming_keeps_the_rows_that_another_device_lacks)
 
 TEST(user_with_a_push_registration_is_not_trimmed_early)
 {
-    harness *r = inbox_at_level(STORE_GROUP_LEVEL_EARLY_TRIM);
+    harness *r = with_unacked_inbox();
     ASSERT_KIND(fixture_register(r, "bob", "phone", "bob-1"), DONE);
     fixture_ack(r, "bob", "phone", 100);
     assert_int_equal(fixture_rows(r, "i"), 100);
@@ -340,7 +342,8 @@ TEST(user_with_a_push_registration_is_not_trimmed_early)
 /* A replica that runs the previous release must produce the same rows from the same log. */
 TEST(lower_level_does_not_trim_early)
 {
-    harness *r = inbox_at_level(STORE_GROUP_LEVEL_EARLY_TRIM - 1);
+    fixture_at_level(STORE_GROUP_LEVEL_EARLY_TRIM - 1);
+    harness *r = with_unacked_inbox();
     fixture_ack(r, "bob", "phone", 100);
     assert_int_equal(fixture_rows(r, "i"), 100);
     fixture_destroy(r);

@@ -59,6 +59,7 @@ static void confirm(harness *r, const Mesh__Deliver *deliver)
 TEST(message_reaches_local_inboxes_in_the_same_commit)
 {
     harness *r = fixture_ready();
+    fixture_connect(r, "ann bob");
     uint64_t entries = stat_of(r, STORE_M_ENTRIES);
     fixture_send_direct(r, "ann", "bob", "one");
     assert_int_equal(stat_of(r, STORE_M_ENTRIES), entries + 1);

@@ -7,7 +7,7 @@
 #include "mesh/rand.h"
 #include "mesh/version.h"
 
-/* Creates a store and raises it to the highest feature level. The first attach does the raising. */
+/* Creates a store in which only ann has connected. */
 static harness *ready(void)
 {
     harness *r = fixture_ready();
@@ -84,10 +84,12 @@ TEST(user_who_registers_later_finds_all_chats)
 
 TEST(placeholders_are_not_used_below_their_feature_level)
 {
+    fixture_at_level(0);
     harness *r = fixture_ready();
     assert_int_equal(r->core->fsm->level, 0);
     fixture_send_direct(r, "ann", "bob", "one");
     assert_int_equal(fixture_rows(r, "i"), 2);
+    fixture_raise_level(r, STORE_GROUP_LEVEL);
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     fixture_send_direct(r, "ann", "bob", "two"); /* bob keeps his existing inbox */
     assert_int_equal(fixture_rows(r, "i"), 4);

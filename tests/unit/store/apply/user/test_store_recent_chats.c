@@ -43,8 +43,9 @@ TEST(pages_after_the_first_read_no_rows)
     for (unsigned i = 0; i < CHATS; i++) {
         append(r, i, 1, "ann");
     }
+    uint64_t by_appends = rows_read(r); /* the appends loaded the unread totals */
     page_of(r, "zoe", 0, 10);
-    assert_int_equal(rows_read(r), CHATS);
+    assert_int_equal(rows_read(r), by_appends + CHATS);
     uint64_t before = 0;
     for (unsigned i = 0; i < 50; i++) {
         append(r, i, 2, "ann"); /* moves the chat from the end of the list to the front */
@@ -52,7 +53,7 @@ TEST(pages_after_the_first_read_no_rows)
         assert_int_equal(page->n_chats, 50);
         before = page->chats[49]->inbox_seq;
     }
-    assert_int_equal(rows_read(r), CHATS);
+    assert_int_equal(rows_read(r), by_appends + CHATS);
     fixture_destroy(r);
 }
 
@@ -84,18 +85,19 @@ TEST(list_stays_ordered_under_random_appends)
     harness *r = fixture_ready();
     mesh_rand rand = { .state = 7 };
     uint64_t last[MANY] = { 0 }, seq[MANY] = { 0 }, own[MANY] = { 0 };
-    uint64_t head = 0;
+    uint64_t head = 0, by_appends = 0;
     for (unsigned i = 0; i < 1500; i++) {
         unsigned n = i < MANY ? i : (unsigned)mesh_rand_below(&rand, i % 5 == 0 ? MANY : 3);
         bool mine = mesh_rand_below(&rand, 4) == 0;
         append(r, n, ++seq[n], mine ? "zoe" : "ann");
         last[n] = ++head;
         own[n] = mine ? seq[n] : own[n];
+        by_appends = i < MANY ? rows_read(r) : by_appends;
         if (i >= MANY - 1 && i % 50 == 49) {
             assert_list(r, last, own);
         }
     }
-    assert_int_equal(rows_read(r), MANY);
+    assert_int_equal(rows_read(r), by_appends + MANY);
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
@@ -169,7 +171,7 @@ static void assert_order(harness *r, const char *expected)
 TEST(imported_chats_come_last_in_the_order_of_their_last_message)
 {
     harness *r = fixture_ready();
-    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, 0), ATTACHED); /* records the store level */
+    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, 0), ATTACHED);
     append(r, 1, 1, "ann");
     append_old(r, 2, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 1000);
     append_old(r, 5, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 2000);
@@ -190,7 +192,7 @@ TEST(imported_chats_come_last_in_the_order_of_their_last_message)
 TEST(new_messages_do_not_disturb_pagination_over_imported_chats)
 {
     harness *r = fixture_ready();
-    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, 0), ATTACHED); /* records the store level */
+    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, 0), ATTACHED);
     mesh_rand rand = { 7 };
     for (unsigned i = 0; i < MANY; i++) {
         if (i % 3 == 0) {

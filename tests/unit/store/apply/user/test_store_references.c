@@ -100,7 +100,7 @@ TEST(deletion_reaches_every_inbox_however_many_entries_follow)
     for (unsigned i = 0; i < 70; i++) {
         snprintf(user, sizeof user, "u%u", i);
         snprintf(users + strlen(users), sizeof users - strlen(users), "%s%s", i > 0 ? " " : "", user);
-        cast_attach(r, user, STORE_GROUP_LEVEL);
+        fixture_connect(r, user);
     }
     for (uint64_t seq = 1; seq <= 1000; seq++) {
         Mesh__Entry entry =
@@ -143,7 +143,7 @@ TEST(log_entry_that_trims_many_inboxes_writes_each_copy_once)
     char users[256] = "", user[8];
     for (unsigned i = 0; i <= USERS; i++) {
         snprintf(user, sizeof user, "u%u", i);
-        cast_attach(r, user, STORE_GROUP_LEVEL);
+        fixture_connect(r, user);
         if (i < USERS) {
             snprintf(users + strlen(users), sizeof users - strlen(users), "%s%s", i > 0 ? " " : "", user);
         }
@@ -214,12 +214,13 @@ static cost stored(const cast *c)
 
 static cost cost_of_message(uint32_t level, unsigned others, unsigned shard)
 {
-    cast c = cast_at(level, others, shard);
+    fixture_at_level(level);
+    cast c = cast_new(others, shard);
     const char *text = fixture_body(c.home, 100);
     const char *peer = c.members[0];
     while (others == 1 && pair_of(c.p, fixture_direct(c.home, c.ann, peer)) != c.home) {
         peer = pair_name_on_shard(c.p, peer, shard);
-        cast_attach(c.there, peer, level);
+        fixture_connect(c.there, peer);
     }
     cost before = stored(&c);
     if (others == 1) {

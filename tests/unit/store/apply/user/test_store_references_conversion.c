@@ -6,7 +6,8 @@
 
 TEST(conversion_resumes_after_a_restart_and_leaves_one_copy)
 {
-    cast c = cast_at(STORE_GROUP_LEVEL_APPS, 10, 1);
+    fixture_at_level(STORE_GROUP_LEVEL_APPS);
+    cast c = cast_new(10, 1);
     cast_post(&c, fixture_body(c.home, 3000));
     for (unsigned i = 0; i < 120; i++) {
         ASSERT_KIND(fixture_post_text(c.home, c.ann, c.group, i == 0 ? CANARY : "more"), SENT);
@@ -14,8 +15,8 @@ TEST(conversion_resumes_after_a_restart_and_leaves_one_copy)
     pair_settle(c.p);
     assert_int_equal(change_count_rows_with(c.there, CANARY), 10);
     assert_int_equal(fixture_rows(c.there, "x"), 1);
-    cast_attach(c.there, c.members[0], STORE_GROUP_LEVEL);
-    cast_attach(c.there, c.members[0], STORE_GROUP_LEVEL); /* this log entry runs the first step of the conversion */
+    pair_raise_level(c.p, STORE_GROUP_LEVEL);
+    fixture_connect(c.there, c.members[0]); /* this log entry runs the first step of the conversion */
     pair_restart(c.p, 1);
     assert_true(store_fsm_has_legacy_inboxes(c.there->core->fsm) && c.there->core->fsm->sweep.next.size > 0);
     fixture_sleep(c.there, 1000);
@@ -35,14 +36,15 @@ TEST(conversion_resumes_after_a_restart_and_leaves_one_copy)
  * such deletions. */
 TEST(conversion_applies_deletions_that_the_legacy_search_missed)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_SPARSE);
     harness *r = fixture_ready();
-    cast_attach(r, "bob", STORE_GROUP_LEVEL_SPARSE);
+    fixture_connect(r, "bob");
     far_append(r, far_text(r, 1, CANARY), "bob");
     far_append(r, far_text(r, 2, "second"), "bob");
-    r->core->fsm->level = STORE_GROUP_LEVEL_APPS;
+    fixture_raise_level(r, STORE_GROUP_LEVEL_APPS);
     far_append(r, far_change(r, DELETED, 3, 1, ""), "bob");
     assert_int_equal(change_count_rows_with(r, CANARY), 1);
-    cast_attach(r, "cat", STORE_GROUP_LEVEL);
+    fixture_raise_level(r, STORE_GROUP_LEVEL);
     fixture_sleep(r, 300);
     assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_true(cast_entry_at(r, "bob", 1)->deleted);
@@ -53,12 +55,13 @@ TEST(conversion_applies_deletions_that_the_legacy_search_missed)
  * or cat would lose the names too. */
 TEST(conversion_does_not_spread_the_blank_row_of_an_erased_user)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_APPS);
     harness *r = fixture_ready();
     Mesh__Entry entry = far_change(r, MESH__ENTRY_KIND__ENTRY_RENAMED, 1, 0, "");
     entry.name = mesh_arena_strdup(r->arena, "Hikers");
     entry.sender_name = mesh_arena_strdup(r->arena, NAME);
-    cast_attach(r, "bob", STORE_GROUP_LEVEL_APPS);
-    cast_attach(r, "cat", STORE_GROUP_LEVEL_APPS);
+    fixture_connect(r, "bob");
+    fixture_connect(r, "cat");
     far_append(r, entry, "bob cat");
     Mesh__Erase ask = MESH__ERASE__INIT;
     ask.user = fixture_qualify(r, "bob");
@@ -68,7 +71,7 @@ TEST(conversion_does_not_spread_the_blank_row_of_an_erased_user)
     store_user *bob;
     assert_int_equal(store_users_get(r->core->fsm->users, ask.user, &bob), MESH_OK);
     assert_true(store_inbox_drop(r->core->fsm, bob, 1)); /* the last step of the erasure */
-    cast_attach(r, "zed", STORE_GROUP_LEVEL);
+    fixture_raise_level(r, STORE_GROUP_LEVEL);
     fixture_sleep(r, 300);
     assert_false(store_inbox_sweep_pending(r->core->fsm));
     assert_string_equal(cast_entry_at(r, "cat", 1)->sender_name, NAME);
@@ -77,9 +80,10 @@ TEST(conversion_does_not_spread_the_blank_row_of_an_erased_user)
 
 TEST(unconverted_rows_do_not_serve_outdated_text)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_APPS);
     harness *r = fixture_ready();
-    cast_attach(r, "bob", STORE_GROUP_LEVEL_APPS);
-    cast_attach(r, "zed", STORE_GROUP_LEVEL_APPS);
+    fixture_connect(r, "bob");
+    fixture_connect(r, "zed");
     /* These rows delay the conversion of zed's inbox. */
     for (uint64_t seq = 1; seq <= 2 * STORE_INBOX_SWEEP_ROWS; seq++) {
         Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "other"), seq, "ann", "filler");
@@ -88,7 +92,7 @@ TEST(unconverted_rows_do_not_serve_outdated_text)
     }
     far_append(r, far_text(r, 1, CANARY), "zed");
     far_append(r, far_text(r, 2, CANARY), "zed");
-    cast_attach(r, "cat", STORE_GROUP_LEVEL);
+    fixture_raise_level(r, STORE_GROUP_LEVEL);
     far_append(r, far_change(r, EDITED, 3, 1, "edited"), "zed");
     far_update(r, far_change(r, DELETED, 9, 2, ""), "zed", 3);
     for (size_t legacy = 2;; legacy = 0) {

@@ -9,7 +9,7 @@ TEST(name_of_an_erased_user_without_messages_leaves_the_copies)
     for (unsigned removed = 0; removed < 2; removed++) {
         cast c = cast_new(1, 1);
         const char *eve = pair_name_on_shard(c.p, "eve", 0);
-        cast_attach(c.home, eve, STORE_GROUP_LEVEL);
+        fixture_connect(c.home, eve);
         ASSERT_KIND(fixture_rename(c.home, eve, NAME), DONE);
         cast_post(&c, "hello");
         cast_done(&c, fixture_edit(c.home, c.ann, c.group, "in", MESH__EDIT_OP__EDIT_ADD, eve));
@@ -75,7 +75,7 @@ TEST(erased_user_leaves_the_mentions_of_copies_for_good)
 {
     cast c = cast_new(1, 1);
     const char *eve = pair_name_on_shard(c.p, "eve", 0);
-    cast_attach(c.home, eve, STORE_GROUP_LEVEL);
+    fixture_connect(c.home, eve);
     cast_done(&c, fixture_edit(c.home, c.ann, c.group, "in", MESH__EDIT_OP__EDIT_ADD, eve));
     char *mentions[] = { fixture_qualify(c.home, eve), fixture_qualify(c.home, c.members[0]) };
     Mesh__Send send = fixture_send_body(c.home, c.ann, c.chat, NULL, fixture_id(c.home), "hello");

@@ -78,7 +78,8 @@ TEST(announced_expiry_does_not_look_like_a_stalled_delivery)
 
 TEST(changes_from_before_the_upgrade_reach_former_members)
 {
-    cast c = cast_at(STORE_GROUP_LEVEL_APPS, 1, 1);
+    fixture_at_level(STORE_GROUP_LEVEL_APPS);
+    cast c = cast_new(1, 1);
     const uint64_t last = 41; /* more changes than one step delivers */
     for (uint64_t seq = 2; seq <= last; seq++) {
         ASSERT_KIND(fixture_post_text(c.home, c.ann, c.group, CANARY), SENT);
@@ -90,9 +91,7 @@ TEST(changes_from_before_the_upgrade_reach_former_members)
     }
     cast_done(&c, change_edit(c.home, c.ann, c.group, last, "after you left"));
     assert_int_equal(cast_rows_with(&c, CANARY), last - 1);
-    cast_raise_level(c.p);
-    cast_attach(c.home, c.ann, STORE_GROUP_LEVEL);
-    cast_attach(c.there, c.members[0], STORE_GROUP_LEVEL);
+    pair_raise_level(c.p, STORE_GROUP_LEVEL);
     pass_hours(&c, 1);
     assert_int_equal(cast_rows_with(&c, CANARY), 0);
     assert_true(cast_inbox(&c, c.members[0], 2)->deleted);

@@ -96,7 +96,7 @@ TEST(membership_entry_keeps_its_names_when_the_chat_moves_away)
 {
     cast c = cast_new(1, 0);
     const char *eve = pair_name_on_shard(c.p, "eve", 0);
-    cast_attach(c.home, eve, STORE_GROUP_LEVEL);
+    fixture_connect(c.home, eve);
     ASSERT_KIND(fixture_rename(c.home, eve, NAME), DONE);
     cast_done(&c, fixture_edit(c.home, c.ann, c.group, "in", MESH__EDIT_OP__EDIT_ADD, eve));
     Mesh__Change react = change_of(c.home, eve, c.group, MESH__CHANGE_OP__CHANGE_REACT, 3);

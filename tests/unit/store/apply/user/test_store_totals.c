@@ -4,13 +4,6 @@
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/store/store.h"
 
-static harness *ready(void)
-{
-    harness *r = fixture_ready();
-    fixture_raise_cluster_level(r);
-    return r;
-}
-
 static uint64_t chats_read(harness *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_LIST_ROWS);
@@ -69,7 +62,7 @@ static void assert_totals(const Mesh__UnreadTotals *totals, uint64_t unread, uin
 /* Returns the disk reads of the first request after a restart. */
 static unsigned cold_reads(unsigned chats)
 {
-    harness *r = ready();
+    harness *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     deliver(r, 0, chats, 1);
     restart(r);
@@ -89,7 +82,7 @@ TEST(cold_request_reads_no_more_for_10000_chats_than_for_10)
 
 static uint64_t rows_of_a_message(unsigned chats)
 {
-    harness *r = ready();
+    harness *r = fixture_ready();
     deliver(r, 0, chats, 1);
     deliver(r, 1, 2, 2);
     uint64_t before = store_kv_counted(r->kv).rows;
@@ -107,7 +100,7 @@ TEST(message_in_an_active_chat_writes_no_row_for_the_totals)
 
 TEST(dropped_totals_are_loaded_in_steps_while_chats_change)
 {
-    harness *r = ready();
+    harness *r = fixture_ready();
     deliver(r, 0, 2000, 1);
     store_kv_batch *batch = store_kv_batch_new();
     assert_int_equal(store_salvage_era_row(r->kv, 4711, NULL, batch), MESH_OK);
@@ -132,15 +125,12 @@ TEST(dropped_totals_are_loaded_in_steps_while_chats_change)
 
 TEST(totals_are_not_stored_below_their_level)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_CHANNELS);
     harness *r = fixture_ready();
-    Mesh__OutboxDone done = MESH__OUTBOX_DONE__INIT;
-    done.level = STORE_GROUP_LEVEL_CHANNELS;
-    MESH_MSG(raise, OUTBOX_DONE, outbox_done, &done);
-    store_leader_log(r->core, &raise);
     deliver(r, 0, 100, 1);
     assert_totals(ask(r), 100, 10, 100);
     assert_int_equal(fixture_rows(r, "T"), 0);
-    fixture_raise_cluster_level(r);
+    fixture_raise_level(r, STORE_GROUP_LEVEL);
     assert_true(ask(r)->loading);
     assert_totals(ask(r), 100, 10, 100);
     fixture_destroy(r);

@@ -170,7 +170,6 @@ TEST(a_spam_cleanup_is_exact_after_every_partial_read)
         bool gone[SPAM + 2] = { false };
         uint64_t position = 1;
         mesh_rand rand = { seed };
-        cast_raise_level(p);
         fixture_hello(bobs, bob, "phone", 0, UINT64_MAX);
         ASSERT_KIND(fixture_create(chats, "ann", "room", fixture_id(chats), bob, MESH__HISTORY_RULE__HISTORY_ALL),
                     SENT);
