@@ -134,7 +134,7 @@ static void read_counts(const sim *s, uint64_t counts[COUNTS])
 
 static void measure(workload w, double per_message[COUNTS])
 {
-    sim_conf conf = { .edges = 2, .routers = 1, .shards = 1, .replicas = 1, .seed = 1, .no_readers = true };
+    sim_conf conf = { .edges = 2, .routers = 1, .shards = 1, .replicas = 1, .seed = 2, .no_readers = true };
     if (w == CROSS_SHARD) {
         conf.routers = conf.shards = 2;
         conf.replicas = 3;
