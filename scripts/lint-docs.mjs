@@ -1,4 +1,4 @@
-// Checks the Markdown pages: line and page lengths, links, the index, test citations, and the names of files, limits and
+// Checks the Markdown pages: line lengths, links, the index, test citations, and the names of files, limits and
 // settings. Also checks that files named in comments exist, and that every error, log event and metric is documented.
 // Prints one line per problem, and exits with status 1 if there are any.
 import { execFileSync } from 'node:child_process';
@@ -6,7 +6,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
 
 const LINE_MAX = 120;
-const WORDS_MAX = 1800;
 const INDEX = 'docs/README.md';
 
 const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n').filter(Boolean);
@@ -73,7 +72,7 @@ for (const page of pages) {
     });
 }
 
-// ---- the index and page lengths ----
+// ---- the index ----
 
 const docs = pages.filter((page) => page.startsWith('docs/') && page !== INDEX);
 const index = pagesOf(INDEX.replace('.md', '')).map(read).join('\n');
@@ -87,9 +86,6 @@ function isListed(page) {
 
 for (const page of docs) {
   if (!isListed(page)) problems.push(`${page}: is not linked from ${INDEX}`);
-  const text = page.startsWith('docs/reference/') ? read(page).replace(/^\|.*/gm, '') : read(page);
-  const words = text.split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
-  if (words > WORDS_MAX) problems.push(`${page}: has ${words} words, and the limit is ${WORDS_MAX}; split the page`);
 }
 
 // ---- test citations, written as `file`: `name`, `another name` ----

@@ -195,13 +195,6 @@ const checks = [
     step: 'docs',
   },
   {
-    name: 'the docs check of page lengths',
-    targets: inEach(docsFolders, 'planted_long.md'),
-    bug: () => 'word\n'.repeat(1801),
-    report: '^FILE: has 1801 words',
-    step: 'docs',
-  },
-  {
     name: 'the docs check for test names in user pages',
     targets: matching(/^(README|docs\/(?!internals\/).*)\.md$/),
     bug: () => 'See `planted.test.mjs`.\n',
