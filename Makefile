@@ -184,15 +184,17 @@ upgrade: $(B)/parley
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade_serve.test.mjs
 
+# The linters' findings depend on their versions, so lint is part of the check only on Debian 12.
+CHECK_LINT = $(if $(shell grep -s '^VERSION_ID="12"' /etc/os-release),lint,$(info lint is skipped: it needs Debian 12))
 check: check-build
-	$(RUN) build/asan lint background:simulation scripts unit random corpus nodes
+	$(RUN) build/asan $(CHECK_LINT) background:simulation scripts unit random corpus nodes
 
 check-build:
 	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench
 
-# Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, and an hour of random tests and fuzzing.
-# A failed part does not stop the later ones, and each part can also run alone.
-LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz
+# Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, Debian 13, and an hour of random tests and
+# fuzzing. A failed part does not stop the later ones, and each part can also run alone.
+LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz long-debian13
 check-long:
 	$(MAKE) -j1 -k $(LONG)
 
@@ -231,6 +233,9 @@ long-random: check-build
 
 long-fuzz:
 	FUZZ_SECONDS=120 $(MAKE) fuzz
+
+long-debian13:
+	scripts/debian13.sh .ci/run
 
 lint:
 	scripts/lint.sh

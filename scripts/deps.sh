@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the packages that parley needs on Debian 12, non-interactively with apt. cluster.sh and check.sh call it.
+# Installs the packages that parley needs on Debian 12 or 13, without prompts. cluster.sh and check.sh call it.
 #   deps.sh [run]   to build and run parley
 #   deps.sh test    also for the tests and lint
 #   deps.sh long    also for `make check-long`
@@ -37,6 +37,7 @@ test_packages=(
 )
 long_packages=(
     valgrind
+    debootstrap rsync                          # the tests on Debian 13
     systemd                                    # `parley install`
     firefox-esr webkit2gtk-driver xvfb locales # web app tests in Firefox and WebKit
 )
