@@ -30,6 +30,7 @@ typedef struct export
     bool more; /* the last response has a next page */
     /* pagination cursors */
     uint64_t era, state_seq, before, seq;
+    char *page_token;
     /* chat IDs, in the order of the user's chat list */
     char **chats;
     size_t n_chats;
@@ -94,6 +95,8 @@ static void take_chats(void *arg, const Mesh__Msg *answer)
         e->chats[e->n_chats++] = mesh_strdup(page->chats[i]->chat);
         e->before = page->chats[i]->inbox_seq;
     }
+    free(e->page_token);
+    e->page_token = mesh_strdup(page->next_page_token);
     e->more = page->has_more;
 }
 
@@ -144,6 +147,7 @@ static mesh_fault ask_chats(export *e)
     MESH_MSG(msg, USER_CHATS, user_chats, &chats);
     msg.key = chats.user = e->user;
     chats.before = e->before;
+    chats.page_token = e->page_token != NULL ? e->page_token : chats.page_token;
     return ask(e, &msg, take_chats);
 }
 
@@ -201,6 +205,7 @@ int cmd_user_export(cmd_user *u, char *user, const char *file)
         free(e.chats[i]);
     }
     free(e.chats);
+    free(e.page_token);
     mesh_buf_fini(&e.line);
     mesh_arena_destroy(&e.arena);
     return fault == FAULT_NONE && written ? 0 : 1;

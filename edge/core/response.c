@@ -16,6 +16,7 @@
 #include "edge/inbox/state_feed.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
+#include "edge/session/chat_page.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/user_ban.h"
@@ -150,6 +151,8 @@ static void put_chats(const edge_ctx *ctx, const Mesh__ChatList *from)
     list.chats = edge_client_event_summaries(ctx->turn->arena, ctx->session, from->chats, from->n_chats);
     list.n_chats = edge_client_event_keep_listed(ctx->session, from->chats, list.chats, from->n_chats);
     list.has_more = from->has_more;
+    list.next_page_token = from->next_page_token;
+    edge_chat_page_remember(ctx->session, &list);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CHATS;
     event.chats = &list;

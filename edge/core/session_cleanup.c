@@ -66,6 +66,7 @@ void edge_session_cleanup(edge_core *core, edge_session *s)
     free(s->key_user);
     free(s->device);
     free(s->name);
+    free(s->page_token);
     edge_export_drop(s);
     free(s->jti);
     free(s->token_device);

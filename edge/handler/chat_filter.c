@@ -5,6 +5,7 @@
 
 #include "edge/handler/handle_state.h"
 #include "edge/handler/profiles.h"
+#include "edge/session/chat_page.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -56,6 +57,8 @@ static void reply_chats(const edge_ctx *ctx, const Mesh__Msg *response)
     list.chats = edge_client_event_summaries(ctx->turn->arena, ctx->session, from->chats, from->n_chats);
     list.has_more = from->has_more;
     list.next = from->next;
+    list.next_page_token = from->next_page_token;
+    edge_chat_page_remember(ctx->session, &list);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CHATS;
     event.chats = &list;
@@ -101,6 +104,7 @@ void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats, ui
     Mesh__Chats to = MESH__CHATS__INIT;
     to.user = ctx->session->user;
     to.before = chats->before;
+    to.page_token = edge_chat_page_token(ctx->session, chats);
     to.limit = limit;
     to.filter = &filter;
     MESH_MSG(msg, CHATS, chats, &to);

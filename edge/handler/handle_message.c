@@ -13,6 +13,7 @@
 #include "edge/handler/policy.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/presence/focus.h"
+#include "edge/session/chat_page.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -23,6 +24,7 @@
 #include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/page_token.h"
 
 static const char *validate_send(const edge_ctx *ctx, const Client__Send *send)
 {
@@ -189,7 +191,7 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_PAGE);
 }
 
-static void request_chats(const edge_ctx *ctx, uint64_t before, uint32_t limit);
+static void request_chats(const edge_ctx *ctx, uint64_t before, char *page_token, uint32_t limit);
 
 /* Handles a page of the user's chat list. A client without channel support does not see channels, so a page of only
  * channels would reach it empty. An empty page has no position to continue from. In that case, this function requests
@@ -209,16 +211,17 @@ static bool on_chats(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice 
     if (before != 0) {
         uint32_t limit;
         memcpy(&limit, saved.data, sizeof limit);
-        request_chats(ctx, before, limit);
+        request_chats(ctx, before, response->chat_list->next_page_token, limit);
     }
     return before != 0;
 }
 
-static void request_chats(const edge_ctx *ctx, uint64_t before, uint32_t limit)
+static void request_chats(const edge_ctx *ctx, uint64_t before, char *page_token, uint32_t limit)
 {
     Mesh__Chats to = MESH__CHATS__INIT;
     to.user = ctx->session->user;
     to.before = before;
+    to.page_token = page_token;
     to.limit = limit;
     MESH_MSG(msg, CHATS, chats, &to);
     edge_request *r = edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_CHAT_LIST);
@@ -234,11 +237,16 @@ void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
         edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", chats->limit, EDGE_CHATS_MAX));
         return;
     }
+    mesh_page_token token;
+    if (chats->page_token[0] != '\0' && !mesh_page_token_parse(chats->page_token, &token)) {
+        edge_upstream_invalid(ctx, "page_token: must be the next_page_token of the previous page");
+        return;
+    }
     uint32_t limit = chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit;
     if (edge_chat_filter_is_set(chats)) {
         edge_chat_filter_handle(ctx, chats, limit);
     } else {
-        request_chats(ctx, chats->before, limit);
+        request_chats(ctx, chats->before, edge_chat_page_token(ctx->session, chats), limit);
     }
 }
 

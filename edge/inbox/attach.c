@@ -14,6 +14,7 @@
 #include "edge/limit/rate_user.h"
 #include "edge/media/media.h"
 #include "edge/presence/activity.h"
+#include "edge/session/chat_page.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_types.h"
@@ -193,6 +194,11 @@ static void put_resync(const mesh_turn *turn, edge_core *core, edge_session *s, 
     resync.chats = edge_client_event_summaries(turn->arena, s, attached->chats, attached->n_chats);
     resync.n_chats = edge_client_event_keep_listed(s, attached->chats, resync.chats, attached->n_chats);
     resync.has_more = attached->has_more;
+    resync.next_page_token = attached->next_page_token;
+    Client__ChatList page = { .chats = resync.chats,
+                              .n_chats = resync.n_chats,
+                              .next_page_token = resync.next_page_token };
+    edge_chat_page_remember(s, &page);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_RESYNC;
     event.resync = &resync;

@@ -194,6 +194,10 @@ struct edge_session {
     uint8_t attach_retry;   /* consecutive failed attaches */
     unsigned user_sessions; /* sessions of the user on all edges; 0: unknown */
 
+    /* The next page of the chat list: its token or NULL, and the matching `before` (edge/session/chat_page.h). */
+    char *page_token;
+    uint64_t page_before;
+
     mesh_ms opened_at;
     mesh_ms client_seen_at; /* last activity on the connection */
     mesh_ms next_ping_at;   /* earliest time of the next liveness check */

@@ -16,6 +16,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/msg/chat_list.h"
+#include "mesh/msg/page_token.h"
 #include "router/handler/chat_avatars.h"
 #include "router/inbox/session.h"
 #include "router/upstream/upstream.h"
@@ -46,6 +47,7 @@ void router_chats_handle(const mesh_turn *turn, router_core *core, mesh_peer fro
     Mesh__UserChats rows = MESH__USER_CHATS__INIT;
     rows.user = chats->user;
     rows.before = chats->before;
+    rows.page_token = chats->page_token;
     rows.limit = chats->limit;
     rows.filter = chats->filter;
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
@@ -177,7 +179,8 @@ static int compare_newest(const void *a, const void *b)
     return (x < y) - (x > y);
 }
 
-/* Merges the summaries of `other` into `list`, newest first, which is the order that a single store uses. */
+/* Merges the summaries of `other` into `list`, newest first, which is the order that a single store uses. The
+ * result has the page token of `other`. */
 static void join(const mesh_turn *turn, router_core *core, const Mesh__ChatList *other, Mesh__ChatList *list)
 {
     Mesh__Summary **all = mesh_arena_alloc(turn->arena, (list->n_chats + other->n_chats + 1) * sizeof *all);
@@ -191,6 +194,7 @@ static void join(const mesh_turn *turn, router_core *core, const Mesh__ChatList 
     qsort(all, n, sizeof *all, compare_newest);
     list->chats = all;
     list->n_chats = n;
+    list->next_page_token = other->next_page_token;
     /* Trim the merged list to the message size limits. Each shard's response fits into one message, but the merged
      * list may not. */
     mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, mesh_chat_list_fit(list));
@@ -253,9 +257,9 @@ static void request_heads(const mesh_turn *turn, router_core *core, router_reque
     }
 }
 
-static void begin_list(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Heads *heads)
+static void begin_list(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Heads *heads,
+                       const Mesh__ChatList *empty)
 {
-    Mesh__ChatList none = MESH__CHAT_LIST__INIT;
     router_session *s = req->session ? router_registry_find(core->registry, req->session) : NULL;
     router_request *list = router_requests_add(core->requests, ROUTER_CHATS_LIST, req->shard,
                                                turn->now.mono + list_wait(core, req, turn->now), 0);
@@ -278,7 +282,7 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
     if (s && s->attach_corr == req->corr) {
         s->attach_corr = list->corr;
     }
-    save_progress(list, heads, &none);
+    save_progress(list, heads, empty);
     /* readable_only is set if the client asked for specific chats by ID. The stores then need the request's API key,
      * because an admin key may read chats in which its user is not a member. Get the key from the packed request in
      * `req`. A user's own chat list never needs that access. */
@@ -313,6 +317,10 @@ void router_chats_rows(const mesh_turn *turn, router_core *core, router_request 
     const Mesh__UserChatPage *page = response->user_chat_page;
     Mesh__ChatList none = MESH__CHAT_LIST__INIT;
     Mesh__Heads heads = rows_of(turn, core, page);
+    mesh_page_token token;
+    if (mesh_page_token_parse(page->next_page_token, &token)) {
+        none.next_page_token = page->next_page_token;
+    }
     req->next_page = page->next;
     if (heads.n_chats == 0) {
         req->has_more = page->next != 0;
@@ -322,7 +330,7 @@ void router_chats_rows(const mesh_turn *turn, router_core *core, router_request 
     req->has_more = page->has_more;
     heads.user = (char *)req->context;
     heads.readable_only = page->selected;
-    begin_list(turn, core, req, &heads);
+    begin_list(turn, core, req, &heads, &none);
 }
 
 void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)

@@ -231,6 +231,7 @@ export const ASYNCHRONOUS = {
       archived: flag,
       tag: id,
       before: count,
+      pageToken: text,
       limit: integer(1, 100),
     }),
   },

@@ -114,15 +114,15 @@ export class Engine {
   /** Loads the persisted state and starts connecting. */
   async start() {
     const { rows, user, name, random, clock, newId } = this.#options;
-    const [device = newId(), attempt, cursor = null, me = newMe(), listing = 0, failedAt = ''] = await rows.get(
-      ['device', 'attempt', 'cursor', 'me', 'listing', 'failed'].map((key) => `k/${key}`),
+    const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = ''] = await rows.get(
+      ['device', 'attempt', 'cursor', 'me', 'failed'].map((key) => `k/${key}`),
     );
     await rows.write({ put: [['k/device', device]] });
     this.#device = device;
     this.#cursor = cursor;
     this.#failedAt = failedAt;
-    this.#listing.set(listing);
     this.#cache.load(await rows.range('c/', 'c0'), me);
+    await this.#listing.load();
     this.#mutations.load(await rows.range('o/', 'o0'));
     const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
@@ -508,16 +508,12 @@ export class Engine {
   }
 
   /** @param {Frame} frame */
-  async #resync({ era, inboxSeq = 0, chats, hasMore }) {
+  async #resync({ era, inboxSeq = 0, chats, hasMore, nextPageToken }) {
     this.#cache.clear();
-    const rest = this.#listing.take({ chats, hasMore });
-    this.#listing.set(rest);
+    this.#listing.restart({ chats, hasMore, nextPageToken });
     this.#cursor = { era, inboxSeq, stateSeq: 0 };
     const cursor = this.#cursor;
-    await this.#messages.clear([
-      ['k/cursor', cursor],
-      ['k/listing', rest],
-    ]);
+    await this.#messages.clear([['k/cursor', cursor], ...this.#listing.rows]);
     this.#options.emit('reset', this.snapshot().chats);
     this.#mutations.reset();
     this.#emitUpdates();

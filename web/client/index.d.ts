@@ -213,6 +213,8 @@ export interface ChatFilter {
   tag?: string;
   /** `next` of the previous page. */
   before?: number;
+  /** `nextPageToken` of the previous page. With it, an import of chats cannot make the next page skip any. */
+  pageToken?: string;
   limit?: number;
 }
 

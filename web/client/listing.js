@@ -3,6 +3,8 @@
 // with exponential backoff.
 import { backoff } from './backoff.js';
 
+/** @typedef {{before?: number, pageToken?: string}} Position The fields that select a page of the list. */
+
 const BACKOFF_BASE_MS = 2000;
 // Delay before outdated chats are fetched, so that a burst of inbox entries causes only one request.
 const OUTDATED_MS = 20;
@@ -10,7 +12,8 @@ const BACKOFF_CAP_MS = 60000;
 
 export class Listing {
   #options;
-  #rest = 0; // Pagination cursor: the next page starts before this inbox_seq. It is 0 if the list is complete.
+  /** @type {Position | null} The next page, or null if the list is complete. */
+  #rest = null;
   #isRunning = false;
   #isClosed = false;
   /** @type {unknown} */
@@ -21,29 +24,48 @@ export class Listing {
     this.#options = options;
   }
 
+  /** Restores the position of the next page. The cache must already be loaded. */
+  async load() {
+    const { rows, cache } = this.#options;
+    const [before = 0, page] = await rows.get(['k/listing', 'k/page']);
+    // Release 0.1.0 writes only `k/listing`. It could skip chats during an import, so such a list is fetched again.
+    if (page?.before === before) this.#rest = before ? page : null;
+    else if (before || cache.ids.some((id) => cache.get(id)?.importedMs)) this.#rest = {};
+  }
+
+  /** @returns {import('./internal.js').Put[]} The rows that persist the position of the next page. */
+  get rows() {
+    const page = { before: 0, ...this.#rest };
+    return [
+      ['k/listing', page.before],
+      ['k/page', page],
+    ];
+  }
+
   /**
-   * Sets the position of the next page.
-   * @param {number} rest
+   * Starts a new list.
+   * @param {import('./protocol.js').ChatList} page The first page, from a resync.
    */
-  set(rest) {
-    this.#rest = rest;
+  restart(page) {
+    this.#rest = this.#take(page);
   }
 
   /**
    * Applies one page of the chat list.
-   * @param {{chats?: import('./protocol.js').Summary[], hasMore?: boolean}} page
+   * @param {import('./protocol.js').ChatList} page
    * @param {boolean} [isRetry] Apply only the chats that are unavailable or outdated.
    * @param {Map<string, number | undefined>} [noted] Each chat's newest entry at the time of the request.
-   * @returns {number} The position of the next page, or 0 after the last page.
+   * @returns {Position | null} The next page, or null after the last page.
    */
-  take({ chats = [], hasMore }, isRetry = false, noted = undefined) {
+  #take({ chats = [], hasMore, nextPageToken }, isRetry = false, noted = undefined) {
     const { cache, user } = this.#options;
     for (const summary of chats) {
       const chat = cache.get(summary.chat);
       const isBehind = noted && (chat?.noted ?? 0) > (noted.get(summary.chat) ?? 0);
       if (!isRetry || chat?.unavailable || chat?.outdated) cache.applySummary(summary, user, isBehind);
     }
-    return hasMore ? (chats.at(-1)?.inboxSeq ?? 0) : 0;
+    const before = chats.at(-1)?.inboxSeq;
+    return hasMore && before ? { before, pageToken: nextPageToken } : null;
   }
 
   /**
@@ -55,7 +77,7 @@ export class Listing {
     if (this.#isRunning || this.#isClosed) return;
     this.#isRunning = true;
     try {
-      while (this.#rest > 0) await this.#page(this.#rest, false);
+      while (this.#rest) await this.#page(this.#rest, false);
       for (let attempt = 0; cache.isIncomplete || cache.outdated.length > 0; attempt++) {
         await this.#wait(backoff(attempt, cache.isIncomplete ? BACKOFF_BASE_MS : OUTDATED_MS, BACKOFF_CAP_MS));
         await this.#retry();
@@ -84,22 +106,23 @@ export class Listing {
   async #retry() {
     const { cache } = this.#options;
     const missing = new Map(cache.outdated.map((chat) => [chat.id, chat]));
-    let before = 0;
-    do before = await this.#page(before, true);
-    while (before > 0 && (cache.isIncomplete || cache.outdated.length > 0));
+    /** @type {Position | null} */
+    let position = {};
+    do position = await this.#page(position, true);
+    while (position && (cache.isIncomplete || cache.outdated.length > 0));
     // The server's list can omit a chat, for example after a restore from backup. Clear the `outdated` flag of such
     // a chat, so that it is not requested forever. A chat that changed during the request keeps the flag.
     for (const chat of cache.outdated) if (missing.get(chat.id) === chat) cache.edit(chat.id).outdated = false;
   }
 
-  /** @param {number} before @param {boolean} isRetry */
-  async #page(before, isRetry) {
+  /** @param {Position} position @param {boolean} isRetry */
+  async #page(position, isRetry) {
     const { ask, rows, cache, show } = this.#options;
     const noted = new Map(cache.ids.map((id) => [id, cache.get(id)?.noted]));
-    const rest = this.take(await ask('chats', before ? { before } : {}), isRetry, noted);
+    const rest = this.#take(await ask('chats', position), isRetry, noted);
     // Advance the pagination cursor, unless a resync replaced it during the request.
-    if (!isRetry && this.#rest === before) this.#rest = rest;
-    await rows.write({ put: [...cache.takeDirtyRows(), ['k/listing', this.#rest]] });
+    if (!isRetry && this.#rest === position) this.#rest = rest;
+    await rows.write({ put: [...cache.takeDirtyRows(), ...this.rows] });
     show();
     return rest;
   }

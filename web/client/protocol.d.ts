@@ -181,6 +181,7 @@ export interface ChatList {
   chats?: Summary[];
   hasMore?: boolean;
   next?: number;
+  nextPageToken?: string;
 }
 export interface UnreadTotals {
   unread?: number;

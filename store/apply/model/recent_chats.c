@@ -12,6 +12,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/array.h"
+#include "mesh/id.h"
 
 #define EMPTY UINT32_MAX
 
@@ -24,6 +25,7 @@ typedef struct import {
     uint64_t seq, ms;
     size_t place;     /* index in `places`; invalid once store_recent_begin has sorted that array */
     const char *chat; /* valid only in store_recent_begin */
+    uint32_t id;      /* offset of the chat ID in `ids` */
     bool only_imported;
 } import;
 
@@ -120,8 +122,10 @@ void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq)
 
 void store_recent_add_import(store_recent *recent, uint64_t import_seq, uint64_t import_ms, bool only_imported)
 {
+    size_t last = recent->n - 1;
     MESH_ARRAY_GROW(recent->imports, recent->n_imports, recent->imports_cap, 16);
-    recent->imports[recent->n_imports++] = (import){ import_seq, import_ms, recent->n - 1, NULL, only_imported };
+    recent->imports[recent->n_imports++] =
+        (import){ import_seq, import_ms, last, NULL, recent->places[last].chat, only_imported };
 }
 
 void store_recent_set_partial(store_recent *recent)
@@ -252,6 +256,21 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
         recent->places[at].chat = EMPTY;
         append(recent, p);
     }
+}
+
+uint64_t store_recent_before(const store_recent *recent, mesh_page_token token)
+{
+    if (token.imported == NULL) {
+        return renumber(recent, token.position);
+    }
+    const import bound = { .ms = token.position, .chat = token.imported };
+    uint64_t older = 0;
+    for (size_t i = 0; i < recent->n_imports; i++) {
+import other = recent->imports[i];
+        other.chat = mesh_qid_bare((const char *)recent->ids.data + other.id);
+        older += compare_import_time(&other, &bound) < 0 ? 1 : 0;
+    }
+    return older + 1;
 }
 
 size_t store_recent_page(store_recent *recent, uint64_t before, store_recent_chat *page, size_t max)

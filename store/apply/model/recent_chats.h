@@ -12,13 +12,15 @@
  * the list reports B = 1, A = 2 and C = 3.
  *
  * When an imported chat gets a regular message, its reserved number stays unused. The numbering therefore changes
- * only during an import, and other traffic cannot make a paginating client skip or repeat a chat. */
+ * only during an import, and other traffic cannot make a paginating client skip or repeat a chat. A page token
+ * (mesh/msg/page_token.h) stays valid during an import too. */
 #ifndef STORE_RECENT_CHATS_H
 #define STORE_RECENT_CHATS_H
 
 #include <stdbool.h>
 
 #include "mesh/buf.h"
+#include "mesh/msg/page_token.h"
 
 /* Maximum chats per list. Regular users stay below it because of the limits in store/apply/model/user.h, even if
  * concurrent requests exceed those limits slightly. An API key's user may have more chats, and then gets a partial
@@ -56,6 +58,8 @@ void store_recent_begin(store_recent *recent);
 /* Moves a chat to the newest end of the list. `from` and `to` are the old and new inbox_seq of the chat's last entry;
  * `from` is 0 for a new chat. If the chat has only imported messages, the caller must drop the list instead. */
 void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to);
+/* Converts a page token to the `before` that it stands for in the current numbering. */
+uint64_t store_recent_before(const store_recent *recent, mesh_page_token token);
 /* Fills `page` with up to `max` chats whose inbox_seq is below `before` (0 for no bound), newest first. Returns their
  * number. */
 size_t store_recent_page(store_recent *recent, uint64_t before, store_recent_chat *page, size_t max);

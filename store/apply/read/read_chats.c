@@ -199,12 +199,44 @@ static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCha
     return *may && filter->tag[0] != '\0' ? has_tag(fsm, arena, ask, chat, may) : err;
 }
 
-/* Selects the chats of a filtered page, and sets the page's n_chats, has_more and next. */
+static uint64_t page_start(const Mesh__UserChats *ask, const store_recent *recent)
+{
+    mesh_page_token token;
+    return mesh_page_token_parse(ask->page_token, &token) ? store_recent_before(recent, token) : ask->before;
+}
+
+/* Sets the token of the page that starts after the chat `last`. */
+static mesh_err set_next_token(store_fsm *fsm, mesh_arena *arena, const char *user, const char *last,
+                               Mesh__UserChatPage *page)
+{
+    Store__UserChatRow row;
+    store_key key;
+    store_key_user_chat(&key, fsm->slot, user, last);
+    mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
+    if (err == MESH_OK) {
+        uint64_t ms = store_import_order_ms(&row);
+        mesh_page_token token = { ms != 0 ? ms : row.inbox_seq, ms != 0 ? mesh_qid_bare(last) : NULL };
+        page->next_page_token = mesh_page_token_format(arena, token);
+    }
+    return err;
+}
+
+/* Selects the chats of a page, and sets the page's n_chats, has_more and next_page_token. */
+static mesh_err select_all(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, store_recent *recent,
+                           size_t limit, store_recent_chat *chats, Mesh__UserChatPage *page)
+{
+    size_t n = store_recent_page(recent, page_start(ask, recent), chats, limit + 1); /* one extra, to detect has_more */
+    page->has_more = n > limit;
+    page->n_chats = mesh_min(n, limit);
+    return page->has_more ? set_next_token(fsm, arena, ask->user, chats[limit - 1].chat, page) : MESH_OK;
+}
+
+/* Like select_all, for a filtered page. Also sets `next`. */
 static mesh_err select_filtered(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, store_recent *recent,
                                 size_t limit, store_recent_chat *chats, Mesh__UserChatPage *page)
 {
     store_recent_chat *all = mesh_arena_alloc_uninit(arena, (FILTER_SCAN + 1) * sizeof *all);
-    size_t n = store_recent_page(recent, ask->before, all, FILTER_SCAN + 1), i = 0;
+    size_t n = store_recent_page(recent, page_start(ask, recent), all, FILTER_SCAN + 1), i = 0;
     for (; i < mesh_min(n, FILTER_SCAN); i++) {
         bool may;
         if (may_match(fsm, arena, ask, all[i].chat, &may) != MESH_OK) {
@@ -219,7 +251,7 @@ static mesh_err select_filtered(store_fsm *fsm, mesh_arena *arena, const Mesh__U
     }
     page->has_more = i < n;
     page->next = page->has_more ? all[i - 1].inbox_seq : 0;
-    return MESH_OK;
+    return page->has_more ? set_next_token(fsm, arena, ask->user, all[i - 1].chat, page) : MESH_OK;
 }
 
 void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -243,11 +275,8 @@ void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     }
     Mesh__UserChatPage *page = mesh_arena_alloc(arena, sizeof *page);
     mesh__user_chat_page__init(page);
-    if (ask->filter == NULL) {
-        size_t n = store_recent_page(user->recent, ask->before, chats, limit + 1); /* one extra, to detect has_more */
-        page->has_more = n > limit;
-        page->n_chats = mesh_min(n, limit);
-    } else if (select_filtered(fsm, arena, ask, user->recent, limit, chats, page) != MESH_OK) {
+    if ((ask->filter == NULL ? select_all : select_filtered)(fsm, arena, ask, user->recent, limit, chats, page) !=
+        MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

@@ -12,7 +12,10 @@ const NUMERIC_CURSORS = {
     isForward(fields)
       ? { after: messages.at(-1).seq, fromStart: undefined }
       : { before: messages[0].seq, around: undefined },
-  chats: ({ chats }) => ({ before: Math.min(...chats.map((/** @type {Fields} */ chat) => chat.inboxSeq)) }),
+  chats: ({ chats, next, nextPageToken }) => ({
+    before: next || Math.min(...chats.map((/** @type {Fields} */ chat) => chat.inboxSeq)),
+    pageToken: nextPageToken,
+  }),
 };
 
 /**
@@ -40,7 +43,7 @@ export const itemsOf = (type, fields, page) =>
  * @returns {Fields | null}
  */
 export function cursorOf(type, fields, page) {
-  if (page.next) return type === 'chats' ? { before: page.next } : { after: page.next };
+  if (page.next) return type === 'chats' ? NUMERIC_CURSORS.chats(page, fields) : { after: page.next };
   if (!page.hasMore) return null;
   const last = listOf(page).at(-1);
   if (last && Object.hasOwn(NUMERIC_CURSORS, type)) return NUMERIC_CURSORS[type](page, fields);

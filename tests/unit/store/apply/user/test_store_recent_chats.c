@@ -219,3 +219,51 @@ TEST(new_messages_do_not_disturb_pagination_over_imported_chats)
     }
     fixture_destroy(r);
 }
+
+/* Pages through the list by token, and imports messages of random age between the pages. */
+static void page_during_import(Mesh__ChatFilter *filter)
+{
+    harness *r = fixture_ready();
+    mesh_rand rand = { 7 };
+    for (unsigned i = 0; i < MANY; i++) {
+        if (i % 3 == 0) {
+            append(r, i, 1, "ann");
+        } else {
+            append_old(r, i, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 1 + mesh_rand_below(&rand, 20));
+        }
+    }
+    unsigned listed[MANY] = { 0 };
+    char token[100] = "";
+    Mesh__UserChats ask = MESH__USER_CHATS__INIT;
+    ask.page_token = token;
+    ask.filter = filter;
+    ask.limit = 7;
+    for (unsigned added = MANY; added == MANY || token[0] != '\0'; added++) {
+        MESH_MSG(msg, USER_CHATS, user_chats, &ask);
+        msg.key = ask.user = fixture_qualify(r, "zoe");
+        const Mesh__UserChatPage *page = fixture_call(r, &msg)->user_chat_page;
+        for (size_t i = 0; i < page->n_chats; i++) {
+            ask.before = page->chats[i]->inbox_seq;
+            if (number_of(page->chats[i]) < MANY) {
+                listed[number_of(page->chats[i])]++;
+            }
+        }
+        snprintf(token, sizeof token, "%s", page->next_page_token);
+        append_old(r, added, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 1 + mesh_rand_below(&rand, 20));
+        if (added > MANY) {
+            append_old(r, added - 1, 2, MESH__ENTRY_KIND__ENTRY_TEXT, 1 + mesh_rand_below(&rand, 20));
+        }
+    }
+    for (unsigned i = 0; i < MANY; i++) {
+        assert_int_equal(listed[i], 1);
+    }
+    fixture_destroy(r);
+}
+
+TEST(imports_do_not_disturb_pagination_by_token)
+{
+    Mesh__ChatFilter filter = MESH__CHAT_FILTER__INIT;
+    filter.no_archived = true;
+    page_during_import(NULL);
+    page_during_import(&filter);
+}
