@@ -24,6 +24,13 @@ export async function tourFeatures(cluster, phase) {
     return response;
   }
 
+  // State that a user saves before the first connection.
+  const early = `early|${phase}`;
+  await call(early, 'settings', { hide_read: true, requests: true });
+  const direct = await call(owner, 'send', { to: early, body: 'text' });
+  await attempt(early, 'chat.archive', { chat: direct.chat });
+  await call(owner, 'send', { to: early, body: 'text' });
+
   for (const channel of [false, true]) {
     const { chat } = await call(owner, 'chat.create', {
       kind: 'group',

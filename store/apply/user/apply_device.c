@@ -16,6 +16,7 @@
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/early_state.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -174,6 +175,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         store_entry_respond_fault(fsm->arena, answer, FAULT_REPLACED);
         return;
     }
+    store_early_state_repair(fsm, user);
     store_placeholder_user_wake(user, fsm->rows);
     /* Ignore the request's newer fields until all voters support them, because all replicas must write the same rows
      * and an older release ignores those fields. The fields can reach the Raft log before then, because a leader on an
@@ -308,6 +310,7 @@ void store_apply_code_use(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
+    store_early_state_begin(fsm, user);
     store_user_save(user, fsm->rows);
     store_entry_respond_done(fsm->arena, answer);
 }

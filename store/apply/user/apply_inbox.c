@@ -14,6 +14,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/early_state.h"
 #include "store/apply/user/import_order.h"
 #include "store/apply/user/inbox_legacy.h"
 #include "store/apply/user/inbox_notice.h"
@@ -198,9 +199,14 @@ static void end_delivery(store_fsm *fsm, const delivery *d)
  * attached a device). No inbox row is written for such a user. */
 static bool prepare_user(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, const Store__UserChatRow *position)
 {
+    bool first = !store_entry_user_has_chat(position);
+    if (position->archived) {
+        store_early_state_begin(fsm, user); /* the entry may unarchive the chat */
+    } else if (first || position->standing == STORE_STANDING_LEFT) {
+        store_early_state_repair(fsm, user); /* settings apply when the user joins a chat */
+    }
     bool many = fsm->level >= STORE_GROUP_LEVEL_APPS && user->chats >= STORE_PLACEHOLDER_USER_CHATS_MAX;
     bool asleep = user->is_placeholder && fsm->level >= STORE_GROUP_LEVEL_SPARSE && !many;
-    bool first = !store_entry_user_has_chat(position);
     if (!asleep) {
         store_placeholder_user_wake(user, fsm->rows);
     }

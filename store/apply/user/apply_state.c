@@ -8,6 +8,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/early_state.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -135,6 +136,7 @@ static bool names_another(const Mesh__StateSet *set)
 
 static mesh_fault apply_set(store_fsm *fsm, store_user *user, const Mesh__StateSet *set)
 {
+    store_early_state_begin(fsm, user);
     switch (set->op) {
     case MESH__STATE_OP__STATE_MUTE:
     case MESH__STATE_OP__STATE_PIN:

@@ -11,6 +11,7 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/early_state.h"
 #include "store/apply/user/hidden_messages.h"
 #include "store/apply/user/inbox_tail.h"
 #include "store/apply/user/presence.h"
@@ -223,6 +224,9 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
     if (marks->left_seq != 0) {
         store_blocks_apply_leave(fsm, user, marks);
         return;
+    }
+    if (marks->read_seq > 0 || marks->others_read_seq > 0) {
+        store_early_state_repair(fsm, user);
     }
     wake_for_notice(fsm, user, marks);
     store_hidden_messages_apply(fsm, user, marks);
