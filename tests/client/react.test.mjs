@@ -13,6 +13,8 @@ function mount(connection = { state: 'online', live: true }) {
   const loads = [];
   const client = {
     connection,
+    chats: [],
+    chat: (id) => client.chats.find((chat) => chat.id === id),
     on: (event, listener) => listeners.add(event, listener),
     history: (_, { before }) => new Promise((done, fail) => loads.push({ before, done, fail })),
   };
@@ -24,6 +26,7 @@ function mount(connection = { state: 'online', live: true }) {
     bodies: () => conversation.snapshot().messages.map(({ body }) => body),
     emit(event, detail) {
       if (event === 'connection') client.connection = detail;
+      if (event === 'chats') client.chats = detail;
       listeners.emit(event, detail);
     },
     respond(i, seqs, hasMore = false) {

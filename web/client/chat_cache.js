@@ -96,7 +96,10 @@ export class ChatCache {
     return [...this.#chats.keys()];
   }
   get isIncomplete() {
-    return [...this.#chats.values()].some((chat) => chat.unavailable);
+    return this.unavailable.length > 0;
+  }
+  get unavailable() {
+    return [...this.#chats.values()].filter((chat) => chat.unavailable);
   }
   get newestOrder() {
     return [...this.#chats.values()].reduce((max, { order }) => Math.max(max, order), 0);

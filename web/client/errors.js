@@ -17,6 +17,12 @@ export const isOffline = (error) =>
   error instanceof ParleyError && (error.name === 'offline' || error.afterMs !== undefined);
 
 /**
+ * Returns true if the chat does not exist, or the user may not read it.
+ * @param {unknown} error
+ */
+export const isNoAccess = (error) => error instanceof ParleyError && /^(denied|not_found)$/.test(error.name);
+
+/**
  * Rethrows the error as an uncaught exception, which ends a Node process.
  * @param {unknown} error
  */

@@ -105,14 +105,17 @@ export class Listing {
   // Reads the server's chat list from the start, until no cached chat is unavailable or outdated or the list ends.
   async #retry() {
     const { cache } = this.#options;
-    const missing = new Map(cache.outdated.map((chat) => [chat.id, chat]));
+    const missing = [...cache.outdated, ...cache.unavailable];
     /** @type {Position | null} */
     let position = {};
     do position = await this.#page(position, true);
     while (position && (cache.isIncomplete || cache.outdated.length > 0));
-    // The server's list can omit a chat, for example after a restore from backup. Clear the `outdated` flag of such
-    // a chat, so that it is not requested forever. A chat that changed during the request keeps the flag.
-    for (const chat of cache.outdated) if (missing.get(chat.id) === chat) cache.edit(chat.id).outdated = false;
+    // The server's list can omit a chat, for example after a restore from backup. Clear the flags of such a chat, so
+    // that it is not requested forever. A chat that changed during the request keeps them. An outdated channel stays
+    // outdated, because a `heads` request updates it.
+    for (const chat of missing)
+      if (cache.get(chat.id) === chat)
+        Object.assign(cache.edit(chat.id), { unavailable: false, outdated: Boolean(chat.channel && chat.outdated) });
   }
 
   /** @param {Position} position @param {boolean} isRetry */

@@ -2,10 +2,10 @@
 // posts". The posts come from live `posts` events and `history` requests (feed.js). The counts and settings come from
 // `heads` requests (heads.js).
 import { applySummary, isDisplayed, newChat, toPublicChat, toPublicMessage } from '../chats.js';
-import { isOffline, ParleyError, report } from '../errors.js';
+import { isNoAccess, isOffline, ParleyError, report } from '../errors.js';
 import { Feed } from './feed.js';
 import { Heads } from './heads.js';
-import { applyNotice, applyRemoval, readsLog } from './records.js';
+import { applyNotice, applyRemoval, isRemoved, readsLog } from './records.js';
 
 /**
  * @typedef {import('../protocol.js').Message} Message
@@ -222,7 +222,8 @@ export class Channels {
     try {
       await work(feed);
     } catch (error) {
-      if (error instanceof ParleyError && /^(denied|not_found)$/.test(error.name)) this.#heads.expire(id);
+      // Once the loss of access is known, a failure must cause no event, because a listener may repeat the request.
+      if (isNoAccess(error) && !isRemoved(this.#options.cache.get(id))) this.#heads.expire(id);
       throw error;
     } finally {
       if (feed.isIdle && this.#feeds.get(id) === feed) this.#feeds.delete(id);

@@ -10,11 +10,17 @@
 export const readsLog = (chat) => Boolean(chat?.channel) && chat?.role !== 'owner' && chat?.role !== 'admin';
 
 /**
+ * Returns true if the record already shows that the user has lost access to the channel.
+ * @param {ChatRecord} [chat]
+ */
+export const isRemoved = (chat) => chat?.role === 'none' && chat.memberCount === 0 && chat.head === 0;
+
+/**
  * Removes everything that only subscribers may see.
  * @param {ChatRecord} chat Modified in place.
  */
 export function applyRemoval(chat) {
-  Object.assign(chat, { role: 'none', memberCount: 0, last: null, pinnedMessages: [] });
+  Object.assign(chat, { role: 'none', memberCount: 0, last: null, pinnedMessages: [], unavailable: false });
   chat.rules = chat.picture = chat.metadata = chat.notify = undefined;
 }
 

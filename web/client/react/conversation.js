@@ -1,5 +1,6 @@
 // An external store for React's useSyncExternalStore() that holds the messages of one chat. It loads pages of history
 // and updates them from the client's events.
+import { isNoAccess, isOffline } from '../errors.js';
 
 /**
  * @typedef {import('../protocol.js').Message} Message
@@ -28,6 +29,7 @@ export class Conversation {
   /** @type {Update[] | null} The updates since the running load began, or null. Its page may predate them. */
   #updates = null;
   #isCurrent = false; // true if the newest page was requested after the client had caught up with the server
+  #loadedAccess = ''; // the value of #access when the last load began
 
   /**
    * @param {import('../index.js').Client} client
@@ -57,10 +59,9 @@ export class Conversation {
         const isFirst = state !== 'closed' && this.#state.loading && !this.#updates;
         if (isFirst || (live && !this.#isCurrent)) this.#load();
       }),
-      // If loading failed, retry when this chat changes. The component may have been mounted before the user was
-      // added to the chat.
       client.on('chats', (chats) => {
-        if (this.#state.error && chats.some(({ id }) => id === this.#chat)) this.#load();
+        if (chats.some(({ id }) => id === this.#chat) && (isOffline(this.#state.error) || this.#isOutdated))
+          this.#load();
       }),
     ];
     if (client.connection.state !== 'closed') this.#load();
@@ -74,6 +75,21 @@ export class Conversation {
     const { messages, hasMore, loading, error } = this.#state;
     if (!loading && (hasMore || error)) await this.#load(hasMore ? messages[0]?.seq : undefined);
   };
+
+  // What the chat list says about the user's access to the chat.
+  get #access() {
+    const chat = this.#client.chat(this.#chat);
+    if (!chat) return 'unknown';
+    if (chat.role !== 'none') return 'member';
+    return !chat.channel ? 'former' : chat.memberCount > 0 ? 'viewer' : 'lost';
+  }
+
+  // True if the user's access has changed so that loading again may have another result. For example, the component
+  // was mounted before the user joined. No other change of the chat repeats a load that the server has rejected.
+  get #isOutdated() {
+    const access = this.#access;
+    return access !== this.#loadedAccess && (this.#state.error !== null || access === 'lost');
+  }
 
   /** @param {Partial<State>} change */
   #set(change) {
@@ -99,6 +115,7 @@ export class Conversation {
     const updates = [];
     this.#updates = updates;
     if (!before) this.#isCurrent = this.#client.connection.live;
+    this.#loadedAccess = this.#access;
     this.#set({ loading: true, error: null });
     const result = await this.#client.history(this.#chat, { before, limit: this.#limit }).then(
       (page) => ({ page, error: null }),
@@ -107,8 +124,12 @@ export class Conversation {
     if (this.#updates !== updates) return;
     this.#updates = null;
     if (!result.page) {
-      if (!before) this.#isCurrent = false;
-      return this.#set({ loading: false, error: result.error });
+      const { error } = result;
+      const isRejected = error.code > 0 && !isOffline(error);
+      if (!before && !isRejected) this.#isCurrent = false;
+      this.#set({ loading: false, error, ...(isNoAccess(error) && { messages: [], hasMore: false }) });
+      if (this.#isOutdated) this.#load();
+      return;
     }
     const messages = [...result.page.messages, ...(before ? this.#state.messages : [])];
     this.#set({ messages: updates.reduce(applied, messages), hasMore: result.page.hasMore, loading: false });
