@@ -25,6 +25,27 @@ static void report_verdict(edge_moderation_client *client, uint64_t ticket, edge
     edge_moderation_on_verdict(client->core, ticket, &verdict, mesh_clock_now(), client->out);
 }
 
+static edge_verdict_kind classify_failure(const push_reply *reply)
+{
+    if (reply->transport_error != PUSH_ANSWERED) {
+        return push_reply_is_unreachable(reply) ? EDGE_VERDICT_UNREACHABLE : EDGE_VERDICT_NONE;
+    }
+    switch (reply->status) {
+    case 400: /* backends use these two for invalid content and for an invalid signature */
+    case 403:
+        return EDGE_VERDICT_BAD_REQUEST;
+    case 401: /* these concern the secret, the URL or the backend's load */
+    case 404:
+    case 405:
+    case 407:
+    case 408:
+    case 429:
+        return EDGE_VERDICT_NONE;
+    default:
+        return reply->status / 100 == 4 ? EDGE_VERDICT_BAD_CONTENT : EDGE_VERDICT_NONE;
+    }
+}
+
 static void on_done(void *arg, void *number, const push_reply *reply)
 {
     edge_moderation_client *client = arg;
@@ -32,7 +53,9 @@ static void on_done(void *arg, void *number, const push_reply *reply)
     push_webhook_verdict verdict = { 0 };
     char why[PUSH_HOOK_WHY + 1];
     if (reply->transport_error != PUSH_ANSWERED || reply->status < 200 || reply->status > 299) {
-        report_verdict(client, ticket, EDGE_VERDICT_NONE, push_webhook_describe_failure(reply, why));
+        report_verdict(client, ticket, classify_failure(reply), push_webhook_describe_failure(reply, why));
+    } else if (reply->is_too_large) {
+        report_verdict(client, ticket, EDGE_VERDICT_BAD_CONTENT, "the response is too large");
     } else if (!reply->is_whole) {
         report_verdict(client, ticket, EDGE_VERDICT_NONE, "the response was truncated");
     } else if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {
@@ -57,7 +80,7 @@ void edge_moderation_client_turn(edge_moderation_client *client, mesh_time now)
         push_webhook_json_moderation(client->hook->name, msg, &client->request.body);
         const char *error = push_webhook_request(client->hook, &client->secret, now, &client->request);
         if (error != NULL) {
-            report_verdict(client, ticket, EDGE_VERDICT_NONE, error);
+            report_verdict(client, ticket, EDGE_VERDICT_UNREACHABLE, error);
         } else {
             /* Identify the call by its ID (`ticket`), not by a pointer to the message under moderation. The message may
              * be freed before the response arrives. */

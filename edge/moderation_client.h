@@ -6,9 +6,10 @@
 #define EDGE_MODERATION_CLIENT_H
 
 #include "edge/core/core.h"
+#include "edge/handler/moderation.h"
 #include "mesh/loop.h"
 
-#define EDGE_MODERATION_CLIENT_CONNECTIONS 64             /* maximum connections to the backend */
+#define EDGE_MODERATION_CLIENT_CONNECTIONS (2 * EDGE_MODERATION_USER_CALLS) /* maximum connections to the backend */
 #define EDGE_MODERATION_CLIENT_RESPONSE_MAX (1280 * 1024) /* maximum response size; fits the longest text in JSON */
 
 typedef struct edge_moderation_client edge_moderation_client;

@@ -19,19 +19,28 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/utf8.h"
 
+typedef struct sender {
+    size_t n, bytes; /* number and size of the user's held messages */
+    size_t n_calls;
+    struct edge_held_message_list queued; /* messages that wait for one of the user's calls to end */
+    char user[];
+} sender;
+
 struct edge_held_message {
-    edge_session *session;
+    edge_session *session; /* NULL if the session has closed during the call */
+    sender *from;
     uint64_t id;      /* ID of the client's request */
     mesh_buf msg;     /* the encoded mesh message */
-    uint64_t ticket;  /* identifies the webhook call; 0 once there is a verdict */
+    uint64_t ticket;  /* identifies the running webhook call, or is 0 */
+    bool queued;      /* the message is in from->queued */
     mesh_ms deadline; /* when the wait for the verdict times out */
-    bool called;      /* the I/O layer has taken the message in order to call the webhook */
+    bool called;      /* the message has left the list of calls for the I/O layer */
     edge_verdict_kind kind;
     /* the replacement text, rejection reason or error; see edge_verdict */
     char *text;
     edge_on_response *on_response;             /* see edge_moderation_submit_profile */
     TAILQ_ENTRY(edge_held_message) of_session; /* link in the session's list of held messages */
-    TAILQ_ENTRY(edge_held_message) asked;      /* link in the list of messages that have no verdict yet */
+    TAILQ_ENTRY(edge_held_message) asked;      /* link in awaiting_verdict or from->queued */
     TAILQ_ENTRY(edge_held_message) call;       /* link in the list of messages not yet passed to the I/O layer */
 };
 
@@ -40,6 +49,7 @@ void edge_moderation_init(edge_core *core)
     edge_moderation *b = core->moderation = mesh_alloc(sizeof *b);
     b->hook = mesh_conf_moderation_hook(core->conf);
     b->tickets = mesh_table_new(mesh_conf_hash_key(core->conf));
+    b->senders = mesh_table_new(mesh_conf_hash_key(core->conf));
     TAILQ_INIT(&b->awaiting_verdict);
     TAILQ_INIT(&b->calls);
 }
@@ -65,6 +75,13 @@ void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *ou
 void edge_moderation_fini(edge_core *core)
 {
     assert(core->moderation->n == 0);
+    for (edge_held_message *held; (held = mesh_table_take(core->moderation->tickets)) != NULL;) {
+        free(held);
+    }
+    for (sender *from; (from = mesh_table_take(core->moderation->senders)) != NULL;) {
+        free(from);
+    }
+    mesh_table_destroy(&core->moderation->senders);
     mesh_table_destroy(&core->moderation->tickets);
     mesh_buf_fini(&core->moderation->scratch);
     free(core->moderation);
@@ -73,10 +90,16 @@ void edge_moderation_fini(edge_core *core)
 /* ---- circuit breaker ---- */
 
 /* Returns true if the circuit breaker allows a call to the webhook. Once the breaker has opened and the backoff delay
- * has passed, one call at a time is allowed, to test whether the webhook has recovered. */
-static bool may_ask(const edge_moderation *b, mesh_ms now)
+ * has passed, two calls at a time test whether the webhook has recovered. They are for different users, so that one
+ * user's slow calls cannot keep the breaker open. */
+static bool may_ask(const edge_moderation *b, const char *user, mesh_ms now)
 {
-    return b->failures < EDGE_MODERATION_FAILURES || (now >= b->paused_until && TAILQ_EMPTY(&b->awaiting_verdict));
+    const edge_held_message *probe = TAILQ_FIRST(&b->awaiting_verdict);
+    if (b->failures < EDGE_MODERATION_FAILURES) {
+        return true;
+    }
+    return now >= b->paused_until &&
+           (probe == NULL || (TAILQ_NEXT(probe, asked) == NULL && strcmp(probe->from->user, user) != 0));
 }
 
 static void report_error(edge_core *core, const char *why, mesh_time now)
@@ -89,17 +112,20 @@ static void report_error(edge_core *core, const char *why, mesh_time now)
              b->hook->before_default == MESH_MODERATION_ALLOW ? "allow" : "refuse");
 }
 
-static void fail(edge_core *core, const char *why, mesh_time now)
+/* Records a failed call. `suspect` is the user whose message may have caused the failure, or NULL. */
+static void fail(edge_core *core, const char *suspect, const char *why, mesh_time now)
 {
     edge_moderation *b = core->moderation;
     report_error(core, why, now);
     if (mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM) == 0) {
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
-    if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
-        /* Start no backoff if there are still too few failures to open the circuit breaker, or if a backoff is already
-         * running. A call that fails during a backoff began before that backoff, so its failure must not extend the
-         * backoff. */
+    if (is_paused(b, now.mono)) {
+        return; /* the call began before this backoff, so its failure must not extend the backoff */
+    }
+    bool counts =
+        suspect == NULL || mesh_suspects_add(&b->suspects, mesh_suspects_id(suspect), EDGE_MODERATION_FAILURES);
+    if (!counts || ++b->failures < EDGE_MODERATION_FAILURES) {
         return;
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
@@ -126,37 +152,93 @@ static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 0);
     }
     b->failures = 0;
+    b->suspects = (mesh_suspects){ 0 };
 }
 
 /* ---- held messages ---- */
 
-static void settle(edge_core *core, edge_held_message *held, edge_verdict_kind kind, const char *text)
+/* Returns the user who is accountable for msg. All sign-ups count as one user, because the client chooses the ID. */
+static const char *user_of(const edge_ctx *ctx, const Mesh__Msg *msg)
 {
-    edge_moderation *b = core->moderation;
-    mesh_table_remove(b->tickets, mesh_table_u64(&held->ticket));
-    TAILQ_REMOVE(&b->awaiting_verdict, held, asked);
-    if (!held->called) {
-        TAILQ_REMOVE(&b->calls, held, call);
-    }
-    held->ticket = 0;
-    held->kind = kind;
-    held->text = mesh_strdup(text);
+    return msg->body_case == MESH__MSG__BODY_USER_ADD ? "sign-up" : ctx->session->user;
 }
 
+static sender *get_sender(edge_moderation *b, const char *user)
+{
+    sender *from = mesh_table_get(b->senders, mesh_table_str(user));
+    if (from == NULL) {
+        size_t size = strlen(user) + 1;
+        from = mesh_alloc(sizeof *from + size);
+        memcpy(from->user, user, size);
+        TAILQ_INIT(&from->queued);
+        mesh_table_put(b->senders, mesh_table_str(from->user), from);
+    }
+    return from;
+}
+
+static void start_calls(edge_moderation *b, sender *from, mesh_ms now)
+{
+    edge_held_message *held;
+    while (from->n_calls < EDGE_MODERATION_USER_CALLS && (held = TAILQ_FIRST(&from->queued)) != NULL) {
+        TAILQ_REMOVE(&from->queued, held, asked);
+        from->n_calls++;
+        held->queued = false;
+        held->ticket = ++b->last_ticket;
+        held->deadline = now + b->hook->before_ms;
+        mesh_table_put(b->tickets, mesh_table_u64(&held->ticket), held);
+        TAILQ_INSERT_TAIL(&b->awaiting_verdict, held, asked);
+        TAILQ_INSERT_TAIL(&b->calls, held, call);
+    }
+}
+
+static void take_call(edge_moderation *b, edge_held_message *held)
+{
+    if (!held->called) {
+        TAILQ_REMOVE(&b->calls, held, call);
+        held->called = true;
+    }
+}
+
+static void end_call(edge_moderation *b, edge_held_message *held, mesh_ms now)
+{
+    mesh_table_remove(b->tickets, mesh_table_u64(&held->ticket));
+    TAILQ_REMOVE(&b->awaiting_verdict, held, asked);
+    take_call(b, held);
+    held->ticket = 0;
+    held->from->n_calls--;
+    start_calls(b, held->from, now);
+}
+
+static void destroy(edge_moderation *b, edge_held_message *held)
+{
+    if (held->from->n == 0 && held->from->n_calls == 0) {
+        free(mesh_table_remove(b->senders, mesh_table_str(held->from->user)));
+    }
+    free(held->text);
+    free(held);
+}
+
+/* Removes a message from its session. A running call still occupies a connection, so it counts until it ends. */
 static void drop(edge_core *core, edge_held_message *held)
 {
     edge_moderation *b = core->moderation;
-    if (held->ticket != 0) {
-        settle(core, held, EDGE_VERDICT_NONE, "");
+    if (held->queued) {
+        TAILQ_REMOVE(&held->from->queued, held, asked);
     }
     TAILQ_REMOVE(&held->session->held, held, of_session);
     held->session->n_held--;
+    held->session = NULL;
+    held->from->n--;
+    held->from->bytes -= held->msg.size;
     b->n--;
     b->bytes -= held->msg.size;
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
     mesh_buf_fini(&held->msg);
-    free(held->text);
-    free(held);
+    if (held->ticket != 0) {
+        take_call(b, held);
+    } else {
+        destroy(b, held);
+    }
 }
 
 void edge_moderation_forget(edge_core *core, edge_session *s)
@@ -180,7 +262,7 @@ static Mesh__Msg *unpack(const edge_held_message *held, mesh_arena *arena)
 static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_held_message *held;
-    while ((held = TAILQ_FIRST(&s->held)) != NULL && held->ticket == 0) {
+    while ((held = TAILQ_FIRST(&s->held)) != NULL && held->ticket == 0 && !held->queued) {
         Mesh__Msg *msg = unpack(held, turn->arena);
         uint64_t id = held->id;
         edge_verdict verdict = { held->kind, mesh_arena_strdup(turn->arena, held->text) };
@@ -196,25 +278,27 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
 {
     edge_moderation *b = ctx->core->moderation;
     edge_held_message *held = mesh_alloc(sizeof *held);
-    bool asks = checked && may_ask(b, ctx->turn->now.mono);
+    sender *from = held->from = get_sender(b, user_of(ctx, msg));
     held->on_response = on_response;
     held->session = ctx->session;
     held->id = ctx->id;
     mesh_wire_pack(msg, &held->msg);
-    held->ticket = ++b->last_ticket;
-    held->deadline = ctx->turn->now.mono + b->hook->before_ms;
-    mesh_table_put(b->tickets, mesh_table_u64(&held->ticket), held);
-    TAILQ_INSERT_TAIL(&b->awaiting_verdict, held, asked);
-    TAILQ_INSERT_TAIL(&b->calls, held, call);
+    from->n++;
+    from->bytes += held->msg.size;
     TAILQ_INSERT_TAIL(&ctx->session->held, held, of_session);
     ctx->session->n_held++;
     b->n++;
     b->bytes += held->msg.size;
     mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
-    /* The circuit breaker is open or there is nothing to check, so the webhook is not called. The message is held only
-     * to keep it behind the session's earlier messages. */
-    if (!asks) {
-        settle(ctx->core, held, checked ? EDGE_VERDICT_NONE : EDGE_VERDICT_ALLOW, "");
+    held->queued = checked && may_ask(b, from->user, ctx->turn->now.mono);
+    if (held->queued) {
+        TAILQ_INSERT_TAIL(&from->queued, held, asked);
+        start_calls(b, from, ctx->turn->now.mono);
+    } else {
+        /* The circuit breaker is open or there is nothing to check, so the webhook is not called. The message is held
+         * only to keep it behind the session's earlier messages. */
+        held->kind = checked ? EDGE_VERDICT_NONE : EDGE_VERDICT_ALLOW;
+        held->text = mesh_strdup("");
     }
 }
 
@@ -255,9 +339,13 @@ static bool needs_moderation(const edge_core *core, const edge_session *s, const
 static void moderate(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
     const edge_moderation *b = ctx->core->moderation;
-    if (!may_ask(b, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
+    const char *user = user_of(ctx, msg);
+    const sender *from = mesh_table_get(b->senders, mesh_table_str(user));
+    bool share_used =
+        from != NULL && (from->n >= EDGE_MODERATION_USER_MAX || from->bytes >= EDGE_MODERATION_USER_BYTES);
+    if (!may_ask(b, user, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
         edge_moderation_apply_default(ctx, msg, on_response);
-    } else if (b->n >= (is_event(msg) ? EDGE_MODERATION_EVENTS_MAX : EDGE_MODERATION_MAX) ||
+    } else if (share_used || b->n >= (is_event(msg) ? EDGE_MODERATION_EVENTS_MAX : EDGE_MODERATION_MAX) ||
                b->bytes >= EDGE_MODERATION_BYTES) {
         edge_upstream_busy(ctx);
     } else {
@@ -305,37 +393,68 @@ static bool is_valid_text(const Mesh__Msg *msg, const char *text)
     return !forwarded && mesh_content_text(body) == MESH_TEXT_VALID && (body.size > 0 || has_files);
 }
 
+/* Updates the circuit breaker with the result of a call. Returns the verdict to apply: NONE, ALLOW, CHANGE or REFUSE.
+ */
+static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_held_message *held, edge_verdict result)
+{
+    static const edge_verdict none = { EDGE_VERDICT_NONE, "" };
+    static const edge_verdict rejected = { EDGE_VERDICT_REFUSE,
+                                           "Moderation cannot check this content. Shorten or change it." };
+    const edge_moderation *b = core->moderation;
+    switch (result.kind) {
+    case EDGE_VERDICT_UNREACHABLE:
+        fail(core, NULL, result.text, turn->now);
+        return none;
+    case EDGE_VERDICT_NONE:
+        fail(core, held->from->user, result.text, turn->now);
+        return none;
+    case EDGE_VERDICT_BAD_REQUEST:
+        fail(core, held->from->user, result.text, turn->now);
+        return b->failures < EDGE_MODERATION_FAILURES ? rejected : none;
+    case EDGE_VERDICT_BAD_CONTENT:
+        report_error(core, result.text, turn->now);
+        return rejected;
+    case EDGE_VERDICT_CHANGE:
+        /* This error does not count towards opening the circuit breaker, because a user can cause it on purpose. For
+         * example, the text of a forwarded message cannot be changed. */
+        if (!is_valid_text(unpack(held, turn->arena), result.text)) {
+            report_error(core, "the returned `body` is not valid for this message", turn->now);
+            return none;
+        }
+        break;
+    case EDGE_VERDICT_REFUSE:
+        result.text = edge_unicode_is_name(result.text, EDGE_MODERATION_REASON) ? result.text : "";
+        break;
+    case EDGE_VERDICT_ALLOW:
+    default:
+        break;
+    }
+    recover(core, held->deadline - b->hook->before_ms, turn->now);
+    return result;
+}
+
+static void settle(const mesh_turn *turn, edge_core *core, edge_held_message *held, edge_verdict result)
+{
+    end_call(core->moderation, held, turn->now.mono);
+    if (held->session == NULL) {
+        destroy(core->moderation, held);
+        return;
+    }
+    edge_verdict verdict = judge(turn, core, held, result);
+    held->kind = verdict.kind;
+    held->text = mesh_strdup(verdict.text);
+    release(turn, core, held->session);
+}
+
 void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,
                                 mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
     edge_held_message *held = mesh_table_get(core->moderation->tickets, mesh_table_u64(&ticket));
-    edge_verdict taken = *verdict;
-    if (held == NULL) {
-        return; /* the call timed out or the client disconnected */
+    if (held != NULL) { /* otherwise the call has timed out */
+        mesh_arena_reset(core->arena);
+        settle(&turn, core, held, *verdict);
     }
-    mesh_arena_reset(core->arena);
-    edge_session *s = held->session;
-    bool unusable = taken.kind == EDGE_VERDICT_CHANGE && !is_valid_text(unpack(held, core->arena), taken.text);
-    if (unusable) {
-        taken = (edge_verdict){ EDGE_VERDICT_NONE, "the returned `body` is not valid for this message" };
-    }
-    if (taken.kind == EDGE_VERDICT_REFUSE && !edge_unicode_is_name(taken.text, EDGE_MODERATION_REASON)) {
-        taken.text = "";
-    }
-    mesh_ms asked_at = held->deadline - core->moderation->hook->before_ms;
-    settle(core, held, taken.kind, taken.text);
-    if (unusable) {
-        /* The webhook's verdict cannot be applied. Report the error, but do not count it towards opening the circuit
-         * breaker, because a user could cause this error on purpose. For example, the user can forward a message that
-         * the webhook will try to change. The text of a forwarded message cannot be changed. */
-        report_error(core, taken.text, now);
-    } else if (taken.kind == EDGE_VERDICT_NONE) {
-        fail(core, taken.text, now);
-    } else {
-        recover(core, asked_at, now);
-    }
-    release(&turn, core, s);
 }
 
 bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg_p)
@@ -344,8 +463,7 @@ bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg *
     if (held == NULL) {
         return false;
     }
-    TAILQ_REMOVE(&core->moderation->calls, held, call);
-    held->called = true;
+    take_call(core->moderation, held);
     mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_ASKED, 1);
     mesh_arena_reset(core->arena);
     *ticket_p = held->ticket;
@@ -357,10 +475,7 @@ mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_held_message *held;
     while ((held = TAILQ_FIRST(&core->moderation->awaiting_verdict)) != NULL && held->deadline <= turn->now.mono) {
-        edge_session *s = held->session;
-        settle(core, held, EDGE_VERDICT_NONE, "");
-        fail(core, "timed out", turn->now);
-        release(turn, core, s);
+        settle(turn, core, held, (edge_verdict){ EDGE_VERDICT_NONE, "timed out" });
     }
     return held != NULL ? held->deadline : MESH_NEVER;
 }

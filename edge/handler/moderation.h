@@ -20,18 +20,26 @@
  * Failures:
  * - If the webhook gives no valid response within the timeout `before_ms`, the setting `before_default` decides whether
  *   the message is allowed.
+ * - If the backend cannot accept the message, for example because of its size, the message is rejected.
  * - After EDGE_MODERATION_FAILURES consecutive failures, a circuit breaker opens, and `before_default` applies without
- *   a call to the webhook. After each backoff delay, one message tests whether the webhook has recovered.
+ *   a call to the webhook. Unless the backend is unreachable, each user counts once (mesh/suspects.h). After each
+ *   backoff delay, messages of up to two users test whether the webhook has recovered.
  * - If the client disconnects, its held messages are dropped. The client has no ack for them, so it resends them. */
 #ifndef EDGE_MODERATION_H
 #define EDGE_MODERATION_H
 
 #include "edge/session/ctx.h"
 #include "edge/upstream/pending.h"
+#include "mesh/suspects.h"
 
 #define EDGE_MODERATION_MAX 1000                  /* maximum messages that wait for moderation; more get FAULT_BUSY */
 #define EDGE_MODERATION_EVENTS_MAX 500            /* custom events get FAULT_BUSY once this many messages wait */
 #define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* maximum total size of the held messages */
+#define EDGE_MODERATION_USER_MAX 256              /* one user's share of EDGE_MODERATION_MAX */
+#define EDGE_MODERATION_USER_BYTES (EDGE_MODERATION_BYTES / 2)
+/* Maximum concurrent calls for one user; further messages are queued. Without this limit, one user's slow calls could
+ * occupy all connections to the backend, and the calls of other users would time out. */
+#define EDGE_MODERATION_USER_CALLS 32
 #define EDGE_MODERATION_FAILURES 5
 #define EDGE_MODERATION_BACKOFF_MS 1000 /* first backoff delay; doubles with each failure */
 #define EDGE_MODERATION_BACKOFF_MAX_MS 30000
@@ -45,11 +53,13 @@ typedef struct edge_moderation {       /* moderation state; one instance per edg
     const struct mesh_hook_conf *hook; /* NULL if moderation is disabled */
     /* messages without a verdict, by the ID (ticket) of their webhook call */
     mesh_table *tickets;
+    mesh_table *senders;                            /* the users who have held messages or running calls, by user ID */
     struct edge_held_message_list awaiting_verdict; /* messages without a verdict, ordered by deadline */
     struct edge_held_message_list calls; /* the messages whose webhook call the I/O layer has not started yet */
     uint64_t last_ticket;
     size_t n, bytes;   /* number and size of held messages */
     unsigned failures; /* consecutive failures */
+    mesh_suspects suspects;
     mesh_ms paused_until;
     mesh_ms error_at; /* wall time of the last error; 0: none */
     char error[EDGE_MODERATION_ERROR_MAX + 1];
@@ -57,7 +67,10 @@ typedef struct edge_moderation {       /* moderation state; one instance per edg
 } edge_moderation;
 
 typedef enum edge_verdict_kind {
-    EDGE_VERDICT_NONE, /* the webhook call failed */
+    EDGE_VERDICT_NONE,        /* the webhook call failed, because of the backend or the message */
+    EDGE_VERDICT_UNREACHABLE, /* the call failed before the backend received the message */
+    EDGE_VERDICT_BAD_CONTENT, /* the backend cannot accept this message */
+    EDGE_VERDICT_BAD_REQUEST, /* like BAD_CONTENT, unless it affects enough users to open the circuit breaker */
     EDGE_VERDICT_ALLOW,
     EDGE_VERDICT_CHANGE,
     EDGE_VERDICT_REFUSE
@@ -65,7 +78,7 @@ typedef enum edge_verdict_kind {
 typedef struct edge_verdict { /* the webhook's decision about one message; `text` is borrowed */
     edge_verdict_kind kind;
     /* The replacement text (CHANGE), the reason shown to the client (REFUSE), or the error with which the webhook call
-     * failed (NONE). May be empty. */
+     * failed. May be empty. */
     const char *text;
 } edge_verdict;
 

@@ -28,7 +28,7 @@ typedef struct transfer {
     CURL *easy;
     struct curl_slist *headers, *pins;
     mesh_ms token_at;
-    bool is_chunked, is_whole;
+    bool is_chunked, is_whole, is_too_large;
     mesh_buf answer;
     char retry_after[HEADER_MAX], date[HEADER_MAX], ttl[HEADER_MAX];
     char error[CURL_ERROR_SIZE]; /* libcurl's error message */
@@ -105,6 +105,7 @@ static void finish(transfer *t, push_transport_error error, int status)
                                .status = status,
                                .tls = t->tls_failed ? t->error : NULL,
                                .is_whole = t->is_whole,
+                               .is_too_large = t->is_too_large,
                                .token_at = t->token_at,
                                .retry_after = t->retry_after[0] ? t->retry_after : NULL,
                                .date = t->date[0] ? t->date : NULL,
@@ -126,6 +127,9 @@ static push_transport_error transport_error_of(const transfer *t, CURLcode code)
     case CURLE_RECV_ERROR:
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
+    case CURLE_SEND_FAIL_REWIND:
+    case CURLE_WEIRD_SERVER_REPLY:
+    case CURLE_UNSUPPORTED_PROTOCOL: /* the response has no status line */
     case CURLE_HTTP2:
     case CURLE_HTTP2_STREAM:
         return PUSH_DISCONNECTED;
@@ -159,6 +163,7 @@ static void collect(push_http *http)
         curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
         curl_multi_remove_handle(http->multi, easy);
         t->is_whole = is_body_complete(t, code, status);
+        t->is_too_large = code == CURLE_WRITE_ERROR;
         /* A request counts as answered once a final HTTP status has arrived, even if the body is too long or
          * incomplete. The status alone is enough to decide the result of a notification. */
         push_transport_error error = status >= 200 ? PUSH_ANSWERED : transport_error_of(t, code);

@@ -19,11 +19,18 @@ typedef struct push_reply { /* valid during the callback only */
     int status;
     const char *tls;         /* TLS or certificate error message, or NULL */
     bool is_whole;           /* the complete body was received */
+    bool is_too_large;       /* the body exceeded the size limit */
     mesh_ms token_at;        /* creation time of the request's auth token (monotonic) */
     const char *retry_after; /* Retry-After header, or NULL */
     const char *date;        /* Date header, or NULL */
     const char *ttl;         /* TTL header, or NULL: seconds that the service keeps the notification */
     mesh_slice body;
 } push_reply;
+
+/* Returns true if no connection was established, so that the request's content cannot have caused the failure. */
+static inline bool push_reply_is_unreachable(const push_reply *reply)
+{
+    return reply->transport_error == PUSH_UNREACHABLE || reply->transport_error == PUSH_BAD_ADDRESS;
+}
 
 #endif

@@ -99,14 +99,16 @@ TEST(rewritten_message_is_stored_once_despite_leader_crashes)
     run_with_crashes(NULL, 3, 955);
 }
 
-/* After five timeouts the edge suspends the webhook, and messages no longer wait for it. */
+/* After timeouts for five users, the edge suspends the webhook, and messages no longer wait for it. */
 TEST(unresponsive_moderation_webhook_is_suspended)
 {
     sim *s = new_mesh(1, 956);
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_moderation_silent(s, 100);
     for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
-        scenario_acked(s, sim_send(ann, "bob", "hi"), MESH_MODERATION_MS + 500);
+        static const char *const users[EDGE_MODERATION_FAILURES] = { "cat", "dan", "eve", "fay", "gus" };
+        scenario_acked(s, sim_send(scenario_connect(s, users[i], "phone", "edge1"), "bob", "hi"),
+                       MESH_MODERATION_MS + 500);
     }
     for (unsigned i = 0; i < 20; i++) {
         scenario_acked(s, sim_send(ann, "bob", "hi"), 200);

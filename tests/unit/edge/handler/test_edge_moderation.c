@@ -215,7 +215,7 @@ TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
     for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
         assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
         send(w, id, i + 1, "hi");
-        respond(w, next_call(w, "hi"), EDGE_VERDICT_NONE, "cannot connect");
+        respond(w, next_call(w, "hi"), EDGE_VERDICT_UNREACHABLE, "cannot connect");
         (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     }
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 1);
@@ -232,7 +232,7 @@ TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
         send(w, id, 12, "after it"); /* skips the webhook but stays in order */
         assert_false(has_call(w));
         assert_mesh_idle(w);
-        respond(w, ticket, EDGE_VERDICT_NONE, "cannot connect");
+        respond(w, ticket, EDGE_VERDICT_UNREACHABLE, "cannot connect");
         assert_int_equal(edge_collect(w), 2);
     }
     advance_clock(w, EDGE_MODERATION_BACKOFF_MAX_MS);
@@ -244,6 +244,71 @@ TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
     send(w, id, 15, "hi");
     (void)next_call(w, "hi");
     (void)next_call(w, "hi");
+}
+
+static edge_session_id login_user(world *w, unsigned n)
+{
+    char user[16];
+    (void)snprintf(user, sizeof user, "user%u", n);
+    free(w->token);
+    w->token = edge_jwt_issue(world_key, user, NULL, NULL, w->now.wall, 3600, 0);
+    edge_collect(w);
+    return login(w);
+}
+
+TEST_WITH(one_user_neither_opens_the_breaker_nor_keeps_it_open, setup, world_teardown)
+{
+    world *w = *state;
+    edge_session_id ids[EDGE_MODERATION_FAILURES];
+    for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
+        ids[i] = login_user(w, i);
+        for (unsigned n = 0; n < (i == 0 ? 2 * EDGE_MODERATION_FAILURES : 1); n++) {
+            send(w, ids[i], n + 1, "hi");
+            respond(w, next_call(w, "hi"), EDGE_VERDICT_NONE, "answered 500");
+        }
+    }
+    assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 1);
+    advance_clock(w, EDGE_MODERATION_BACKOFF_MS);
+    send(w, ids[1], 20, "fails");
+    respond(w, next_call(w, "fails"), EDGE_VERDICT_NONE, "answered 500");
+    send(w, ids[1], 21, "hangs");
+    (void)next_call(w, "hangs");
+    send(w, ids[2], 22, "hi");
+    respond(w, next_call(w, "hi"), EDGE_VERDICT_ALLOW, "");
+    assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
+}
+
+TEST_WITH(calls_of_one_user_are_limited_across_reconnects, setup, world_teardown)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    uint64_t ticket = 0;
+    for (unsigned i = 0; i < EDGE_MODERATION_USER_CALLS; i++) {
+        send(w, id, i + 1, "slow");
+        ticket = next_call(w, "slow");
+    }
+    send(w, id, 100, "dropped");
+    edge_core_closed(w->core, id, w->now, w->out);
+    edge_collect(w);
+    send(w, login(w), 1, "queued");
+    send(w, login_user(w, 1), 1, "other");
+    (void)next_call(w, "other");
+    assert_false(has_call(w));
+    respond(w, ticket, EDGE_VERDICT_ALLOW, "");
+    (void)next_call(w, "queued");
+}
+
+TEST_WITH(one_user_cannot_fill_the_waiting_limit, setup, world_teardown)
+{
+    world *w = *state;
+    edge_session_id ids[] = { login(w), login_at(w, EDGE_JSON, "b", 0), login_at(w, EDGE_JSON, "c", 0) };
+    for (unsigned i = 0; i < EDGE_MODERATION_USER_MAX; i++) {
+        send(w, ids[i % 2], 1, "hi");
+    }
+    send(w, ids[2], 2, "hi");
+    assert_error(w, ids[2], 2, FAULT_BUSY);
+    send(w, login_user(w, 1), 1, "hi");
+    assert_int_equal(edge_metric(w, "parley_edge_before_waiting"), EDGE_MODERATION_USER_MAX + 1);
 }
 
 TEST_WITH(closed_session_cancels_its_webhook_calls, setup, world_teardown)
