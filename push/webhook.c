@@ -27,12 +27,17 @@ struct push_webhooks {
     push_request request;                        /* reused for each request */
 };
 
-static void answer(push_webhooks *hooks, mesh_peer to, uint64_t corr, const char *chat, bool ok, bool answered,
+/* Reports a result to the store. `reply` is NULL if no request was sent. `why` is empty if the request succeeded. */
+static void answer(push_webhooks *hooks, mesh_peer to, uint64_t corr, const char *chat, const push_reply *reply,
                    const char *why)
 {
     Mesh__HookAnswer said = MESH__HOOK_ANSWER__INIT;
-    said.ok = ok;
-    said.answered = answered;
+    said.ok = why[0] == '\0';
+    if (reply != NULL) {
+        said.answered = reply->transport_error == PUSH_ANSWERED;
+        said.too_large = reply->status == 413;
+        said.interrupted = !said.answered && !push_reply_is_unreachable(reply);
+    }
     said.reason = (char *)(uintptr_t)why;
     MESH_MSG(msg, HOOK_ANSWER, hook_answer, &said);
     msg.corr = corr;
@@ -47,9 +52,8 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
     push_webhooks *hooks = arg;
     call *c = ticket;
     char why[PUSH_HOOK_WHY + 1] = "";
-    bool answered = reply->transport_error == PUSH_ANSWERED;
-    bool ok = answered && reply->status >= 200 && reply->status < 300;
-    answer(hooks, c->from, c->corr, c->chat, ok, answered, ok ? why : push_webhook_describe_failure(reply, why));
+    bool ok = reply->transport_error == PUSH_ANSWERED && reply->status >= 200 && reply->status < 300;
+    answer(hooks, c->from, c->corr, c->chat, reply, ok ? why : push_webhook_describe_failure(reply, why));
     *c->link = c->next;
     if (c->next != NULL) {
         c->next->link = c->link;
@@ -86,7 +90,7 @@ void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg
                       : strlen(job->chat) > MESH_QID_MAX     ? "malformed"
                                                              : make_request(hooks, i, job, now);
     if (why != NULL) {
-        answer(hooks, from, msg->corr, job->chat, false, false, why);
+        answer(hooks, from, msg->corr, job->chat, NULL, why);
         return;
     }
     call *c = mesh_alloc(sizeof *c);

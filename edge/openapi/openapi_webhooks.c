@@ -46,6 +46,7 @@ static const char CHAT_FIELDS[] =
     FIELD("member_count", "integer", "Number of members, including subscribers.") ","
     "\"metadata\":{\"description\":\"The chat's metadata.\",\"type\":\"object\",\"additionalProperties\":true},"
     FIELD("era", "string", "Changes after a restore from backup. Discard stored seq values when it does.") ","
+    FIELD("truncated", "boolean", "The event was rejected with 413, so this request omits the large fields.") ","
     FIELD("channel", "boolean", "The chat is a channel.");
 static const char EVENT_FIELDS[] =
     PROPERTY("type", "The type of the event.",

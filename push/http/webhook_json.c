@@ -280,6 +280,16 @@ static void put_members(json_t *to, Mesh__Member *const *members, size_t n)
     put_list(to, "members", list);
 }
 
+/* Removes the fields that can be large from a request or from one of its events. */
+static void remove_large_fields(json_t *object)
+{
+    static const char *const names[] = { "body",      "metadata", "attachments", "mentions", "quote",
+                                         "reactions", "users",    "user_names",  "members" };
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        json_object_del(object, names[i]);
+    }
+}
+
 void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
 {
     json_t *root = begin(job->hook, job->chat);
@@ -295,6 +305,11 @@ void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
     }
     for (size_t i = 0; i < job->n_news; i++) {
         json_array_append_new(events, event_of_news(job, job->news[i]));
+    }
+    if (job->truncated) {
+        remove_large_fields(root);
+        remove_large_fields(json_array_get(events, 0));
+        put_true(root, "truncated", true);
     }
     json_object_set_new(root, "events", events);
     finish(root, out);

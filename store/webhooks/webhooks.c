@@ -44,6 +44,8 @@ static void move(hook_queue *q, hook_chat *chat, hook_state state, mesh_ms due)
     }
     q->n_out -= chat->state == HOOK_OUT ? 1 : 0;
     q->n_out += state == HOOK_OUT ? 1 : 0;
+    q->n_retries -= chat->state == HOOK_OUT && chat->failures > 0 ? 1 : 0;
+    q->n_retries += state == HOOK_OUT && chat->failures > 0 ? 1 : 0;
     chat->state = state;
     chat->due = due;
     list = list_of(q, chat);
@@ -83,6 +85,7 @@ void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *id)
     hook_chat *chat = mesh_alloc(sizeof *chat + size);
     memcpy(chat->id, id, size);
     mesh_table_put(q->chats, mesh_table_str(chat->id), chat);
+    chat->max_events = STORE_WEBHOOK_QUEUE_EVENTS;
     chat->state = HOOK_LOGGED;
     move(q, chat, HOOK_READY, 0);
 }
@@ -182,7 +185,7 @@ void store_webhooks_noted(store_webhooks *h)
 
 static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
-    bool dead = q->failing_since != 0 && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
+    bool dead = q->failures >= STORE_WEBHOOKS_FAILURES && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
     mesh_ms pause = dead ? STORE_WEBHOOKS_DEAD_BACKOFF_MS
                          : mesh_backoff(STORE_WEBHOOKS_BACKOFF_MS, STORE_WEBHOOKS_BACKOFF_MAX_MS, failures - 1);
     return pause + (mesh_ms)mesh_rand_below(&h->rand, (uint64_t)pause / 4 + 1);
@@ -200,6 +203,7 @@ static void recover(hook_queue *q)
         mesh_log(MESH_INFO, "hook_back", "hook=%s", q->name);
     }
     q->failures = 0;
+    q->suspects = (mesh_suspects){ 0 };
     q->failing_since = 0;
     q->paused_until = 0;
 }
@@ -210,42 +214,50 @@ static void recover(hook_queue *q)
 void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;
-    hook_chat *chat;
-    while (q != NULL && (chat = TAILQ_FIRST(&q->waits)) != NULL) {
-        move(q, chat, HOOK_READY, 0);
+    if (q == NULL) {
+        return;
     }
-    if (q != NULL) {
-        q->paused_until = 0;
+    for (hook_chat *chat = TAILQ_FIRST(&q->waits); chat != NULL; chat = TAILQ_NEXT(chat, link)) {
+        chat->due = 0;
     }
+    q->paused_until = 0;
 }
 
 /* Returns true if this failed delivery counts toward pausing the whole webhook.
  *
- * Each delivery carries the events of one chat. While the webhook is not paused, every failure counts, unless the
- * backend responded with an error and the chat's previous delivery also failed. The cause may then be that chat's
- * events, which says nothing about the other chats.
+ * If the request reached the backend, its events may be the cause. Each chat and each user then counts only once.
  *
- * While the webhook is paused, only the failure of the job that probes the backend counts. Failures of jobs that were
- * sent before the pause are ignored. */
-static bool counts(const hook_queue *q, const hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
+ * While the webhook is paused, only the failure of a job that probes the backend after the pause counts. */
+static bool counts(hook_queue *q, const hook_chat *chat, mesh_time now)
 {
     if (q->failures >= STORE_WEBHOOKS_FAILURES) {
         return now.mono >= q->paused_until;
     }
-    return chat->failures == 0 || !answer->answered;
+    return q->unreachable ||
+           (chat->failures == 0 && mesh_suspects_add(&q->suspects, chat->user, STORE_WEBHOOKS_FAILURES));
 }
 
 static void fail(store_webhooks *h, hook_queue *q, hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {
-    bool says = counts(q, chat, answer, now);
+    mesh_stats_add(h->fsm->stats, STORE_M_HOOK_FAILED, 1);
+    q->unreachable = !answer->answered && !answer->interrupted;
+    if (!q->unreachable) { /* not only after 413: a large batch can also cause a timeout, a reset or a 500 */
+        chat->max_events = (chat->events + 1) / 2;
+    }
+    if (answer->too_large && !chat->truncated) {
+        chat->truncated = chat->events == 1;
+        move(q, chat, HOOK_READY, 0);
+        return;
+    }
+    chat->truncated = false; /* the backend's limit may be raised before the retry */
+    bool says = counts(q, chat, now);
     q->failures += says ? 1 : 0;
     q->failing_since = q->failing_since != 0 ? q->failing_since : now.wall;
     q->error_at = now.wall;
     mesh_utf8_format(q->error, sizeof q->error, "%s", answer->reason);
     chat->failing_since = chat->failures == 0 ? now.wall : chat->failing_since;
+    move(q, chat, HOOK_WAITS, now.mono + backoff_ms(h, q, chat->failures + 1, now));
     chat->failures++;
-    mesh_stats_add(h->fsm->stats, STORE_M_HOOK_FAILED, 1);
-    move(q, chat, HOOK_WAITS, now.mono + backoff_ms(h, q, chat->failures, now));
     if (says && q->failures >= STORE_WEBHOOKS_FAILURES) {
         if (q->failures == STORE_WEBHOOKS_FAILURES) {
             mesh_log(MESH_WARN, "hook_failing", "hook=%s reason=%s next=%s", q->name, q->error,
@@ -274,9 +286,11 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
         if (chat != NULL && answer->ok) {
             recover(q);
             note_answer(q, now.mono - (chat->due - STORE_WEBHOOKS_TIMEOUT_MS), now);
-            chat->failures = 0;
             mesh_stats_add(h->fsm->stats, STORE_M_HOOK_EVENTS, chat->events);
             move(q, chat, HOOK_TO_LOG, 0);
+            chat->failures = 0;
+            chat->truncated = false;
+            chat->max_events = mesh_min(2 * chat->max_events, STORE_WEBHOOK_QUEUE_EVENTS);
         } else if (chat != NULL) {
             fail(h, q, chat, answer, now);
         }
@@ -354,6 +368,8 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
     chat->node = to;
     chat->corr = ++h->corr != 0 ? h->corr : ++h->corr;
     chat->events = job->n_entries + job->n_news;
+    chat->user = mesh_suspects_id(job->n_entries > 0 ? job->entries[0]->sender : job->news[0]->user);
+    job->truncated = chat->truncated;
     move(q, chat, HOOK_OUT, now.mono + STORE_WEBHOOKS_TIMEOUT_MS);
     MESH_MSG(msg, HOOK_JOB, hook_job, job);
     msg.corr = chat->corr;
@@ -362,14 +378,14 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
     mesh_stats_add(h->fsm->stats, STORE_M_HOOK_JOBS, 1);
 }
 
-/* Takes the first chat in the ready list and sends its pending events, if any, to the push node `to`. */
-static void assign_job(store_webhooks *h, hook_queue *q, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
+/* Sends the chat's pending events, if any, to the push node `to`. */
+static void assign_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_peer to, mesh_time now,
+                       mesh_arena *arena, mesh_out *out)
 {
-    hook_chat *chat = TAILQ_FIRST(&q->ready);
     Mesh__HookJob *job;
     Mesh__HookDone *done;
     mesh_arena_reset(arena);
-    mesh_err err = store_read_webhook_job(h->fsm, arena, q->name, chat->id, &job, &done);
+    mesh_err err = store_read_webhook_job(h->fsm, arena, q->name, chat->id, chat->max_events, &job, &done);
     if (err != MESH_OK || done == NULL) {
         h->fsm->error = err != MESH_OK ? MESH_CORRUPT : h->fsm->error;
         forget(q, chat);
@@ -395,39 +411,44 @@ static void take_due(store_webhooks *h, hook_queue *q, mesh_time now)
     while ((chat = TAILQ_FIRST(&q->out)) != NULL && chat->due <= now.mono) {
         fail(h, q, chat, &silence, now);
     }
-    while ((chat = TAILQ_FIRST(&q->waits)) != NULL && chat->due <= now.mono) {
-        move(q, chat, HOOK_READY, 0);
-    }
 }
 
-static mesh_ms next_due(const hook_queue *q)
+/* Returns the chat that gets the next job, and sets *at_p to the earliest time for it. Returns NULL if there is none or
+ * if a job must finish first. Retries use at most half of the concurrency, because they may all time out again. */
+static hook_chat *next_chat(const store_webhooks *h, const hook_queue *q, mesh_ms now, mesh_ms *at_p)
 {
-    const hook_chat *out = TAILQ_FIRST(&q->out);
-    const hook_chat *waits = TAILQ_FIRST(&q->waits);
-    return mesh_earlier(out != NULL ? out->due : MESH_NEVER, waits != NULL ? waits->due : MESH_NEVER);
+    bool paused = q->failures >= STORE_WEBHOOKS_FAILURES, all_wait = paused && q->unreachable;
+    hook_chat *retry = q->n_retries < (paused ? 1 : (h->concurrency + 1) / 2) ? TAILQ_FIRST(&q->waits) : NULL;
+    hook_chat *ready = TAILQ_FIRST(&q->ready);
+    mesh_ms retry_at = retry != NULL ? mesh_later(retry->due, q->paused_until) : MESH_NEVER;
+    mesh_ms ready_at = ready != NULL ? mesh_later(now, all_wait ? q->paused_until : 0) : MESH_NEVER;
+    if (q->n_out >= (all_wait ? 1 : h->concurrency)) {
+        return NULL;
+    }
+    /* With no job in flight, a ready chat goes first. Otherwise retries could occupy the only slot forever. */
+    bool retries = q->n_out == 0 ? mesh_later(retry_at, now) < ready_at : retry_at <= ready_at;
+    *at_p = retries ? retry_at : ready_at;
+    return retries ? retry : ready;
 }
 
 static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, mesh_time now, mesh_arena *arena,
                           mesh_out *out)
 {
-    size_t limit = q->failures >= STORE_WEBHOOKS_FAILURES ? 1 : h->concurrency;
     take_due(h, q, now);
-    mesh_ms next = store_webhooks_scan_turn(h, q, now);
-    size_t n = 0;
-    for (; n < STORE_WEBHOOKS_TURN && !TAILQ_EMPTY(&q->ready) && now.mono >= q->paused_until && q->n_out < limit; n++) {
+    mesh_ms at, next = store_webhooks_scan_turn(h, q, now);
+    hook_chat *chat;
+    for (size_t n = 0; (chat = next_chat(h, q, now.mono, &at)) != NULL; n++) {
+        if (at > now.mono || n == STORE_WEBHOOKS_TURN) {
+            next = mesh_earlier(next, mesh_later(at, now.mono));
+            break;
+        }
         mesh_peer node = choose_node(h, up);
         if (node == MESH_NO_PEER) {
-            /* No push node is connected. The scheduler runs again when one connects. */
-            return mesh_earlier(next, next_due(q));
+            break; /* No push node is connected. The scheduler runs again when one connects. */
         }
-        assign_job(h, q, node, now, arena, out);
+        assign_job(h, q, chat, node, now, arena, out);
     }
-    /* Set a timer for the remaining ready chats, unless the webhook is at its concurrency limit. In that case the
-     * scheduler runs again when a job finishes. */
-    if (!TAILQ_EMPTY(&q->ready) && q->n_out < limit) {
-        next = mesh_earlier(next, mesh_later(now.mono, q->paused_until));
-    }
-    return mesh_earlier(next, next_due(q));
+    return TAILQ_EMPTY(&q->out) ? next : mesh_earlier(next, TAILQ_FIRST(&q->out)->due);
 }
 
 mesh_ms store_webhooks_turn(store_webhooks *h, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)

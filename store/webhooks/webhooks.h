@@ -9,7 +9,7 @@
  *     backend receives its events in order.
  *   - logged: the backend has accepted the job, and HookDone is in the log. The chat then becomes ready again and is
  *     dropped if nothing more is pending.
- *   - waiting: the delivery failed. The chat becomes ready again after an exponential backoff.
+ *   - waiting: the delivery failed. The chat is retried after an exponential backoff.
  *
  * Each webhook has its own queues, concurrency limit and backoff. A failing webhook does not delay the others, and
  * messages never wait for webhooks. An event that the backend always rejects blocks only its own chat.
@@ -20,8 +20,10 @@
  *
  * Failure handling:
  *   - A push node crashes with a job: the job is reassigned. The backend may receive the same events twice.
- *   - STORE_WEBHOOKS_FAILURES chats in a row are rejected, or the backend is unreachable: the webhook is paused, and
- *     one job at a time probes for recovery (circuit breaker).
+ *   - A batch fails: the retry has half as many events. A single event that is too large is sent truncated.
+ *   - The events of STORE_WEBHOOKS_FAILURES users in a row fail, or the backend is unreachable: retries are paused, and
+ *     one job at a time probes for recovery (circuit breaker). First attempts wait only for an unreachable backend,
+ *     because one user's content, such as a group name, also appears in the requests for other users' events.
  *   - No delivery succeeds for STORE_WEBHOOKS_DEAD_MS: the webhook is suspended and retried once an hour. Even then
  *     no events are lost. */
 #ifndef STORE_WEBHOOKS_H

@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 
 #include "mesh/rand.h"
+#include "mesh/suspects.h"
 #include "mesh/table.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/webhooks/webhooks.h"
@@ -22,6 +23,9 @@ typedef struct hook_chat {
     mesh_ms failing_since;       /* wall-clock time of the first of the consecutive failures */
     mesh_buf done;               /* in HOOK_OUT and HOOK_TO_LOG: the serialized HookDone to write to the Raft log */
     size_t events;               /* in HOOK_OUT: number of events in the job */
+    uint64_t user;               /* in HOOK_OUT: mesh_suspects_id of the user who caused the job's first event */
+    size_t max_events;           /* batch size; a failure halves it and a success doubles it */
+    bool truncated;              /* the backend has rejected the next event as too large, even on its own */
     TAILQ_ENTRY(hook_chat) link; /* links the chat into the list for its state; HOOK_LOGGED has no list */
     char id[];
 } hook_chat;
@@ -31,10 +35,12 @@ typedef struct hook_queue {                     /* the state of one webhook */
     char name[MESH_NODE_NAME_MAX + 1];          /* empty if this queue is unused */
     mesh_table *chats;                          /* owns the chats, keyed by ID */
     struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
-    size_t n_out;
+    size_t n_out, n_retries;                    /* jobs in flight, and those among them whose chat has failed before */
     /* Consecutive failed deliveries; too many pause the webhook. If the backend keeps rejecting the events of one chat,
      * that counts only once. counts() in webhooks.c has the exact rule. */
     unsigned failures;
+    mesh_suspects suspects;
+    bool unreachable;        /* the last failed request did not reach the backend */
     mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
     mesh_ms ok_at, error_at; /* last success and last failure (wall clock); 0 if none under this leader */

@@ -20,6 +20,21 @@ let cluster, backend, untrusted, ann, bob, examplePort;
 // a message that causes an `undelivered` event after 10 s; sent before the first test to shorten the wait
 let undelivered;
 
+// How the moderation webhook fails for a message with each of these texts.
+const failures = {
+  ...Object.fromEntries([400, 403, 413, 422, 429, 500].map((n) => [`status ${n}`, (to) => to.writeHead(n).end()])),
+  oversized: (to) => to.end(' '.repeat(1400000)),
+  reset: (to) => to.socket.destroy(),
+  garbage: (to) => to.socket.end('not HTTP\r\n\r\n'),
+};
+
+const sendAs = (token, body) =>
+  fetch(`http://127.0.0.1:${cluster.port}/v1/send`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}` },
+    body: JSON.stringify({ to: 'kim', client_msg_id: randomBytes(8).toString('hex'), body }),
+  }).then((response) => response.json());
+
 class Backend {
   secret = first;
   calls = []; // accepted event requests, in order
@@ -54,6 +69,7 @@ class Backend {
       this.moderationCalls.push(call);
       this.moderated.push(call.before);
       if (this.broken) return response.writeHead(500).end();
+      if (Object.hasOwn(failures, call.before.body)) return failures[call.before.body](response);
       const decision = this.decide(call.before);
       response
         .writeHead(decision ? 200 : 204, { 'content-type': 'application/json' })
@@ -298,7 +314,7 @@ test('the moderation webhook can change or reject a message', async () => {
 
 test('parley hooks shows how long the moderation webhook has been failing, and why', async () => {
   backend.broken = true;
-  for (let i = 0; i < 5; i++) await ann.send({ to: 'kim' }, `unseen ${i}`);
+  for (let i = 0; i < 5; i++) await sendAs(cluster.token(`user${i}`), 'unseen');
   await expectStatus(
     /^moderation .* moderation webhook; failing for \d+ \w+: 1 of 1 edges allow messages; last error .* ago: answered 500$/m,
   );
@@ -318,6 +334,26 @@ test('parley hooks shows how long the moderation webhook has been failing, and w
     hooksStatus,
   );
   await expectStatus(/^moderation .* moderation webhook; ok; last error .* ago: answered 500$/m);
+});
+
+test('failures that one sender causes leave moderation on, and unacceptable messages are rejected', async () => {
+  for (const [n, body] of Object.keys(failures).entries()) {
+    const token = cluster.token(`mal${n}`);
+    const expected = /400|403|413|422|oversized/.test(body) ? 'refused' : undefined;
+    for (let i = 0; i < 5; i++) assert.equal((await sendAs(token, body)).name, expected, body);
+    assert.equal((await sendAs(token, 'spam')).message, 'Be kind.', body);
+  }
+});
+
+test('an event that is too large for the backend arrives truncated, and its chat continues', async () => {
+  backend.respond = async (call) => (JSON.stringify(call).length > 5000 ? 413 : 200);
+  const { chat } = await ann.send({ to: 'ole' }, 'x'.repeat(6000));
+  await ann.send({ chat }, 'short');
+  await until('both events arrive', () => backend.events(chat).length >= 2, 60000, hooksStatus);
+  const [long, short] = backend.calls.filter((call) => call.chat === chat);
+  assert.deepEqual([long.truncated, long.events[0].seq, long.events[0].body], [true, 1, undefined]);
+  assert.deepEqual([short.truncated, short.events[0].body], [undefined, 'short']);
+  backend.respond = async () => 200;
 });
 
 test('the moderation webhook also applies to the HTTP API', async () => {

@@ -23,14 +23,14 @@ typedef struct builder {
     bool probe;             /* the chat's only member is a test user of `parley probe`, so no events are sent */
     Mesh__HookJob *job;
     Mesh__HookDone *done;
-    size_t bytes, elements;
+    size_t max_events, bytes, elements;
 } builder;
 
 /* Returns true if an event of this size fits into the job. */
 static bool fits(const builder *m, size_t bytes, size_t elements)
 {
     size_t n = m->job->n_entries + m->job->n_news;
-    return n == 0 || (n < STORE_WEBHOOK_QUEUE_EVENTS && m->bytes + bytes <= STORE_WEBHOOK_QUEUE_BYTES &&
+    return n == 0 || (n < m->max_events && m->bytes + bytes <= STORE_WEBHOOK_QUEUE_BYTES &&
                       m->elements + elements <= STORE_PAGE_ELEMENTS);
 }
 
@@ -212,10 +212,10 @@ static mesh_err fill(builder *m, mesh_slot slot, bool *pending)
 }
 
 mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
-                                Mesh__HookJob **job_p, Mesh__HookDone **done_p)
+                                size_t max_events, Mesh__HookJob **job_p, Mesh__HookDone **done_p)
 {
     mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
-    builder m = { .fsm = fsm, .arena = arena, .hook = store_webhook_queue_find(fsm, hook) };
+    builder m = { .fsm = fsm, .arena = arena, .hook = store_webhook_queue_find(fsm, hook), .max_events = max_events };
     bool pending = false;
     *job_p = NULL;
     *done_p = NULL;

@@ -6,8 +6,9 @@
 
 /* Builds the next job for a webhook and chat. *done_p is the message to write to the Raft log once the backend has
  * accepted the job. If only *job_p is NULL, there is nothing to send, and *done_p may be logged immediately. If both
- * are NULL, nothing is pending on this shard. Both results borrow from arena, hook and chat. Errors: MESH_CORRUPT. */
+ * are NULL, nothing is pending on this shard. Both results borrow from arena, hook and chat. max_events is 1 to
+ * STORE_WEBHOOK_QUEUE_EVENTS. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
-                                          Mesh__HookJob **job_p, Mesh__HookDone **done_p);
+                                          size_t max_events, Mesh__HookJob **job_p, Mesh__HookDone **done_p);
 
 #endif

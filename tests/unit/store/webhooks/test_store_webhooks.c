@@ -129,6 +129,42 @@ TEST(large_backlog_is_sent_in_batches)
     fixture_destroy(r);
 }
 
+TEST(rejected_batch_is_halved_and_grows_again)
+{
+    static const char *const batches[] = { "1 2 3 4 5 6 7", "1 2 3 4", "1 2", "3 4 5 6", "7" };
+    harness *r = fixture_with_webhook("message");
+    fixture_push_down(r, FIXTURE_P1);
+    for (unsigned i = 0; i < 7; i++) {
+        fixture_send_direct(r, "ann", "bob", "hi");
+    }
+    fixture_push_up(r, FIXTURE_P1, 22);
+    for (size_t i = 0; i < 5; i++) {
+        const Mesh__Msg *job = fixture_wait_webhook_job(r, 5000);
+        assert_string_equal(seqs(r, job), batches[i]);
+        fixture_respond_webhook(r, job, i >= 2, "answered 500");
+    }
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
+}
+
+TEST(failing_chats_of_one_sender_neither_pause_the_webhook_nor_use_all_its_slots)
+{
+    harness *r = fixture_with_webhook("message");
+    unsigned concurrency = (unsigned)mesh_conf_int(r->conf, "push.webhook_concurrency");
+    for (unsigned i = 0; i < concurrency; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "user%u", i);
+        fixture_send_direct(r, "mal", name, "hi");
+        fixture_respond_webhook(r, fixture_wait_webhook_job(r, 0), false, "answered 500");
+    }
+    assert_int_equal(ask_state(r)->failing_ms, 0);
+    fixture_sleep(r, 2 * STORE_WEBHOOKS_BACKOFF_MS);
+    assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), concurrency / 2);
+    fixture_send_direct(r, "ann", "bob", "hi");
+    assert_string_equal(fixture_wait_webhook_job(r, 0)->hook_job->chat, fixture_direct(r, "ann", "bob"));
+    fixture_destroy(r);
+}
+
 TEST(read_events_are_coalesced_per_user)
 {
     harness *r = fixture_with_webhook("read");
@@ -228,7 +264,7 @@ TEST(success_ends_the_backoff_of_all_chats)
     harness *r = fixture_with_webhook("message");
     const char *people[] = { "bob", "cat", "dan", "eve" };
     for (unsigned i = 0; i < 4; i++) {
-        fixture_send_direct(r, "ann", people[i], "hi");
+        fixture_send_direct(r, people[i], "ann", "hi");
     }
     for (unsigned i = 0; i < 60; i++) {
         fixture_respond_webhook(r, wait_long(r), false, "answered 500");
@@ -356,7 +392,7 @@ TEST(short_outage_causes_a_short_backoff)
     for (size_t i = 0; i < CONCURRENCY + 3; i++) { /* more chats than the in-flight limit */
         char name[16];
         (void)snprintf(name, sizeof name, "user%zu", i);
-        fixture_send_direct(r, "ann", name, "hi");
+        fixture_send_direct(r, name, "ann", "hi");
         fixture_run(r);
     }
     fixture_sleep(r, 500);
@@ -381,7 +417,7 @@ TEST(long_failing_webhook_is_suspended)
     harness *r = fixture_with_webhook("message");
     const char *people[] = { "bob", "cat", "dan", "eve", "fay" };
     for (size_t i = 0; i < 5; i++) {
-        fixture_send_direct(r, "ann", people[i], "hi");
+        fixture_send_direct(r, people[i], "ann", "hi");
         fixture_respond_webhook(r, fixture_wait_webhook_job(r, 10000), false, "answered 500");
     }
     r->now.mono += STORE_WEBHOOKS_DEAD_MS;

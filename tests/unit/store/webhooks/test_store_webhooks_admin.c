@@ -89,7 +89,7 @@ TEST(operator_retry_ends_the_backoff)
     harness *r = fixture_with_webhook("message");
     const char *people[CHATS] = { "bob", "cat", "dan", "eve", "fay" };
     for (size_t i = 0; i < CHATS; i++) {
-        fixture_send_direct(r, "ann", people[i], "hi");
+        fixture_send_direct(r, people[i], "ann", "hi");
         fixture_respond_webhook(r, fixture_wait_webhook_job(r, 10000), false, "answered 500");
     }
     r->now.mono += STORE_WEBHOOKS_DEAD_MS;
