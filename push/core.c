@@ -96,11 +96,13 @@ static mesh_ms jitter(push_core *core, mesh_ms most)
 /* Returns the retry time for a notification whose push service is paused: the end of the pause plus random jitter. The
  * jitter grows as the outage lasts longer. With a fixed jitter, the stores would resubmit every device's notification
  * every few minutes throughout a long outage. */
-static mesh_ms after_pause(push_core *core, const push_service *service, mesh_time now)
+static mesh_ms after_pause(push_core *core, const push_notification *notification, mesh_time now)
 {
+    const push_service *service = notification->service;
+    mesh_ms until = push_sender_paused_until(&service->sender, notification->user);
     mesh_ms down = service->sender.down_at > 0 ? now.mono - service->sender.down_at : 0;
     mesh_ms spread = mesh_earlier(mesh_later(down / 4, PUSH_JITTER_MS), PUSH_JITTER_MAX_MS);
-    return now.wall + mesh_later(service->sender.paused_until - now.mono, 0) + jitter(core, spread);
+    return now.wall + mesh_later(until - now.mono, 0) + jitter(core, spread);
 }
 
 /* ---- jobs ---- */
@@ -125,6 +127,11 @@ static const char *queue(push_core *core, push_notification *notification, const
         *until = now.wall + PUSH_BUSY_MS;
         return "busy";
     }
+    if (now.mono < push_sender_paused_until(&service->sender, notification->user)) {
+        notification->service = service;
+        *until = after_pause(core, notification, now);
+        return service->why;
+    }
     push_service_put(service, notification);
     return NULL;
 }
@@ -139,6 +146,7 @@ static void begin(push_core *core, push_notification *notification, const Mesh__
         settle(core, notification, verdict.verdict, verdict.reason, verdict.until, now, out);
         return;
     }
+    notification->user = mesh_suspects_id(message->user);
     notification->queued_at = now.mono;
     notification->decided_at = now.wall;
     notification->expires_at = count.newest + core->conf.ttl;
@@ -201,10 +209,10 @@ static bool next_access_task(push_service *service, mesh_time now, push_task *ta
 static bool next_notification_task(push_core *core, push_service *service, mesh_time now, push_task *task)
 {
     bool access = service->sender.platform != FCM || now.mono < service->access_ends_at;
-    if (!service->first || !access || !push_sender_may_send(&service->sender, now.mono)) {
+    push_notification *notification = access ? push_service_start(service, now.mono) : NULL;
+    if (!notification) {
         return false;
     }
-    push_notification *notification = push_service_take(service);
     mesh_arena_reset(core->arena);
     const Mesh__PushJob *message = push_job_read(notification->job, core->arena)->push_job;
     const Mesh__PushDevice *device = message->devices[notification - notification->job->notifications];
@@ -214,8 +222,6 @@ static bool next_notification_task(push_core *core, push_service *service, mesh_
                      { .badge = 0 } };
     push_payload_build(message, &count, device, core->conf.previews, core->conf.ttl, notification->decided_at,
                        &task->payload);
-    service->sender.in_flight++;
-    service->sender.used_at = now.mono;
     return true;
 }
 
@@ -233,9 +239,10 @@ bool push_core_next(push_core *core, mesh_time now, push_task *task)
 
 /* ---- responses ---- */
 
-static void log_service_error(const push_service *service, const push_response *response)
+static void log_service_error(const push_service *service, const push_response *response, mesh_time now)
 {
-    if (response->rate_action == PUSH_PAUSE) {
+    if (response->rate_action == PUSH_PAUSE &&
+        (response->affects_all || push_sender_paused(&service->sender, now.mono))) {
         mesh_log(MESH_ERROR, "push_paused", "sender=%s reason=%s", service->sender.name, response->reason);
     } else if (response->flags & (PUSH_OUR_FAULT | PUSH_CONFIG_FAULT)) {
         mesh_log(MESH_WARN, "push_refused", "sender=%s reason=%s", service->sender.name, response->reason);
@@ -261,7 +268,7 @@ static void settle_answered(push_core *core, push_notification *notification, co
     } else if (response->outcome == PUSH_RETRY) {
         until = now.wall + retry_delay(core, notification->service, response);
     } else if (response->outcome == PUSH_AFTER_PAUSE) {
-        until = after_pause(core, notification->service, now);
+        until = after_pause(core, notification, now);
     } else {
         verdict = response->remove_registration ? REMOVED : DROPPED;
     }
@@ -311,7 +318,6 @@ static void classify_response(push_core *core, push_notification *notification, 
     context->wall = now.wall;
     push_response_read(reply, context, response);
     push_metrics_count_response(core->stat, service->sender.platform, response->reason);
-    log_service_error(service, response);
     if (response->outcome != PUSH_ACCEPTED) {
         memcpy(service->why, response->reason, sizeof service->why);
     }
@@ -326,9 +332,12 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
     classify_response(core, notification, reply, now, &response);
     if (!notification->job) {
         handle_access_response(core, service, &response, lifetime, now);
+        log_service_error(service, &response, now);
         return 0;
     }
-    push_sender_record(&service->sender, &response, now.mono);
+    push_service_finish(service, notification);
+    push_sender_record(&service->sender, notification->user, &response, now.mono);
+    log_service_error(service, &response, now);
     if ((response.flags & PUSH_NEW_TOKEN) && reply->token_at >= service->access_received_at) {
         /* The rejected access token is still the current one, so discard it and fetch a new one immediately. */
         service->access_ends_at = 0;
@@ -348,7 +357,7 @@ void push_core_request_failed(push_core *core, void *ticket, const char *why, me
         handle_access_response(core, service, &response, 0, now);
         return;
     }
-    service->sender.in_flight--;
+    push_service_finish(service, notification);
     settle(core, notification, DROPPED, why, 0, now, out);
 }
 
@@ -367,7 +376,7 @@ mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out)
         push_service *service = core->services.all[i];
         bool paused = push_sender_paused(&service->sender, now.mono);
         while (service->first && (paused || is_stale(core, service->first, now))) {
-            mesh_ms until = paused ? after_pause(core, service, now) : now.wall;
+            mesh_ms until = paused ? after_pause(core, service->first, now) : now.wall;
             settle(core, push_service_take(service), HELD, paused ? service->why : "waited", until, now, out);
         }
         next = service->first ? mesh_earlier(next, service->first->queued_at + PUSH_STALE_MS) : next;

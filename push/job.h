@@ -10,6 +10,7 @@ typedef struct push_notification {  /* the notification for one device, and its 
     struct push_job *job;           /* NULL if this struct stands for an FCM access token request */
     struct push_service *service;   /* the device's push service, with its queue */
     struct push_notification *next; /* next in the service's queue */
+    uint64_t user;                  /* mesh_suspects_id of the recipient */
     mesh_ms queued_at;              /* arrival time (monotonic) */
     /* Wall-clock time at which the push policy was applied. The payload is built later, but as of this time. */
     mesh_ms decided_at;

@@ -265,6 +265,7 @@ void push_response_read(const push_reply *reply, const push_response_context *co
                                                             : find(context, reply->status, body.code);
     *response = (push_response){ .outcome = PUSH_NO_RETRY, .rate_action = r->rate_action, .flags = r->flags };
     response->service_failed = is_service_failure(reply);
+    response->affects_all = push_reply_is_unreachable(reply) || r->kind == CONFIG || r->kind == EXPIRED;
     if (reply->transport_error != PUSH_ANSWERED) {
         snprintf(response->reason, sizeof response->reason, "%s", r->code);
     } else {

@@ -8,10 +8,14 @@
  * - A service failure halves it. So does a response that is classified as PUSH_SLOWER, such as a 429 from FCM.
  * - After PUSH_FAILURES_MAX consecutive failures, the service is paused with exponential backoff, starting at 2 s.
  * - A configuration error pauses the service for PUSH_PAUSE_MS.
- * - After a pause, one request probes the service. The others wait until a request is accepted. */
+ * - After a pause, one request probes the service. The others wait until a request is accepted.
+ *
+ * Users choose their tokens and endpoints, so a failure that these can cause counts once per user (mesh/suspects.h).
+ * The failures of a single user pause only that user's notifications, and leave the window unchanged. */
 #ifndef PUSH_SENDER_H
 #define PUSH_SENDER_H
 
+#include "mesh/suspects.h"
 #include "push/response.h"
 
 #define PUSH_SENDER_NAME_MAX 160 /* maximum length of a sender name, such as a Web Push origin */
@@ -31,6 +35,11 @@ typedef struct push_sender {
     Mesh__PushPlatform platform;
     unsigned window, in_flight; /* allowed and current number of requests in flight */
     unsigned failures;          /* failures since the last accepted notification */
+    unsigned counted;           /* those of the failures that count toward a pause of the service */
+    mesh_suspects suspects;
+    uint64_t slowed_user; /* the user whose request was throttled or failed last */
+    uint64_t paused_user; /* the user whose notifications wait until user_paused_until (monotonic) */
+    mesh_ms user_paused_until;
     /* end of the pause, or 0 if the service is not paused; this and the times below are monotonic */
     mesh_ms paused_until;
     mesh_ms down_at;     /* start of the current outage, or 0 */
@@ -40,11 +49,12 @@ typedef struct push_sender {
 } push_sender;
 
 void push_sender_init(push_sender *sender, const char *name, Mesh__PushPlatform platform, mesh_ms now);
-bool push_sender_may_send(const push_sender *sender, mesh_ms now);
 bool push_sender_paused(const push_sender *sender, mesh_ms now);
+/* Returns the end of the pause that applies to a user (mesh_suspects_id), which may be in the past. */
+mesh_ms push_sender_paused_until(const push_sender *sender, uint64_t user);
 bool push_sender_accepted_lately(const push_sender *sender, mesh_ms now);
 /* Records a completed request. Depending on the response, changes how many requests may be in flight, or pauses the
  * service. */
-void push_sender_record(push_sender *sender, const push_response *response, mesh_ms now);
+void push_sender_record(push_sender *sender, uint64_t user, const push_response *response, mesh_ms now);
 
 #endif

@@ -63,12 +63,49 @@ void push_service_put(push_service *service, push_notification *notification)
     service->last = &notification->next;
 }
 
-push_notification *push_service_take(push_service *service)
+/* Removes the first notification that is not for `user`. Returns NULL if there is none. */
+static push_notification *take_except(push_service *service, uint64_t user)
 {
-    push_notification *notification = service->first;
-    service->first = notification->next;
-    if (!service->first) {
-        service->last = &service->first;
+    push_notification **link = &service->first;
+    while (*link && (*link)->user == user) {
+        link = &(*link)->next;
+    }
+    push_notification *notification = *link;
+    if (notification) {
+        *link = notification->next;
+        service->last = *link ? service->last : link;
     }
     return notification;
+}
+
+push_notification *push_service_take(push_service *service)
+{
+    return take_except(service, 0);
+}
+
+push_notification *push_service_start(push_service *service, mesh_ms now)
+{
+    push_sender *sender = &service->sender;
+    push_notification *notification = NULL;
+    if (push_sender_paused(sender, now)) {
+        return NULL;
+    }
+    bool has_spare = sender->platform == MESH__PUSH_PLATFORM__PUSH_WEB && sender->in_flight < PUSH_WEB_WINDOW_MAX;
+    if (sender->in_flight < sender->window + (has_spare && service->spare ? 1 : 0)) {
+        notification = take_except(service, service->spare ? service->spare->user : 0);
+        service->last_user = notification ? notification->user : service->last_user;
+    } else if (has_spare && !service->spare) {
+        service->spare = notification = take_except(service, service->last_user);
+    }
+    if (notification) {
+        sender->in_flight++;
+        sender->used_at = now;
+    }
+    return notification;
+}
+
+void push_service_finish(push_service *service, const push_notification *notification)
+{
+    service->sender.in_flight--;
+    service->spare = service->spare == notification ? NULL : service->spare;
 }

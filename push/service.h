@@ -9,6 +9,8 @@ typedef struct push_service {
     push_sender sender;
     push_notification *first, **last; /* queued notifications */
     char why[PUSH_REASON_MAX + 1];    /* the last error; reported as the reason while the service is paused */
+    uint64_t last_user;               /* recipient of the last request within the window */
+    const push_notification *spare;   /* the request in flight beyond the window, or NULL */
     /* FCM only: access token state. Times are monotonic. */
     /* A dummy notification that is never sent. A pointer to it identifies the access token request, as
      * push_task.ticket. */
@@ -28,5 +30,9 @@ push_service *push_service_get(push_services *services, const char *name, Mesh__
 void push_service_fini(push_services *services);
 void push_service_put(push_service *service, push_notification *notification); /* appends to the queue */
 push_notification *push_service_take(push_service *service); /* removes the first; the queue must not be empty */
+/* Removes and returns the next notification that may be sent now, or returns NULL. One user's stalled Web Push
+ * endpoints could fill the window, so one request for another user may exceed it. */
+push_notification *push_service_start(push_service *service, mesh_ms now);
+void push_service_finish(push_service *service, const push_notification *notification); /* its request has ended */
 
 #endif

@@ -74,6 +74,9 @@ async function check(row) {
       const before = gateway.requests.length;
       assert.equal((await node.notify(device(row, gateway))).verdict, 'held');
       assert.equal(gateway.requests.length, before);
+      // A rejection that may concern one device pauses the whole service only after it has affected three users.
+      next = responseFor(row, gateway);
+      for (const user of ['default/bob', 'default/cat']) await node.notify(device(row, gateway), { user });
       await node.logged(/event=push_paused/);
     }
     assert.ok(!gateway.requests.some(({ path }) => path === '/elsewhere'));

@@ -165,6 +165,57 @@ TEST(rejection_counts_against_the_device_only_while_others_succeed)
     assert_false(fate->refused);
 }
 
+static void web_job(push_fixture *f, const char *user)
+{
+    static char endpoint[] = "https://push.example.net/1";
+    f->targets[0].platform = WEB;
+    f->targets[0].endpoint = endpoint;
+    f->job.user = (char *)(uintptr_t)user;
+    push_fixture_job(f);
+}
+
+static void check_pause_needs_three_users(int status)
+{
+    push_fixture *f = push_fixture_new();
+    push_task task;
+    unsigned requests = 0;
+    for (int i = 0; i < 10; i++) {
+        web_job(f, "default/mal");
+        for (; push_core_next(f->core, f->now, &task); requests++) {
+            push_fixture_answer(f, task.ticket, status, "");
+        }
+    }
+    assert_in_range(requests, 1, PUSH_FAILURES_MAX);
+    web_job(f, "default/ann");
+    push_fixture_answer(f, push_fixture_task(f).ticket, status, "");
+    web_job(f, "default/bob");
+    push_fixture_answer(f, push_fixture_task(f).ticket, status, "");
+    web_job(f, "default/cat");
+    assert_true(push_fixture_idle(f));
+}
+
+TEST(rejections_of_one_user_do_not_pause_the_service)
+{
+    check_pause_needs_three_users(403);
+}
+
+TEST(server_errors_of_one_user_do_not_pause_the_service)
+{
+    check_pause_needs_three_users(500);
+}
+
+TEST(stalled_endpoint_does_not_block_other_users_of_its_origin)
+{
+    push_fixture *f = push_fixture_new();
+    web_job(f, "default/mal");
+    web_job(f, "default/mal");
+    (void)push_fixture_task(f);
+    assert_true(push_fixture_idle(f));
+    web_job(f, "default/ann");
+    push_fixture_answer(f, push_fixture_task(f).ticket, 201, "");
+    assert_string_equal(push_fixture_fates(f)->user, "default/ann");
+}
+
 TEST(fcm_jobs_share_one_access_token)
 {
     push_fixture *f = push_fixture_new();
