@@ -11,6 +11,7 @@
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/id.h"
+#include "mesh/version.h"
 
 static const char NO_FILES[] = "File storage is disabled on this server: neither media.dir nor media.s3_url is set.";
 
@@ -301,7 +302,12 @@ static bool shift(mesh_buf *list, void *to, size_t size)
 
 bool edge_handle_media_next(edge_core *core, edge_media_pending_use *named)
 {
-    return shift(&core->files_to_mark, named, sizeof *named);
+    if (!shift(&core->files_to_mark, named, sizeof *named)) {
+        return false;
+    }
+    bool finalized = mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1;
+    named->use.escaping = finalized ? EDGE_MEDIA_ESCAPE_UNSAFE : EDGE_MEDIA_ESCAPE_BACKSLASH;
+    return true;
 }
 
 /* ---- file usage queries ---- */

@@ -15,6 +15,15 @@
 #define EDGE_MEDIA_CHECK_MS ((mesh_ms)24 * 3600 * 1000)
 #define EDGE_MEDIA_GONE_MS ((mesh_ms)3 * 24 * 3600 * 1000)
 
+/* The characters of a user ID that are percent-encoded in the name of an S3 object. */
+typedef enum edge_media_escaping {
+    EDGE_MEDIA_ESCAPE_UNSAFE, /* all except A-Z a-z 0-9 _ . : - */
+    /* The separators and the backslash; written until an upgrade is finalized. Release 0.1.0 decodes every escape, but
+     * resumes a listing from its own encoding of a name, so the names should differ as rarely as possible. */
+    EDGE_MEDIA_ESCAPE_BACKSLASH,
+    EDGE_MEDIA_ESCAPE_SEPARATORS /* "/", "~" and "%"; written by release 0.1.0 */
+} edge_media_escaping;
+
 /* Records that a message references the file `id`.
  *
  * The edge writes this record before it sends the message to the store. The message has no seq yet, so the record
@@ -29,6 +38,7 @@ typedef struct edge_media_use {
     /* For files in a directory: the offset of the next record in <id>.named, which lists the messages that reference
      * the file. */
     uint64_t next;
+    edge_media_escaping escaping; /* for files in a bucket */
 } edge_media_use;
 
 typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize it */

@@ -232,7 +232,7 @@ bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, 
     } else if (found == EDGE_MEDIA_NOTE_GONE) {
         edge_media_s3_list_put_gone(id, wall, name);
         (void)put(b, name, "");
-    } else if (found == EDGE_MEDIA_DELETE) {
+    } else if (found == EDGE_MEDIA_DELETE && !file.is_unreadable) {
         deleted = drop_all(b, id, "");
     }
     return deleted;

@@ -128,12 +128,20 @@ static void unfold(char *text)
     }
 }
 
-/* Copies a user ID that has a tenant prefix. In the part after the prefix, percent-encodes each "/", "~" and "%". */
-static void escape_user(const char *qid, char out[3 * MESH_QID_MAX + 1])
+static bool is_escaped(char c, edge_media_escaping escaping)
+{
+    if (escaping == EDGE_MEDIA_ESCAPE_UNSAFE) {
+        return !mesh_id_valid_n(&c, 1);
+    }
+    return strchr("/~%", c) != NULL || (c == '\\' && escaping == EDGE_MEDIA_ESCAPE_BACKSLASH);
+}
+
+/* Copies a user ID that has a tenant prefix, and percent-encodes the part after the prefix. */
+static void escape_user(const char *qid, edge_media_escaping escaping, char out[3 * MESH_QID_MAX + 1])
 {
     const char *bare = mesh_qid_bare(qid);
     for (const char *p = qid; *p != '\0'; p++) {
-        if (p >= bare && strchr("/~%", *p) != NULL) {
+        if (p >= bare && is_escaped(*p, escaping)) {
             out += snprintf(out, 4, "%%%02X", (unsigned char)*p);
         } else {
             *out++ = *p;
@@ -147,7 +155,7 @@ void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_
     int n = snprintf(name, EDGE_MEDIA_OBJECT_SIZE, "%s.named.%" PRIu64 ".%s", use->id, use->seq, use->chat.s);
     if (use->seq == 0) {
         char sender[3 * MESH_QID_MAX + 1];
-        escape_user(use->sender.s, sender);
+        escape_user(use->sender.s, use->escaping, sender);
         snprintf(name + n, EDGE_MEDIA_OBJECT_SIZE - (size_t)n, "~%s~%s", sender, use->client_msg_id);
     }
     for (char *p = name; (p = strchr(p, '/')) != NULL;) {
@@ -195,6 +203,21 @@ static bool read_use(const char *note, edge_media_use *use)
     return true;
 }
 
+/* Sets use->escaping so that `use` encodes to `name`. Returns false if no escaping does. The storage has then changed
+ * the name, which no longer identifies the message. For example, SeaweedFS replaces a backslash with a slash. */
+static bool find_escaping(edge_media_use *use, const char *name)
+{
+    char encoded[EDGE_MEDIA_OBJECT_SIZE];
+    for (int i = EDGE_MEDIA_ESCAPE_UNSAFE; i <= EDGE_MEDIA_ESCAPE_SEPARATORS; i++) {
+        use->escaping = (edge_media_escaping)i;
+        edge_media_s3_list_put_use(use, encoded);
+        if (strcmp(encoded, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the text after the prefix `word`, or NULL if text does not start with it. */
 static const char *after(const char *text, const char *word)
 {
@@ -232,7 +255,7 @@ bool edge_media_s3_list_add(edge_media_metadata *file, const char *name)
         if (file->n_uses < EDGE_MEDIA_USES) {
             edge_media_use use = { 0 };
             snprintf(use.id, sizeof use.id, "%s", id);
-            file->is_unreadable = !read_use(rest, &use) || file->is_unreadable;
+            file->is_unreadable = !read_use(rest, &use) || !find_escaping(&use, name) || file->is_unreadable;
             file->uses[file->n_uses++] = use;
         }
     } else if ((rest = after(end, ".gone.")) != NULL) {

@@ -7,7 +7,7 @@
  *   <id>.named.0.<chat>~<sender>~<client_msg_id>   a message with the file was sent, but may not have been stored
  *   <id>.gone.<second>                             no message has referenced the file since this time
  *
- * A chat and a sender are written as <tenant>~<id>, with "/", "~" and "%" in the ID percent-encoded.
+ * A chat and a sender are written as <tenant>~<id>, with the sender's ID percent-encoded (edge_media_escaping).
  * A name of more than 255 bytes is split into path segments with "~/~".
  * Earlier releases wrote these markers:
  *

@@ -451,6 +451,12 @@ async function checkCleanup(bucket) {
   const sent = await call(server, longId('ann'), 'send', { ...long, to: 'bob', forward: { chat, seq } });
   assert.equal(sent.type, 'ack', sent.message);
   assert.ok((await bucket.names(id)).some((name) => name.includes('/') && name.endsWith('ann~long')));
+
+  // SeaweedFS would store a backslash as a slash.
+  const user = 'CORP\\a+b';
+  const got = await call(server, 'ann', 'send', { ...long, to: user });
+  await call(server, user, 'send', { ...long, to: 'bob', forward: { chat: got.chat, seq: got.seq } });
+  assert.match((await bucket.names(id)).join(), /~CORP%5Ca%2Bb~long/);
   assert.doesNotMatch(server.log, /media_not_/);
 }
 

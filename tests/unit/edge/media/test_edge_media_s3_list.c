@@ -79,10 +79,26 @@ TEST(sender_with_separator_characters_survives_the_marker_name)
     edge_media_metadata file = { 0 };
     const edge_media_use use = { .id = ID, .chat = { "t/c" }, .sender = { "t/~a/b%2F|+" }, .client_msg_id = "m" };
     edge_media_s3_list_put_use(&use, name);
-    assert_string_equal(name, ID ".named.0.t~c~t~%7Ea%2Fb%252F|+~m");
+    assert_string_equal(name, ID ".named.0.t~c~t~%7Ea%2Fb%252F%7C%2B~m");
     assert_true(edge_media_s3_list_add(&file, name));
     assert_false(file.is_unreadable);
     assert_string_equal(file.uses[0].sender.s, use.sender.s);
+}
+
+/* A listing resumes after the name that a reference encodes to, so that must be the name in the bucket. */
+TEST(marker_names_of_all_releases_round_trip)
+{
+    static const char *const names[] = { ID ".named.0.t~c~t~a%5Cb%40c~m", ID ".named.0.t~c~t~a%5Cb@c~m",
+                                         ID ".named.0.t~c~t~a\\b@c~m" };
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        char name[EDGE_MEDIA_OBJECT_SIZE];
+        edge_media_metadata file = { 0 };
+        assert_true(edge_media_s3_list_add(&file, names[i]));
+        assert_false(file.is_unreadable);
+        assert_string_equal(file.uses[0].sender.s, "t/a\\b@c");
+        edge_media_s3_list_put_use(&file.uses[0], name);
+        assert_string_equal(name, names[i]);
+    }
 }
 
 TEST(marker_name_has_no_path_segment_of_more_than_255_bytes)
@@ -140,6 +156,8 @@ TEST(unreadable_usage_records_keep_the_file)
                                           ".named.-.~",
                                           ".named.0.default~c~default~ann",
                                           ".named.0.default~c~default~ann~m~n",
+                                          ".named.0.default~c~default~CORP/ann~m",
+                                          ".named.0.default~c~default~~ann~m",
                                           ".named.0.default~c~default~ann~m/n" };
     for (size_t i = 0; i < sizeof broken / sizeof *broken; i++) {
         edge_media_metadata file = read(&broken[i], 1);
