@@ -91,7 +91,11 @@ static void consume_body(edge_http_conn *c, mesh_slice bytes)
     size_t before = call->body.bytes.size;
     mesh_err err = edge_http_body_consume(&call->body, bytes, &used);
     set->bodies += call->body.bytes.size - before;
-    if (err == MESH_OK) {
+    if (err == MESH_FULL) {
+        refuse_call(c, FAULT_TOO_BIG, "Chunk extensions and trailers exceed 16 KiB, or there are over 100 trailers.");
+    } else if (err == MESH_TOO_BIG || call->body.bytes.size + call->body.extra > call->body.max) {
+        refuse_size(c, call->body.max);
+    } else if (err == MESH_OK) {
         edge_http_head head;
         size_t size;
         err = edge_http_head_parse(mesh_buf_slice(&call->head), &head, &size);
@@ -100,7 +104,7 @@ static void consume_body(edge_http_conn *c, mesh_slice bytes)
         submit_request(c, &head, mesh_buf_slice(&call->body.bytes),
                        (mesh_slice){ .data = bytes.data + used, .size = bytes.size - used });
     } else if (err != MESH_AGAIN) {
-        err == MESH_TOO_BIG ? refuse_size(c, call->body.max) : refuse_call(c, FAULT_MALFORMED, NULL);
+        refuse_call(c, FAULT_MALFORMED, NULL);
     } else if (set->bodies > EDGE_HTTP_CONN_BODIES_MAX) {
         refuse_call(c, FAULT_BUSY, NULL);
     } else {

@@ -2,8 +2,30 @@
 #include "edge/http/http_body.h"
 
 #include <assert.h>
+#include <ctype.h>
 
 #include "mesh/num.h"
+
+#define SIZE_DIGITS 16 /* further digits of a chunk size are padding, and count like an extension */
+
+/* Counts a byte outside the chunk data, unless it belongs to a chunk size or a line ending. */
+static void count_extra(edge_http_body *body, char c)
+{
+    bool is_digit = isxdigit((unsigned char)c) != 0;
+    if (c == '\r' || c == '\n') {
+        body->digits = 0;
+        body->in_extra = false;
+    } else if (body->in_extra) {
+        body->extra++;
+    } else if (is_digit) {
+        body->extra += ++body->digits > SIZE_DIGITS ? 1 : 0;
+    } else {
+        bool is_trailer = body->digits == 0 || (c != ';' && c != ' ');
+        body->trailers += is_trailer ? 1 : 0;
+        body->extra += 1 + (is_trailer ? mesh_min(body->digits, SIZE_DIGITS) : 0);
+        body->in_extra = true;
+    }
+}
 
 /* Checks the chunked encoding's framing (the bytes outside chunk data) from body->framing up to `end`. Returns false if
  * a CR or LF is not part of a CRLF pair. llhttp 8.1 accepts a bare CR or LF in some places. Without this check, the
@@ -15,6 +37,7 @@ static bool check_framing(edge_http_body *body, const char *end)
             return false;
         }
         body->after_cr = *body->framing == '\r';
+        count_extra(body, *body->framing);
     }
     return true;
 }
@@ -97,5 +120,6 @@ mesh_err edge_http_body_consume(edge_http_body *body, mesh_slice bytes, size_t *
     if (bytes.size == 0) {
         return MESH_AGAIN;
     }
-    return body->length > 0 ? take_plain(body, bytes, used_p) : take_chunks(body, bytes, used_p);
+    mesh_err err = body->length > 0 ? take_plain(body, bytes, used_p) : take_chunks(body, bytes, used_p);
+    return body->extra > EDGE_HTTP_BODY_EXTRA_MAX || body->trailers > EDGE_HTTP_BODY_TRAILERS ? MESH_FULL : err;
 }

@@ -10,8 +10,8 @@
 
 #define BUFFER ((size_t)64 * 1024) /* bytes per socket read */
 /* A chunked upload may send at most this many bytes per byte of file content. The limit stops a client from sending
- * endless chunk extensions or trailers. An upload without extensions or trailers is always within the limit: even a
- * one-byte chunk takes only 6 bytes. */
+ * mostly framing. An upload without padding, extensions or trailers is always within the limit: even a one-byte chunk
+ * takes only 6 bytes. */
 #define CHUNKED_FACTOR 8
 
 static edge_media_end fail(edge_http_media_io *m, mesh_err err)

@@ -63,6 +63,32 @@ TEST(body_size_is_limited)
     assert_int_equal(take(CHUNKED, "3\r\nhel\r\n2\r\nlo\r\n0\r\n\r\n", 4), MESH_TOO_BIG);
 }
 
+static mesh_err take_repeated(const char *before, const char *part, size_t n, const char *after)
+{
+    mesh_buf wire = { 0 };
+    mesh_buf_puts(&wire, before);
+    for (size_t i = 0; i < n; i++) {
+        mesh_buf_puts(&wire, part);
+    }
+    mesh_buf_put(&wire, after, strlen(after) + 1);
+    mesh_err err = take(CHUNKED, (const char *)wire.data, SIZE_MAX);
+    mesh_buf_fini(&wire);
+    return err;
+}
+
+TEST(extensions_trailers_and_padding_are_limited)
+{
+    const size_t max = EDGE_HTTP_BODY_EXTRA_MAX;
+    assert_int_equal(take_repeated("", "1\r\na\r\n", 2 * max, "0\r\n\r\n"), MESH_OK);
+    assert_int_equal(take_repeated("", "1;x\r\na\r\n", max / 2, "0\r\n\r\n"), MESH_OK);
+    assert_int_equal(take_repeated("", "1;x\r\na\r\n", max / 2 + 1, "0\r\n\r\n"), MESH_FULL);
+    assert_int_equal(take_repeated("1;", "a", max, ""), MESH_FULL);
+    assert_int_equal(take_repeated("", "0", 2 * max, ""), MESH_FULL);
+    assert_int_equal(take_repeated("0\r\nA: ", "a", max, ""), MESH_FULL);
+    assert_int_equal(take_repeated("0\r\n", "A: b\r\n", EDGE_HTTP_BODY_TRAILERS, "\r\n"), MESH_OK);
+    assert_int_equal(take_repeated("0\r\n", "A: b\r\n", EDGE_HTTP_BODY_TRAILERS + 1, "\r\n"), MESH_FULL);
+}
+
 TEST(malformed_chunks_are_rejected)
 {
     static const char *const bad[] = { "x\r\n", "-1\r\n", "3\r\nhello\r\n", "fffffffffffffffff\r\n", "3\nhel\r\n" };
