@@ -31,6 +31,10 @@
  * unchanged. */
 MESH_MUST mesh_err mesh_wire_unpack(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
                                     ProtobufCMessage **out_p);
+/* For bytes that mesh_wire_unpack has rejected: returns the duplicate singular field or the second member of a oneof,
+ * or NULL if the cause is a different one. */
+const ProtobufCFieldDescriptor *mesh_wire_find_duplicate(const ProtobufCMessageDescriptor *desc, mesh_slice bytes,
+                                                         mesh_arena *arena);
 /* Packs a message of any generated type and appends it to out. */
 void mesh_wire_pack(const void *message, mesh_buf *out);
 size_t mesh_wire_size(const void *message);

@@ -14,7 +14,8 @@
 typedef struct parser {
     mesh_arena *arena;
     unsigned depth;
-    unsigned elements; /* counted over the whole message so far */
+    unsigned elements;                         /* counted over the whole message so far */
+    const ProtobufCFieldDescriptor *duplicate; /* the field that mark_present rejected, or NULL */
 } parser;
 
 /* The wire type of each field type, and the size of a value in a struct. */
@@ -223,8 +224,14 @@ static bool parse_field(parser *ps, mesh_wire_reader *r, ProtobufCMessage *messa
     if (field->label == PROTOBUF_C_LABEL_REPEATED) {
         return parse_repeated(ps, r, message, field, wire_type);
     }
-    return wire_type == types[field->type].wire_type && mark_present(message, field, seen) &&
-           parse_value(ps, r, field, member_at(message, field->offset));
+    if (wire_type != types[field->type].wire_type) {
+        return false;
+    }
+    if (!mark_present(message, field, seen)) {
+        ps->duplicate = field;
+        return false;
+    }
+    return parse_value(ps, r, field, member_at(message, field->offset));
 }
 
 static bool parse_message(parser *ps, const ProtobufCMessageDescriptor *desc, mesh_slice bytes,
@@ -253,4 +260,12 @@ mesh_err mesh_wire_unpack(const ProtobufCMessageDescriptor *desc, mesh_slice byt
     }
     parser ps = { .arena = arena };
     return parse_message(&ps, desc, bytes, out_p) ? MESH_OK : MESH_MALFORMED;
+}
+
+const ProtobufCFieldDescriptor *mesh_wire_find_duplicate(const ProtobufCMessageDescriptor *desc, mesh_slice bytes,
+                                                         mesh_arena *arena)
+{
+    parser ps = { .arena = arena };
+    ProtobufCMessage *message;
+    return parse_message(&ps, desc, bytes, &message) ? NULL : ps.duplicate;
 }

@@ -115,7 +115,13 @@ static mesh_err next_protobuf(mesh_slice *rest, const ProtobufCMessageDescriptor
     *id_p = edge_frame_id_of_protobuf(frame);
     ProtobufCMessage *message;
     if (mesh_wire_unpack(desc, frame, arena, &message) != MESH_OK) {
-        snprintf(error->detail, error->size, "the frame is not valid protobuf for this schema");
+        const ProtobufCFieldDescriptor *field = mesh_wire_find_duplicate(desc, frame, arena);
+        if (field == NULL) {
+            snprintf(error->detail, error->size, "the frame is not valid protobuf for this schema");
+        } else {
+            snprintf(error->detail, error->size, "%s: a %s is repeated; send it only once", field->name,
+                     (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 ? "oneof" : "singular field");
+        }
         return MESH_MALFORMED;
     }
     if (!numbers_fit(message)) {

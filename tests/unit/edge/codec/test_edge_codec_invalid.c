@@ -256,3 +256,19 @@ int main(void)
 {
     return test_run(codec_fixture_setup, codec_fixture_teardown);
 }
+
+TEST(error_names_a_repeated_singular_field)
+{
+    static const uint8_t two_ids[] = { 4, 0x08, 1, 0x08, 2 };
+    mesh_arena *memory = mesh_arena_new();
+    edge_codec_reader reader;
+    Client__Request *request;
+    uint64_t id;
+    uint32_t fault;
+    char detail[96];
+    edge_codec_open(&reader, EDGE_PROTOBUF, (mesh_slice){ two_ids, sizeof two_ids });
+    mesh_err err = edge_codec_request(&reader, memory, &request, &id, &fault, detail, sizeof detail);
+    mesh_arena_destroy(&memory);
+    assert_int_equal(err, MESH_MALFORMED);
+    assert_string_equal(detail, "id: a singular field is repeated; send it only once");
+}
