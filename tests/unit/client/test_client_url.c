@@ -49,7 +49,7 @@ TEST(token_cannot_inject_headers)
                  "\r\n%sContent-Type: application/x-protobuf\r\n"
                  "Content-Length: 5\r\n\r\n",
                  i == 0 ? "Authorization: Bearer e30.e30.x_-=\r\n" : "");
-        assert_string_equal(out.data, want);
+        assert_string_equal((const char *)out.data, want);
         mesh_buf_fini(&out);
     }
 }

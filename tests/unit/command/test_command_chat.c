@@ -179,7 +179,7 @@ static void place_is(const terminal *d, const char *want)
     mesh_buf place = { 0 };
     talk_chat_put_place(d->chat, &place);
     mesh_buf_put(&place, "", 1);
-    assert_string_equal(place.data, want);
+    assert_string_equal((const char *)place.data, want);
     mesh_buf_fini(&place);
 }
 
@@ -419,8 +419,8 @@ TEST_WITH(tab_completes_unambiguous_prefixes, setup_tty, teardown)
         talk_chat_complete(d->chat, words[i][0], &rest, &choices);
         mesh_buf_put(&rest, "", 1);
         mesh_buf_put(&choices, "", 1);
-        assert_string_equal(rest.data, words[i][1]);
-        assert_string_equal(choices.data, words[i][2]);
+        assert_string_equal((const char *)rest.data, words[i][1]);
+        assert_string_equal((const char *)choices.data, words[i][2]);
         mesh_buf_fini(&rest);
         mesh_buf_fini(&choices);
     }

@@ -6,7 +6,7 @@ static void bar_is(const terminal *d, const char *want)
     mesh_buf text = { 0 };
     talk_chat_put_bar(d->chat, &text);
     mesh_buf_put(&text, "", 1);
-    assert_string_equal(text.data, want);
+    assert_string_equal((const char *)text.data, want);
     mesh_buf_fini(&text);
 }
 

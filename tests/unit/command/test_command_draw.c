@@ -17,7 +17,7 @@ static void draws(const char *above, const char *text, size_t cursor, int width,
     talk_draw_erase(&drawn, &out);
     talk_draw_put(&drawn, &view, width, &out);
     mesh_buf_put(&out, "", 1);
-    assert_string_equal(out.data, want);
+    assert_string_equal((const char *)out.data, want);
     mesh_buf_fini(&out);
 }
 

@@ -190,7 +190,8 @@ TEST(merged_results_have_the_percentiles_of_all_samples)
                 a->points[2].values[LOAD_SERIES_ACKNOWLEDGED] == 990);
     assert_false(load_result_judge(a, &(load_thresholds){ { 0, 200000, 200000 }, 0 }, &failures));
     mesh_buf_put(&failures, "", 1);
-    assert_string_equal(failures.data, "lost deliveries: 3\ndelivery p99.9 is 300.0 ms; the threshold is 200 ms\n");
+    assert_string_equal((const char *)failures.data,
+                        "lost deliveries: 3\ndelivery p99.9 is 300.0 ms; the threshold is 200 ms\n");
     load_result *all[] = { a, b, late, copy };
     for (size_t i = 0; i < 4; i++) {
         load_result_destroy(&all[i]);

@@ -1,6 +1,7 @@
 /* Tests replacing a store's database when its directory cannot be renamed because it is a mount point or symbolic link.
  * Also tests recovery after the process is killed at each step that changes the file system. */
 #include <errno.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
