@@ -97,6 +97,56 @@ static uint64_t end_of(const Store__MemberRow *member, uint64_t head)
     return 0;
 }
 
+/* Reads the chat's item in the user's state feed. A missing item is returned as an empty one. */
+static mesh_err get_state(repairer *m, const char *user, const char *chat, const Mesh__ChatState **state_p)
+{
+    static const Mesh__ChatState none = MESH__CHAT_STATE__INIT;
+    const Mesh__StateItem *item;
+    store_key key;
+    store_key_state(&key, mesh_ring_slot(m->ring, user), user, chat);
+    mesh_err err =
+        get_row(m, &m->shards[mesh_ring_shard_of(m->ring, user)], &key, &mesh__state_item__descriptor, &item);
+    *state_p = err == MESH_OK && item->chat != NULL ? item->chat : &none;
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+/* A user's own message, or leaving the chat, marks all earlier messages as read. If the restored chat lacks that entry,
+ * they are unread again. This function lowers the read position *count_p to what the restored chat supports: the last
+ * entry up to `end` that the member has marked as read, or that itself marks the chat as read. */
+static mesh_err limit_position(repairer *m, const char *chat, const char *user, const Mesh__ChatState *state,
+                               uint64_t end, uint64_t *count_p)
+{
+    const restore_shard *shard = &m->shards[mesh_ring_shard_of(m->ring, chat)];
+    mesh_slot slot = mesh_ring_slot(m->ring, chat);
+    const Store__MemberRow *member;
+    const Store__ChatRow *row;
+    store_key key;
+    store_key_member(&key, slot, chat, user);
+    mesh_err err = get_row(m, shard, &key, &store__member_row__descriptor, &member);
+    if (err != MESH_OK) {
+        return err == MESH_NOT_FOUND ? MESH_OK : err;
+    }
+    store_key_chat(&key, slot, chat);
+    err = get_row(m, shard, &key, &store__chat_row__descriptor, &row);
+    uint64_t limit = mesh_max(member->read_count, err == MESH_OK ? row->expired_count : 0);
+    store_key_entry(&key, slot, chat, end);
+    store_scan scan = store_scan_numbered(shard->kv, &key);
+    mesh_arena *arena = mesh_arena_new();
+    for (store_scan_next(&scan); scan.valid && limit < *count_p; store_scan_prev(&scan)) {
+        mesh_arena_reset(arena);
+        const Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, arena);
+        if (entry == NULL || entry->count <= limit) {
+            break;
+        }
+        if (store_key_number(scan.key) <= state->read_seq || store_unread_is_cleared_by(entry, user)) {
+            limit = entry->count;
+        }
+    }
+    mesh_arena_destroy(&arena);
+    *count_p = mesh_min(*count_p, limit);
+    return store_scan_close(&scan, err == MESH_NOT_FOUND ? MESH_OK : err);
+}
+
 typedef mesh_err row_fn(repairer *m, const char *id, const char *second, const ProtobufCMessage *row);
 
 /* Calls fn, in key order, for each row of a table whose keys contain two IDs. */
@@ -210,23 +260,28 @@ static mesh_err recount_deleted(repairer *m, const char *user, const char *chat,
 }
 
 /* Lowers the seqs and message counts in the user's row for a chat to those of the restored chat. On input, *count_p is
- * the restored chat's message count. On output, it is the upper limit for read_count in the user's state feed. */
-static mesh_err rewind_row(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t *count_p,
-                           Store__UserChatRow *row)
+ * the restored chat's message count. On output, it is the upper limit for read_count in the user's state feed.
+ * `lost_entries` is true if the inbox has received entries that the restored chat lacks. */
+static mesh_err rewind_row(repairer *m, const char *user, const char *chat, uint64_t end, bool lost_entries,
+                           uint64_t *count_p, Store__UserChatRow *row)
 {
+    const Mesh__ChatState *state;
+    mesh_err err = get_state(m, user, chat, &state);
+    uint64_t claimed = mesh_min(store_unread_position(row, state), *count_p), position = claimed;
+    err = err == MESH_OK && lost_entries ? limit_position(m, chat, user, state, end, &position) : err;
     row->last_seq = mesh_min(row->last_seq, end);
     row->count = mesh_min(row->count, *count_p);
-    row->own_count = mesh_min(row->own_count, *count_p);
-    row->read_count = mesh_min(row->read_count, *count_p);
+    row->own_count = mesh_min(row->own_count, position);
+    row->read_count = position < claimed ? position : mesh_min(row->read_count, position);
     row->deleted_seq = mesh_min(row->deleted_seq, row->last_seq);
     row->recounting = false;
     while (row->n_withdrawn > 0 && row->withdrawn[row->n_withdrawn - 1] > end) {
         row->n_withdrawn--;
     }
-    if (row->deleted_unread == 0) {
-        return MESH_OK;
+    if (err != MESH_OK || (row->deleted_unread == 0 && position == claimed)) {
+        return err;
     }
-    mesh_err err = recount_deleted(m, user, chat, row);
+    err = recount_deleted(m, user, chat, row);
     *count_p = store_unread_seen(row, NULL);
     return err;
 }
@@ -292,12 +347,12 @@ static mesh_err on_position(repairer *m, const char *user, const char *chat, con
         return err;
     }
     err = end_for(m, chat, user, &end, &count);
-    bool ahead = row.last_seq > end;
+    bool lost_entries = row.last_seq > end, ahead = lost_entries;
     err = err == MESH_OK && row.roster_version > 0 ? rewind_notices(m, user, chat, &end, &count, &row, &ahead) : err;
     row.n_mentions = err == MESH_OK ? mentions_up_to(&row, end) : 0;
     ahead = ahead || row.read_count > count || row.deleted_seq > end ||
             (row.n_withdrawn > 0 && row.withdrawn[row.n_withdrawn - 1] > end);
-    err = err == MESH_OK && ahead && end > 0 ? rewind_row(m, user, chat, end, &count, &row) : err;
+    err = err == MESH_OK && ahead && end > 0 ? rewind_row(m, user, chat, end, lost_entries, &count, &row) : err;
     err = err == MESH_OK ? repair_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
     if (err != MESH_OK || !ahead) {
         return err;
@@ -418,19 +473,14 @@ static mesh_err raise_member(repairer *m, const char *chat, const char *user, St
 static mesh_err match_read_position(repairer *m, const char *chat, const char *user, const Store__MemberRow *member,
                                     const Store__UserChatRow *position, uint64_t end)
 {
-    static const Mesh__ChatState none = MESH__CHAT_STATE__INIT;
-    const Mesh__StateItem *item;
-    store_key key;
-    store_key_state(&key, mesh_ring_slot(m->ring, user), user, chat);
-    mesh_err err =
-        get_row(m, &m->shards[mesh_ring_shard_of(m->ring, user)], &key, &mesh__state_item__descriptor, &item);
-    if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        return err;
-    }
-    const Mesh__ChatState *state = err == MESH_OK ? item->chat : NULL;
-    state = state != NULL ? state : &none;
+    const Mesh__ChatState *state;
+    mesh_err err = get_state(m, user, chat, &state);
     uint64_t seq = mesh_min(state->read_seq, end);
     uint64_t count = mesh_min(mesh_min(state->read_count, store_unread_position(position, state)), m->head_count);
+    err = err == MESH_OK && position->last_seq > end ? limit_position(m, chat, user, state, end, &count) : err;
+    if (err != MESH_OK) {
+        return err;
+    }
     if ((member->read_seq > seq || member->read_count > count) &&
         m->shards[m->at].level >= STORE_GROUP_LEVEL_CONVERSATION) {
         queue_read_notice(m, chat, user, member);

@@ -70,3 +70,46 @@ TEST(chat_list_and_state_feed_agree_whichever_shard_was_copied_later)
         sim_destroy(&s);
     }
 }
+
+typedef enum lost_action { LOST_REPLY, LOST_REPLY_AFTER_READ, LOST_LEAVE, LOST_ACTIONS } lost_action;
+
+/* bob has two unread messages and then acts in the chat. Only the shard without the chat is copied after that. */
+static void check_unread_after_restore(lost_action action, uint32_t later)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 563 });
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    const char *chat = scenario_group_at(s, ann, "bob", 1 - later);
+    scenario_acked(s, sim_post(ann, chat, "answered"), 1000);
+    scenario_acked(s, sim_post(bob, chat, "answer"), 1000);
+    uint64_t first = scenario_acked(s, sim_post(ann, chat, "one"), 1000)->seq;
+    scenario_acked(s, sim_post(ann, chat, "two"), 1000);
+    if (action == LOST_REPLY_AFTER_READ) {
+        sim_read(bob, chat, first);
+    }
+    sim_run(s, 1000);
+    assert_true(sim_backup_make(s));
+    scenario_acked(s, action == LOST_LEAVE ? sim_leave(bob, chat) : sim_post(bob, chat, "lost"), 1000);
+    sim_run(s, 1000);
+    assert_true(sim_backup_again(s, later));
+    uint64_t era = bob->era;
+    assert_true(sim_restore(s));
+    WITHIN(s, 20000, sim_live(bob) && bob->era != era);
+    sim_run(s, 2000);
+    sim_op *op = sim_chats(bob, 0);
+    WITHIN(s, 2000, op->state == OP_DONE);
+    uint64_t unread = 0;
+    for (size_t i = 0; i < op->answer->chats->n_chats; i++) {
+        unread += op->answer->chats->chats[i]->unread;
+    }
+    assert_int_equal(unread, action == LOST_REPLY_AFTER_READ ? 1 : 2);
+    sim_destroy(&s);
+}
+
+TEST(entry_that_the_restored_chat_lacks_marks_nothing_as_read)
+{
+    for (lost_action action = 0; action < LOST_ACTIONS; action++) {
+        check_unread_after_restore(action, 0);
+        check_unread_after_restore(action, 1);
+    }
+}
