@@ -17,6 +17,7 @@
 
 #include "mesh/alloc.h"
 #include "store/kv/kv_leveldb.h"
+#include "store/kv/kv_overlay.h"
 
 void store_kv_fail(store_kv *kv, mesh_err err)
 {
@@ -47,6 +48,9 @@ static void destroy(store_kv *kv)
     if (kv->fd >= 0) {
         close(kv->fd);
     }
+    if (kv->is_overlay) {
+        store_kv_overlay_remove(kv->path);
+    }
     free(kv->path);
     free(kv);
 }
@@ -71,7 +75,7 @@ static store_kv *new (const char *path)
     return kv;
 }
 
-mesh_err store_kv_open(const char *path, const store_kv_options *options, store_kv **kv_p, char *why, size_t why_size)
+static mesh_err open_at(const char *path, const store_kv_options *options, store_kv **kv_p, char *why, size_t why_size)
 {
     store_kv *kv = new (path);
     kv->purge_rate_max = options->purge_rate_max;
@@ -94,6 +98,26 @@ mesh_err store_kv_open(const char *path, const store_kv_options *options, store_
         return err;
     }
     *kv_p = kv;
+    return MESH_OK;
+}
+
+mesh_err store_kv_open(const char *path, const store_kv_options *options, store_kv **kv_p, char *why, size_t why_size)
+{
+    if (!options->read_only || !store_kv_overlay_is_needed(path)) {
+        return open_at(path, options, kv_p, why, why_size);
+    }
+    char overlay[MESH_FILE_PATH], reason[MESH_FILE_PATH] = "";
+    mesh_err err = store_kv_overlay_create(path, overlay, why, why_size);
+    if (err != MESH_OK) {
+        return err;
+    }
+    err = open_at(overlay, options, kv_p, reason, sizeof reason);
+    if (err != MESH_OK) {
+        snprintf(why, why_size, "%s, opened through a temporary directory: %s", path, reason);
+        store_kv_overlay_remove(overlay);
+        return err;
+    }
+    (*kv_p)->is_overlay = true;
     return MESH_OK;
 }
 

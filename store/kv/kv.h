@@ -65,6 +65,8 @@ typedef struct store_kv_options {
      * and loads only the last unbroken sequence of intact entries. If damage was found, the caller must delete the
      * whole log before it appends an entry. */
     store_kv_log_damage *log_damage;
+    /* The caller only reads, so the directory may be on read-only storage (store/kv/kv_overlay.h). */
+    bool read_only;
 } store_kv_options;
 
 /* Opens or creates the database in directory path, whose parent must exist. An interrupted switch is completed first

@@ -40,6 +40,8 @@ uint64_t store_kv_files_log_of(const char *name); /* "000012.log" -> 12; 0 if it
 
 /* Returns true if a file with this name holds database rows or log entries. */
 bool store_kv_files_is_data(const char *name);
+/* Returns true if a copy of the database needs this file: a data file, a manifest or CURRENT. */
+bool store_kv_files_is_needed(const char *name);
 /* Returns true if directory path contains a data file, and writes the first one found to name. */
 bool store_kv_files_any(const char *path, char *name, size_t name_size);
 

@@ -108,8 +108,7 @@ static mesh_err check_permissions(const char *path, char *why, size_t why_size)
     }
     for (const struct dirent *e; dir != NULL && err == MESH_OK && (e = readdir(dir)) != NULL;) {
         bool write = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "LOCK") == 0;
-        bool read = strcmp(e->d_name, "CURRENT") == 0 || strncmp(e->d_name, "MANIFEST-", 9) == 0 ||
-                    store_kv_files_is_data(e->d_name);
+        bool read = store_kv_files_is_needed(e->d_name);
         snprintf(file, sizeof file, "%s/%s", path, write && e->d_name[0] == '.' ? "" : e->d_name);
         if ((write || read) && access(file, write ? R_OK | W_OK : R_OK) != 0 && errno != ENOENT) {
             snprintf(why, why_size, "%s: %s", file, strerror(errno));

@@ -77,7 +77,9 @@ char *store_backup_path(char out[STORE_BACKUP_PATH], const char *dir, size_t sha
 mesh_err store_backup_open(const char *dir, size_t shard, store_kv **kv_p, char *why, size_t why_size)
 {
     char path[STORE_BACKUP_PATH], file[STORE_BACKUP_PATH + 16];
-    store_kv_options options = { .write_buffer = 4u << 20, .block_cache = 16u << 20, .max_open_files = 500 };
+    store_kv_options options = {
+        .write_buffer = 4u << 20, .block_cache = 16u << 20, .max_open_files = 500, .read_only = true
+    };
     store_backup_path(path, dir, shard);
     snprintf(file, sizeof file, "%s/CURRENT", path);
     /* Check that the database exists, because store_kv_open would otherwise create an empty one. */
