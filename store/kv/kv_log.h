@@ -90,6 +90,9 @@ MESH_MUST mesh_err kv_log_delete_before(const char *dir, uint64_t first);
  * corruption, such as a bad frame followed by valid ones, is left for kv_log_open to reject. `cut` receives a
  * description of what was removed ("" if nothing), or of the error. Errors: MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size);
+/* Returns the number of the last file that the writer opened if that file is empty, and otherwise 0. The file has
+ * either lost its entries, or the store stopped just before it wrote the first one. */
+uint64_t kv_log_find_emptied(const char *dir);
 
 /* ---- index of entry positions ---- */
 

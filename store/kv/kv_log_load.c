@@ -246,6 +246,27 @@ static bool exists(const char *dir, uint64_t number)
     return kv_log_path(path, dir, number) && access(path, F_OK) == 0;
 }
 
+static bool is_empty(const char *dir, uint64_t number)
+{
+    char path[KV_LOG_PATH];
+    struct stat st;
+    return kv_log_path(path, dir, number) && stat(path, &st) == 0 && st.st_size == 0;
+}
+
+uint64_t kv_log_find_emptied(const char *dir)
+{
+    uint64_t spare = 0;
+    DIR *names = opendir(dir);
+    if (names == NULL) {
+        return 0;
+    }
+    for (const struct dirent *e; (e = readdir(names)) != NULL;) {
+        spare = mesh_max(spare, kv_log_number(e->d_name));
+    }
+    closedir(names);
+    return spare > 1 && is_empty(dir, spare) && is_empty(dir, spare - 1) ? spare - 1 : 0;
+}
+
 mesh_err kv_log_load(const kv_log_source *source, kv_log_places *places, kv_log_end *end, char *why, size_t why_size)
 {
     const char *dir = source->dir;

@@ -23,11 +23,6 @@
 
 #define PATH_MAX_HERE 4096
 
-static bool is_database_file(const char *name)
-{
-    return strcmp(name, "CURRENT") == 0 || strncmp(name, "MANIFEST-", 9) == 0 || store_kv_files_is_data(name);
-}
-
 static mesh_err copy_database(const char *from, const char *to, FILE *report)
 {
     if (store_kv_files_in_use(from)) {
@@ -45,7 +40,7 @@ static mesh_err copy_database(const char *from, const char *to, FILE *report)
         fprintf(report, "refused: %s: %s\n", to, strerror(errno));
     }
     for (struct dirent *e = err == MESH_OK ? readdir(dir) : NULL; e != NULL && err == MESH_OK; e = readdir(dir)) {
-        if (is_database_file(e->d_name)) {
+        if (store_kv_files_is_needed(e->d_name)) {
             char a[PATH_MAX_HERE], b[PATH_MAX_HERE];
             snprintf(a, sizeof a, "%s/%s", from, e->d_name);
             snprintf(b, sizeof b, "%s/%s", to, e->d_name);
@@ -97,6 +92,11 @@ static mesh_err repair_file(const char *file, bool newest, FILE *report)
 static mesh_err repair_raft_log(const char *path, bool *lost_tail_p, FILE *report)
 {
     char cut[PATH_MAX_HERE + 128];
+    uint64_t emptied = kv_log_find_emptied(path);
+    if (emptied > 0) {
+        fprintf(report, "damaged: %s/%016" PRIx64 ".raft was in use, but is empty\n", path, emptied);
+        *lost_tail_p = true;
+    }
     mesh_err err = kv_log_repair(path, cut, sizeof cut);
     if (err != MESH_OK) {
         fprintf(report, "refused: %s\n", cut[0] != '\0' ? cut : strerror(errno));

@@ -122,6 +122,12 @@ test('damage to an unapplied entry is rejected, and a torn tail makes devices re
   assert.equal(refused.status, 1);
   assert.match(refused.stdout, /^refused: .*\.raft: corrupt frame at offset/m);
 
+  const file = newestLog();
+  const bytes = readFileSync(file);
+  truncateSync(file, 0);
+  assert.match(salvage().stdout, /\.raft was in use, but is empty.*^salvaged: \d+ rows, an unknown number missing/ms);
+  writeFileSync(file, bytes);
+
   truncateSync(newestLog(), size + 30);
   assert.match(salvage().stdout, /^salvaged: \d+ rows, an unknown number missing/m);
   await server.start();
