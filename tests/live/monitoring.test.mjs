@@ -1,7 +1,8 @@
 // Tests the files in monitoring/ with a real Prometheus. Every dashboard and alert query must return data, and no alert
 // may fire until a node is down.
 import assert from 'node:assert/strict';
-import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
@@ -124,6 +125,43 @@ test('every alert query has data, and no alert fires on a healthy cluster', { sk
     (await get('alerts')).alerts.map(({ labels }) => labels),
     [],
   );
+});
+
+// The metrics of release 0.1.0 without base units. Do not add to this list.
+const RELEASED = [
+  'parley_edge_answer_ms',
+  'parley_edge_before_answer_ms',
+  'parley_edge_registry_age_ms',
+  'parley_probe_latency_ms',
+  'parley_router_inbox_backlog_age_ms',
+  'parley_router_presence_tick_ms',
+  'parley_start_time_ms',
+  'parley_store_clock_ahead_ms',
+  'parley_store_forget_lag_ms',
+  'parley_store_forget_limit_ms',
+  'parley_store_hook_failing_ms',
+  'parley_store_log_sync_microseconds',
+  'parley_store_outbox_age_ms',
+  'parley_store_outbox_aside_age_ms',
+  'parley_store_push_age_ms',
+];
+
+// Returns the names of the metrics to which promtool objects, or which have a unit that promtool does not know.
+function unconventional(text) {
+  const { status, stderr } = spawnSync('promtool', ['check', 'metrics'], { input: text, encoding: 'utf8' });
+  assert.ok(status === 0 || status === 3, stderr);
+  const units = text.match(/^\w+_([kmgt]ib|percent|millis|micros|secs)(_\w+)?\b/gm) ?? [];
+  return [...(stderr.match(/^\w+/gm) ?? []), ...units];
+}
+
+test('released metrics keep their names, and all others follow the Prometheus conventions', { skip }, async () => {
+  // The reference also has the metrics of features that this cluster does not use.
+  const pages = readdirSync('docs/reference').filter((name) => name.startsWith('metrics'));
+  const names = pages.flatMap((page) => readFileSync(`docs/reference/${page}`, 'utf8').match(/parley_\w+/g));
+  const texts = [[...new Set(names)].map((name) => `# HELP ${name} Help.\n${name} 0\n`).join('')];
+  for (const { scrapeUrl } of (await get('targets')).activeTargets) texts.push(await (await fetch(scrapeUrl)).text());
+  const found = texts.flatMap(unconventional).map((name) => name.replace(/_ms_(bucket|sum|count)$/, '_ms'));
+  assert.deepEqual([...new Set(found)].sort(), RELEASED);
 });
 
 test('an alert fires when a node is down', { skip }, async () => {
