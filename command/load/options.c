@@ -8,6 +8,7 @@
 #include "command/load/text.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "mesh/id.h"
 
@@ -50,6 +51,9 @@ static bool parse_time(const char *name, const char *text, uint64_t fallback, ui
     *us = fallback;
     if (text == NULL) {
         return true;
+    }
+    if (!cmd_args_unambiguous(name, text)) {
+        return false;
     }
     char *unit;
     double number = strtod(text, &unit);
@@ -190,21 +194,16 @@ static bool parse_urls(const char *list, load_options *o)
         o->n_urls = 1;
         return cmd_data_target(NULL, NULL, o->data, &o->urls[0]);
     }
-    for (const char *at = list;; at++) {
-        char url[512];
-        size_t size = strcspn(at, ",");
-        if (o->n_urls == LOAD_URLS_MAX || size >= sizeof url) {
-            return refuse("--url lists at most 64 URLs of at most 511 bytes each");
-        }
-        (void)snprintf(url, sizeof url, "%.*s", (int)size, at);
-        if (!cmd_data_target(url, NULL, NULL, &o->urls[o->n_urls++])) {
-            return false;
-        }
-        at += size;
-        if (*at == '\0') {
-            return true;
-        }
+    char *copy = mesh_strdup(list);
+    bool ok = true;
+    for (char *rest = copy; ok && rest != NULL;) {
+        const char *url = cmd_args_next_item(&rest);
+        ok = o->n_urls < LOAD_URLS_MAX && strlen(url) < 512
+                 ? cmd_data_target(url, NULL, NULL, &o->urls[o->n_urls++])
+                 : refuse("--url lists at most 64 URLs of at most 511 bytes each");
     }
+    free(copy);
+    return ok;
 }
 
 static bool parse_test(const texts *t, load_options *o)

@@ -9,6 +9,9 @@
 
 #include "command/node/suggest.h"
 
+#define BLANKS " \t\r\n"
+#define DIGITS "0123456789"
+
 int cmd_args_fail(const char *format, ...)
 {
     va_list list;
@@ -39,6 +42,31 @@ bool cmd_args_int(const char *name, const char *text, int64_t fallback, int64_t 
     snprintf(option, sizeof option, "--%s", name);
     *out = text != NULL ? *out : fallback;
     return text == NULL || cmd_args_number(option, text, min, max, out);
+}
+
+bool cmd_args_unambiguous(const char *name, const char *text)
+{
+    const char *number = text + strspn(text, BLANKS "+");
+    size_t whole = strspn(number, DIGITS);
+    const char *point = number + whole;
+    if (whole < 1 || whole > 3 || number[0] == '0' || *point != '.' || strspn(point + 1, DIGITS) != 3 ||
+        point[4] == 'e' || point[4] == 'E') {
+        return true;
+    }
+    cmd_args_fail("--%s is '%s', which is ambiguous; write thousands without a separator, and a fraction "
+                  "with more or fewer than three decimals",
+                  name, text);
+    return false;
+}
+
+char *cmd_args_next_item(char **rest)
+{
+    char *item = *rest + strspn(*rest, BLANKS);
+    char *end = item + strcspn(item, BLANKS ",");
+    char *next = end + strspn(end, BLANKS);
+    *rest = *next == '\0' ? NULL : *next == ',' ? next + 1 : next;
+    *end = '\0';
+    return item;
 }
 
 static void print_help(const cmd_args *args)

@@ -32,6 +32,12 @@ int cmd_args_parse(const cmd_args *args, int argc, char **argv, int *exit_code);
 bool cmd_args_int(const char *name, const char *text, int64_t fallback, int64_t min, int64_t max, int64_t *out);
 /* Parses an integer from min to max. Returns false after printing an error that refers to the value as `what`. */
 bool cmd_args_number(const char *what, const char *text, int64_t min, int64_t max, int64_t *out);
+/* Checks the decimal number at the start of option --name. Returns false after printing an error if its point could be
+ * a thousands separator, as in 200.000. */
+bool cmd_args_unambiguous(const char *name, const char *text);
+/* Like strsep, for a list whose items are separated by commas or whitespace. Returns the next item without surrounding
+ * whitespace, and sets *rest to NULL after the last one. A stray comma yields an empty item. */
+char *cmd_args_next_item(char **rest);
 /* Prints a one-line "parley: ..." error on stderr and returns CMD_EXIT_USAGE. */
 int cmd_args_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

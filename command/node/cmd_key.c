@@ -13,6 +13,7 @@
 #include "command/node/audit.h"
 #include "command/node/data.h"
 #include "edge/auth/api_keys.h"
+#include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "mesh/file.h"
 
@@ -21,6 +22,19 @@
 typedef struct key_args { /* command-line arguments */
     const char *dir, *name, *rights, *user, *tenant;
 } key_args;
+
+static bool parse_rights(const char *list, unsigned *rights)
+{
+    char *copy = mesh_strdup(list);
+    bool ok = true;
+    for (char *rest = copy; ok && rest != NULL;) {
+        unsigned one = 0;
+        ok = edge_permissions_parse(cmd_args_next_item(&rest), &one);
+        *rights |= one;
+    }
+    free(copy);
+    return ok;
+}
 
 static bool read_file(const char *path, edge_api_keys *keys)
 {
@@ -78,7 +92,7 @@ static int make_key(const key_args *cli, const mesh_conf *conf, edge_api_keys *k
     if (!mesh_tenant_valid(cli->name)) {
         return cmd_args_fail("invalid key name '%s': use 1 to 32 characters from a-z 0-9 -", cli->name);
     }
-    if (!edge_permissions_parse(cli->rights, &key.rights)) {
+    if (!parse_rights(cli->rights, &key.rights)) {
         return cmd_args_fail("--rights must list one or more of " EDGE_PERMISSIONS_ALL);
     }
     if (!mesh_id_user_valid(cli->user)) {

@@ -87,7 +87,7 @@ bool cmd_layout_parse(const char *text, cmd_layout *layout)
     bool ok = true;
     memset(layout, 0, sizeof *layout);
     while (ok && rest != NULL) {
-        ok = add_host(layout, strsep(&rest, ","));
+        ok = add_host(layout, cmd_args_next_item(&rest));
     }
     free(copy);
     for (unsigned i = 0; i < layout->n_hosts; i++) {

@@ -41,6 +41,9 @@ static const number_option numbers[] = {
 
 static bool parse_number(const number_option *n, const char *text, size_input *in)
 {
+    if (text != NULL && !cmd_args_unambiguous(n->name, text)) {
+        return false;
+    }
     char *end = NULL;
     double value = text != NULL ? strtod(text, &end) : n->fallback;
     bool in_range = value >= n->min && value <= n->max; /* false for NaN */

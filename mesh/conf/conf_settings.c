@@ -217,9 +217,9 @@ const mesh_setting mesh_conf_settings[] = {
          "APNs authentication key from Apple, a .p8 file. Empty disables push notifications through APNs."),
     TEXT("push.apns_key_id", "", "ID of the APNs key in push.apns_key_file (10 letters and digits)."),
     TEXT("push.apns_team", "", "ID of the Apple developer team that owns the APNs key."),
-    TEXT("push.apns_apps", "",
-         "Space-separated bundle IDs of the apps that use APNs. The first is the default for devices that do not "
-         "specify one."),
+    WORDS("push.apns_apps", "",
+          "Space-separated bundle IDs of the apps that use APNs. The first is the default for devices that do not "
+          "specify one."),
     TEXT("push.apns_url", "https://api.push.apple.com", "URL of the APNs production service."),
     TEXT("push.apns_sandbox_url", "https://api.sandbox.push.apple.com",
          "URL of the APNs sandbox service, used for development builds of apps."),
