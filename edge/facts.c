@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "edge/auth/key_files.h"
 #include "edge/session/core_state.h"
 #include "mesh/conf/facts.h"
 
@@ -24,11 +25,17 @@ static void print_invalid_api_keys(const mesh_conf *conf, mesh_buf *out)
     }
 }
 
+static void print_suspect_key(void *out, const char *what)
+{
+    mesh_buf_printf(out, "suspect.token key=%s\n", what);
+}
+
 void edge_facts_print(const edge_core *core, const edge_media *media, size_t max_sockets, mesh_buf *out)
 {
     char fingerprint[MESH_FACTS_FINGERPRINT];
     mesh_facts_print(core->conf, core->limits, MESH_EDGE, out);
     print_invalid_api_keys(core->conf, out);
+    edge_key_files_warn_secrets(core->conf, print_suspect_key, out);
     mesh_slice token_key = edge_jwt_keys_own(core->keys);
     if (token_key.size > 0) {
         mesh_buf_printf(out, "token_key=%s\n", mesh_facts_fingerprint(token_key, fingerprint));

@@ -128,3 +128,15 @@ void mesh_utf8_format(char *to, size_t size, const char *format, ...)
         to[mesh_utf8_whole(to, size - 1)] = '\0';
     }
 }
+
+void mesh_utf8_put(mesh_buf *out, uint32_t c)
+{
+    uint8_t b[4];
+    size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
+    static const uint8_t lead[] = { 0, 0x00, 0xc0, 0xe0, 0xf0 };
+    for (size_t i = n; i-- > 1; c >>= 6) {
+        b[i] = (uint8_t)(0x80 | (c & 0x3f));
+    }
+    b[0] = (uint8_t)(lead[n] | c);
+    mesh_buf_put(out, b, n);
+}

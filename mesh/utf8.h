@@ -7,6 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "mesh/buf.h"
+
 /* Returns true if the n bytes are valid UTF-8. In that case, stores the number of code points in *code_points, unless
  * that pointer is NULL. */
 bool mesh_utf8_valid(const uint8_t *bytes, size_t n, size_t *code_points);
@@ -17,6 +19,8 @@ bool mesh_utf8_is_plain(const uint8_t *bytes, size_t n);
  * MESH_UTF8_REPAIRED_MAX(n) bytes. Returns the number of bytes written. */
 size_t mesh_utf8_repair(const uint8_t *bytes, size_t n, size_t max, uint8_t *to);
 #define MESH_UTF8_REPAIRED_MAX(n) (3 * (n))
+
+void mesh_utf8_put(mesh_buf *out, uint32_t c); /* appends the code point c */
 
 /* Returns n, minus the bytes of an incomplete character at the end of the text. Call it after truncating text. */
 size_t mesh_utf8_whole(const char *text, size_t n);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/file.h"
+#include "mesh/text_file.h"
 #include "push/crypt.h"
 #include "push/json.h"
 #include "push/sign.h"
@@ -57,7 +57,7 @@ push_apns *push_apns_new(const mesh_conf *conf, const char **why)
     }
     push_apns *apns = mesh_alloc(sizeof *apns);
     apns->conf = conf;
-    if (mesh_file_read(file, KEY_MAX, &apns->key) != MESH_OK) {
+    if (mesh_text_file_read(file, KEY_MAX, &apns->key) != MESH_OK) {
         *why = "push.apns_key_file cannot be read";
     } else if (mesh_conf_str(conf, "push.apns_key_id")[0] == '\0' || mesh_conf_str(conf, "push.apns_team")[0] == '\0' ||
                mesh_conf_str(conf, "push.apns_apps")[0] == '\0') {

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "mesh/file.h"
 #include "mesh/num.h"
+#include "mesh/text_file.h"
 #include "push/crypt.h"
 #include "push/json.h"
 #include "push/sign.h"
@@ -44,7 +44,7 @@ push_fcm *push_fcm_new(const mesh_conf *conf, const char **why)
     }
     push_fcm *fcm = mesh_alloc(sizeof *fcm);
     fcm->conf = conf;
-    if (mesh_file_read(file, ACCOUNT_MAX, &text) != MESH_OK) {
+    if (mesh_text_file_read(file, ACCOUNT_MAX, &text) != MESH_OK) {
         *why = "push.fcm_account_file cannot be read";
     } else if (push_json_read_account(mesh_buf_slice(&text), &fcm->account) != MESH_OK) {
         *why = "push.fcm_account_file is not a service account file";

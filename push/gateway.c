@@ -82,7 +82,7 @@ mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
      * without a restart. */
     if (http.ca_file[0] != '\0' && !push_crypt_is_ca_file(http.ca_file)) {
         mesh_log(MESH_ERROR, "ca_file_unusable", "file=%s hint=%s", http.ca_file,
-                 "push.ca_file must be a readable, complete PEM file of certificates");
+                 "push.ca_file must be a readable, complete PEM file of certificates, saved as UTF-8");
     }
     gateway->http = push_http_new(loop, &http, on_done, gateway);
     gateway->core = new_core(gateway, conf);

@@ -7,6 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/file.h"
+#include "mesh/text_file.h"
 #include "push/crypt.h"
 
 #define FILE_MAX (16 * 1024)
@@ -47,7 +48,7 @@ const char *push_web_keys_read(const char *path, push_web_keys *keys)
 {
     mesh_buf text = { 0 };
     const char *wrong = "push.web_key_file cannot be read";
-    if (mesh_file_read(path, FILE_MAX, &text) == MESH_OK) {
+    if (mesh_text_file_read(path, FILE_MAX, &text) == MESH_OK) {
         mesh_buf_put(&text, "", 1);
         wrong = read_blocks((const char *)text.data, keys);
     }
@@ -61,7 +62,7 @@ const char *push_web_keys_add(const char *path, push_web_keys *keys)
     push_pair *pair = push_crypt_pair_new();
     push_crypt_pair_write(pair, &text);
     push_crypt_pair_destroy(&pair);
-    mesh_err err = mesh_file_read(path, FILE_MAX, &text); /* appends the existing keys after the new one */
+    mesh_err err = mesh_text_file_read(path, FILE_MAX, &text); /* appends the existing keys after the new one */
     const char *wrong = err == MESH_OK || err == MESH_NOT_FOUND ? NULL : "the file cannot be read";
     if (!wrong) {
         size_t size = text.size;

@@ -17,6 +17,7 @@
 #include "command/node/roles.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/text_file.h"
 #include "store/recovery/restore.h"
 
 #define CONF_MAX (1024u * 1024)
@@ -63,7 +64,7 @@ static bool load(restore_job *r, const char *const *dirs, int n)
 
 static bool read_text(const char *path, mesh_buf *text)
 {
-    mesh_err err = path != NULL ? mesh_file_read(path, CONF_MAX, text) : MESH_OK;
+    mesh_err err = path != NULL ? mesh_text_file_read(path, CONF_MAX, text) : MESH_OK;
     mesh_buf_put(text, "", 1);
     return err == MESH_OK || failed(path);
 }

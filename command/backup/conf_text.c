@@ -5,14 +5,23 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BOM "\xef\xbb\xbf"
 #define INDENT 4
-#define NAME_END " \t\r\n=#"
+#define NAME_END " \t\n=#"
 #define NAME_SIZE 256
 
-static const char *first_line(const char *text)
+/* Returns the line's indentation in spaces. A tab advances to the next level. */
+static size_t indent_of(const char *line)
 {
-    return text + (strncmp(text, BOM, 3) == 0 ? 3 : 0);
+    size_t n = 0;
+    for (; *line == ' ' || *line == '\t'; line++) {
+        n += *line == ' ' ? 1 : INDENT - n % INDENT;
+    }
+    return n;
+}
+
+static const char *name_of(const char *line)
+{
+    return line + strspn(line, " \t");
 }
 
 static const char *next_line(const char *line)
@@ -23,7 +32,7 @@ static const char *next_line(const char *line)
 
 static bool is_blank(const char *line)
 {
-    return strchr("\r\n#", line[strspn(line, " \t")]) != NULL;
+    return strchr("\n#", *name_of(line)) != NULL;
 }
 
 /* Returns the end of the last non-blank line in the block that starts at `head`. */
@@ -31,7 +40,7 @@ static const char *block_end(const char *head)
 {
     const char *end = next_line(head);
     for (const char *line = end; *line != '\0'; line = next_line(line)) {
-        if (!is_blank(line) && strspn(line, " ") <= strspn(head, " ")) {
+        if (!is_blank(line) && indent_of(line) <= indent_of(head)) {
             break;
         }
         end = is_blank(line) ? end : next_line(line);
@@ -45,8 +54,8 @@ static const char *find_in(const char *line, const char *end, size_t indent, con
 {
     size_t n = strcspn(name, ".");
     for (; line < end; line = next_line(line)) {
-        if (strspn(line, " ") != indent || strcspn(line + indent, NAME_END) != n ||
-            strncmp(line + indent, name, n) != 0) {
+        if (indent_of(line) != indent || strcspn(name_of(line), NAME_END) != n ||
+            strncmp(name_of(line), name, n) != 0) {
             continue;
         }
         const char *found =
@@ -60,7 +69,7 @@ static const char *find_in(const char *line, const char *end, size_t indent, con
 
 static const char *find(const char *text, const char *name)
 {
-    return find_in(first_line(text), text + strlen(text), 0, name);
+    return find_in(text, text + strlen(text), 0, name);
 }
 
 bool cmd_conf_text_get(const char *text, const char *name, char value[MESH_SETTING_MAX + 1])
@@ -69,7 +78,7 @@ bool cmd_conf_text_get(const char *text, const char *name, char value[MESH_SETTI
     const char *at = line != NULL ? line + strcspn(line, "=#\n") : "";
     at = *at == '=' ? at + 1 + strspn(at + 1, " \t") : "";
     bool quoted = *at == '"' || *at == '\'';
-    size_t n = quoted ? strcspn(at + 1, *at == '"' ? "\"\n" : "'\n") : strcspn(at, "#\r\n");
+    size_t n = quoted ? strcspn(at + 1, *at == '"' ? "\"\n" : "'\n") : strcspn(at, "#\n");
     while (!quoted && n > 0 && (at[n - 1] == ' ' || at[n - 1] == '\t')) {
         n--;
     }
@@ -111,10 +120,9 @@ void cmd_conf_text_set(mesh_buf *text, const char *name, const char *value)
     }
     const char *key = strrchr(name, '.');
     char quote = strchr(value, '"') != NULL ? '\'' : '"';
-    bool crlf = strstr((const char *)text->data, "\r\n") != NULL;
     mesh_buf line = { 0 };
-    mesh_buf_printf(&line, "%*s%s = %c%s%c%s", key == strchr(name, '.') ? INDENT : 2 * INDENT, "", key + 1, quote,
-                    value, quote, crlf ? "\r\n" : "\n");
+    mesh_buf_printf(&line, "%*s%s = %c%s%c\n", key == strchr(name, '.') ? INDENT : 2 * INDENT, "", key + 1, quote,
+                    value, quote);
     put_block(text, name, mesh_buf_slice(&line));
     mesh_buf_fini(&line);
 }
@@ -122,15 +130,15 @@ void cmd_conf_text_set(mesh_buf *text, const char *name, const char *value)
 void cmd_conf_text_merge(mesh_buf *text, const char *from)
 {
     const char *section = "";
-    for (const char *line = first_line(from); *line != '\0'; line = next_line(line)) {
+    for (const char *line = from; *line != '\0'; line = next_line(line)) {
         char name[NAME_SIZE];
-        size_t indent = strspn(line, " ");
+        size_t indent = indent_of(line);
         section = indent == 0 && !is_blank(line) ? line : section;
         if (indent != INDENT || is_blank(line)) {
             continue;
         }
         int n = snprintf(name, sizeof name, "%.*s.%.*s", (int)strcspn(section, NAME_END), section,
-                         (int)strcspn(line + INDENT, NAME_END), line + INDENT);
+                         (int)strcspn(name_of(line), NAME_END), name_of(line));
         bool is_placement = strncmp(name, "node.", 5) == 0 || strcmp(name, "edge.host") == 0;
         if (n < NAME_SIZE && !is_placement && find((const char *)text->data, name) == NULL) {
             put_block(text, name, (mesh_slice){ (const uint8_t *)line, (size_t)(block_end(line) - line) });

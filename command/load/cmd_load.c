@@ -15,6 +15,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/loop.h"
+#include "mesh/text_file.h"
 
 #define RESULT_BYTES_MAX (64u * 1024 * 1024)
 #define SPARE_FILES 32
@@ -159,7 +160,7 @@ static load_result *run_test(const load_options *o, mesh_slice key)
 static load_result *read_result(const char *path, uint64_t *digest)
 {
     mesh_buf text = { 0 };
-    mesh_err err = mesh_file_read(path, RESULT_BYTES_MAX, &text);
+    mesh_err err = mesh_text_file_read(path, RESULT_BYTES_MAX, &text);
     load_result *r = err == MESH_OK ? load_json_read(mesh_buf_slice(&text)) : NULL;
     if (r == NULL) {
         cmd_args_fail("%s: %s", path,

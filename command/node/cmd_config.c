@@ -95,7 +95,8 @@ static size_t check_ca_file(const mesh_conf *conf, const char *conf_path, const 
     if (access(path, R_OK) != 0 || push_crypt_is_ca_file(path)) {
         return 0;
     }
-    cmd_args_fail("%s: %s: %s: the file must contain complete PEM certificates", conf_path, setting, path);
+    cmd_args_fail("%s: %s: %s: the file must contain complete PEM certificates, saved as UTF-8", conf_path, setting,
+                  path);
     return 1;
 }
 
@@ -146,6 +147,7 @@ static int check(const mesh_conf *conf, const char *path)
         n += check_file(path, setting, hook->secret_file);
     }
     edge_key_files_warn(conf, print_warning, (void *)(uintptr_t)path);
+    edge_key_files_warn_secrets(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_downgrade(conf, print_new_setting, NULL);
     if (n > 0) {
         return 1;

@@ -10,6 +10,7 @@
 #include "command/node/cmd_salvage.h"
 #include "command/node/data.h"
 #include "mesh/alloc.h"
+#include "mesh/text_file.h"
 #include "store/recovery/salvage.h"
 
 /* Loads the config at `path`. If `path` is NULL, looks for cluster.conf next to the store directory. `from` is either
@@ -108,7 +109,10 @@ int cmd_salvage_run(int argc, char **argv)
         return cmd_args_fail("--unproven must be keep or cut, not %s", unproven);
     }
     FILE *acks = NULL;
-    if (acks_path && !(acks = fopen(acks_path, "re"))) {
+    mesh_buf text = { 0 };
+    if (acks_path &&
+        (mesh_text_file_read(acks_path, SIZE_MAX, &text) != MESH_OK || !(acks = fmemopen(text.data, text.size, "r")))) {
+        mesh_buf_fini(&text);
         return cmd_args_fail("%s: %s", acks_path, strerror(errno));
     }
     mesh_conf *conf = find_conf(conf_path, words[0]);
@@ -120,6 +124,7 @@ int cmd_salvage_run(int argc, char **argv)
     if (acks) {
         fclose(acks);
     }
+    mesh_buf_fini(&text);
     return code;
 }
 

@@ -13,6 +13,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/link/link.h"
+#include "mesh/text_file.h"
 
 #define FILE_MAX (1024 * 1024)
 
@@ -26,12 +27,12 @@ static size_t line_size(const char *line)
 
 static bool is_node_section(const char *line)
 {
-    return strncmp(line, "node", 4) == 0 && strspn(line + 4, " \t\r") == strcspn(line + 4, "\n#");
+    return strncmp(line, "node", 4) == 0 && strspn(line + 4, " \t") == strcspn(line + 4, "\n#");
 }
 
 static bool begins_section(const char *line)
 {
-    return strchr(" \t\r\n#", line[0]) == NULL;
+    return strchr(" \t\n#", line[0]) == NULL;
 }
 
 static void put_node(mesh_buf *out, const mesh_node_conf *node)
@@ -53,12 +54,11 @@ bool cmd_cluster_insert(const char *text, const mesh_node_conf *node, mesh_buf *
 {
     const char *end = NULL; /* end of the section's last line that is neither empty nor a comment */
     bool inside = false;
-    for (const char *line = text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0); *line != '\0';
-         line += line_size(line)) {
+    for (const char *line = text; *line != '\0'; line += line_size(line)) {
         if (begins_section(line)) {
             inside = is_node_section(line);
         }
-        if (inside && line[strspn(line, " \t\r")] != '\n' && line[0] != '#') {
+        if (inside && line[strspn(line, " \t")] != '\n' && line[0] != '#') {
             end = line + line_size(line);
         }
     }
@@ -77,7 +77,7 @@ bool cmd_cluster_insert(const char *text, const mesh_node_conf *node, mesh_buf *
 static char *read_text(const char *path)
 {
     mesh_buf text = { 0 };
-    mesh_err err = mesh_file_read(path, FILE_MAX, &text);
+    mesh_err err = mesh_text_file_read(path, FILE_MAX, &text);
     if (err != MESH_OK) {
         cmd_args_fail("%s: %s", path, err == MESH_TOO_BIG ? "larger than 1 MiB" : strerror(errno));
         mesh_buf_fini(&text);

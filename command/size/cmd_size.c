@@ -6,7 +6,7 @@
 #include "command/node/args.h"
 #include "command/size/options.h"
 #include "command/size/print.h"
-#include "mesh/file.h"
+#include "mesh/text_file.h"
 
 #define COSTS_BYTES_MAX 65536
 
@@ -42,7 +42,7 @@ int cmd_size_run(int argc, char **argv)
         return print_plan(&o, size_costs_default());
     }
     mesh_buf text = { 0 };
-    mesh_err err = mesh_file_read(o.costs, COSTS_BYTES_MAX, &text);
+    mesh_err err = mesh_text_file_read(o.costs, COSTS_BYTES_MAX, &text);
     code = err == MESH_OK
                ? print_plan(&o, mesh_buf_slice(&text))
                : cmd_args_fail("%s: %s", o.costs, err == MESH_TOO_BIG ? "larger than 64 KiB" : strerror(errno));

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/file.h"
+#include "mesh/text_file.h"
 
 #define RESERVED "#reserved "
 #define PREFIX "parley_"
@@ -150,7 +150,7 @@ static mesh_err read_lines(const char *text, edge_api_keys *keys, unsigned *line
         if (sscanf(line, RESERVED "%511s", user) == 1 && mesh_qid_valid(user)) {
             reserve(keys, user);
         }
-        if (line[0] == '#' || line[strspn(line, " \t\r")] == '\0') {
+        if (line[0] == '#' || line[strspn(line, " \t")] == '\0') {
             continue;
         }
         edge_api_key key;
@@ -170,8 +170,12 @@ mesh_err edge_api_keys_read(const char *path, edge_api_keys *keys, unsigned *lin
     mesh_buf text = { 0 };
     edge_api_keys read = { .n = 0 };
     *line = 0;
-    mesh_err err = mesh_file_read(path, EDGE_API_KEYS_BYTES_MAX, &text);
+    mesh_err err = mesh_text_file_read(path, EDGE_API_KEYS_BYTES_MAX, &text);
     if (err == MESH_OK) {
+        /* A stray NUL must not end the text, or the keys after it would be lost. */
+        for (size_t i = 0; i < text.size; i++) {
+            text.data[i] = text.data[i] != 0 ? text.data[i] : ' ';
+        }
         mesh_buf_put(&text, "", 1);
         err = read_lines((const char *)text.data, &read, line);
     } else {

@@ -10,8 +10,9 @@
 #include "edge/auth/jwks.h"
 #include "edge/auth/jwt.h"
 #include "mesh/conf/conf.h"
-#include "mesh/file.h"
 #include "mesh/log.h"
+#include "mesh/text_file.h"
+#include "mesh/utf8.h"
 
 #define KEY_FILE "edge.token_key_file"
 #define PREVIOUS_FILE "edge.token_previous_key_file"
@@ -109,7 +110,7 @@ static mesh_err read_set(const char *path, edge_jwt_keys *keys)
 {
     mesh_buf text = { 0 };
     bool secret = false;
-    mesh_err err = mesh_file_read(path, EDGE_JWKS_BYTES_MAX, &text);
+    mesh_err err = mesh_text_file_read(path, EDGE_JWKS_BYTES_MAX, &text);
     if (err != MESH_OK) {
         return refuse(JWKS_FILE, path, err == MESH_TOO_BIG ? "larger than 64 KiB" : "cannot be read",
                       err == MESH_TOO_BIG ? MESH_MALFORMED : MESH_IO);
@@ -122,12 +123,19 @@ static mesh_err read_set(const char *path, edge_jwt_keys *keys)
     return err;
 }
 
+static void log_suspect_key(void *arg, const char *what)
+{
+    (void)arg;
+    mesh_log(MESH_WARN, "token_key_suspect", "advice=%s", what);
+}
+
 mesh_err edge_key_files_read(const mesh_conf *conf, mesh_slice fetched, edge_jwt_keys **keys_p)
 {
     const char *text = mesh_conf_str(conf, KEY_FILE), *set = mesh_conf_str(conf, JWKS_FILE);
     if (text[0] == '\0' && set[0] == '\0' && mesh_conf_str(conf, JWKS_URL)[0] == '\0') {
         return refuse(KEY_FILE, "", "not set", MESH_NOT_FOUND);
     }
+    edge_key_files_warn_secrets(conf, log_suspect_key, NULL);
     edge_jwt_keys *keys = edge_jwt_keys_new();
     mesh_err err = text[0] != '\0' ? read_text(text, keys) : MESH_OK;
     const char *previous = mesh_conf_str(conf, PREVIOUS_FILE);
@@ -184,7 +192,7 @@ static bool set_file_has_token_key(const mesh_conf *conf)
     mesh_buf text = { 0 };
     edge_jwt_keys *keys = edge_jwt_keys_new();
     edge_jwks_found found;
-    bool read = path[0] != '\0' && mesh_file_read(path, EDGE_JWKS_BYTES_MAX, &text) == MESH_OK &&
+    bool read = path[0] != '\0' && mesh_text_file_read(path, EDGE_JWKS_BYTES_MAX, &text) == MESH_OK &&
                 edge_jwks_read(mesh_buf_slice(&text), keys, &found) == MESH_OK;
     edge_jwt_keys_assign(keys, 0, set_of(conf, true));
     bool has = read && edge_jwt_keys_have_token_key_in_set(keys);
@@ -228,5 +236,41 @@ void edge_key_files_warn(const mesh_conf *conf, mesh_conf_problem *warn, void *a
     if (is_set(conf, API_FILE) && mesh_conf_int(conf, "edge.token_require_app_claim") == 0) {
         warn(arg, "edge.token_require_app_claim is off, so a user with the same ID as an API key's user (app by "
                   "default) owns that key's chats. Set it to on, and add the claim app = true to the app's tokens.");
+    }
+}
+
+/* Describes the bytes of a key that a backend is likely to drop when it reads the file as text. Returns NULL if there
+ * are none. */
+static const char *stray_bytes(mesh_slice key)
+{
+    if (mesh_text_file_is_utf16(key)) {
+        return "is UTF-16";
+    }
+    if (!mesh_utf8_valid(key.data, key.size, NULL)) {
+        return NULL; /* a binary key */
+    }
+    return mesh_text_file_has_bom(key)                         ? "starts with a byte order mark"
+           : mesh_text_file_trim(key).size < key.size          ? "starts with whitespace"
+           : memmem(key.data, key.size, "\xc2\xa0", 2) != NULL ? "contains a no-break space"
+           : memchr(key.data, '\r', key.size) != NULL          ? "has several lines with CR line endings"
+                                                               : NULL;
+}
+
+void edge_key_files_warn_secrets(const mesh_conf *conf, mesh_conf_problem *warn, void *arg)
+{
+    static const char *const settings[] = { KEY_FILE, PREVIOUS_FILE };
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
+        const char *path = mesh_conf_str(conf, settings[i]);
+        mesh_buf key = { 0 };
+        const char *stray = edge_jwt_read_key(path, &key) == MESH_OK ? stray_bytes(mesh_buf_slice(&key)) : NULL;
+        wipe(&key);
+        if (stray != NULL) {
+            char text[MESH_SETTING_MAX + 256];
+            mesh_utf8_format(text, sizeof text,
+                             "%s %s. The extra bytes are part of the key. If your backend's tokens are rejected, save "
+                             "the key alone, as ASCII.",
+                             path, stray);
+            warn(arg, text);
+        }
     }
 }

@@ -20,5 +20,8 @@ MESH_MUST mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys 
 /* Calls `warn` for each token setting that is unsafe but still allowed for compatibility. Each warning tells the
  * operator what to change. */
 void edge_key_files_warn(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
+/* Calls `warn` for each token key file with bytes that an editor has probably added, such as a byte order mark. They
+ * remain part of the key, because a backend may already sign with them. */
+void edge_key_files_warn_secrets(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
 
 #endif

@@ -13,6 +13,7 @@
 #include "mesh/file.h"
 #include "mesh/log.h"
 #include "mesh/media_type.h"
+#include "mesh/text_file.h"
 
 #define MIB (1024u * 1024)
 #define DAY_MS ((mesh_ms)24 * 3600 * 1000)
@@ -73,7 +74,7 @@ static mesh_err read_credentials(edge_media *media)
 {
     mesh_buf text = { 0 };
     edge_media_s3 s3 = media->s3;
-    mesh_err err = mesh_file_read(media->key_file, KEY_FILE_MAX, &text);
+    mesh_err err = mesh_text_file_read(media->key_file, KEY_FILE_MAX, &text);
     if (err == MESH_OK) {
         err = edge_media_s3_read_key(mesh_buf_slice(&text), &s3);
         sodium_memzero(text.data, text.size);

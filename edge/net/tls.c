@@ -16,9 +16,11 @@
 #include "mesh/file.h"
 #include "mesh/log.h"
 #include "mesh/stats.h"
+#include "mesh/text_file.h"
 
 /* Maximum rounds of the in-memory test handshake; enough for a 100 KiB certificate chain. */
 #define HANDSHAKE_ROUNDS_MAX 16
+#define PEM_MAX (1024u * 1024)
 
 enum { STAT_SOCKETS, STAT_HANDSHAKES, STAT_FAILED, STAT_PLAIN, STAT_ENDS, STAT_REFUSED, STATS };
 
@@ -90,7 +92,6 @@ static SSL_CTX *new_context(void)
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF); /* resumption uses session tickets */
     SSL_CTX_set_num_tickets(context, 1);
     SSL_CTX_set_alpn_select_cb(context, choose_protocol, NULL);
-    SSL_CTX_set_default_passwd_cb(context, no_password);
     return context;
 }
 
@@ -126,35 +127,75 @@ static const char *first_error(void)
     return why != NULL ? why : "not usable";
 }
 
-static mesh_err check_readable(const char *path, edge_tls_problem *problem)
+typedef struct pem_file {
+    mesh_buf text;
+    BIO *bio; /* reads from text */
+} pem_file;
+
+static mesh_err open_pem(const char *path, pem_file *pem, edge_tls_problem *problem)
 {
-    if (access(path, R_OK) != 0) {
+    if (mesh_text_file_read(path, PEM_MAX, &pem->text) != MESH_OK) {
         (void)refuse(problem, path, strerror(errno), "the edge cannot read this file");
-        return MESH_IO;
+        return access(path, R_OK) != 0 ? MESH_IO : MESH_MALFORMED;
     }
+    pem->bio = BIO_new_mem_buf(pem->text.data, (int)pem->text.size);
     return MESH_OK;
+}
+
+static void close_pem(pem_file *pem)
+{
+    BIO_free(pem->bio);
+    OPENSSL_cleanse(pem->text.data, pem->text.size);
+    mesh_buf_fini(&pem->text);
+}
+
+static bool use_chain(SSL_CTX *context, BIO *pem)
+{
+    X509 *cert = PEM_read_bio_X509_AUX(pem, NULL, no_password, NULL);
+    bool ok = cert != NULL && SSL_CTX_use_certificate(context, cert) == 1;
+    X509_free(cert);
+    while (ok && (cert = PEM_read_bio_X509(pem, NULL, no_password, NULL)) != NULL) {
+        ok = SSL_CTX_add1_chain_cert(context, cert) == 1;
+        X509_free(cert);
+    }
+    /* OpenSSL reports the end of the text as a missing start line. Any other error means a damaged certificate. */
+    ok = ok && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    if (ok) {
+        ERR_clear_error();
+    }
+    return ok;
 }
 
 static mesh_err read_certificate(SSL_CTX *context, const char *path, edge_tls_problem *problem)
 {
-    mesh_err err = check_readable(path, problem);
-    if (err == MESH_OK && SSL_CTX_use_certificate_chain_file(context, path) != 1) {
-        return refuse(problem, path, first_error(), "the file must contain a complete, usable PEM certificate chain");
+    pem_file pem = { 0 };
+    ERR_clear_error();
+    mesh_err err = open_pem(path, &pem, problem);
+    if (err != MESH_OK) {
+        return err;
     }
+    if (!use_chain(context, pem.bio)) {
+        err = refuse(problem, path, first_error(), "the file must contain a complete, usable PEM certificate chain");
+    }
+    close_pem(&pem);
     return err;
 }
 
 static mesh_err read_key(SSL_CTX *context, const char *path, edge_tls_problem *problem)
 {
-    mesh_err err = check_readable(path, problem);
+    pem_file pem = { 0 };
+    mesh_err err = open_pem(path, &pem, problem);
     if (err != MESH_OK) {
         return err;
     }
     /* Check explicitly that the key matches the certificate. OpenSSL keeps a separate certificate and key for each key
      * type, so it would load an RSA key next to an EC certificate without reporting an error. */
     const X509 *cert = SSL_CTX_get0_certificate(context);
-    if (SSL_CTX_use_PrivateKey_file(context, path, SSL_FILETYPE_PEM) == 1 &&
-        X509_check_private_key(cert, SSL_CTX_get0_privatekey(context)) == 1) {
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(pem.bio, NULL, no_password, NULL);
+    bool ok = key != NULL && X509_check_private_key(cert, key) == 1 && SSL_CTX_use_PrivateKey(context, key) == 1;
+    EVP_PKEY_free(key);
+    close_pem(&pem);
+    if (ok) {
         return MESH_OK;
     }
     bool mismatch = ERR_GET_LIB(ERR_peek_last_error()) == ERR_LIB_X509;

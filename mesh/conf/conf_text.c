@@ -7,19 +7,13 @@
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
+#include "mesh/text_file.h"
 
 #define INDENT 4u /* spaces per level */
 /* Maximum line length. It is below 1,024, because a longer line makes zconfig read past the end of the text. */
 #define LINE_MAX_BYTES 1000u
 
 static const char blank[] = " \t";
-
-static bool is_utf16(const mesh_buf *text)
-{
-    const uint8_t *b = text->data;
-    return text->size >= 2 &&
-           ((b[0] == 0xff && b[1] == 0xfe) || (b[0] == 0xfe && b[1] == 0xff) || (b[0] == 0) != (b[1] == 0));
-}
 
 /* Returns the line's indentation in spaces, counting a tab as one level, and advances *line past it. */
 static size_t indentation(const char **line)
@@ -99,17 +93,16 @@ static const char *normalize_line(const char *line, size_t *depth, mesh_buf *out
 
 const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line)
 {
-    mesh_buf out = { 0 };
+    mesh_buf plain = { 0 }, out = { 0 };
     size_t depth = 0;
-    const char *problem = is_utf16(text) ? "the file is UTF-16: save it as UTF-8" : NULL;
-    size_t at = text->size >= 3 && memcmp(text->data, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-    for (*line = 1; problem == NULL && at < text->size; (*line)++) {
-        const char *start = (const char *)text->data + at;
-        size_t left = text->size - at;
-        size_t n = 0;
-        while (n < left && start[n] != '\n' && start[n] != '\r') {
-            n++;
-        }
+    /* The previous release cannot read UTF-16, and it must be able to read the config after a downgrade. */
+    const char *problem = mesh_text_file_is_utf16(mesh_buf_slice(text)) ? "the file is UTF-16: save it as UTF-8" : NULL;
+    mesh_text_file_normalize(mesh_buf_slice(text), &plain);
+    size_t at = 0;
+    for (*line = 1; problem == NULL && at < plain.size; (*line)++) {
+        const char *start = (const char *)plain.data + at;
+        const char *end = memchr(start, '\n', plain.size - at);
+        size_t n = end != NULL ? (size_t)(end - start) : plain.size - at;
         char copy[LINE_MAX_BYTES + 1];
         if (memchr(start, '\0', n) != NULL || n > LINE_MAX_BYTES) {
             problem = n > LINE_MAX_BYTES ? "line too long" : "NUL byte";
@@ -122,8 +115,9 @@ const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line)
             break;
         }
         mesh_buf_puts(&out, "\n");
-        at += n + (n + 1 < left && start[n] == '\r' && start[n + 1] == '\n' ? 2 : 1);
+        at += n + 1;
     }
+    mesh_buf_fini(&plain);
     mesh_buf_fini(text);
     *text = out;
     return problem;

@@ -4,6 +4,7 @@
  *   setting.NAME      a value that must be equal on all nodes that report it
  *   file.NAME         the fingerprint of a file that must be equal on all nodes that report it, or "missing"
  *   unusable.NAME     the path of a file that the node needs and cannot use, and the reason
+ *   suspect.NAME      a warning about a file that the node uses
  *   clock_ms          the node's Unix time
  *   files_limit       the process's limit on open files
  *   files_needed      the limit that the node needs, apart from client sockets

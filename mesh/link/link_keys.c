@@ -1,6 +1,7 @@
 /* Generates and reads the CURVE key files of local nodes.
  *
  * A key file has one line with the secret key in z85. The public key is derived from it. */
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -15,8 +16,10 @@
 #include "mesh/link/link.h"
 #include "mesh/link/link_auth.h"
 #include "mesh/log.h"
+#include "mesh/text_file.h"
 
 #define KEY_CHARS (MESH_LINK_KEY_SIZE - 1)
+#define KEY_FILE_MAX 256 /* the rest of a longer file is ignored */
 
 static bool key_path(char path[PATH_MAX], const char *keys_dir, const char *name)
 {
@@ -71,17 +74,22 @@ static const char *read_key(int fd, bool any_mode, mesh_link_keys *keys)
     if (!any_mode && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
         return "the key file is accessible to other users: run chmod 600";
     }
-    char line[KEY_CHARS + 1];
-    ssize_t n = read(fd, line, sizeof line);
+    uint8_t bytes[KEY_FILE_MAX];
+    mesh_buf text = { 0 };
+    ssize_t n = read(fd, bytes, sizeof bytes);
+    mesh_text_file_normalize((mesh_slice){ bytes, n > 0 ? (size_t)n : 0 }, &text);
+    mesh_slice key = mesh_text_file_trim(mesh_buf_slice(&text));
     const char *why = "not a z85 key of 40 characters";
-    if (n >= KEY_CHARS && (n == KEY_CHARS || line[KEY_CHARS] == '\n')) {
-        memcpy(keys->secret_key, line, KEY_CHARS);
+    if (key.size == KEY_CHARS || (key.size > KEY_CHARS && isspace(key.data[KEY_CHARS]))) {
+        memcpy(keys->secret_key, key.data, KEY_CHARS);
         keys->secret_key[KEY_CHARS] = '\0';
         if (zmq_curve_public(keys->public_key, keys->secret_key) == 0) {
             why = NULL;
         }
     }
-    sodium_memzero(line, sizeof line);
+    sodium_memzero(bytes, sizeof bytes);
+    sodium_memzero(text.data, text.size);
+    mesh_buf_fini(&text);
     return why;
 }
 

@@ -5,6 +5,7 @@
 
 #include "mesh/file.h"
 #include "mesh/log.h"
+#include "mesh/text_file.h"
 #include "mesh/utf8.h"
 #include "push/http/webhook_sign.h"
 
@@ -23,7 +24,7 @@ static mesh_slice read_secret(const mesh_hook_conf *hook, push_webhook_secret *s
     if (secret->read_at != 0 && now.mono < secret->read_at + PUSH_HOOK_SECRET_MS) {
         return mesh_buf_slice(&secret->text);
     }
-    if (mesh_file_read(hook->secret_file, SECRET_FILE_MAX, &text) == MESH_OK) {
+    if (mesh_text_file_read(hook->secret_file, SECRET_FILE_MAX, &text) == MESH_OK) {
         mesh_buf_fini(&secret->text);
         secret->text = text;
         secret->read_at = now.mono;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/base64.h"
+#include "mesh/text_file.h"
 
 #define PREFIX "whsec_"
 #define MAC_TEXT 45 /* size of a 32-byte HMAC in base64, including the NUL */
@@ -43,11 +44,12 @@ mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, 
     unsigned n = 0;
     while (err == MESH_OK && at < end) {
         const char *newline = memchr(at, '\n', (size_t)(end - at));
-        const char *line = at;
-        size_t size = (size_t)((newline != NULL ? newline : end) - line);
+        mesh_slice text = { (const uint8_t *)at, (size_t)((newline != NULL ? newline : end) - at) };
+        text = mesh_text_file_trim(text);
+        const char *line = (const char *)text.data;
+        size_t size = text.size;
         size_t got;
         at = newline != NULL ? newline + 1 : end;
-        size -= size > 0 && line[size - 1] == '\r' ? 1 : 0;
         if (size == 0) {
             continue;
         }

@@ -358,6 +358,9 @@ static mesh_err check_acks(checker *c, FILE *acks)
     for (unsigned number = 1; fgets(line, sizeof line, acks) != NULL; number++) {
         uint64_t seq;
         char qualified[MESH_QID_MAX + 16];
+        if (line[strspn(line, " \t\n")] == '\0') {
+            continue;
+        }
         if (sscanf(line, "%97s %" SCNu64 " %1s", id, &seq, rest) != 2 || seq == 0) {
             snprintf(c->why, c->why_size, "line %u of the acks is not \"chat seq\"", number);
             return MESH_MALFORMED;

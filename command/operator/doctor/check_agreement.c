@@ -119,16 +119,17 @@ void cmd_check_settings(cmd_diagnosis *d)
 
 /* ---- key files ---- */
 
-static void report_unusable(cmd_diagnosis *d)
+/* Reports each fact with this prefix as "NODES VERB NAME: VALUE". */
+static void report_files(cmd_diagnosis *d, const char *prefix, cmd_severity severity, const char *verb)
 {
     size_t n;
-    fact *facts = collect(d, "unusable.", &n);
+    fact *facts = collect(d, prefix, &n);
     for (size_t at = 0, same; at < n; at += same) {
         const fact *f = facts + at;
         mesh_buf nodes = { 0 };
         same = run_length(f, n - at, true);
         put_nodes(d, f, same, &nodes);
-        cmd_diagnosis_add(d, CMD_PROBLEM, "%.*s cannot use %.*s: %.*s", (int)nodes.size, nodes.data, (int)f->name.size,
+        cmd_diagnosis_add(d, severity, "%.*s %s %.*s: %.*s", (int)nodes.size, nodes.data, verb, (int)f->name.size,
                           f->name.data, (int)f->value.size, f->value.data);
         mesh_buf_fini(&nodes);
     }
@@ -162,7 +163,8 @@ static void check_token_key(cmd_diagnosis *d)
 
 void cmd_check_keys(cmd_diagnosis *d)
 {
-    report_unusable(d);
+    report_files(d, "unusable.", CMD_PROBLEM, "cannot use");
+    report_files(d, "suspect.", CMD_WARNING, "may have the wrong");
     report_differences(d, "file.", "Copy the correct file to every host.");
     check_token_key(d);
 }

@@ -15,7 +15,7 @@
 
 #include "command/node/args.h"
 #include "mesh/alloc.h"
-#include "mesh/file.h"
+#include "mesh/text_file.h"
 
 #define HASH_BYTES 16
 #define TOKEN_MAX 16384 /* maximum size of a token file, in bytes */
@@ -28,12 +28,13 @@ char *talk_identity_token(const char *given)
         return token;
     }
     mesh_buf text = { 0 };
-    if (mesh_file_read(given + 1, TOKEN_MAX, &text) != MESH_OK) {
+    if (mesh_text_file_read(given + 1, TOKEN_MAX, &text) != MESH_OK) {
         cmd_args_fail("%s: %s", given + 1, strerror(errno));
         return NULL;
     }
     mesh_buf_put(&text, "", 1);
-    text.data[strcspn((const char *)text.data, " \t\r\n")] = '\0';
+    mesh_buf_shift(&text, strspn((const char *)text.data, " \t\n"));
+    text.data[strcspn((const char *)text.data, " \t\n")] = '\0';
     return (char *)text.data;
 }
 

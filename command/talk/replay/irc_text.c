@@ -5,59 +5,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "mesh/text_file.h"
 #include "mesh/utf8.h"
-
-static void put_char(mesh_buf *out, uint32_t c)
-{
-    uint8_t b[4];
-    size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
-    static const uint8_t lead[] = { 0, 0x00, 0xc0, 0xe0, 0xf0 };
-    for (size_t i = n; i-- > 1; c >>= 6) {
-        b[i] = (uint8_t)(0x80 | (c & 0x3f));
-    }
-    b[0] = (uint8_t)(lead[n] | c);
-    mesh_buf_put(out, b, n);
-}
-
-/* ---- UTF-16 ---- */
-
-/* Detects UTF-16. Returns the index of the high byte in each code unit (0 or 1), or -1 if the text is not UTF-16.
- * Without a byte order mark, checks the first two characters, which are ASCII in every log. */
-static int high_byte(mesh_slice s)
-{
-    const uint8_t *d = s.data;
-    if (s.size < 4) {
-        return -1;
-    }
-    if ((d[0] == 0xff && d[1] == 0xfe) || (d[0] != 0 && d[1] == 0 && d[2] != 0 && d[3] == 0)) {
-        return 1;
-    }
-    return (d[0] == 0xfe && d[1] == 0xff) || (d[0] == 0 && d[1] != 0 && d[2] == 0 && d[3] != 0) ? 0 : -1;
-}
-
-/* Converts UTF-16 to UTF-8. Unpaired surrogates and a trailing odd byte become U+FFFD. */
-static void put_utf16(mesh_buf *out, mesh_slice s, int high)
-{
-    uint32_t first = 0; /* pending high surrogate */
-    for (size_t i = 0; i + 1 < s.size; i += 2) {
-        uint32_t c = (uint32_t)s.data[i + (size_t)high] << 8 | s.data[i + 1 - (size_t)high];
-        if (first != 0 && (c & 0xfc00) == 0xdc00) {
-            put_char(out, 0x10000 + ((first & 0x3ff) << 10 | (c & 0x3ff)));
-            first = 0;
-            continue;
-        }
-        if (first != 0) {
-            put_char(out, 0xfffd);
-        }
-        first = (c & 0xfc00) == 0xd800 ? c : 0;
-        if (first == 0 && (c != 0xfeff || i > 0)) {
-            put_char(out, (c & 0xfc00) == 0xdc00 ? 0xfffd : c);
-        }
-    }
-    if (first != 0 || s.size % 2 != 0) {
-        put_char(out, 0xfffd);
-    }
-}
 
 /* ---- Latin-1 ---- */
 
@@ -180,22 +129,16 @@ static void put_western(mesh_buf *out, mesh_slice line)
 {
     for (size_t i = 0; i < line.size; i++) {
         uint32_t c = windows_char(line.data[i]);
-        put_char(out, c != 0 ? c : line.data[i]);
+        mesh_utf8_put(out, c != 0 ? c : line.data[i]);
     }
 }
 
 const char *talk_irc_text(mesh_slice bytes, mesh_buf *out)
 {
-    mesh_buf wide = { 0 };
-    const char *from = NULL;
-    int high = high_byte(bytes);
-    if (high >= 0) {
-        from = "UTF-16";
-        put_utf16(&wide, bytes, high);
-        bytes = mesh_buf_slice(&wide);
-    } else if (bytes.size >= 3 && memcmp(bytes.data, "\xef\xbb\xbf", 3) == 0) {
-        bytes = (mesh_slice){ bytes.data + 3, bytes.size - 3 };
-    }
+    mesh_buf decoded = { 0 };
+    const char *from = mesh_text_file_is_utf16(bytes) ? "UTF-16" : NULL;
+    mesh_text_file_decode(bytes, &decoded);
+    bytes = mesh_buf_slice(&decoded);
     int end = bytes.size > 0 && memchr(bytes.data, '\n', bytes.size) == NULL ? '\r' : '\n';
     bool western = is_western(bytes, end);
     while (bytes.size > 0) {
@@ -208,6 +151,6 @@ const char *talk_irc_text(mesh_slice bytes, mesh_buf *out)
         }
         mesh_buf_puts(out, "\n");
     }
-    mesh_buf_fini(&wide);
+    mesh_buf_fini(&decoded);
     return from;
 }

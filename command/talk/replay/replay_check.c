@@ -8,6 +8,7 @@
 #include "command/talk/replay/replay_priv.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "mesh/text_file.h"
 
 #define NONE ((size_t)-1)
 
@@ -73,29 +74,26 @@ static bool expect_row(talk_replay *r, talk_replay_group *g, char *row)
 
 mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const char *path, char *why, size_t why_size)
 {
-    FILE *file = fopen(path, "re");
-    char *row = NULL;
-    size_t cap = 0;
-    ssize_t n;
-    mesh_err err = file ? MESH_OK : MESH_IO;
+    mesh_buf text = { 0 };
+    if (mesh_text_file_read(path, SIZE_MAX, &text) != MESH_OK) {
+        snprintf(why, why_size, "%s: %s", path, strerror(errno));
+        return MESH_IO;
+    }
+    mesh_buf_put(&text, "", 1);
+    mesh_err err = MESH_OK;
     g->expect = mesh_alloc((g->log.lines + 1) * sizeof *g->expect);
-    while (err == MESH_OK && (n = getline(&row, &cap, file)) > 0) {
-        row[n - (row[n - 1] == '\n')] = '\0';
+    for (char *rest = (char *)text.data; err == MESH_OK && rest != NULL && rest[strspn(rest, "\n")] != '\0';) {
+        char *row = strsep(&rest, "\n");
         if (!expect_row(r, g, row)) {
             snprintf(why, why_size, "%s: line %zu does not match this log", path, g->n_expect + 1);
             err = MESH_MALFORMED;
         }
     }
-    if (!file) {
-        snprintf(why, why_size, "%s: %s", path, strerror(errno));
-    } else if (err == MESH_OK && g->n_expect != g->log.lines) {
+    if (err == MESH_OK && g->n_expect != g->log.lines) {
         snprintf(why, why_size, "%s has %zu lines, but the log has %zu messages", path, g->n_expect, g->log.lines);
         err = MESH_MALFORMED;
     }
-    free(row);
-    if (file) {
-        fclose(file);
-    }
+    mesh_buf_fini(&text);
     return err;
 }
 

@@ -22,10 +22,7 @@ TEST(edit_changes_only_one_setting)
 {
     assert_edit("# a\ncluster\n    name = x\n    hash_key = \"old\"  # b\n    tenants = y\nedge\n    hash_key = z\n",
                 "# a\ncluster\n    name = x\n    hash_key = \"new\"\n    tenants = y\nedge\n    hash_key = z\n");
-    assert_edit("\xef\xbb\xbf"
-                "cluster\r\n    hash_key=old\r\nedge\r\n",
-                "\xef\xbb\xbf"
-                "cluster\r\n    hash_key = \"new\"\r\nedge\r\n");
+    assert_edit("cluster\n\thash_key=old\n\tname=x\nedge\n", "cluster\n    hash_key = \"new\"\n\tname=x\nedge\n");
     assert_edit("edge\n    port = 1\ncluster # here\n    hash_key_2 = 1\n",
                 "edge\n    port = 1\ncluster # here\n    hash_key_2 = 1\n    hash_key = \"new\"\n");
     assert_edit("edge\n    port = 1", "edge\n    port = 1\ncluster\n    hash_key = \"new\"\n");
