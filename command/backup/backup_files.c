@@ -7,19 +7,22 @@
 #include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "command/backup/contents.h"
 #include "command/node/args.h"
 #include "edge/media/media_dir.h"
 #include "mesh/alloc.h"
+#include "mesh/text_file.h"
 
 #define PEM_MAX (1024u * 1024)
 
 typedef struct saver {
     const cmd_backup_files *files;
     FILE *list;
-    bool failed; /* the backup cannot be written; the error was printed */
+    bool failed;    /* the backup cannot be written; the error was printed */
+    bool has_links; /* media.dir has symbolic links, which edges do not serve */
     size_t saved;
 } saver;
 
@@ -70,7 +73,7 @@ static void save_named(saver *s, const char *from, const char *dir, const char *
 static bool has_private_key(const char *path)
 {
     mesh_buf pem = { 0 };
-    bool has = mesh_file_read(path, PEM_MAX, &pem) != MESH_OK ||
+    bool has = mesh_text_file_read(path, PEM_MAX, &pem) != MESH_OK ||
                (pem.size > 0 && memmem(pem.data, pem.size, "PRIVATE KEY", 11) != NULL);
     mesh_buf_fini(&pem);
     return has;
@@ -150,7 +153,8 @@ static int save_subdir(saver *s, const char *media, unsigned subdir)
             strstr(file, "..") == NULL && strchr(file, '\n') == NULL) {
             int error = save(s, cmd_contents_path(from, "%s/%02x/%s", media, subdir, file),
                              cmd_contents_path(name, "media/%02x/%s", subdir, file));
-            last = error != 0 && error != ENOENT ? error : last;
+            s->has_links = s->has_links || error == ELOOP;
+            last = error != 0 && error != ENOENT && error != ELOOP ? error : last;
         }
     }
     last = errno != 0 ? errno : last;
@@ -162,6 +166,7 @@ static void save_media(saver *s)
 {
     const mesh_conf *conf = s->files->conf;
     char path[MESH_FILE_PATH], fallback[MESH_FILE_PATH];
+    struct stat st;
     const char *media = mesh_conf_str(conf, "media.dir");
     if (media[0] == '\0' && mesh_conf_str(conf, "media.s3_url")[0] != '\0') {
         missing(s, "uploaded files", "they are in the bucket media.s3_url");
@@ -169,7 +174,7 @@ static void save_media(saver *s)
     }
     /* If media.dir is not set, `parley serve` uses `media` in the data directory, if that exists. */
     if (media[0] == '\0' && mesh_conf_one_process(conf) &&
-        access(cmd_contents_path(fallback, "%s/media", s->files->data), F_OK) == 0) {
+        lstat(cmd_contents_path(fallback, "%s/media", s->files->data), &st) == 0) {
         media = fallback;
     }
     if (media[0] == '\0') {
@@ -181,14 +186,18 @@ static void save_media(saver *s)
         missing(s, "uploaded files", "left out by --no-media");
         return;
     }
-    int last = access(media, X_OK) != 0 ? errno : 0;
+    /* Every media directory has a key. A directory without one is probably the mount point of an absent volume. */
+    int last = access(cmd_contents_path(path, "%s/key", media), s->files->secrets ? R_OK : F_OK) != 0 ? errno : 0;
     (void)save(s, cmd_contents_path(path, "%s/clock", media), "media/clock");
     for (unsigned i = 0; i < EDGE_MEDIA_SUBDIRS; i++) {
         int error = save_subdir(s, media, i);
         last = error != 0 ? error : last;
     }
     if (last != 0) {
-        missing(s, cmd_contents_path(path, "some or all uploaded files (%s)", media), strerror(last));
+        missing(s, cmd_contents_path(path, CMD_CONTENTS_UNREAD_MEDIA " (%s)", media), strerror(last));
+    }
+    if (s->has_links) {
+        missing(s, "symbolic links in media.dir", "they are never followed");
     }
 }
 

@@ -13,7 +13,7 @@ typedef struct cmd_backup_files {
 } cmd_backup_files;
 
 /* Copies the files, prints what the backup lacks, and sets backup->contents. An unreadable file, other than the config
- * itself, is reported as missing and does not fail the backup. Returns false after printing an error. */
+ * itself, is only reported as missing. Returns false after printing an error. */
 bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup);
 /* Deletes the files that an unfinished backup left in dir. Returns false after printing an error. */
 bool cmd_backup_files_clear(const char *dir);

@@ -72,9 +72,9 @@ static int check(const char *dir)
     mesh_err err = store_backup_load(dir, &backup, why, sizeof why);
     err = err == MESH_OK ? store_backup_check(backup, dir, why, sizeof why) : err;
     if (err != MESH_OK) {
-        cmd_args_fail("backup bad: %s", why);
+        cmd_args_fail("%s: %s", err == MESH_IO || err == MESH_NO_SPACE ? "cannot check the backup" : "backup bad", why);
     }
-    bool good = err == MESH_OK && cmd_contents_check(backup, dir);
+    bool good = err == MESH_OK && cmd_contents_check(backup, dir) && cmd_contents_check_media(backup, dir);
     if (good) {
         print_shards(backup);
         printf("backup good: %s, cluster %s of %s\n", dir, backup->cluster, backup->time);
@@ -204,7 +204,7 @@ static int make(backup_job *c)
         return 1;
     }
     print_shards(c->backup);
-    if (!finish(c)) {
+    if (!finish(c) || !cmd_contents_check_media(c->backup, c->dir)) {
         return 1;
     }
     printf("backup done: %s\n", c->dir);
@@ -232,7 +232,8 @@ int cmd_backup_run(int argc, char **argv)
         "parley backup --to DIR [options]",
         "Backs up every shard while the cluster keeps running. The backup contains everything that was\n"
         "acknowledged before the command started. It also contains the config, the secrets and the uploaded files\n"
-        "that this host can read; the command lists what is missing. To restore it, see `parley restore`.",
+        "that this host can read; the command lists what is missing. It fails if it cannot read media.dir, unless\n"
+        "--no-media is given. To restore a backup, see `parley restore`.",
         options,
         NULL,
         0,

@@ -234,3 +234,20 @@ bool cmd_contents_check(const store_backup *backup, const char *dir)
     return has_digest(cmd_contents_path(path, "%s/" CMD_CONTENTS_LIST, dir), backup->contents) &&
            cmd_contents_each(dir, check_line, (void *)(uintptr_t)dir);
 }
+
+static bool check_media_line(void *dir, const cmd_contents_line *line)
+{
+    if (line->kind != CMD_CONTENTS_MISSING ||
+        strncmp(line->text, CMD_CONTENTS_UNREAD_MEDIA, strlen(CMD_CONTENTS_UNREAD_MEDIA)) != 0) {
+        return true;
+    }
+    cmd_args_fail("backup incomplete: %s lacks %s. The rest can be restored. Create a new backup as a user who can "
+                  "read media.dir, on a host where it is mounted, or pass --no-media.",
+                  (const char *)dir, line->text);
+    return false;
+}
+
+bool cmd_contents_check_media(const store_backup *backup, const char *dir)
+{
+    return backup->contents == NULL || cmd_contents_each(dir, check_media_line, (void *)(uintptr_t)dir);
+}

@@ -21,7 +21,8 @@
 #define CMD_CONTENTS_LIST "contents"
 #define CMD_CONTENTS_CONF "cluster.conf"
 #define CMD_CONTENTS_MEDIA_KEY "secrets/media.key"
-#define CMD_CONTENTS_DRAFT ".part-copy" /* suffix of a copy in progress */
+#define CMD_CONTENTS_UNREAD_MEDIA "some or all uploaded files" /* start of a `missing` text */
+#define CMD_CONTENTS_DRAFT ".part-copy"                        /* suffix of a copy in progress */
 
 typedef enum cmd_contents_kind { CMD_CONTENTS_FILE, CMD_CONTENTS_MISSING, CMD_CONTENTS_MEDIA } cmd_contents_kind;
 
@@ -54,5 +55,8 @@ bool cmd_contents_each(const char *dir, bool (*visit)(void *arg, const cmd_conte
 /* Verifies the `contents` file and every file that it lists. A file that was deleted from secrets/ is only reported as
  * missing, so that the secrets can be kept elsewhere. Prints what is missing. Returns false after printing an error. */
 bool cmd_contents_check(const store_backup *backup, const char *dir);
+/* Returns false after printing an error if the backup lacks uploaded files that were not left out on purpose. Such a
+ * backup can still be restored. */
+bool cmd_contents_check_media(const store_backup *backup, const char *dir);
 
 #endif

@@ -167,7 +167,7 @@ test('a link in the media directory does not put a secret among the uploads', ()
   fs.symlinkSync(join(cluster.data, 'token.key'), link);
   const text = backup('linked', '--no-secrets', '--shard', '0');
   fs.rmSync(link);
-  assert.match(text, /^missing: some or all uploaded files/m);
+  assert.match(text, /^missing: symbolic links in media.dir/m);
   assert.ok(!below(at('linked')).some((path) => path.endsWith('.link')));
 });
 
