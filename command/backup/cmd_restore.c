@@ -88,6 +88,7 @@ static bool make_data(const restore_job *r)
     /* Leave the stricter token settings out of the generated config, so that the backup's config decides which tokens
      * are valid. */
     plan.lenient = r->files.dir != NULL;
+    plan.restored = true;
     if (r->backup->n_shards != 1 || r->cluster) {
         cmd_args_fail("%s has no cluster.conf: create one with `parley init --shards %zu`", r->data,
                       r->backup->n_shards);

@@ -149,6 +149,9 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
                     "# created by `parley init`; run `parley config defaults` to list every setting\n"
                     "cluster\n    name = \"parley\"\n    hash_key = \"%s\"\n    tenants = \"default\"\n",
                     hash_key);
+    if (!plan->restored) {
+        mesh_buf_puts(&text, "    list_subscribers = off\n");
+    }
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);

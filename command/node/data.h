@@ -28,6 +28,7 @@ typedef struct cmd_data_plan {
     const cmd_layout *layout; /* hosts of the nodes; NULL if all run on this host */
     /* omit from the generated config the settings that are stricter than the built-in defaults */
     bool lenient;
+    bool restored; /* the config is for existing data, so it must not gain settings that the previous release rejects */
 } cmd_data_plan;
 
 /* Returns "dir/name". The caller frees it. */

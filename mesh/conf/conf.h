@@ -136,12 +136,13 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_LOOKUPS,
     MESH_TENANT_UPLOADS, /* uploads, in MiB */
     /* Policies; each is 0 or 1 */
-    MESH_TENANT_BACKEND_CREATES, /* only the backend may create chats */
-    MESH_TENANT_CHANGE_NAME,     /* users may change their display name */
-    MESH_TENANT_EMOJI_ONLY,      /* a reaction must be an emoji */
-    MESH_TENANT_CUSTOM_EVENTS,   /* users may send custom events */
-    MESH_TENANT_GROUP_PRESENCE,  /* the members of a small group see each other's presence */
-    MESH_TENANT_USER_SEARCH,     /* 1 if users may search for each other */
+    MESH_TENANT_BACKEND_CREATES,  /* only the backend may create chats */
+    MESH_TENANT_CHANGE_NAME,      /* users may change their display name */
+    MESH_TENANT_EMOJI_ONLY,       /* a reaction must be an emoji */
+    MESH_TENANT_CUSTOM_EVENTS,    /* users may send custom events */
+    MESH_TENANT_GROUP_PRESENCE,   /* the members of a small group see each other's presence */
+    MESH_TENANT_LIST_SUBSCRIBERS, /* a channel's subscribers may list each other */
+    MESH_TENANT_USER_SEARCH,      /* 1 if users may search for each other */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 
@@ -176,6 +177,8 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* Reports the name of each explicit setting that the previous release rejects as unknown. */
 void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
+/* Warns about a default that exposes users' data and is kept only for existing installations. */
+void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
 /* Reports misspelled settings (such as PARLEY_EDGE_PROT) in an environ-style list. Returns their number. */
 size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *problem, void *arg);
 
@@ -244,6 +247,8 @@ MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, con
 /* Returns the tenant's own limit if it has one, and otherwise the global setting. MESH_TENANT_SOCKETS has no global
  * setting, so a tenant without that limit gets MESH_TENANT_UNSET. */
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit);
+/* The same for the tenant of a user or chat ID of the form tenant/id. */
+int64_t mesh_conf_tenant_of(const mesh_conf *conf, const char *qid, mesh_tenant_limit limit);
 /* Returns the name of tenant i among those with their own limits, or NULL past the end. */
 const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i);
 

@@ -373,3 +373,11 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem
         mesh_conf_tenants_overriding(conf, *name, problem, arg);
     }
 }
+
+void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, void *arg)
+{
+    if (!mesh_conf_is_explicit(conf, "cluster.list_subscribers")) {
+        warn(arg, "cluster.list_subscribers is not set, so by default any subscriber of a channel can list all others. "
+                  "Set it to off, or to on if that is intended.");
+    }
+}

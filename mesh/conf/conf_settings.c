@@ -32,6 +32,9 @@ const mesh_setting mesh_conf_settings[] = {
       "Whether presence (online status) is available: on or off." },
     { "cluster.users", MESH_SETTING_USERS, "any", 0, 0,
       "Which users can be messaged. any: every valid user ID. known: only users who are registered on this server." },
+    { "cluster.list_subscribers", MESH_SETTING_SWITCH, "on", 0, 0,
+      "Whether a channel's subscribers may list each other, unless the channel's own rule decides. New configs set it "
+      "to off." },
     { "cluster.accounts", MESH_SETTING_ACCOUNTS, "off", 0, 0,
       "Built-in password accounts. off: disabled. on: users can sign up and log in. known: users can log in, but only "
       "your backend creates accounts." },
@@ -283,7 +286,7 @@ const mesh_setting mesh_conf_settings[] = {
 };
 const size_t mesh_conf_settings_count = sizeof mesh_conf_settings / sizeof *mesh_conf_settings;
 
-const char *const mesh_conf_new_settings[] = { NULL };
+const char *const mesh_conf_new_settings[] = { "cluster.list_subscribers", NULL };
 
 const mesh_setting *mesh_conf_setting(unsigned i)
 {

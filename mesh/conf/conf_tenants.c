@@ -26,6 +26,7 @@ static const struct {
     [MESH_TENANT_EMOJI_ONLY] = { "reactions", "edge.reactions" },
     [MESH_TENANT_CUSTOM_EVENTS] = { "custom_events", "edge.custom_events" },
     [MESH_TENANT_GROUP_PRESENCE] = { "group_presence", "store.group_presence" },
+    [MESH_TENANT_LIST_SUBSCRIBERS] = { "list_subscribers", "cluster.list_subscribers" },
 };
 
 static const mesh_setting *setting_of(mesh_tenant_limit limit)
@@ -101,6 +102,14 @@ int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_
     return t != NULL && t->limits[limit] != MESH_TENANT_UNSET ? t->limits[limit]
            : limits[limit].setting != NULL                    ? mesh_conf_int(conf, limits[limit].setting)
                                                               : MESH_TENANT_UNSET;
+}
+
+int64_t mesh_conf_tenant_of(const mesh_conf *conf, const char *qid, mesh_tenant_limit limit)
+{
+    char tenant[MESH_TENANT_MAX + 1] = "";
+    size_t size = strcspn(qid, "/");
+    memcpy(tenant, qid, size <= MESH_TENANT_MAX ? size : 0);
+    return mesh_conf_tenant(conf, tenant, limit);
 }
 
 const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i)

@@ -35,6 +35,7 @@ typedef struct rule {
  * applies. A setting without its own row matches the row of its section, such as "edge.". */
 static const rule rules[] = {
     { "cluster.hash_key", EDGE | ROUTER | STORE | PUSH, HIDDEN },
+    { "cluster.list_subscribers", STORE, 0 },
     { "cluster.", EDGE | ROUTER | STORE | PUSH, 0 },
     { "edge.host", EDGE, LOCAL },
     { "edge.port", EDGE, LOCAL },

@@ -158,8 +158,5 @@ mesh_fault store_presence_status(store_fsm *fsm, store_user *user, const Mesh__S
 
 bool store_presence_is_shared_in_groups(const store_fsm *fsm, const char *qid)
 {
-    char tenant[MESH_TENANT_MAX + 1] = "";
-    size_t size = strcspn(qid, "/");
-    memcpy(tenant, qid, size <= MESH_TENANT_MAX ? size : 0);
-    return mesh_conf_tenant(fsm->conf, tenant, MESH_TENANT_GROUP_PRESENCE) == 1;
+    return mesh_conf_tenant_of(fsm->conf, qid, MESH_TENANT_GROUP_PRESENCE) == 1;
 }
