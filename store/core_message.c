@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/log.h"
+#include "store/apply/admission/restrictions.h"
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/post_limits.h"
@@ -161,6 +162,12 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
         limited.detail = posts;
         MESH_MSG(response, FAULT, fault, &limited);
         store_core_response(core, from, msg, msg->corr, &response);
+        return;
+    }
+    Mesh__Msg denial = MESH__MSG__INIT;
+    if (fault == FAULT_NONE &&
+        !store_restrictions_allow_logging(core->fsm, core->arena, msg, (uint64_t)core->now.wall, &denial)) {
+        store_core_response(core, from, msg, msg->corr, &denial);
         return;
     }
     if (fault == FAULT_NONE) {

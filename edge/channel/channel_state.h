@@ -24,6 +24,7 @@ typedef struct edge_viewer {      /* one session that has one chat in focus */
     /* The latest seq that the client reported having. Reset to 0 when the viewer becomes ACTIVE. */
     uint64_t known;
     bool in_channel; /* the last response from the store showed that the chat is a channel */
+    bool silent;     /* the channel is still a message request for the user, who therefore gets no custom events */
     TAILQ_ENTRY(edge_viewer) link;
 } edge_viewer;
 

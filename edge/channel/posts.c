@@ -111,6 +111,15 @@ static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const 
     }
 }
 
+/* Sets `silent` for the viewers in the list channel->viewers[state], which the store has just checked. */
+static void mark_silent(edge_channel *channel, edge_viewer_state state, user_set silent)
+{
+    for (edge_viewer *viewer = TAILQ_FIRST(&channel->viewers[state]); viewer != NULL;
+         viewer = TAILQ_NEXT(viewer, link)) {
+        viewer->silent = set_has(silent, viewer);
+    }
+}
+
 /* Returns true if every viewer needs a new permission check, because users may have lost access without being listed in
  * page->removed. That can happen after a `rules` entry (a change of the chat's rules) in two ways. The entry may have
  * restricted a public channel to its members. Or the chat was temporarily a group, and the store does not record
@@ -289,6 +298,9 @@ void edge_posts_apply(const mesh_turn *turn, edge_core *core, edge_channel *chan
         end_viewers(turn, core, channel, EDGE_VIEWER_RECHECKING, &denied);
         end_viewers(turn, core, channel, EDGE_VIEWER_CHECKING, &denied);
     }
+    user_set silent = set_of(turn->arena, page->silent, page->n_silent);
+    mark_silent(channel, EDGE_VIEWER_RECHECKING, silent);
+    mark_silent(channel, EDGE_VIEWER_CHECKING, silent);
     edge_viewer_move_all(channel, EDGE_VIEWER_RECHECKING, EDGE_VIEWER_ACTIVE);
     /* If any viewer is HELD (waiting for another permission check), send no posts yet. No post is lost, because the
      * next read returns the same entries again. */

@@ -78,6 +78,7 @@ static void put_members(const edge_ctx *ctx, const Mesh__MemberList *from)
         }
     }
     list.has_more = from->has_more;
+    list.subscribers_hidden = from->subscribers_hidden;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_MEMBERS;
     event.members = &list;
@@ -210,6 +211,14 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_BANNED, "You are banned from this chat." },
         { FAULT_DETAIL_CREATE, EDGE_POLICY_CREATE_DENIED },
         { FAULT_DETAIL_MUTED, "You are muted in this chat." },
+        { FAULT_DETAIL_RANK, "This ban or mute was imposed by a higher rank, so you cannot lift or replace it." },
+        { FAULT_DETAIL_REPORTS,
+          "This chat has 100 open reports, which is the limit. Try again after a moderator has reviewed them." },
+        { FAULT_DETAIL_SHARE, "You have reached your limit of open reports in this chat: 10, or 1 if the chat has 50. "
+                              "Try again after a moderator has reviewed them." },
+        { FAULT_DETAIL_REASONS, "20 users have already reported this message, which is the limit." },
+        { FAULT_DETAIL_VIEWER, "report: is available to non-members once the operator completes the upgrade with "
+                               "`parley cluster finalize`" },
         { FAULT_DETAIL_SLOW, "This chat is in slow mode. Wait before you send another message." },
         { FAULT_DETAIL_POSTS, "This channel is receiving too many posts. Try again shortly." },
         { FAULT_DETAIL_BANS, "user: the chat has 10,000 bans and mutes, which is the limit" },

@@ -10,6 +10,7 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/id.h"
+#include "mesh/version.h"
 
 bool edge_handle_channel_rules(const edge_ctx *ctx, const Client__ChatRules *rules, Mesh__Rules *to)
 {
@@ -19,9 +20,14 @@ bool edge_handle_channel_rules(const edge_ctx *ctx, const Client__ChatRules *rul
                                        : edge_field_check_number(ctx, "slow_s", rules->slow_s, EDGE_SLOW_S_MAX));
         return false;
     }
+    if (rules->list_subscribers != CLIENT__SWITCH__SWITCH_NONE &&
+        !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1, "list_subscribers")) {
+        return false;
+    }
     to->join = (Mesh__Access)rules->join;
     to->read = (Mesh__Access)rules->read;
     to->grow = (Mesh__Switch)rules->grow;
+    to->list_subscribers = (Mesh__Switch)rules->list_subscribers;
     to->slow_s = rules->slow_s;
     to->no_slow = rules->no_slow;
     to->notify = (Mesh__Notify)rules->notify;

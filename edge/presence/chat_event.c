@@ -60,7 +60,9 @@ static void deliver(const mesh_turn *turn, edge_core *core, const Mesh__ChatEven
     for (edge_viewer *viewer = channel != NULL ? TAILQ_FIRST(&channel->viewers[EDGE_VIEWER_ACTIVE]) : NULL, *next;
          viewer != NULL; viewer = next) {
         next = TAILQ_NEXT(viewer, link);
-        deliver_to(turn, core, &d, viewer->session);
+        if (!viewer->silent) {
+            deliver_to(turn, core, &d, viewer->session);
+        }
     }
     mesh_buf_fini(&d.encoded[EDGE_JSON]);
     mesh_buf_fini(&d.encoded[EDGE_PROTOBUF]);

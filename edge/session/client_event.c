@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "edge/auth/permissions.h"
 #include "edge/common/features.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
@@ -124,6 +125,7 @@ static Client__ChatRules *rules(mesh_arena *arena, const Mesh__Rules *from)
     to->read = (Client__Access)from->read;
     to->grow = (Client__Switch)from->grow;
     to->slow_s = from->slow_s;
+    to->list_subscribers = (Client__Switch)from->list_subscribers;
     to->no_slow = from->no_slow;
     to->notify = (Client__Notify)from->notify;
     return to;
@@ -153,8 +155,8 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->channel = entry->channel;
 }
 
-/* Converts an entry that records a change, such as an edit, to an empty placeholder without a kind. The placeholder
- * goes to clients that must not receive the change itself, so that they see no gap in seq or inbox_seq. */
+/* Converts an entry to an empty placeholder without a kind. The placeholder goes to clients that must not receive the
+ * entry itself, so that they see no gap in seq or inbox_seq. */
 static void put_placeholder(const Mesh__Entry *entry, Client__Message *out)
 {
     out->chat = edge_client_event_bare(entry->chat);
@@ -216,6 +218,11 @@ bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__E
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
                                    Client__Message *out)
 {
+    if ((s->rights & EDGE_RIGHT_READ) == 0) {
+        client__message__init(out);
+        put_placeholder(entry, out);
+        return;
+    }
     if (!edge_client_event_is_membership_change(s, entry)) {
         edge_client_event_message(arena, entry, edge_client_event_form(s, entry), out);
         return;

@@ -24,7 +24,8 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
  * shown as a removal, and becoming a full member as an addition. Either can result from a role change, or from a
  * conversion between group and channel. */
 bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__Entry *entry);
-/* Converts the entry to the form that this session receives. */
+/* Converts the entry to the form that this session receives. Without the `read` permission, that is the empty
+ * placeholder, whichever request returned the entry. */
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
                                    Client__Message *out);
 /* Returns true if the chat belongs in the chat list of s. A client without the feature "channels" sees a channel

@@ -122,6 +122,7 @@ static void put_rules(json_t *to, const Mesh__Rules *from)
     put_choice(rules, "join", from->join, "members", "anyone");
     put_choice(rules, "read", from->read, "members", "anyone");
     put_choice(rules, "grow", from->grow, "on", "off");
+    put_choice(rules, "list_subscribers", from->list_subscribers, "on", "off");
     put_choice(rules, "notify", from->notify, "all", "mentions");
     put_number(rules, "slow_s", from->slow_s);
     json_object_set_new(to, "rules", rules);

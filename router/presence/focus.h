@@ -40,6 +40,7 @@ struct router_focus { /* one chat that is open in one session */
     bool member; /* result of the last membership check */
     /* a stranger started the chat and the recipient has not accepted it, so typing indicators are not shared */
     bool silent;
+    bool read_only; /* the user may not post, and so sees typing indicators but does not cause them */
     /* This record only holds a typing indicator that was set through the HTTP API. It has no session or edge, and
      * receives no updates. */
     bool sessionless;
@@ -101,8 +102,8 @@ void router_focus_ring(router_core *core); /* Drops the chats whose slot has mov
 /* Handles a store's response to a membership check. `asked` is the check's index in router_focuses.checks, plus 1. */
 void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
 /* Call for each request that is forwarded to a store. If the request removes members from a chat, stops sending the
- * chat's typing indicators and read counts to those members, and returns true. After a result of true, the caller must
- * call router_focus_edited when the request completes. */
+ * chat's typing indicators and read counts to those members, and returns true. Also returns true for a request that
+ * changes who may post. After a result of true, the caller must call router_focus_edited when the request completes. */
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg);
 void router_focus_edited(router_core *core, const char *chat);
 /* Sends the membership checks that are due. Returns when to call it again. */

@@ -4,7 +4,7 @@
  * - A member is checked again after ROUTER_FOCUS_VALID_MS.
  * - If the user is not a member, the router drops its record of the open chat (the focus).
  * - If the chat is an unaccepted message request, the check is repeated when the user types, because the request may
- *   have been accepted since the last check.
+ *   have been accepted since the last check. The same goes for a user who may not post, because a mute can end.
  * - A user who is being removed counts as a non-member until the removal completes, and is then checked again. */
 #include "router/presence/focus.h"
 #include "router/state/message_types.h"
@@ -87,7 +87,8 @@ static void accept(const mesh_turn *turn, router_core *core, router_focus *f, co
 {
     f->open_chat->members = list->member_count;
     f->silent = list->silent;
-    if (f->silent) {
+    f->read_only = list->read_only;
+    if (f->silent || f->read_only) {
         router_focus_stop_typing(core, f);
     }
     f->until = turn->now.mono + ROUTER_FOCUS_VALID_MS;
@@ -146,12 +147,17 @@ static bool is_removed(const Mesh__ChatEdit *edit, const char *user)
     return false;
 }
 
+static bool changes_who_may_post(const Mesh__ChatEdit *edit)
+{
+    return edit->op == MESH__EDIT_OP__EDIT_ROLE || (edit->rules != NULL && edit->rules->post != MESH__ROLE__ROLE_NONE);
+}
+
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__ChatEdit *edit = router_message_types_chat_edit(msg);
     const Mesh__BanSet *set = msg->body_case == MESH__MSG__BODY_BAN_SET ? msg->ban_set : NULL;
     Mesh__ChatEdit removal = MESH__CHAT_EDIT__INIT;
-    if (set != NULL && set->ban != NULL && !set->off && !set->ban->mute) { /* a ban removes the user */
+    if (set != NULL && set->ban != NULL && !set->off) { /* a ban or mute takes effect like a removal */
         removal.chat = set->chat;
         removal.op = MESH__EDIT_OP__EDIT_REMOVE;
         removal.members = &set->ban->user;
@@ -160,7 +166,7 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
     }
     if (edit == NULL || (edit->op != MESH__EDIT_OP__EDIT_LEAVE && edit->op != MESH__EDIT_OP__EDIT_REMOVE &&
                          edit->op != MESH__EDIT_OP__EDIT_DECLINE)) {
-        return false;
+        return set != NULL || (edit != NULL && changes_who_may_post(edit));
     }
     router_open_chat *open_chat = router_focus_find_chat(core, edit->chat);
     for (router_focus *f = open_chat != NULL ? TAILQ_FIRST(&open_chat->focuses) : NULL; f != NULL;

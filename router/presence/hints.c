@@ -85,7 +85,7 @@ void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__M
         router_focus_stop_typing(core, f);
         return;
     }
-    if (f->silent) {
+    if (f->silent || f->read_only) {
         if (f->member && f->check_state == ROUTER_FOCUS_NONE) {
             router_focus_queue(core, f);
         }

@@ -15,6 +15,7 @@
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
+#include "store/apply/admission/restrictions.h"
 #include "store/apply/chat/erase_chat.h"
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/group_presence.h"
@@ -113,7 +114,9 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         fsm->registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
         store_admin_begin(fsm, msg);
         size_t first_pending = fsm->entry.n_pending;
-        type->apply(fsm, msg, answer);
+        if (fsm->level < STORE_GROUP_LEVEL_V1 || store_restrictions_allow(fsm, fsm->arena, msg, fsm->stamp, answer)) {
+            type->apply(fsm, msg, answer);
+        }
         if (msg->body_case == MESH__MSG__BODY_APPEND) {
             store_slot_journal_note_entry(fsm, msg->append->entry);
         }

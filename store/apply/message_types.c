@@ -121,6 +121,9 @@ static uint32_t chat_create_level(const Mesh__Msg *msg)
 static uint32_t chat_edit_level(const Mesh__Msg *msg)
 {
     const Mesh__Rules *rules = msg->chat_edit->rules;
+    if (rules != NULL && rules->list_subscribers != MESH__SWITCH__SWITCH_NONE) {
+        return STORE_GROUP_LEVEL_V1;
+    }
     bool is_new = rules != NULL && (rules->join != 0 || rules->read != 0 || rules->grow != 0 || rules->slow_s != 0 ||
                                     rules->no_slow || rules->notify != 0);
     return is_new ? STORE_GROUP_LEVEL_CHANNELS : 0;

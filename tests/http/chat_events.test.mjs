@@ -89,6 +89,43 @@ test('a muted user, and a user who blocks the peer, cannot send events', async (
   await server.until('the block applies', async () => (await call('dan', 'chat.event', direct)).name === 'denied');
 });
 
+test('a user who may not post sees others typing, but is not shown as typing', async () => {
+  const { chat } = await ok('hal', 'chat.create', { name: 'Room', members: ['ivy'] });
+  const [hal, ivy] = [await open('hal', chat), await open('ivy', chat)];
+  const typists = (session) => session.ofType('typing').at(-1)?.users ?? [];
+  const keepTyping = (what, session, isDone) =>
+    server.until(what, async () => (await session.request('typing', { chat })) && isDone());
+  for (const [type, forbid, allow] of [
+    ['chat.ban', { user: 'ivy', mute: true }, { user: 'ivy', off: true }],
+    ['chat.rules', { post: 'admin' }, { post: 'member' }],
+  ]) {
+    await keepTyping('ivy is shown', ivy, () => typists(hal).includes('ivy'));
+    await ok('hal', type, { chat, ...forbid });
+    await keepTyping('ivy is hidden', ivy, () => !typists(hal).includes('ivy'));
+    await ivy.request('typing', { chat });
+    await keepTyping('hal is shown', hal, () => typists(ivy).includes('hal'));
+    assert.deepEqual(typists(hal), []);
+    await ok('hal', type, { chat, ...allow });
+  }
+});
+
+for (const converted of [false, true]) {
+  test(`events reach a subscriber of a ${converted ? 'converted' : 'new'} channel once it is accepted`, async () => {
+    const user = `kim-${converted}`;
+    await open(user, 'none');
+    await ok(user, 'settings', { requests: true });
+    const { chat } = await ok('lou', 'chat.create', { name: 'Ads', channel: !converted, members: [user] });
+    await server.until('the request arrives', async () => (await ok(user, 'chats')).chats?.[0].request);
+    if (converted) await ok('lou', 'chat.convert', { chat, channel: true });
+    const [kim, lou] = [await open(user, chat), await open('lou', chat)];
+    await kim.frame('the channel is open', ({ type }) => type === 'posts');
+    await reach(lou, chat, 'early');
+    await ok(user, 'chat.answer', { chat, verdict: 'accept' });
+    await reach(kim, chat, 'late');
+    assert.deepEqual(received(kim, 'early'), []);
+  });
+}
+
 test('events are bounded, and their rate limit leaves room for messages', async () => {
   const { chat } = await ok('gus', 'chat.create', { name: 'Room' });
   assert.match((await call('gus', 'chat.event', { chat })).message, /^name/);

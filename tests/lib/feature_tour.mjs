@@ -52,6 +52,9 @@ export async function tourFeatures(cluster, phase) {
     await attempt(guest, 'chat.join', { chat, invite });
     await call(owner, 'chat.ban', { chat, user: member, mute: true });
     await attempt(member, 'chat.update', { chat, name: 'muted' });
+    await call(owner, 'chat.rules', { chat, pin: 'member', ...(channel && { read: 'anyone' }) });
+    await attempt(member, 'message.pin', { chat, seq, off: true });
+    await attempt(guest, 'report', { chat, seq });
     for (let i = 0; i < 2; i++) await call(owner, 'chat.ban', { chat, user: admin, delete_messages: true });
     await post(owner, { mentions: [member] });
     await call(owner, 'chat.convert', { chat, channel: !channel });

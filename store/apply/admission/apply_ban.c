@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/admission/moderator.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
@@ -11,6 +12,7 @@
 #include "store/apply/chat/erase_chat.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/invite_rows.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
 
@@ -25,13 +27,48 @@ static bool outranks(const store_chat *chat, const Mesh__BanSet *set)
 
 /* Returns true if the requester may impose or lift this ban. A request with admin access (store/apply/model/admin.h)
  * may ban any other user, even the owner, and lift any ban. The owner may also lift any ban. Otherwise the requester
- * must outrank the target. For example, a muted admin can lift a member's mute but not their own. */
+ * must outrank the target. For example, a muted admin can lift a member's mute but not their own. An existing ban
+ * is also protected by store_apply_ban_allow_change. */
 static bool may_set(const store_fsm *fsm, const store_chat *chat, const Mesh__BanSet *set)
 {
     if (store_admin_allows(fsm, chat->id, set->user)) {
         return set->off || strcmp(set->ban->user, set->user) != 0;
     }
     return outranks(chat, set) || (set->off && store_chat_member(chat, set->user)->role == MESH__ROLE__ROLE_OWNER);
+}
+
+static Mesh__Rank rank_of(const store_member *member)
+{
+    return member->admin                            ? MESH__RANK__RANK_BACKEND
+           : member->role == MESH__ROLE__ROLE_OWNER ? MESH__RANK__RANK_OWNER
+           : member->role == MESH__ROLE__ROLE_ADMIN ? MESH__RANK__RANK_ADMIN
+                                                    : MESH__RANK__RANK_NONE;
+}
+
+/* Infers the rank of a ban that was stored without one. The ban needed admin access if its author never was a member,
+ * or is the user of an API key whose role would not allow it. Otherwise the author's current role counts. */
+static Mesh__Rank inferred_rank(const store_chat *chat, const Mesh__Ban *ban)
+{
+    const store_member *author = store_chat_member(chat, ban->by), *target = store_chat_member(chat, ban->user);
+    if (author == NULL ||
+        (author->app && rank_of(author) <= (target != NULL ? rank_of(target) : MESH__RANK__RANK_NONE))) {
+        return MESH__RANK__RANK_BACKEND;
+    }
+    return rank_of(author);
+}
+
+bool store_apply_ban_allow_change(mesh_arena *arena, const store_chat *chat, const store_member *by,
+                                  const Mesh__Ban *ban, Mesh__Msg *answer)
+{
+    static char rank[] = FAULT_DETAIL_RANK;
+    if (ban == NULL || rank_of(by) >= (ban->rank != MESH__RANK__RANK_NONE ? ban->rank : inferred_rank(chat, ban))) {
+        return true;
+    }
+    store_entry_respond_fault(arena, answer, FAULT_DENIED);
+    if (rank_of(by) != MESH__RANK__RANK_NONE) { /* only moderators may learn that the ban exists */
+        answer->fault->detail = rank;
+    }
+    return false;
 }
 
 /* Takes away the user's access. Returns false if that failed, in which case `answer` is the error. */
@@ -76,7 +113,11 @@ static bool impose(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, Me
     ban.until_ms = set->ban->until_ms;
     ban.mute = set->ban->mute;
     ban.by = set->user;
+    if (fsm->level >= STORE_GROUP_LEVEL_V1) {
+        ban.rank = rank_of(store_subscriber_lookup_requester(fsm, fsm->arena, chat, set->user));
+    }
     store_bans_put(fsm, chat, &ban);
+    store_invite_rows_prune(fsm, chat);
     if (set->delete_messages) {
         store_erase_chat_delete_messages(fsm, chat, ban.user, set->user);
     }
@@ -103,6 +144,7 @@ void store_apply_ban(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     if (set->off) {
+        store_invite_rows_prune(fsm, chat);
         store_bans_remove(fsm, chat, set->ban->user);
     } else if (!impose(fsm, chat, set, answer)) {
         return;

@@ -6,49 +6,8 @@
 #include "mesh/msg/invite.h"
 #include "store/apply/admission/moderator.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/invite_rows.h"
 #include "store/apply/model/admin.h"
-#include "store/apply/model/permissions.h"
-
-static bool may_invite(const store_chat *chat, const store_member *member)
-{
-    return member != NULL && store_permissions_manages(member) && store_permissions_may(chat, member, STORE_ADD);
-}
-
-static bool is_usable(const store_chat *chat, const Mesh__Invite *invite, uint64_t now_ms)
-{
-    return (invite->until_ms == 0 || now_ms < invite->until_ms) && (invite->uses == 0 || invite->used < invite->uses) &&
-           (invite->admin || may_invite(chat, store_chat_member(chat, invite->creator)));
-}
-
-/* Returns the chat's links that are usable at now_ms. The returned array has room for one more link. Sets fsm->error if
- * the row is unreadable. */
-static Mesh__InviteList *load(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t now_ms)
-{
-    store_key key;
-    store_key_invites(&key, chat->slot, chat->id);
-    const Mesh__InviteList *stored = store_row_load(fsm, &key, &mesh__invite_list__descriptor, arena);
-    size_t n = stored != NULL ? stored->n_invites : 0;
-    Mesh__InviteList *list = mesh_arena_alloc(arena, sizeof *list);
-    mesh__invite_list__init(list);
-    list->invites = mesh_arena_alloc(arena, (n + 1) * sizeof *list->invites);
-    for (size_t i = 0; i < n; i++) {
-        if (is_usable(chat, stored->invites[i], now_ms)) {
-            list->invites[list->n_invites++] = stored->invites[i];
-        }
-    }
-    return list;
-}
-
-static void save(store_fsm *fsm, const store_chat *chat, const Mesh__InviteList *list)
-{
-    store_key key;
-    store_key_invites(&key, chat->slot, chat->id);
-    if (list->n_invites > 0) {
-        store_rows_pack(fsm->rows, &key, list, STORE_ROW_ENTRY);
-    } else {
-        store_rows_remove(fsm->rows, &key);
-    }
-}
 
 /* Returns the index of the link whose hash starts with `prefix`, or list->n_invites if there is none. */
 static size_t index_of(const Mesh__InviteList *list, ProtobufCBinaryData prefix)
@@ -64,17 +23,29 @@ static size_t index_of(const Mesh__InviteList *list, ProtobufCBinaryData prefix)
 bool store_invites_admit(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, ProtobufCBinaryData hash,
                          uint64_t now_ms)
 {
-    const Mesh__InviteList *list = load(fsm, arena, chat, now_ms);
+    const Mesh__InviteList *list = store_invite_rows_load(fsm, arena, chat, now_ms);
     return hash.len == MESH_INVITE_HASH && index_of(list, hash) < list->n_invites;
+}
+
+bool store_invites_allow_creator(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, ProtobufCBinaryData hash,
+                                 uint64_t now_ms, Mesh__Msg *answer)
+{
+    const Mesh__InviteList *list = store_invite_rows_load(fsm, arena, chat, now_ms);
+    size_t at = hash.len > 0 ? index_of(list, hash) : list->n_invites;
+    if (at < list->n_invites && store_invite_rows_has_muted_creator(fsm, chat, list->invites[at], now_ms)) {
+        store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);
+        return false;
+    }
+    return true;
 }
 
 void store_invites_use(store_fsm *fsm, const store_chat *chat, ProtobufCBinaryData hash)
 {
-    const Mesh__InviteList *list = load(fsm, fsm->arena, chat, fsm->stamp);
+    const Mesh__InviteList *list = store_invite_rows_load(fsm, fsm->arena, chat, fsm->stamp);
     size_t at = index_of(list, hash);
     if (at < list->n_invites) {
         list->invites[at]->used++;
-        save(fsm, chat, list);
+        store_invite_rows_save(fsm, chat, list);
     }
 }
 
@@ -88,7 +59,7 @@ static void respond(mesh_arena *arena, const store_chat *chat, Mesh__InviteList 
 /* Revoking an unknown link succeeds, so that the request can be retried. */
 static void revoke_link(store_fsm *fsm, const store_chat *chat, const Mesh__InviteSet *set, Mesh__Msg *answer)
 {
-    Mesh__InviteList *list = load(fsm, fsm->arena, chat, fsm->stamp);
+    Mesh__InviteList *list = store_invite_rows_load(fsm, fsm->arena, chat, fsm->stamp);
     size_t at = index_of(list, set->invite->hash);
     size_t kept = 0;
     for (size_t i = 0; i < list->n_invites; i++) {
@@ -96,7 +67,7 @@ static void revoke_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
         kept += i != at ? 1 : 0;
     }
     list->n_invites = kept;
-    save(fsm, chat, list);
+    store_invite_rows_save(fsm, chat, list);
     list->n_invites = 0;
     respond(fsm->arena, chat, list, answer);
 }
@@ -104,7 +75,7 @@ static void revoke_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
 static void create_link(store_fsm *fsm, const store_chat *chat, const Mesh__InviteSet *set, Mesh__Msg *answer)
 {
     static char full[] = FAULT_DETAIL_INVITES;
-    Mesh__InviteList *list = load(fsm, fsm->arena, chat, fsm->stamp);
+    Mesh__InviteList *list = store_invite_rows_load(fsm, fsm->arena, chat, fsm->stamp);
     /* If a router has retried the request, the link already exists and `at` is its index. Otherwise `at` is the number
      * of existing links, so the limit applies only to a new link. */
     size_t at = index_of(list, set->invite->hash);
@@ -121,7 +92,7 @@ static void create_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
         invite->admin = store_admin_allows(fsm, chat->id, set->user);
         invite->until_ms = set->invite->until_ms;
         invite->uses = set->invite->uses;
-        save(fsm, chat, list);
+        store_invite_rows_save(fsm, chat, list);
     }
     list->invites += at;
     list->n_invites = 1;
@@ -137,7 +108,8 @@ void store_invites_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     }
     if (set->off) {
         revoke_link(fsm, chat, set, answer);
-    } else if (store_admin_allows(fsm, chat->id, set->user) || may_invite(chat, store_chat_member(chat, set->user))) {
+    } else if (store_admin_allows(fsm, chat->id, set->user) ||
+               store_invite_rows_may_create(chat, store_chat_member(chat, set->user))) {
         create_link(fsm, chat, set, answer);
     } else {
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
@@ -148,7 +120,7 @@ void store_invites_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
 {
     const store_chat *chat = store_moderator_chat(fsm, arena, msg->invites->chat, msg->invites->user, answer);
     if (chat != NULL) {
-        respond(arena, chat, load(fsm, arena, chat, fsm->read_ms), answer);
+        respond(arena, chat, store_invite_rows_load_unmuted(fsm, arena, chat, fsm->read_ms), answer);
     }
     if (fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);

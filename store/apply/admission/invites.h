@@ -1,7 +1,5 @@
-/* Invite links of a group or channel. One 'I' row per chat holds all its links as a Mesh__InviteList. A store only ever
- * sees the hash of a link's secret.
- *
- * A link is usable until it expires, is used up or is revoked, and only while its creator may create links. */
+/* Invite links of a group or channel, which store/apply/common/invite_rows.h stores. A store only ever sees the hash of
+ * a link's secret. */
 #ifndef STORE_INVITES_H
 #define STORE_INVITES_H
 
@@ -18,6 +16,9 @@ store_fsm_reader store_invites_read;
  * unreadable. */
 bool store_invites_admit(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, ProtobufCBinaryData hash,
                          uint64_t now_ms);
+/* Returns true unless a muted user created the link with this hash. In that case sets `answer` to FAULT_NOT_FOUND. */
+bool store_invites_allow_creator(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, ProtobufCBinaryData hash,
+                                 uint64_t now_ms, Mesh__Msg *answer);
 /* Counts one use of the link. */
 void store_invites_use(store_fsm *fsm, const store_chat *chat, ProtobufCBinaryData hash);
 

@@ -130,7 +130,9 @@ void store_join_peek(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Me
     Mesh__Role role = role_of(fsm, arena, chat, peek->user);
     bool readable = chat->channel && chat->read_access == MESH__ACCESS__ACCESS_ANYONE;
     bool open = readable || chat->join_access == MESH__ACCESS__ACCESS_ANYONE;
-    if (role != MESH__ROLE__ROLE_NONE || admits(fsm, arena, chat, peek, open, fsm->read_ms, answer)) {
+    if (role != MESH__ROLE__ROLE_NONE ||
+        (store_invites_allow_creator(fsm, arena, chat, peek->invite_hash, fsm->read_ms, answer) &&
+         admits(fsm, arena, chat, peek, open, fsm->read_ms, answer))) {
         if (readable || role != MESH__ROLE__ROLE_NONE) {
             respond_summary(fsm, arena, chat, peek, answer);
         } else {

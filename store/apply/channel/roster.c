@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
@@ -87,6 +88,7 @@ void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member,
     row.name = member->name != NULL ? member->name : row.name;
     row.read_seq = member->read_seq;
     row.read_count = member->read_count;
+    row.request = fsm->level >= STORE_GROUP_LEVEL_V1 ? member->request : 0;
     store_chat_part(chat, member, seq);
     store_chat_save_member(chat, member, fsm->rows);
     insert(fsm, chat, member->user, &row, "");
@@ -122,7 +124,7 @@ void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, Me
     delete_row(fsm, chat, user);
 }
 
-void store_roster_log_removal(store_fsm *fsm, store_chat *chat, const char *user)
+static void log_access_change(store_fsm *fsm, store_chat *chat, const char *user, bool request)
 {
     Store__RemovalRow row = STORE__REMOVAL_ROW__INIT;
     store_key key;
@@ -130,10 +132,34 @@ void store_roster_log_removal(store_fsm *fsm, store_chat *chat, const char *user
         return;
     }
     row.user = (char *)(uintptr_t)user;
+    row.request = request;
     store_key_removal(&key, chat->slot, chat->id, ++chat->removals);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     if (chat->removals > STORE_REMOVALS_MAX) {
         store_key_removal(&key, chat->slot, chat->id, chat->removals - STORE_REMOVALS_MAX);
         store_rows_delete(fsm->rows, &key);
     }
+}
+
+void store_roster_log_removal(store_fsm *fsm, store_chat *chat, const char *user)
+{
+    log_access_change(fsm, chat, user, false);
+}
+
+void store_roster_set_request(store_fsm *fsm, store_chat *chat, const char *user, uint32_t request)
+{
+    if (!chat->channel || request == 0 || fsm->level < STORE_GROUP_LEVEL_V1) {
+        return;
+    }
+    const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, user);
+    if (member == NULL || !store_member_present(member) || request <= member->request) {
+        return;
+    }
+    Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, user);
+    if (row != NULL) {
+        row->request = request;
+        store_subscriber_save(fsm, chat, user, row);
+    }
+    log_access_change(fsm, chat, user, true);
+    store_chat_save(chat, fsm->rows);
 }

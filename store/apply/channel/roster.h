@@ -40,4 +40,9 @@ void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, Me
  * chat is not a channel. */
 void store_roster_log_removal(store_fsm *fsm, store_chat *chat, const char *user);
 
+/* Call when a user's message request begins or ends, before the user's member record changes. `request` is the new
+ * value of store_member.request. Stores it for a subscriber, makes the edges check the user again, and saves the chat.
+ * Does nothing if the value is not newer or the chat is not a channel. */
+void store_roster_set_request(store_fsm *fsm, store_chat *chat, const char *user, uint32_t request);
+
 #endif

@@ -53,6 +53,7 @@ store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const s
     }
     member = temporary_member(arena, user, MESH__ROLE__ROLE_MEMBER);
     member->name = row->name[0] != '\0' ? row->name : NULL;
+    member->request = row->request;
     member->read_seq = row->read_seq;
     member->read_count = row->read_count;
     return member;
@@ -68,10 +69,16 @@ store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *aren
 store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                              const char *user)
 {
+    return store_subscriber_lookup_reader_at(fsm, arena, chat, user, fsm->read_ms);
+}
+
+store_member *store_subscriber_lookup_reader_at(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                                const char *user, uint64_t now_ms)
+{
     store_member *member = store_subscriber_lookup_requester(fsm, arena, chat, user);
     if ((member != NULL && store_member_present(member)) || !chat->channel ||
         chat->read_access != MESH__ACCESS__ACCESS_ANYONE ||
-        store_bans_get(fsm, chat, user, fsm->read_ms) == STORE_BAN_BANNED) {
+        store_bans_get(fsm, chat, user, now_ms) == STORE_BAN_BANNED) {
         return member;
     }
     member = temporary_member(arena, user, MESH__ROLE__ROLE_NONE);

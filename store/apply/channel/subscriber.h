@@ -36,6 +36,9 @@ store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *aren
  * fsm->read_ms, so log entry handlers must not call this function. */
 store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                              const char *user);
+/* The same at a given time. A log entry handler passes fsm->stamp. */
+store_member *store_subscriber_lookup_reader_at(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                                const char *user, uint64_t now_ms);
 
 /* Lists at most `limit` subscribers whose IDs sort after `after`, in ascending order, and returns their number. The IDs
  * are allocated in arena. The list omits subscribers that the current log entry has added. */

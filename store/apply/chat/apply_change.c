@@ -57,8 +57,7 @@ static mesh_fault check_edit(const store_fsm *fsm, const change *c)
 {
     if (!is_author(c) || c->message->forwarded != NULL || !is_in_time(fsm, c) ||
         !store_permissions_may(c->chat, c->by, STORE_POST) ||
-        (c->request->mention_all && c->chat->kind == MESH__CHAT_KIND__CHAT_GROUP &&
-         !store_permissions_manages(c->by))) {
+        (c->request->mention_all && !store_permissions_may_mention_all(c->chat, c->by))) {
         return FAULT_DENIED;
     }
     return c->request->body.len == 0 && c->message->n_attachments == 0 ? FAULT_INVALID : FAULT_NONE;
@@ -308,7 +307,8 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     c.entry->chat = request->chat;
     mesh_fault fault = find(fsm, &c);
     bool writes = request->op == MESH__CHANGE_OP__CHANGE_EDIT || request->op == MESH__CHANGE_OP__CHANGE_REACT;
-    if (fault == FAULT_NONE && writes && !c.by->admin && !store_bans_allow_write(fsm, c.chat, request->user, answer)) {
+    if (fault == FAULT_NONE && writes &&
+        !store_bans_allow_write(fsm, fsm->arena, c.chat, request->user, fsm->stamp, answer)) {
         return;
     }
     fault = fault == FAULT_NONE ? change_message(fsm, &c) : fault;

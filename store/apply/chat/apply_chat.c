@@ -15,6 +15,7 @@
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/invite_rows.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
@@ -235,6 +236,7 @@ static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
         }
     }
     if (successor != NULL) {
+        store_invite_rows_prune(fsm, chat);
         successor->role = MESH__ROLE__ROLE_OWNER;
         store_chat_save_member(chat, successor, fsm->rows);
     }
@@ -341,6 +343,7 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
                       : request->op == MESH__EDIT_OP__EDIT_RENAME ? request->metadata
                                                                   : empty;
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {
+        store_invite_rows_prune(fsm, e->chat);
         store_apply_rules_change(fsm, e->chat, request, entry);
     }
     if (request->op == MESH__EDIT_OP__EDIT_PICTURE) {

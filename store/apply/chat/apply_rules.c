@@ -32,6 +32,9 @@ static mesh_fault check_role(store_fsm *fsm, const store_chat *chat, const store
     store_member *member;
     mesh_fault fault = find_member(fsm, chat, edit, &member);
     bool resigns = fault == FAULT_NONE && member == by && edit->role == MESH__ROLE__ROLE_MEMBER;
+    if (by->subscriber) {
+        return FAULT_DENIED; /* the error must not reveal whether the other user subscribes */
+    }
     if (fault != FAULT_NONE) {
         return fault;
     }
@@ -68,12 +71,13 @@ static uint32_t wanted_slow_s(const store_chat *chat, const Mesh__Rules *rules)
     return rules->no_slow ? 0 : rules->slow_s != 0 ? rules->slow_s : chat->slow_s;
 }
 
-/* Returns true if the request changes who can get into the chat. */
+/* Returns true if the request changes who can get into the chat, or see its subscribers. */
 static bool changes_access(const store_chat *chat, const Mesh__Rules *rules)
 {
     return (rules->join != MESH__ACCESS__ACCESS_NONE && rules->join != chat->join_access) ||
            (rules->read != MESH__ACCESS__ACCESS_NONE && rules->read != chat->read_access) ||
-           (rules->grow != MESH__SWITCH__SWITCH_NONE && rules->grow != chat->grow);
+           (rules->grow != MESH__SWITCH__SWITCH_NONE && rules->grow != chat->grow) ||
+           (rules->list_subscribers != MESH__SWITCH__SWITCH_NONE && rules->list_subscribers != chat->list_subscribers);
 }
 
 static bool changes_pace(const store_chat *chat, const Mesh__Rules *rules)
@@ -98,6 +102,8 @@ static void change_access_and_pace(store_fsm *fsm, store_chat *chat, const Mesh_
     chat->join_access = rules->join != MESH__ACCESS__ACCESS_NONE ? rules->join : chat->join_access;
     chat->read_access = rules->read != MESH__ACCESS__ACCESS_NONE ? rules->read : chat->read_access;
     chat->grow = rules->grow != MESH__SWITCH__SWITCH_NONE ? rules->grow : chat->grow;
+    chat->list_subscribers =
+        rules->list_subscribers != MESH__SWITCH__SWITCH_NONE ? rules->list_subscribers : chat->list_subscribers;
     chat->notify = rules->notify != MESH__NOTIFY__NOTIFY_NONE ? rules->notify : chat->notify;
     chat->slow_s = wanted_slow_s(chat, rules);
 }
@@ -121,7 +127,7 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
 }
 
 /* Checks a rule change in a group. The owner may change any rule. An admin may not change the retention period or
- * the rules `join`, `read` and `grow`, nor change a rule to or from "owner only". */
+ * the rules `join`, `read`, `grow` and `list_subscribers`, nor change a rule to or from "owner only". */
 static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (!store_permissions_manages(by)) {

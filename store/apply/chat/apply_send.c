@@ -175,7 +175,7 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     const store_member *admin = store_admin_member(fsm, fsm->arena, chat, send->user);
-    if (admin == NULL && (!store_bans_allow_write(fsm, chat, send->user, answer) ||
+    if (admin == NULL && (!store_bans_allow_write(fsm, fsm->arena, chat, send->user, fsm->stamp, answer) ||
                           (!past && !store_post_limits_allow(fsm, chat, send->user, answer)))) {
         return;
     }

@@ -5,6 +5,7 @@
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/channel/roster.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/notice.h"
@@ -179,6 +180,7 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
         update_membership(fsm, chat, member);
     }
     if (is_odd(member->request)) {
+        store_roster_set_request(fsm, chat, user, member->request + 1);
         set_request(fsm, chat, member, member->request + 1);
     }
     /* Set the `app` flag if the user belongs to an API key. Member rows from older releases were written without it. */
@@ -234,6 +236,9 @@ void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh
 {
     if (marks->block > 0 && mesh_id_is_direct(marks->to)) {
         apply_block(fsm, chat, marks);
+    }
+    if (chat != NULL) {
+        store_roster_set_request(fsm, chat, marks->user, marks->request);
     }
     store_member *member = chat != NULL ? store_chat_member(chat, marks->user) : NULL;
     if (member != NULL && marks->request > member->request) {

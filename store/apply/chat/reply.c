@@ -73,7 +73,7 @@ static mesh_fault set_reply_target(store_fsm *fsm, const store_chat *chat, const
 mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__Send *send,
                                Mesh__Entry *entry)
 {
-    if (send->mention_all && chat->kind == MESH__CHAT_KIND__CHAT_GROUP && !store_permissions_manages(by)) {
+    if (send->mention_all && !store_permissions_may_mention_all(chat, by)) {
         return FAULT_DENIED;
     }
     store_reply_mention(fsm, chat, send->mentions, send->n_mentions, entry);

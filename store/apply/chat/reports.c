@@ -6,6 +6,7 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/group_avatar.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/webhook_queue.h"
@@ -28,8 +29,9 @@ static void save(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Rep
     store_rows_pack(fsm->rows, &key, item, STORE_ROW_ENTRY);
 }
 
-/* Adds the user's reason to the report, replacing any earlier reason from the same user. */
-static void add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report *report)
+/* Adds the user's reason to the report, replacing any earlier reason from the same user. Returns false if the report
+ * has no room for it. */
+static bool add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Report *report)
 {
     Mesh__Complaint **list = mesh_arena_alloc(fsm->arena, (item->n_complaints + 1) * sizeof *list);
     size_t at = 0;
@@ -37,7 +39,7 @@ static void add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Repor
         at++;
     }
     if (at >= STORE_REPORTS_MESSAGE) {
-        return;
+        return false;
     }
     if (item->n_complaints > 0) {
         memcpy(list, item->complaints, item->n_complaints * sizeof *list);
@@ -49,29 +51,142 @@ static void add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Repor
     list[at]->reason = report->reason;
     item->complaints = list;
     item->n_complaints = mesh_max(item->n_complaints, at + 1);
+    return true;
 }
 
-/* Returns true if the user may read the message. A removed member may report messages from before the removal. */
-static bool may_report(store_fsm *fsm, const store_chat *chat, const Mesh__Report *report)
+static bool may_read(const store_chat *chat, const store_member *member, uint64_t seq)
 {
-    const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, report->user);
-    return member != NULL && report->seq > chat->expired_seq &&
-           report->seq <= store_member_end(member, chat->head_seq) &&
-           (store_chat_is_open(chat) || store_member_entitled(member, report->seq));
+    return member != NULL && seq <= store_member_end(member, chat->head_seq) &&
+           (store_chat_is_open(chat) || store_member_entitled(member, seq));
 }
 
-/* Increments the chat's count of reported messages, unless it has reached STORE_REPORTS_CHAT. Sets *below_limit_p to
- * whether it was incremented. */
-static mesh_err count(store_fsm *fsm, const char *chat, bool *below_limit_p)
+/* Returns true if the user may report the message at this feature level. That is the case for every reader, such as a
+ * removed member for messages from before the removal. Below STORE_GROUP_LEVEL_V1, it takes a membership. */
+static bool may_report(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__Report *report,
+                       uint32_t level, uint64_t now_ms)
+{
+    bool kept = report->seq > chat->expired_seq;
+    if (level < STORE_GROUP_LEVEL_V1) {
+        return kept && may_read(chat, store_subscriber_lookup(fsm, arena, chat, report->user), report->seq);
+    }
+    return !chat->deleted && (kept || (report->seq > 0 && store_group_avatar_is_retained(chat, report->seq))) &&
+           may_read(chat, store_subscriber_lookup_reader_at(fsm, arena, chat, report->user, now_ms), report->seq);
+}
+
+static void respond_error(mesh_arena *arena, Mesh__Msg *answer, mesh_fault fault, const char *detail)
+{
+    store_entry_respond_fault(arena, answer, fault);
+    answer->fault->detail = mesh_arena_strdup(arena, detail);
+}
+
+/* ---- each reporter's share ---- */
+
+/* Returns the fault detail of the limit that keeps the user from reporting another message, or NULL. */
+static const char *limit_of(const Mesh__ReportShares *shares, const char *user)
+{
+    size_t own = 0;
+    for (size_t i = 0; i < shares->n_used; i++) {
+        own += strcmp(shares->used[i]->user, user) == 0 ? 1 : 0;
+    }
+    size_t share = shares->n_used < STORE_REPORTS_CHAT / 2 ? STORE_REPORTS_USER : 1;
+    return own >= share ? FAULT_DETAIL_SHARE : shares->n_used >= STORE_REPORTS_CHAT ? FAULT_DETAIL_REPORTS : NULL;
+}
+
+static void use_share(mesh_arena *arena, Mesh__ReportShares *shares, const char *user, uint64_t seq)
+{
+    Mesh__ReportShare **used = mesh_arena_alloc(arena, (shares->n_used + 1) * sizeof *used);
+    for (size_t i = 0; i < shares->n_used; i++) {
+        used[i] = shares->used[i];
+    }
+    Mesh__ReportShare *share = used[shares->n_used++] = mesh_arena_alloc(arena, sizeof *share);
+    mesh__report_share__init(share);
+    share->user = mesh_arena_strdup(arena, user);
+    share->seq = seq;
+    shares->used = used;
+}
+
+static void release_share(Mesh__ReportShares *shares, uint64_t seq)
+{
+    for (size_t i = 0; shares != NULL && i < shares->n_used; i++) {
+        if (shares->used[i]->seq == seq) {
+            shares->used[i] = shares->used[--shares->n_used];
+            return;
+        }
+    }
+}
+
+/* Returns NULL if the message has no open report. The result is valid until the next use of fsm->row_arena. */
+static const char *first_reporter(store_fsm *fsm, const store_chat *chat, uint64_t seq)
+{
+    store_key key;
+    store_key_report(&key, chat->slot, chat->id, seq);
+    mesh_arena_reset(fsm->row_arena);
+    const Mesh__ReportItem *item = store_row_load(fsm, &key, &mesh__report_item__descriptor, fsm->row_arena);
+    return item != NULL && item->n_complaints > 0 ? item->complaints[0]->user : NULL;
+}
+
+/* Computes the shares from reports that were stored below STORE_GROUP_LEVEL_V1. Reports beyond a user's share stay
+ * open, but take no room from other users. */
+static Mesh__ReportShares *compute_shares(store_fsm *fsm, mesh_arena *arena, const store_chat *chat)
+{
+    store_key key;
+    Mesh__ReportShares *shares = mesh_arena_alloc(arena, sizeof *shares);
+    mesh__report_shares__init(shares);
+    store_key_report(&key, chat->slot, chat->id, 1);
+    store_scan scan = store_scan_numbered(fsm->kv, &key);
+    while (store_scan_next(&scan)) {
+        /* The iterator does not see the writes of the current log entry, so read the row again. */
+        const char *user = first_reporter(fsm, chat, store_key_number(scan.key));
+        if (user != NULL && limit_of(shares, user) == NULL) {
+            use_share(arena, shares, user, store_key_number(scan.key));
+        }
+    }
+    store_fsm_close_scan(fsm, &scan);
+    return shares;
+}
+
+/* Counts a newly reported message. If a limit forbids that, sets *limit_p to its fault detail instead. */
+static mesh_err count(store_fsm *fsm, const store_chat *chat, const Mesh__Report *report, const char **limit_p)
 {
     Mesh__ReportItem *counter;
-    mesh_err err = load(fsm, chat, 0, &counter);
-    if (err == MESH_OK) {
-        *below_limit_p = counter->count < STORE_REPORTS_CHAT;
-        counter->count += *below_limit_p ? 1 : 0;
-        save(fsm, chat, 0, counter);
+    mesh_err err = load(fsm, chat->id, 0, &counter);
+    if (err != MESH_OK) {
+        return err;
     }
-    return err;
+    if (fsm->level < STORE_GROUP_LEVEL_V1) {
+        *limit_p = counter->count < STORE_REPORTS_CHAT ? NULL : FAULT_DETAIL_REPORTS;
+    } else {
+        counter->shares = counter->shares != NULL ? counter->shares : compute_shares(fsm, fsm->arena, chat);
+        *limit_p = limit_of(counter->shares, report->user);
+        if (*limit_p == NULL) {
+            use_share(fsm->arena, counter->shares, report->user, report->seq);
+        }
+    }
+    counter->count += *limit_p == NULL ? 1 : 0;
+    save(fsm, chat->id, 0, counter);
+    return MESH_OK;
+}
+
+/* ---- requests ---- */
+
+bool store_reports_allow_logging(store_fsm *fsm, mesh_arena *arena, const Mesh__Report *report, uint64_t now_ms,
+                                 Mesh__Msg *answer)
+{
+    store_chat *chat;
+    if (store_chats_get(fsm->chats, report->chat, &chat) != MESH_OK ||
+        !may_report(fsm, arena, chat, report, STORE_GROUP_LEVEL_V1, now_ms)) {
+        return true; /* the handler responds with the error */
+    }
+    if (!may_report(fsm, arena, chat, report, fsm->level, now_ms)) {
+        respond_error(arena, answer, FAULT_UNSUPPORTED, FAULT_DETAIL_VIEWER);
+        return false;
+    }
+    bool is_new = first_reporter(fsm, chat, report->seq) == NULL;
+    const char *limit = is_new ? limit_of(compute_shares(fsm, arena, chat), report->user) : NULL;
+    if (limit != NULL) {
+        respond_error(arena, answer, FAULT_INVALID, limit);
+    }
+    return limit == NULL;
 }
 
 /* Removes the quoted text from the entry, and keeps only the reference to the quoted message. That message was not
@@ -84,20 +199,21 @@ static void strip_quote(mesh_arena *arena, Mesh__Entry *entry)
     }
 }
 
-static mesh_err keep(store_fsm *fsm, const Mesh__Report *report, Mesh__Entry *entry)
+/* Stores the report. If a limit forbids that, sets *limit_p to its fault detail instead. */
+static mesh_err keep(store_fsm *fsm, const store_chat *chat, const Mesh__Report *report, Mesh__Entry *entry,
+                     const char **limit_p)
 {
     Mesh__ReportItem *item;
-    bool below_limit = true;
     mesh_err err = load(fsm, report->chat, report->seq, &item);
     if (err == MESH_OK && item->entry == NULL) {
         if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
             strip_quote(fsm->arena, entry);
         }
         item->entry = entry;
-        err = count(fsm, report->chat, &below_limit);
+        err = count(fsm, chat, report, limit_p);
     }
-    if (err == MESH_OK && below_limit) {
-        add_reason(fsm, item, report);
+    if (err == MESH_OK && *limit_p == NULL) {
+        *limit_p = add_reason(fsm, item, report) ? NULL : FAULT_DETAIL_REASONS;
         save(fsm, report->chat, report->seq, item);
     }
     return err;
@@ -108,8 +224,10 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     const Mesh__Report *report = msg->report;
     store_chat *chat;
     Mesh__Entry *entry;
+    const char *limit = NULL;
     mesh_err err = store_chats_get(fsm->chats, report->chat, &chat);
-    if (err == MESH_NOT_FOUND || (err == MESH_OK && !may_report(fsm, chat, report))) {
+    if (err == MESH_NOT_FOUND ||
+        (err == MESH_OK && !may_report(fsm, fsm->arena, chat, report, fsm->level, fsm->stamp))) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
         return;
     }
@@ -121,10 +239,13 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         }
     }
     if (err == MESH_OK) {
-        err = keep(fsm, report, entry);
+        err = keep(fsm, chat, report, entry, &limit);
+        /* Send the event even at a limit, because a backend that uses only the webhook never resolves reports. */
         store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, report->reason);
     }
-    if (err == MESH_OK) {
+    if (err == MESH_OK && limit != NULL) {
+        respond_error(fsm->arena, answer, FAULT_INVALID, limit);
+    } else if (err == MESH_OK) {
         store_entry_respond_done(fsm->arena, answer);
     } else {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
@@ -152,6 +273,7 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     store_rows_delete(fsm->rows, &key);
     fsm->entry.needs_purge = true;
     counter->count -= counter->count > 0 ? 1 : 0;
+    release_share(counter->shares, done->seq);
     save(fsm, done->chat, 0, counter);
     store_entry_respond_done(fsm->arena, answer);
 }

@@ -11,13 +11,21 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-/* Maximum reported messages kept per chat. Reports of further messages succeed but are not stored. */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+/* Maximum reported messages kept per chat. Reports of further messages fail with FAULT_INVALID. */
 #define STORE_REPORTS_CHAT 100
+/* Of those, the number that one user may be the first to report. The second half of STORE_REPORTS_CHAT is reserved for
+ * users who have none, so that a few accounts cannot use it up. */
+#define STORE_REPORTS_USER 10
 #define STORE_REPORTS_MESSAGE 20 /* maximum reporters whose reasons are kept per message */
 
 /* Returns a page of reports after ask->after, in key order, for the operator. */
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer);
+
+/* Below STORE_GROUP_LEVEL_V1, the handler knows neither shares nor reports by non-members, so the leader checks both.
+ * Returns true if the report may be logged. Otherwise sets `answer` to the error. */
+bool store_reports_allow_logging(store_fsm *fsm, mesh_arena *arena, const Mesh__Report *report, uint64_t now_ms,
+                                 Mesh__Msg *answer);
 
 store_fsm_handler store_apply_report;
 store_fsm_handler store_apply_report_done;

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "store/apply/common/entry.h"
+#include "store/apply/model/admin.h"
+#include "store/apply/model/permissions.h"
 
 static bool is_current(const Mesh__Ban *ban, uint64_t now_ms)
 {
@@ -24,24 +26,44 @@ static const Mesh__Ban *find(store_fsm *fsm, const store_chat *chat, const char 
     return load(fsm, &key);
 }
 
+const Mesh__Ban *store_bans_current(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms)
+{
+    const Mesh__Ban *ban = find(fsm, chat, user);
+    return ban != NULL && is_current(ban, now_ms) ? ban : NULL;
+}
+
 store_ban_state store_bans_get(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms)
 {
     if (chat->n_bans == 0) {
         return STORE_BAN_NONE;
     }
-    const Mesh__Ban *ban = find(fsm, chat, user);
-    if (ban == NULL || !is_current(ban, now_ms)) {
+    const Mesh__Ban *ban = store_bans_current(fsm, chat, user, now_ms);
+    if (ban == NULL) {
         return fsm->error == MESH_OK ? STORE_BAN_NONE : STORE_BAN_BANNED;
     }
     return ban->mute ? STORE_BAN_MUTED : STORE_BAN_BANNED;
 }
 
-bool store_bans_allow_write(store_fsm *fsm, const store_chat *chat, const char *user, Mesh__Msg *answer)
+/* Like store_bans_get for the user who sent the current request. Admin access overrides a ban. */
+static store_ban_state requester_state(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms)
+{
+    return store_admin_allows(fsm, chat->id, user) ? STORE_BAN_NONE : store_bans_get(fsm, chat, user, now_ms);
+}
+
+bool store_bans_may_post(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t now_ms)
+{
+    return store_member_present(by) && (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ||
+                                        (store_permissions_may(chat, by, STORE_POST) &&
+                                         requester_state(fsm, chat, by->user, now_ms) == STORE_BAN_NONE));
+}
+
+bool store_bans_allow_write(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user,
+                            uint64_t now_ms, Mesh__Msg *answer)
 {
     static char muted[] = FAULT_DETAIL_MUTED, banned[] = FAULT_DETAIL_BANNED;
-    store_ban_state state = store_bans_get(fsm, chat, user, fsm->stamp);
+    store_ban_state state = requester_state(fsm, chat, user, now_ms);
     if (state != STORE_BAN_NONE) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
+        store_entry_respond_fault(arena, answer, FAULT_DENIED);
         answer->fault->detail = state == STORE_BAN_MUTED ? muted : banned;
     }
     return state == STORE_BAN_NONE;

@@ -18,8 +18,17 @@ typedef enum store_ban_state { STORE_BAN_NONE, STORE_BAN_MUTED, STORE_BAN_BANNED
  * unreadable, sets fsm->error and returns STORE_BAN_BANNED. */
 store_ban_state store_bans_get(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms);
 
-/* Returns true if the user is neither banned nor muted. Otherwise sets `answer` to FAULT_DENIED with the reason. */
-bool store_bans_allow_write(store_fsm *fsm, const store_chat *chat, const char *user, Mesh__Msg *answer);
+/* Returns the user's ban or mute at now_ms, or NULL. The result is valid until the next call into this module. */
+const Mesh__Ban *store_bans_current(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms);
+
+/* Returns true if the requester is in the chat, has the role to post and is not muted. Typing indicators and custom
+ * events need this on every transport. */
+bool store_bans_may_post(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t now_ms);
+
+/* Returns true if the requester is neither banned nor muted, or has admin access. Otherwise sets `answer` to
+ * FAULT_DENIED with the reason. */
+bool store_bans_allow_write(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user,
+                            uint64_t now_ms, Mesh__Msg *answer);
 
 /* Returns true if none of the users is banned. Otherwise sets `answer` to FAULT_DENIED with the first banned user. */
 bool store_bans_allow_add(store_fsm *fsm, const store_chat *chat, char **users, size_t n, Mesh__Msg *answer);

@@ -170,6 +170,7 @@ static void save_channel(const store_chat *chat, Store__ChatRow *row, Store__Cha
     rules->join = (uint32_t)chat->join_access;
     rules->read = (uint32_t)chat->read_access;
     rules->grow = (uint32_t)chat->grow;
+    rules->list_subscribers = (uint32_t)chat->list_subscribers;
     rules->slow_s = chat->slow_s;
     rules->notify = (uint32_t)chat->notify;
     row->rules = mesh_wire_size(rules) > 0 ? rules : NULL;
@@ -189,6 +190,7 @@ static void load_channel(store_chat *chat, const Store__ChatRow *row)
         chat->join_access = (Mesh__Access)row->rules->join;
         chat->read_access = (Mesh__Access)row->rules->read;
         chat->grow = (Mesh__Switch)row->rules->grow;
+        chat->list_subscribers = (Mesh__Switch)row->rules->list_subscribers;
         chat->slow_s = row->rules->slow_s;
         chat->notify = (Mesh__Notify)row->rules->notify;
     }

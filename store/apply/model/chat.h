@@ -105,7 +105,7 @@ typedef struct store_chat {
     uint64_t removals;
     /* Further rules; see ChatRules in proto/client.proto. 0 selects the default. */
     Mesh__Access join_access, read_access;
-    Mesh__Switch grow;
+    Mesh__Switch grow, list_subscribers;
     uint32_t slow_s;
     Mesh__Notify notify;
     uint32_t n_bans; /* number of stored bans and mutes; see store/apply/common/bans.h */

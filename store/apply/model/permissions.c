@@ -29,6 +29,11 @@ bool store_permissions_manages(const store_member *by)
     return by->role == MESH__ROLE__ROLE_OWNER || by->role == MESH__ROLE__ROLE_ADMIN;
 }
 
+bool store_permissions_may_mention_all(const store_chat *chat, const store_member *by)
+{
+    return chat->kind != MESH__CHAT_KIND__CHAT_GROUP || store_permissions_manages(by);
+}
+
 Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
 {
     Mesh__Rules *rules = mesh_arena_alloc(arena, sizeof *rules);
@@ -44,6 +49,7 @@ Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
     rules->join = chat->join_access;
     rules->read = chat->read_access;
     rules->grow = chat->grow;
+    rules->list_subscribers = chat->list_subscribers;
     rules->slow_s = chat->slow_s;
     rules->notify = chat->notify;
     return rules;

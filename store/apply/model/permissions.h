@@ -10,6 +10,7 @@ bool store_permissions_may(const store_chat *chat, const store_member *by, store
 /* Returns true for the owner and admins of a group, who may delete others' messages, mention everyone and change the
  * rules. */
 bool store_permissions_manages(const store_member *by);
+bool store_permissions_may_mention_all(const store_chat *chat, const store_member *by);
 /* Returns the chat's rules as sent to clients, allocated in arena. A direct chat has only a retention period. */
 Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena);
 

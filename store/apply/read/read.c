@@ -10,6 +10,7 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/notices.h"
+#include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/common/deleted_index.h"
@@ -108,6 +109,9 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     mesh_err err = last_entry(fsm, arena, chat, member, &summary->last);
     if (err != MESH_OK) {
         return err;
+    }
+    if (store_privacy_hides_subscribers(fsm, chat, member)) {
+        store_privacy_redact(chat, member->user, summary->last);
     }
     mesh_content_repair(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;

@@ -11,10 +11,11 @@
 #define COUNTED_POSTS 20 /* a response has reaction totals for this number of the newest posts */
 #define COUNTED_ROWS 100 /* maximum chat entries examined to find the newest COUNTED_POSTS posts */
 
-static bool may_read(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
+/* Returns NULL if the user may not read the channel. */
+static const store_member *reader_of(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
     const store_member *reader = store_subscriber_lookup_reader(fsm, arena, chat, user);
-    return reader != NULL && store_member_present(reader);
+    return reader != NULL && store_member_present(reader) ? reader : NULL;
 }
 
 static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
@@ -39,7 +40,7 @@ static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_cha
         char *user = err == MESH_OK ? row->user : NULL;
         if (user == NULL || user[0] == '\0') {
             page->recheck = true;
-        } else if (!may_read(fsm, arena, chat, user)) {
+        } else if (row->request || reader_of(fsm, arena, chat, user) == NULL) {
             /* Report a removed user only if the user still cannot read the channel. The user may have rejoined since
              * the removal, or the channel may be readable by anyone. */
             page->removed[page->n_removed++] = user;
@@ -92,9 +93,13 @@ static mesh_err fill_page(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     page->last_seq = chat->head_seq;
     page->removals = chat->removals;
     page->denied = mesh_arena_alloc(arena, (ask->n_check + 1) * sizeof *page->denied);
+    page->silent = mesh_arena_alloc(arena, (ask->n_check + 1) * sizeof *page->silent);
     for (size_t i = 0; i < ask->n_check; i++) {
-        if (!may_read(fsm, arena, chat, ask->check[i])) {
+        const store_member *reader = reader_of(fsm, arena, chat, ask->check[i]);
+        if (reader == NULL) {
             page->denied[page->n_denied++] = mesh_arena_strdup(arena, ask->check[i]);
+        } else if (reader->request % 2 == 1) {
+            page->silent[page->n_silent++] = mesh_arena_strdup(arena, ask->check[i]);
         }
     }
     if (ask->entries) {

@@ -4,21 +4,7 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/model/permissions.h"
 #include "store/apply/read/read.h"
-
-static bool may_send(store_fsm *fsm, const store_chat *chat, const store_member *by)
-{
-    if (by->admin) {
-        return true;
-    }
-    if (!store_member_present(by)) {
-        return false;
-    }
-    return chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ||
-           (store_permissions_may(chat, by, STORE_POST) &&
-            store_bans_get(fsm, chat, by->user, fsm->read_ms) == STORE_BAN_NONE);
-}
 
 void store_read_chat_event(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
@@ -26,7 +12,7 @@ void store_read_chat_event(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, event->chat, &chat);
     const store_member *by = err == MESH_OK ? store_subscriber_lookup_requester(fsm, arena, chat, event->user) : NULL;
-    bool allowed = by != NULL && may_send(fsm, chat, by);
+    bool allowed = by != NULL && store_bans_may_post(fsm, chat, by, fsm->read_ms);
     if ((err != MESH_OK && err != MESH_NOT_FOUND) || fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;

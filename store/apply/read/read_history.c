@@ -11,6 +11,7 @@
 
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
+#include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
@@ -36,6 +37,7 @@ typedef struct view { /* the part of a chat that one user may see */
     /* Set for exports. Another user's change to one of this user's messages, such as a reaction, then gets a quote with
      * that message's seq and author. */
     bool names;
+    bool hides_subscribers;
     uint64_t thread; /* seq of the first message of the only thread to show; 0 to show all entries */
     /* Used to skip edits, reactions and other changes. NULL unless the request sets messages_only. */
     store_message_finder *messages;
@@ -199,6 +201,9 @@ static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entr
     }
     if (err == MESH_OK && v->names) {
         err = name_author(v, entry);
+    }
+    if (v->hides_subscribers) {
+        store_privacy_redact(v->chat, v->user, entry);
     }
     mesh_content_repair(entry, v->arena);
     return err;
@@ -434,6 +439,7 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
         add_range(&v, 1, chat->head_seq);
     } else {
         v.left = store_member_present(member) ? 0 : store_member_end(member, chat->head_seq);
+        v.hides_subscribers = store_privacy_hides_subscribers(fsm, chat, member);
         view_open(&v, member);
     }
     Mesh__Page *page = mesh_arena_alloc(arena, sizeof *page);

@@ -3,9 +3,11 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/read_count.h"
+#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"
 #include "store/apply/read/read.h"
@@ -38,7 +40,10 @@ static void fill_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
 {
     size_t limit = ask->limit == 0 ? STORE_PAGE_ROWS : mesh_min(ask->limit, STORE_PAGE_ROWS);
     cursor at = { .member = store_chat_index_after(chat, ask->after) };
-    if (chat->channel) {
+    if (list->subscribers_hidden) {
+        at.subscribers[0] = ask->user;
+        at.n_subscribers = strcmp(ask->user, ask->after) > 0 ? 1 : 0;
+    } else if (chat->channel) {
         at.n_subscribers = store_subscriber_list(fsm, arena, chat, ask->after, at.subscribers, limit + 1);
     }
     list->members = mesh_arena_alloc(arena, limit * sizeof *list->members);
@@ -77,6 +82,8 @@ void store_read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     Mesh__MemberList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__member_list__init(list);
     list->chat = mesh_arena_strdup(arena, chat->id);
+    list->subscribers_hidden = store_privacy_hides_subscribers(fsm, chat, by);
+    list->read_only = !store_bans_may_post(fsm, chat, by, fsm->read_ms);
     fill_list(fsm, arena, chat, ask, list);
     if (fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);

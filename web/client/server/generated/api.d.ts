@@ -179,7 +179,7 @@ export interface Requests {
   };
   /** Set the permissions of each role in a group, and the retention period of its messages. */
   'chat.rules': {
-    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; listSubscribers?: "none" | "on" | "off"; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Replace the user's private tags of a chat, by which `chats` can filter. */

@@ -286,6 +286,74 @@ TEST(muted_user_reads_but_cannot_write_even_after_rejoining)
     }
 }
 
+static void check_restrictions(void)
+{
+    harness *r;
+    EACH_KIND(r)
+    {
+        char *id = fixture_id(r);
+        uint64_t seq = post(r, "ann")->sent->seq;
+        set_role(r, "bob", MESH__ROLE__ROLE_ADMIN);
+        ASSERT_KIND(ban(r, "bob", "cat", 0, MUTE), SENT);
+        ASSERT_KIND(ban(r, "ann", "cat", 1000, MUTE), SENT);
+        ASSERT_FAULT(ban(r, "bob", "cat", 0, OFF), FAULT_DENIED);
+        ASSERT_FAULT(ban(r, "bob", "cat", 1, MUTE), FAULT_DENIED);
+        ASSERT_FAULT(ban(r, "eve", "cat", 0, OFF), FAULT_NOT_FOUND);
+        fixture_sleep(r, 1000);
+        ASSERT_KIND(ban(r, "bob", "cat", 0, MUTE), SENT);
+
+        ASSERT_KIND(set_invite(r, "bob", 1, 0, 0, false), INVITE_LIST);
+        ASSERT_KIND(fixture_edit(r, "bob", "g", id, MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
+        ASSERT_KIND(ban(r, "ann", "bob", 0, MUTE), SENT);
+        ASSERT_KIND(fixture_edit(r, "bob", "g", id, MESH__EDIT_OP__EDIT_ADD, "dan"), SENT); /* a retry */
+        ASSERT_FAULT(fixture_edit(r, "bob", "g", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_DENIED);
+        ASSERT_FAULT(change_do(r, "bob", "g", MESH__CHANGE_OP__CHANGE_PIN, seq), FAULT_DENIED);
+        ASSERT_FAULT(set_invite(r, "bob", 2, 0, 0, false), FAULT_DENIED);
+        ASSERT_FAULT(join_as(r, "eve", 1, NULL), FAULT_NOT_FOUND);
+        ASSERT_FAULT(join(r, "eve", 1), FAULT_NOT_FOUND);
+    }
+}
+
+TEST(ranks_and_mutes_restrict_an_admin)
+{
+    check_restrictions();
+}
+
+TEST(ranks_and_mutes_restrict_an_admin_before_finalize)
+{
+    fixture_at_level(9);
+    check_restrictions();
+}
+
+TEST(ban_keeps_its_rank_when_its_author_is_demoted)
+{
+    harness *r = with_chat(false);
+    ASSERT_KIND(ban(r, "ann", "cat", 0, 0), SENT);
+    set_role(r, "bob", MESH__ROLE__ROLE_OWNER);
+    ASSERT_FAULT(ban(r, "ann", "cat", 0, OFF), FAULT_DENIED);
+    ASSERT_KIND(ban(r, "bob", "cat", 0, OFF), SENT);
+    fixture_destroy(r);
+}
+
+TEST(links_stay_dead_when_their_creator_regains_the_permission)
+{
+    harness *r;
+    EACH_KIND(r)
+    {
+        set_role(r, "bob", MESH__ROLE__ROLE_ADMIN);
+        ASSERT_KIND(set_invite(r, "ann", 1, 0, 0, false), INVITE_LIST);
+        ASSERT_KIND(set_invite(r, "bob", 2, 0, 0, false), INVITE_LIST);
+        set_role(r, "bob", MESH__ROLE__ROLE_MEMBER);
+        set_role(r, "bob", MESH__ROLE__ROLE_ADMIN);
+        ASSERT_FAULT(join(r, "eve", 2), FAULT_NOT_FOUND);
+        ASSERT_KIND(set_invite(r, "bob", 3, 0, 0, false), INVITE_LIST);
+        ASSERT_KIND(ban(r, "ann", "bob", 1000, MUTE), SENT);
+        fixture_sleep(r, 1000);
+        ASSERT_FAULT(join(r, "eve", 3), FAULT_NOT_FOUND);
+        ASSERT_KIND(join(r, "eve", 1), CHAT_LIST);
+    }
+}
+
 TEST(ban_list_is_paginated_and_a_full_table_drops_ended_bans)
 {
     harness *r = with_chat(false);

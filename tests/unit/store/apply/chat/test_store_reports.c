@@ -1,4 +1,6 @@
 /* Tests abuse reports: their contents, who may file them, and listing and resolving them. */
+#include <stdio.h>
+
 #include "store/apply/chat/reports.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/copies.h"
@@ -88,14 +90,65 @@ TEST(reporting_requires_access_to_the_message)
     fixture_destroy(r);
 }
 
-TEST(reports_are_paginated_limited_and_removable)
+/* Adds user number `n` to the group, who then reports the message. */
+static Mesh__Msg *report_as_newcomer(harness *r, unsigned n, uint64_t seq)
+{
+    char user[16];
+    snprintf(user, sizeof user, "u%u", n);
+    ASSERT_KIND(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, user), SENT);
+    return report(r, user, "g1", seq, "spam");
+}
+
+static harness *with_spam(unsigned messages)
 {
     harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    for (unsigned i = 0; i < STORE_REPORTS_CHAT + 2; i++) {
+    for (unsigned i = 0; i < messages; i++) {
         ASSERT_KIND(fixture_post_text(r, "bob", "g1", "spam"), SENT);
-        ASSERT_KIND(report(r, "ann", "g1", i + 2, "spam"), DONE);
     }
+    return r;
+}
+
+TEST(reporter_has_a_share_before_and_after_finalize)
+{
+    fixture_at_level(9);
+    harness *r = with_spam(STORE_REPORTS_USER + 2);
+    uint64_t seq = 2;
+    while (seq < 2 + STORE_REPORTS_USER) {
+        ASSERT_KIND(report(r, "bob", "g1", seq++, ""), DONE);
+    }
+    ASSERT_FAULT(report(r, "bob", "g1", seq, ""), FAULT_INVALID);
+    ASSERT_KIND(report(r, "bob", "g1", 2, "a retry"), DONE);
+    fixture_raise_level(r, 10);
+    ASSERT_FAULT(report(r, "bob", "g1", seq, ""), FAULT_INVALID);
+    ASSERT_KIND(report(r, "ann", "g1", seq + 1, ""), DONE);
+    ASSERT_KIND(resolve_report(r, "g1", 2), DONE);
+    ASSERT_KIND(report(r, "bob", "g1", seq, ""), DONE);
+    assert_int_equal(all(r)->n_items, STORE_REPORTS_USER + 1);
+    fixture_destroy(r);
+}
+
+TEST(reason_that_is_not_stored_gets_an_error)
+{
+    harness *r = with_spam(1);
+    for (unsigned i = 0; i < STORE_REPORTS_MESSAGE; i++) {
+        ASSERT_KIND(report_as_newcomer(r, i, 2), DONE);
+    }
+    ASSERT_FAULT(report(r, "ann", "g1", 2, ""), FAULT_INVALID);
+    fixture_destroy(r);
+}
+
+TEST(reports_are_paginated_limited_and_removable)
+{
+    harness *r = with_spam(STORE_REPORTS_CHAT + 2);
+    for (unsigned i = 0; i < STORE_REPORTS_CHAT; i++) {
+        bool reserved = i >= STORE_REPORTS_CHAT / 2;
+        ASSERT_KIND(report_as_newcomer(r, reserved ? i : i / STORE_REPORTS_USER, i + 2), DONE);
+        if (reserved) {
+            ASSERT_FAULT(report_as_newcomer(r, i, i + 3), FAULT_INVALID);
+        }
+    }
+    ASSERT_FAULT(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), FAULT_INVALID);
     const Mesh__ReportPage *first = list(r, 60, (ProtobufCBinaryData){ 0 });
     assert_int_equal(first->n_items, 60);
     assert_true(first->has_more);

@@ -1,0 +1,99 @@
+// Tests the tenant policy and the channel rule `list_subscribers`.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { parley, tempDir } from '../lib/cluster.mjs';
+import { post } from '../lib/old_data.mjs';
+import { startServer } from '../lib/server.mjs';
+
+const WARNING = /cluster.list_subscribers is not set/;
+const members = ['ann-customer', 'mal', 'zoe-customer'];
+let server, file, generated;
+
+before(async () => {
+  server = await startServer();
+  file = join(server.data, 'cluster.conf');
+  generated = readFileSync(file, 'utf8');
+});
+after(() => server.stop());
+
+const run = (...args) => spawnSync(parley, args, { encoding: 'utf8' });
+const call = (user, type, fields) => post(server, type, { client_msg_id: randomUUID(), ...fields }, server.token(user));
+const list = async (user, fields) => (await call(user, 'members', fields)).members.map((member) => member.user);
+const createChannel = async () => (await call('shop', 'chat.create', { channel: true, members })).chat;
+
+function restoredConfig(...flags) {
+  const [backup, data] = ['backup', 'data'].map((name) => join(tempDir(name), name));
+  server.command('backup', '--to', backup, ...flags);
+  assert.equal(run('restore', backup, '--data', data).status, 0);
+  return readFileSync(join(data, 'cluster.conf'), 'utf8');
+}
+
+test('a new installation shows a subscriber only the staff and themselves, unless the owner allows more', async () => {
+  const chat = await createChannel();
+  assert.deepEqual(await list('mal', { chat }), ['mal', 'shop']);
+  assert.deepEqual(await list('mal', { chat, after: 'mal' }), ['shop']);
+  assert.equal((await call('mal', 'members', { chat })).subscribers_hidden, true);
+  assert.equal((await list('shop', { chat })).length, 4);
+  for (const user of ['ann-customer', 'stranger'])
+    assert.equal((await call('mal', 'chat.role', { chat, user, role: 'admin' })).name, 'denied');
+
+  await call('shop', 'chat.role', { chat, user: 'ann-customer', role: 'admin' });
+  assert.equal((await call('ann-customer', 'chat.rules', { chat, list_subscribers: 'on' })).name, 'denied');
+  await call('shop', 'chat.rules', { chat, list_subscribers: 'on' });
+  assert.equal((await call('mal', 'chat.get', { chat })).rules.list_subscribers, 'on');
+  assert.equal((await list('mal', { chat })).length, 4);
+});
+
+test('the entries of a converted group do not name its subscribers', async () => {
+  await call('ann-customer', 'profile', { name: 'A customer' });
+  const { chat } = await call('shop', 'chat.create', { members });
+  for (const channel of [true, false]) await call('shop', 'chat.convert', { chat, channel });
+  await call('shop', 'chat.rules', { chat, join: 'anyone' });
+  await call('bea-customer', 'chat.join', { chat });
+  await call('zoe-customer', 'chat.leave', { chat });
+  await call('shop', 'chat.add', { chat, members: ['cy-customer'] });
+  await call('shop', 'chat.convert', { chat, channel: true });
+  const { seq } = await call('shop', 'chat.rules', { chat, read: 'anyone' });
+  for (const user of ['shop', 'mal', 'viewer']) {
+    for (const type of ['history', 'chat.get', 'chat.peek', 'heads', 'chat.join']) {
+      const text = JSON.stringify(await call(user, type, { chat, chats: [chat] }));
+      assert.ok(text.includes(chat), text);
+      assert.equal(text.includes('customer'), user === 'shop', `${type} as ${user}: ${text}`);
+    }
+    assert.equal((await call(user, 'history', { chat })).messages.length, seq);
+  }
+});
+
+test('config check names the setting and the override of a tenant before a downgrade', () => {
+  const copy = join(server.data, 'copy.conf');
+  writeFileSync(copy, `${generated}tenant\n    default\n        list_subscribers = on\n`);
+  const { stdout, stderr } = run('config', 'check', copy);
+  assert.match(stdout, /remove cluster.list_subscribers before a downgrade/);
+  assert.match(stdout, /remove tenant default: list_subscribers before a downgrade/);
+  assert.doesNotMatch(stderr, WARNING);
+});
+
+test('a restored installation keeps the setting', () => {
+  for (const flags of [[], ['--no-secrets']]) assert.match(restoredConfig(...flags), /list_subscribers = "?off/);
+});
+
+test('an existing installation keeps its lists, also when it is restored, and gets a warning', async () => {
+  const [open, closed] = [await createChannel(), await createChannel()];
+  await call('shop', 'chat.rules', { chat: closed, list_subscribers: 'off' });
+  const existing = generated.replace('    list_subscribers = off\n', '');
+  writeFileSync(file, existing);
+  await server.restart();
+  await server.logged(WARNING);
+  assert.match(run('config', 'check', file).stderr, WARNING);
+  assert.equal((await list('mal', { chat: open })).length, 4);
+  assert.deepEqual(await list('mal', { chat: closed }), ['mal', 'shop']);
+  for (const flags of [[], ['--no-secrets']]) assert.doesNotMatch(restoredConfig(...flags), /list_subscribers/);
+
+  writeFileSync(file, `${existing}tenant\n    default\n        list_subscribers = off\n`);
+  await server.restart();
+  assert.deepEqual(await list('mal', { chat: open }), ['mal', 'shop']);
+});
