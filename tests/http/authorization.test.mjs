@@ -78,10 +78,11 @@ class Column {
   }
 
   #checkLeaks(where, frame) {
-    const { chat, late, removal, relation } = this.fixture;
+    const { chat, late, removal, mayRead } = this.fixture;
+    const lacksRead = this.effective.permissions?.includes('read') === false;
     const isOutsideTenant = this.effective.foreign || authenticationError(this.effective, this.transport);
-    const forbidden =
-      isOutsideTenant || relation !== 'owner' || frame.type === 'error' ? [SECRET, late.message_id, late.ref] : [];
+    const forbidden = isOutsideTenant || !mayRead || frame.type === 'error' ? [SECRET, late.message_id, late.ref] : [];
+    if (lacksRead) forbidden.push('"body":"', late.ref);
     if (isOutsideTenant) forbidden.push(TENANT_SECRET);
     const text = JSON.stringify(frame);
     for (const secret of forbidden) if (text.includes(secret)) this.#fail(where, `reveals ${secret}: ${brief(frame)}`);
@@ -98,7 +99,7 @@ class Column {
       this.#fail(row.name, `expected ${row.response}, got ${brief(frame)}`);
     } else if (
       row.reveals &&
-      this.fixture.relation === 'owner' &&
+      (this.fixture.isMember || (this.fixture.mayRead && row.viewable)) &&
       !this.effective.foreign &&
       !JSON.stringify(frame).includes(SECRET)
     ) {
@@ -181,7 +182,7 @@ class Column {
 
   async #receive() {
     const frames = await this.#exchange([]);
-    const isMember = !this.authError && !this.credential.foreign && this.fixture.relation === 'owner';
+    const isMember = !this.authError && !this.credential.foreign && this.fixture.isMember;
     if (isMember && !frames.some(({ type, body }) => type === 'message' && body === SECRET))
       this.#fail('inbox', 'the messages are missing');
   }
@@ -209,7 +210,7 @@ class Column {
     if (credential.audited && isPost) await this.#sendAudited(allowed);
     else await this.#send(allowed, { parallel: transport.get });
     if (this.effective.foreign && allowed.length > 0) await this.#checkUnchanged('requests in another tenant');
-    if (fixture.relation !== 'owner' && allowed.length > 0) await this.#checkOwnView();
+    if (!fixture.mayRead && allowed.length > 0) await this.#checkOwnView();
     return !allowed.some((row) => row.stores);
   }
 }
@@ -239,7 +240,7 @@ describe('authorization', () => {
         for (const transport of transports) {
           fixture ??= await Fixture.create(server, credential);
           const column = new Column(fixture, transport);
-          if (!(await column.run())) fixture = undefined;
+          if (!(await column.run()) || credential.neverConnected) fixture = undefined;
           failures.push(...column.failures);
         }
         if (failures.length > 0) assert.fail([...new Set(failures)].join('\n'));

@@ -6,7 +6,10 @@
 //   revoked         the token passes the edge's own checks, and only the store knows that it is invalid
 //   permissions     the credential is an API key with these permissions
 //   readOnly        the credential is a read-only user token
-//   relation        the user's relation to the fixture's chats: 'owner' (the default), 'outsider' or 'removed'
+//   relation        the user's relation to the fixture's chats: 'owner' (the default), 'outsider', 'removed', 'muted'
+//                   (an owner, by an admin key), 'demoted' (from owner to member) or 'viewer' (of a public channel)
+//   banned          the removal was a ban, and the chats are open to all other users
+//   neverConnected  on each transport, the user starts without a device, settings or contacts
 //   foreign         the credential belongs to a user with the same ID in another tenant
 //   slow            the credential is also tested with the requests that requests.mjs marks as `slow`
 //   audited         each successful write with the credential must change the result of fixture.snapshot()
@@ -29,6 +32,11 @@ export const credentials = [
   user('a read-only token', { rights: 'read_only' }, { readOnly: true }),
   user('a token of a non-member', {}, { relation: 'outsider' }),
   user('a token of a removed member', {}, { relation: 'removed' }),
+  user('a token of a member who is banned from the chats', {}, { relation: 'removed', banned: true }),
+  user('a token of a muted owner', {}, { relation: 'muted' }),
+  user('a token of a demoted owner', {}, { relation: 'demoted' }),
+  user('a token of a viewer without membership', {}, { relation: 'viewer' }),
+  user('a token of a user who never connected', {}, { neverConnected: true }),
   user('a token of another tenant', { tenant: OTHER_TENANT }, { foreign: true }),
   user('an expired token', { iat: seconds(-7200), exp: seconds(-3600) }, { rejected: 'token_expired' }),
   user('a token revoked by its jti', { iat: seconds(-60), jti: 'stolen' }, revoked({ jti: 'stolen' })),
@@ -78,6 +86,7 @@ export function expectedErrors(row, credential, transport) {
   if (!isPermitted(row, credential)) errors.push('denied');
   if (errors.length > 0 || (row.quietOnSession && transport.session)) return errors;
 
-  const error = row[credential.foreign ? 'outsider' : credential.relation] ?? row.error;
+  const isOutsider = credential.foreign || (credential.relation === 'viewer' && !row.viewable);
+  const error = (credential.banned && row.banned) || row[isOutsider ? 'outsider' : credential.relation] || row.error;
   return error ? [error] : [];
 }

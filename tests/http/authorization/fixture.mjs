@@ -1,4 +1,5 @@
 // The users, chats and messages that one credential of the authorization matrix acts on.
+import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { OTHER_TENANT } from './server.mjs';
 
@@ -14,6 +15,8 @@ export class Fixture {
     const name = `f${++fixtures}x`;
     Object.assign(this, { server, credential, name, relation: credential.relation ?? 'owner' });
     for (const role of ['user', 'peer', 'member', 'guest']) this[role] = `${name}-${role}`;
+    this.isMember = ['owner', 'muted', 'demoted'].includes(this.relation);
+    this.mayRead = this.isMember || this.relation === 'viewer';
     this.pushToken = randomBytes(32).toString('hex');
   }
 
@@ -35,6 +38,7 @@ export class Fixture {
     await Promise.all(
       [user, peer, member, guest].map((id) => server.backend('user.set', { user: id, name }, { tenant })),
     );
+    if (this.credential.neverConnected) return;
     await Promise.all([
       server.backend('settings', { as: user, requests: true }, { tenant }),
       server.backend('contact.add', { as: user, user: member, name }, { tenant }),
@@ -50,22 +54,42 @@ export class Fixture {
 
   async #createChats() {
     const { user, peer, member, relation } = this;
-    const creator = relation === 'outsider' ? peer : user;
-    const members = relation === 'outsider' ? [member] : [peer, member];
+    const isStranger = ['outsider', 'viewer'].includes(relation);
+    const creator = isStranger ? peer : user;
+    const members = isStranger ? [member] : [peer, member];
     const earlyText = relation === 'removed' ? 'before the removal' : SECRET;
     const create = async (as, others) => (await this.#as(as, 'chat.create', { name: earlyText, members: others })).chat;
     [this.chat, this.emptyChat, this.invitation] = await Promise.all([
       create(creator, members),
       create(creator, members),
-      create(peer, relation === 'outsider' ? [member] : [user]),
+      create(peer, isStranger ? [member] : [user]),
     ]);
-    const subscribers = relation === 'outsider' ? [member] : [user];
+    const subscribers = isStranger ? [member] : [user];
     ({ chat: this.channel } = await this.#as(peer, 'chat.create', { channel: true, members: subscribers }));
     this.own = await this.#as(creator, 'send', { chat: this.chat, body: earlyText });
     this.early = await this.#sendFile(earlyText);
     if (relation === 'removed') await this.#removeUser();
     this.late = await this.#sendFile(SECRET, { reply_to: this.early.seq });
     if (relation === 'removed') await this.#as(peer, 'read', { chat: this.chat, seq: this.late.seq });
+    if (relation === 'muted') await this.#muteUser();
+    if (relation === 'demoted') await this.#demoteUser();
+    if (relation === 'viewer') {
+      await this.#as(peer, 'chat.convert', { chat: this.chat, channel: true });
+      await this.#as(peer, 'chat.rules', { chat: this.chat, read: 'anyone' });
+    }
+  }
+
+  async #muteUser() {
+    const mute = { chat: this.chat, user: this.user, mute: true, client_msg_id: 'mute' };
+    assert.equal((await this.server.post(this.server.adminKey, 'chat.ban', mute)).status, 200);
+  }
+
+  async #demoteUser() {
+    const { user, peer } = this;
+    for (const chat of [this.chat, this.emptyChat]) {
+      await this.#as(user, 'chat.role', { chat, user: peer, role: 'owner' });
+      await this.#as(peer, 'chat.role', { chat, user, role: 'member' });
+    }
   }
 
   // Removes the user from the chats. The user is an admin at the time of removal. If the server kept that role by
@@ -77,10 +101,15 @@ export class Fixture {
     );
     [this.removal] = await Promise.all(
       [this.chat, this.emptyChat, this.invitation, this.channel].map((chat) =>
-        this.#as(peer, 'chat.remove', { chat, members: [user] }),
+        this.credential.banned
+          ? this.#as(peer, 'chat.ban', { chat, user })
+          : this.#as(peer, 'chat.remove', { chat, members: [user] }),
       ),
     );
     await this.#as(peer, 'chat.update', { chat: this.chat, name: SECRET });
+    if (!this.credential.banned) return;
+    await this.#as(peer, 'chat.rules', { chat: this.chat, join: 'anyone' });
+    await this.#as(peer, 'chat.rules', { chat: this.channel, join: 'anyone', read: 'anyone' });
   }
 
   async setPassword() {

@@ -16,7 +16,10 @@
 //   stores     a success changes the result of fixture.snapshot()
 //   outsider   the error for a user who never was a member of the chat; absent if the request succeeds
 //   removed    the error for a removed member; absent if the request succeeds
-//   quietOnSession  on a session, it succeeds without effect for an outsider or a removed member
+//   banned     the error for a banned member, if it differs from `removed`
+//   muted, demoted  the error for an owner who was muted, or demoted to member; absent if the request succeeds
+//   viewable   a viewer of a public channel may send it; otherwise the viewer counts as an outsider
+//   quietOnSession  on a session, it succeeds without effect for a user who may not send it
 //   reveals    the response to a member contains the text SECRET (fixture.mjs)
 //   error      the error that an authorized caller receives
 //   slow       it is public and hashes a password, so only some credentials send it
@@ -39,6 +42,10 @@ const backend = (permission) => ({ key: [permission], keyOnly: true, noAs: true 
 const MEMBERS = { outsider: 'not_found', removed: 'denied' };
 const PAST_MEMBERS = { outsider: 'not_found' };
 const AFTER_REMOVAL = { outsider: 'not_found', removed: 'not_found' };
+const UNMUTED = { muted: 'denied' };
+const STAFF = { demoted: 'denied' };
+const VIEWERS = { viewable: true };
+const UNBANNED = { banned: 'denied' };
 
 const FORWARD = { key: ['read', 'send'], stores: true };
 const OLD_MS = Date.UTC(2019, 0, 1);
@@ -56,26 +63,30 @@ export const rows = [
   row('ack', 'done', () => ({ inbox_seq: 0 }), SESSION),
   row('state', 'done', () => ({ state: 'active' }), SESSION),
   row('focus', 'done', inChat(), SESSION),
-  row('typing', 'done', inChat(), { key: ['send'], quietOnSession: true }, MEMBERS),
-  row('chat.event', 'done', inChat({ name: 'x' }), { key: ['send'] }, MEMBERS),
+  row('typing', 'done', inChat(), { key: ['send'], quietOnSession: true }, MEMBERS, UNMUTED),
+  row('chat.event', 'done', inChat({ name: 'x' }), { key: ['send'] }, MEMBERS, UNMUTED),
   row('watch', 'presence', (f) => ({ users: [f.peer] }), SESSION),
   row('device.push', 'done', (f) => ({ platform: 'apns', token: f.pushToken }), SESSION, { stores: true }),
 
   // Read requests. When the user is a removed member, the message `early` was sent before the removal and `late` after
   // it.
-  row('history', 'page', inChat(), READ, PAST_MEMBERS, { reveals: true }),
-  row('history after', 'page', (f) => ({ chat: f.chat, after: f.early.seq }), READ, PAST_MEMBERS, { reveals: true }),
-  row('history around', 'page', (f) => ({ chat: f.chat, around: f.late.seq }), READ, PAST_MEMBERS, { reveals: true }),
-  row('search', 'search', (f) => ({ chat: f.chat, query: 'x' }), READ, PAST_MEMBERS),
+  row('history', 'page', inChat(), READ, PAST_MEMBERS, VIEWERS, { reveals: true }),
+  row('history after', 'page', (f) => ({ chat: f.chat, after: f.early.seq }), READ, PAST_MEMBERS, VIEWERS, {
+    reveals: true,
+  }),
+  row('history around', 'page', (f) => ({ chat: f.chat, around: f.late.seq }), READ, PAST_MEMBERS, VIEWERS, {
+    reveals: true,
+  }),
+  row('search', 'search', (f) => ({ chat: f.chat, query: 'x' }), READ, PAST_MEMBERS, VIEWERS),
   row('search in all chats', 'search', () => ({ query: 'x' }), READ),
-  row('history of a thread', 'page', (f) => ({ chat: f.chat, thread: f.early.seq }), READ, PAST_MEMBERS, {
+  row('history of a thread', 'page', (f) => ({ chat: f.chat, thread: f.early.seq }), READ, PAST_MEMBERS, VIEWERS, {
     reveals: true,
   }),
   row('chats', 'chats', none, READ),
   row('chats with a filter', 'chats', () => ({ tag: 'work' }), READ),
   row('unread', 'unread', none, READ),
   row('heads', 'chats', (f) => ({ chats: [f.chat] }), READ, { get: false, reveals: true }),
-  row('chat.get', 'chat', inChat(), READ, PAST_MEMBERS, { reveals: true }),
+  row('chat.get', 'chat', inChat(), READ, PAST_MEMBERS, VIEWERS, { reveals: true }),
   row('members', 'members', inChat(), READ, MEMBERS),
   row('who', 'who', at('own'), READ, MEMBERS),
   row('blocks', 'blocks', none, READ),
@@ -85,27 +96,37 @@ export const rows = [
   row('card', 'card', (f) => ({ user: f.peer }), READ),
   row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query string cannot hold a list
   row('user.search', 'users', () => ({ prefix: 'nobody' }), READ),
-  row('download', 'link', file('early'), READ, PAST_MEMBERS),
-  row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL),
+  row('download', 'link', file('early'), READ, PAST_MEMBERS, VIEWERS),
+  row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL, VIEWERS),
+
+  // This has no effect for a member. It comes before the other writes, so that the chat's last entry is a secret.
+  row('chat.join', 'chat', inChat(), MANAGE, AFTER_REMOVAL, UNBANNED, { stores: false }),
 
   // Messages
   row('send a system message', 'ack', inChat({ body: 'notice', system: true }), {
     ...backend('admin'),
     key: ['send', 'admin'],
   }),
-  row('send', 'ack', inChat({ body: 'new' }), SEND, MEMBERS),
+  row('send', 'ack', inChat({ body: 'new' }), SEND, MEMBERS, UNMUTED),
   row('send to a user', 'ack', (f) => ({ to: f.peer, body: 'new' }), SEND),
-  row('send with reply_to', 'ack', (f) => ({ chat: f.chat, body: 'new', reply_to: f.late.seq }), SEND, MEMBERS),
-  row('send with forward', 'ack', forward('early'), FORWARD, PAST_MEMBERS),
-  row('send with forward of a late message', 'ack', forward('late'), FORWARD, AFTER_REMOVAL),
+  row(
+    'send with reply_to',
+    'ack',
+    (f) => ({ chat: f.chat, body: 'new', reply_to: f.late.seq }),
+    SEND,
+    MEMBERS,
+    UNMUTED,
+  ),
+  row('send with forward', 'ack', forward('early'), FORWARD, PAST_MEMBERS, VIEWERS),
+  row('send with forward of a late message', 'ack', forward('late'), FORWARD, AFTER_REMOVAL, VIEWERS),
   row('send with ts_ms', 'ack', (f) => ({ chat: f.emptyChat, body: 'old', ts_ms: OLD_MS }), IMPORT, MEMBERS),
   row('upload', 'link', inChat({ content_type: 'image/png', size: 3 }), { key: ['send'] }, MEMBERS),
-  row('message.edit', 'ack', at('own', { body: 'edited' }), SEND, MEMBERS),
-  row('message.react', 'ack', at('early', { reaction: 'x' }), SEND, MEMBERS),
-  row('message.pin', 'ack', at('early'), SEND, MEMBERS),
+  row('message.edit', 'ack', at('own', { body: 'edited' }), SEND, MEMBERS, UNMUTED),
+  row('message.react', 'ack', at('early', { reaction: 'x' }), SEND, MEMBERS, UNMUTED),
+  row('message.pin', 'ack', at('early'), SEND, MEMBERS, STAFF, UNMUTED),
   // fixture.snapshot() does not include reports. Instead, the test ends by comparing the reports that the server
   // accepted with the reports that the operator sees.
-  row('report', 'done', (f) => at('early', { reason: `${f.name}-early` })(f), OWN_STATE, PAST_MEMBERS, {
+  row('report', 'done', (f) => at('early', { reason: `${f.name}-early` })(f), OWN_STATE, PAST_MEMBERS, VIEWERS, {
     stores: false,
   }),
   row(
@@ -114,6 +135,7 @@ export const rows = [
     (f) => at('late', { reason: `${f.name}-late` })(f),
     OWN_STATE,
     AFTER_REMOVAL,
+    VIEWERS,
     { stores: false },
   ),
 
@@ -144,20 +166,28 @@ export const rows = [
   // Chats and their members
   row('chat.create', 'ack', (f) => ({ members: [f.peer] }), MANAGE),
   row('chat.answer', 'done', (f) => ({ chat: f.invitation, verdict: 'accept' }), MANAGE, PAST_MEMBERS),
-  row('chat.update', 'ack', inChat({ name: 'Renamed' }), MANAGE, MEMBERS),
-  row('chat.add', 'ack', (f) => ({ chat: f.chat, members: [f.guest] }), MANAGE, MEMBERS),
-  row('chat.role', 'ack', (f) => ({ chat: f.chat, user: f.member, role: 'admin' }), MANAGE, MEMBERS),
-  row('chat.rules', 'ack', inChat({ pin: 'member' }), MANAGE, MEMBERS),
-  row('chat.invite', 'invite', inChat(), MANAGE, MEMBERS, { stores: false }), // links are not part of the snapshot
-  row('chat.invites', 'invites', inChat(), READ, MEMBERS),
-  row('chat.uninvite', 'done', inChat({ invite_id: '0123456789abcdef' }), MANAGE, MEMBERS, { stores: false }),
-  row('chat.peek', 'chat', inChat(), READ, AFTER_REMOVAL, { get: false }),
-  // has no effect if the user is already a member
-  row('chat.join', 'chat', inChat(), MANAGE, AFTER_REMOVAL, { stores: false }),
+  row('chat.update', 'ack', inChat({ name: 'Renamed' }), MANAGE, MEMBERS, STAFF, UNMUTED),
+  row('chat.add', 'ack', (f) => ({ chat: f.chat, members: [f.guest] }), MANAGE, MEMBERS, STAFF, UNMUTED),
+  row('chat.role', 'ack', (f) => ({ chat: f.chat, user: f.member, role: 'admin' }), MANAGE, MEMBERS, STAFF),
+  row('chat.rules', 'ack', inChat({ pin: 'member' }), MANAGE, MEMBERS, STAFF),
+  row('chat.invite', 'invite', inChat(), MANAGE, MEMBERS, STAFF, UNMUTED, { stores: false }), // links are not part of the snapshot
+  row('chat.invites', 'invites', inChat(), READ, MEMBERS, STAFF),
+  row('chat.uninvite', 'done', inChat({ invite_id: '0123456789abcdef' }), MANAGE, MEMBERS, STAFF, { stores: false }),
+  row('chat.peek', 'chat', inChat(), READ, AFTER_REMOVAL, UNBANNED, VIEWERS, { get: false }),
   row('chat.join with a wrong link', 'chat', wrongLink, MANAGE, AFTER_REMOVAL, { stores: false }),
-  row('chat.ban', 'ack', (f) => ({ chat: f.chat, user: f.guest }), MANAGE, MEMBERS),
-  row('chat.bans', 'bans', inChat(), READ, MEMBERS),
-  row('chat.remove', 'ack', (f) => ({ chat: f.chat, members: [f.member] }), MANAGE, MEMBERS),
+  row('chat.ban', 'ack', (f) => ({ chat: f.chat, user: f.guest }), MANAGE, MEMBERS, STAFF),
+  row(
+    'chat.ban with off for oneself',
+    'ack',
+    (f) => ({ chat: f.chat, user: f.user, off: true }),
+    MANAGE,
+    MEMBERS,
+    STAFF,
+    UNMUTED,
+    { stores: false },
+  ),
+  row('chat.bans', 'bans', inChat(), READ, MEMBERS, STAFF),
+  row('chat.remove', 'ack', (f) => ({ chat: f.chat, members: [f.member] }), MANAGE, MEMBERS, STAFF),
   row(
     'chat.import',
     'chat.import',
@@ -167,7 +197,7 @@ export const rows = [
   ),
 
   // Channels
-  row('chat.convert', 'ack', (f) => ({ chat: f.emptyChat, channel: true }), MANAGE, MEMBERS),
+  row('chat.convert', 'ack', (f) => ({ chat: f.emptyChat, channel: true }), MANAGE, MEMBERS, STAFF),
   row('chat.notify', 'done', (f) => ({ chat: f.channel, notify: 'mentions' }), OWN_STATE, AFTER_REMOVAL, {
     stores: false,
   }),
@@ -181,7 +211,7 @@ export const rows = [
   }),
   row('message.delete', 'ack', at('own'), SEND, MEMBERS),
   row('chat.leave', 'ack', (f) => ({ chat: f.invitation }), MANAGE, MEMBERS),
-  row('chat.delete', 'ack', (f) => ({ chat: f.emptyChat }), MANAGE, MEMBERS),
+  row('chat.delete', 'ack', (f) => ({ chat: f.emptyChat }), MANAGE, MEMBERS, STAFF),
   row('refresh', 'done', (_f, sessionToken) => ({ token: sessionToken }), SESSION),
 
   // Requests without a credential

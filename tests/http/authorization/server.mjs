@@ -79,6 +79,7 @@ export class Server {
       return created.get(id);
     };
     for (const tenant of ['default', OTHER_TENANT]) this.#backendKeys[tenant] = create(allPermissions, tenant);
+    this.adminKey = create(['manage', 'admin'], 'default');
     for (const { name, permissions, foreign, rejected } of credentials) {
       this.keys.set(name, create(permissions, foreign ? OTHER_TENANT : 'default', Boolean(rejected)));
     }
