@@ -82,6 +82,11 @@ test('a group is converted, and a subscriber chooses notifications, is muted and
   );
   assert.equal(await zed.inputValue('#notify'), 'mentions');
 
+  await zed.locator('#subscribers-hidden').waitFor();
+  assert.equal(await zed.locator('#members li').count(), 2);
+  await oda.selectOption('#list-subscribers', 'on');
+  await zed.locator('#subscribers-hidden').waitFor({ state: 'detached' });
+
   for (const page of [oda, zed]) {
     await page.locator('#members li').last().scrollIntoViewIfNeeded(); // scrolling loads the next page
     await page.locator('#members li').nth(201).waitFor();

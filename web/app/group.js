@@ -147,11 +147,11 @@ let counted = ''; // "<channel ID> <subscriber count>" as of the last check by f
 /**
  * Reloads a channel's member list when its subscriber count changes, because a channel sends no entries for joins
  * and leaves. If several pages are loaded, the list is not reloaded, so that it does not shrink while the user
- * scrolls through it.
+ * scrolls through it. The user's role and the rule `listSubscribers` also change the list.
  * @param {Chat} chat
  */
-function followSubscribers({ id, memberCount }) {
-  const now = `${id} ${memberCount}`;
+function followSubscribers({ id, memberCount, role, rules }) {
+  const now = `${id} ${memberCount} ${role} ${rules.listSubscribers}`;
   if (now !== counted && (model.members.get(id)?.size ?? 0) <= PAGE) model.members.load(id);
   counted = now;
 }
@@ -162,6 +162,7 @@ function members(chat) {
   if (wantedIn !== chat.id) [wanted, wantedIn] = ['', chat.id];
   const all = membersOf(chat);
   const rest = model.members.ends.get(chat.id);
+  const isPartial = model.members.partial.get(chat.id);
   // Changes every minute, which forces a re-render of relative times such as "5 minutes ago".
   const minute = Math.floor(Date.now() / 60000);
   const look = (/** @type {[string, Role]} */ one) =>
@@ -169,9 +170,10 @@ function members(chat) {
   return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${(chat.channel ? t.subscribers : t.members)(model.members.countOf(chat))}</h3>
       <button id="add-people" class="plain" type="button" ?hidden=${!isPermitted(chat, 'add')} @click=${() => toggleAddMembers(chat)}>${t.addPeople}</button></div>
     ${isPermitted(chat, 'add') ? addMembersForm(chat) : nothing}
-    <input id="find-member" type="search" placeholder=${t.findMember} aria-label=${t.findMember} autocomplete="off" ?hidden=${model.members.countOf(chat) < MANY} .value=${live(wanted)}
+    <input id="find-member" type="search" placeholder=${t.findMember} aria-label=${t.findMember} autocomplete="off" ?hidden=${isPartial || model.members.countOf(chat) < MANY} .value=${live(wanted)}
       @input=${(/** @type {Event} */ e) => findMember(chat, /** @type {HTMLInputElement} */ (e.target).value)}>
     <ul id="members" class="members">${repeat(all, ([user]) => user, look)}</ul>
+    ${isPartial ? html`<p id="subscribers-hidden">${t.subscribersHidden}</p>` : nothing}
     <button id="more-members" class="plain wide" type="button" ?hidden=${!rest} @click=${() => model.members.loadMore(chat.id)}>${t.moreMembers}</button></section>`;
 }
 

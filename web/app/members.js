@@ -12,6 +12,8 @@
 export class Members extends Map {
   /** @type {Map<string, string>} Chat ID -> pagination cursor (the last member loaded); '' if all are loaded. */
   ends = new Map();
+  /** @type {Map<string, boolean>} Chat ID -> whether the server has left out the other subscribers. */
+  partial = new Map();
   /** @type {Set<string>} The users of API keys among the loaded members. Member counts ignore them. */
   #apps = new Set();
   #model;
@@ -68,6 +70,7 @@ export class Members extends Map {
       members.set(user, role);
     }
     this.set(id, members);
+    this.partial.set(id, Boolean(page.subscribersHidden));
     this.ends.set(id, (page.hasMore && page.members?.at(-1)?.user) || '');
     this.#model.changed();
   }

@@ -107,6 +107,7 @@ const rules = {
   join: access,
   read: access,
   grow: oneOf('on', 'off'),
+  listSubscribers: oneOf('on', 'off'),
   slowS: integer(0, 86400),
   notify,
 };

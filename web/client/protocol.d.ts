@@ -119,6 +119,8 @@ export interface ChatRules {
   read?: Access;
   /** Whether a full group becomes a channel when another member is added. */
   grow?: 'on' | 'off';
+  /** Channels: whether subscribers can list each other. Until it is set, the tenant's policy applies. */
+  listSubscribers?: 'on' | 'off';
   /** Slow mode: the seconds between two messages of a member. In an update, 0 turns it off. */
   slowS?: number;
   /** Channels: the default for subscribers who have not called `setNotify`. */
@@ -207,6 +209,8 @@ export interface MemberList {
   chat: string;
   members?: Member[];
   hasMore?: boolean;
+  /** Channels: the list has only the staff and the current user. */
+  subscribersHidden?: boolean;
 }
 export interface ChatState {
   chat: string;

@@ -62,6 +62,16 @@ function access(chat, rule) {
   return choice(setting, (value) => model.client.setRules(chat.id, { [rule]: value }));
 }
 
+/** @param {Chat} chat */
+function subscriberList(chat) {
+  const now = rulesOf(chat).listSubscribers ?? 'unset';
+  // A channel cannot return to the tenant's policy once it has its own rule.
+  const options = Object.entries(t.listSubscribersChoices).filter(([value]) => value !== 'unset' || value === now);
+  return choice({ id: 'list-subscribers', label: t.listSubscribers, now, options }, (value) =>
+    model.client.setRules(chat.id, { listSubscribers: value }),
+  );
+}
+
 /** @param {Chat} chat @param {Event} e */
 function confirmConvert({ id, channel }, e) {
   const run = () => model.client.convert(id, channel ? 'group' : 'channel').catch(showError);
@@ -77,7 +87,7 @@ export function settingsSection(chat) {
   const isPublic = rules.join === 'anyone' || (channel && rules.read === 'anyone');
   if (!isAdminOrOwner(chat) && !isPublic) return nothing;
   return html`<section aria-labelledby="access-title"><h3 id="access-title">${t.accessTitle}</h3>
-    ${isAdminOrOwner(chat) ? slowMode(chat) : nothing}${isOwner ? access(chat, 'join') : nothing}${isOwner && channel ? access(chat, 'read') : nothing}
+    ${isAdminOrOwner(chat) ? slowMode(chat) : nothing}${isOwner ? access(chat, 'join') : nothing}${isOwner && channel ? [access(chat, 'read'), subscriberList(chat)] : nothing}
     <button id="public-link" class="plain wide" type="button" ?hidden=${!isPublic} @click=${() => copyLink(linkTo({ chat: id }))}>${t.copyPublicLink}</button>
     <button id="convert" class="plain wide" type="button" aria-haspopup="menu" ?hidden=${!isOwner} @click=${(/** @type {Event} */ e) => confirmConvert(chat, e)}>${channel ? t.toGroup : t.toChannel}</button></section>`;
 }
