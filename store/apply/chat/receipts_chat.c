@@ -147,7 +147,9 @@ static void notify_author(store_fsm *fsm, const store_chat *chat, const store_re
 {
     uint64_t delivered = delivered_of(chat, author), read = read_of(chat, author);
     Mesh__Marks marks = MESH__MARKS__INIT;
-    if (author == change->member || is_silent(author)) {
+    /* An author with an unanswered message request sends no receipts but must get them, because they are sent once. */
+    bool receives = fsm->level >= STORE_GROUP_LEVEL_V1 ? store_member_present(author) : !is_silent(author);
+    if (author == change->member || !receives) {
         return;
     }
     uint64_t after = others(&chat->delivered, delivered);

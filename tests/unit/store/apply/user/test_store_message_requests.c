@@ -95,6 +95,26 @@ TEST(replying_accepts_a_message_request)
     fixture_destroy(r);
 }
 
+TEST(an_author_gets_the_receipts_from_the_time_of_a_message_request)
+{
+    for (uint32_t level = STORE_GROUP_LEVEL_V1 - 1; level <= STORE_GROUP_LEVEL_V1; level++) {
+        fixture_at_level(level);
+        harness *r = fixture_with_users("ann eve", "ann");
+        char *room = fixture_qualify(r, "room");
+        ASSERT_KIND(fixture_create(r, "eve", "room", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        ASSERT_KIND(fixture_post_text(r, "ann", "room", "bye"), SENT);
+        ASSERT_KIND(fixture_edit(r, "ann", "room", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
+        ASSERT_KIND(fixture_edit(r, "eve", "room", "a", MESH__EDIT_OP__EDIT_ADD, "ann"), SENT);
+        assert_true(fixture_summary(r, "ann", room)->request);
+        ASSERT_KIND(fixture_read(r, "eve", room, 2), DONE);
+        ASSERT_KIND(fixture_set(r, "ann", MESH__STATE_OP__STATE_ANSWER, room, 0), DONE);
+        uint64_t expected = level >= STORE_GROUP_LEVEL_V1 ? 2 : 0;
+        assert_int_equal(fixture_chat_state(r, "ann", room)->others_read_seq, expected);
+        assert_int_equal(fixture_chat_state(r, "ann", room)->others_delivered_seq, expected);
+        fixture_destroy(r);
+    }
+}
+
 static Mesh__Msg *decline(harness *r, const char *user, char *chat)
 {
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
