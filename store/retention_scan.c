@@ -8,6 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "store/apply/channel/cleanup.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/redelivery.h"
 #include "store/apply/common/retention_clock.h"
@@ -25,6 +26,7 @@ static const char tables[] = { STORE_TABLE_CHAT, STORE_TABLE_USER, STORE_TABLE_L
 struct store_retention_scan {
     store_fsm *fsm;
     uint32_t keep_days; /* the setting store.keep_days */
+    uint32_t level;     /* the shard's feature level when the last scan started */
     size_t table;       /* index into `tables` of the table being scanned; past the end between scans */
     /* when the next scan starts; uses the wall clock, which keeps running while the host is suspended */
     mesh_ms due;
@@ -42,6 +44,7 @@ struct store_retention_scan {
 
 static void begin_table(store_retention_scan *e, size_t table)
 {
+    e->level = table == 0 ? e->fsm->level : e->level;
     e->table = table;
     e->cursor.size = 0;
     e->again = false;
@@ -121,6 +124,9 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
          * resend them once (store/apply/chat/redelivery.h). Return true so that the scan issues an Expire message,
          * which runs one step of that work. */
         f->first = row->redelivery_seq;
+        return true;
+    }
+    if (row->subscribers > 0 && !row->deleted && store_notices_need_repair(f->e->fsm, f->arena, slot, f->id)) {
         return true;
     }
     uint32_t days = store_retention_rules_period(row->keep_days, row->previous_keep_days, row->keep_from_ms, f->now_ms);
@@ -237,7 +243,7 @@ static mesh_ms next_deadline(store_retention_scan *e, mesh_time now)
     /* Cap the deadlines at one scan interval from now, because the wall clock may have been set back. */
     mesh_ms latest = now.wall + STORE_RETENTION_SCAN_EVERY_MS;
     e->tick_due = mesh_earlier(e->tick_due, latest);
-    if (tables[e->table] != '\0') {
+    if (tables[e->table] != '\0' || e->level != e->fsm->level) { /* a new level may have chats to repair */
         return e->look;
     }
     e->due = mesh_earlier(e->due, latest);

@@ -2,7 +2,7 @@
  * wait in a queue for the next post. One round through that queue is called a pass, and runs in steps.
  *
  * Invariant: every subscriber meets at least one of these conditions:
- * - The subscriber has been sent a notice since last reading the channel.
+ * - The subscriber has an unread badge: the last notice reported more posts than are now read, deleted or expired.
  * - The subscriber is in the queue.
  * - The subscriber wants notices only for mentions. */
 #include "store/apply/channel/notices.h"
@@ -32,16 +32,46 @@ typedef struct channel {
     store_fsm *fsm;
     const store_chat *chat;
     Store__NoticeQueueRow *queue;
+    uint64_t cached_seq,
+        cached_count; /* the entry that known_count read last; one pass gives many subscribers the same */
 } channel;
 
 static channel open_channel(store_fsm *fsm, const store_chat *chat)
 {
-    return (channel){ fsm, chat, store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id) };
+    return (
+        channel){ .fsm = fsm, .chat = chat, .queue = store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id) };
 }
 
 Mesh__Notify store_notices_setting(const store_chat *chat, const Store__SubscriberRow *row)
 {
     return row->notify != MESH__NOTIFY__NOTIFY_NONE ? (Mesh__Notify)row->notify : chat->notify;
+}
+
+/* Returns the number of posts that the subscriber has read, or that were deleted or have expired. */
+static uint64_t seen_count(const channel *c, const char *user, const Store__SubscriberRow *row)
+{
+    uint64_t position = mesh_max(row->read_count, c->chat->expired_count);
+    return position + store_deleted_index_after(c->fsm, c->fsm->arena, c->chat, user, position);
+}
+
+/* Returns the number of posts that the subscriber knows of, or 0 if the last entry known to the subscriber is gone. */
+static uint64_t known_count(channel *c, const Store__SubscriberRow *row)
+{
+    if (row->known >= c->queue->post_seq) {
+        return c->chat->head_count;
+    }
+    if (row->known <= c->chat->expired_seq) {
+        return 0;
+    }
+    if (row->known != c->cached_seq) {
+        Mesh__Entry *entry;
+        mesh_arena_reset(c->fsm->row_arena);
+        mesh_err err = store_entry_read_row(c->fsm, c->fsm->row_arena, c->chat->id, row->known, &entry);
+        c->fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? c->fsm->error : MESH_CORRUPT;
+        c->cached_seq = row->known;
+        c->cached_count = err == MESH_OK ? entry->count : 0;
+    }
+    return c->cached_count;
 }
 
 /* ---- sending ---- */
@@ -95,12 +125,15 @@ static void send_read_position(store_fsm *fsm, const store_chat *chat, const cha
  * - NOTIFY_MENTIONS: does neither.
  * - NOTIFY_ALL: notifies if the last post is new to the subscriber, and always queues.
  * - Any other setting: notifies if the last post is new to the subscriber, and queues if it is not.
- * A post is new if it is later than both the subscriber's last notice and read position. */
+ * A post is new if it is later than both the subscriber's last notice and read position, unless nothing is unread. */
 static void notify_or_wait(const channel *c, const char *user, Store__SubscriberRow *row)
 {
     Mesh__Notify setting = store_notices_setting(c->chat, row);
     bool wanted = setting != MESH__NOTIFY__NOTIFY_MENTIONS;
     bool behind = mesh_max(row->known, row->read_seq) < c->queue->post_seq;
+    if (wanted && behind && c->fsm->level >= STORE_GROUP_LEVEL_V1) {
+        behind = seen_count(c, user, row) < c->chat->head_count;
+    }
     if (wanted && behind) {
         Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_NEWS);
         send_notice(c, user, row, &notice);
@@ -111,6 +144,31 @@ static void notify_or_wait(const channel *c, const char *user, Store__Subscriber
         store_notice_queue_remove(c->fsm, c->chat, row);
     }
     store_subscriber_save(c->fsm, c->chat, user, row);
+}
+
+/* Call after sending a recount. A subscriber whose badge it clears has no reason to send a `read`, so the channel must
+ * stop waiting for one. */
+static void resume_notices(channel *c, const char *user, Store__SubscriberRow *row)
+{
+    if (c->fsm->level >= STORE_GROUP_LEVEL_V1 && row->queue_number == 0 &&
+        store_notices_setting(c->chat, row) != MESH__NOTIFY__NOTIFY_MENTIONS &&
+        known_count(c, row) <= seen_count(c, user, row)) {
+        notify_or_wait(c, user, row);
+    }
+}
+
+/* Below STORE_GROUP_LEVEL_V1, recounts did not resume notices. Repeats them once if the channel has lost a post. */
+static void repair(const channel *c)
+{
+    if (c->queue->repaired || c->fsm->level < STORE_GROUP_LEVEL_V1) {
+        return;
+    }
+    c->queue->repaired = true;
+    if (c->queue->post_seq > 0 &&
+        (c->chat->expired_count > 0 || store_deleted_index_after(c->fsm, c->fsm->arena, c->chat, "", 0) > 0)) {
+        c->queue->removed_count = c->chat->head_count;
+        store_notice_queue_schedule(c->fsm, c->chat, c->queue);
+    }
 }
 
 /* Saves the queue of subscribers to notify of the next post, along with the channel's current `notify` rule.
@@ -127,7 +185,21 @@ static void close_channel(const channel *c)
         queue->scan_after = (char *)(uintptr_t) "";
         store_notice_queue_schedule(c->fsm, c->chat, queue);
     }
+    repair(c);
     store_notice_queue_save(c->fsm, c->chat, queue);
+}
+
+bool store_notices_need_repair(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_V1 && !store_notice_queue_get(fsm, arena, slot, chat)->repaired;
+}
+
+void store_notices_repair(store_fsm *fsm, const store_chat *chat)
+{
+    if (chat->subscribers > 0 && !chat->deleted && store_notices_need_repair(fsm, fsm->arena, chat->slot, chat->id)) {
+        channel c = open_channel(fsm, chat);
+        close_channel(&c);
+    }
 }
 
 /* ---- membership ---- */
@@ -349,6 +421,19 @@ void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
+void store_notices_recounted(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t position)
+{
+    Store__SubscriberRow *row =
+        fsm->level >= STORE_GROUP_LEVEL_V1 && !chat->deleted ? store_subscriber_get(fsm, fsm->arena, chat, user) : NULL;
+    if (row != NULL && position > row->read_count) {
+        channel c = open_channel(fsm, chat);
+        row->read_count = mesh_min(position, chat->head_count);
+        store_subscriber_save(fsm, chat, user, row);
+        resume_notices(&c, user, row);
+        close_channel(&c);
+    }
+}
+
 void store_notices_apply_chat_notify(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__ChatNotify *request = msg->chat_notify;
@@ -427,15 +512,16 @@ static void queue_step(const channel *c, size_t limit)
     }
 }
 
-static void recount_step(const channel *c, size_t limit)
+static void recount_step(channel *c, size_t limit)
 {
     char *users[STORE_NOTICES_STEP_MAX];
     Store__NoticeQueueRow *queue = c->queue;
     size_t n = store_subscriber_list(c->fsm, c->fsm->arena, c->chat, queue->recount_after, users, limit);
     for (size_t i = 0; i < n; i++) {
-        const Store__SubscriberRow *row = store_subscriber_get(c->fsm, c->fsm->arena, c->chat, users[i]);
+        Store__SubscriberRow *row = store_subscriber_get(c->fsm, c->fsm->arena, c->chat, users[i]);
         if (row != NULL && row->read_count < queue->recount_upto) {
             send_recount(c, users[i], row);
+            resume_notices(c, users[i], row);
         }
     }
     queue->recount_upto = n == limit ? queue->recount_upto : 0;
@@ -462,7 +548,7 @@ static bool may_start_pass(const channel *c)
  *
  * Notifications have priority, so corrections slow down while notifications are being sent. They do not stop
  * altogether: a large, busy channel always has notifications to send, and its counts would never be corrected. */
-static void pass_step(const channel *c, size_t limit)
+static void pass_step(channel *c, size_t limit)
 {
     Store__NoticeQueueRow *queue = c->queue;
     if (may_start_pass(c)) {
@@ -496,7 +582,11 @@ void store_notices_apply_pass(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
         /* Notify more subscribers only if the current Raft log entry has not reached its limit on notices. Otherwise
          * the work stays due, and the leader submits another ChannelPass message. */
         channel c = open_channel(fsm, chat);
-        (c.queue->scan ? scan_step : pass_step)(&c, msg->channel_pass->limit);
+        if (c.queue->scan) {
+            scan_step(&c, msg->channel_pass->limit);
+        } else {
+            pass_step(&c, msg->channel_pass->limit);
+        }
         store_notice_queue_schedule(fsm, chat, c.queue);
         close_channel(&c);
     }

@@ -1,8 +1,8 @@
 /* Notifies a channel's subscribers of new posts, removed posts and membership changes. Runs on the channel's shard.
  *
- * By default a subscriber gets one notice for new posts, and no other until the subscriber's next `read`. The cost of
- * notices therefore depends on the number of reads, not on posts times subscribers. docs/internals/channel-notices.md
- * describes the design.
+ * By default a subscriber gets one notice for new posts, and no other until the subscriber's next `read`, or until
+ * removed posts have cleared the unread badge. The cost of notices therefore depends on the number of reads and
+ * removals, not on posts times subscribers. docs/internals/channel-notices.md describes the design.
  *
  * A request handler must check store_notice_budget_spent before it calls these functions, and fail with FAULT_BUSY if
  * the result is true. The functions read and rewrite subscriber rows, so the caller must not save an older copy of such
@@ -37,6 +37,16 @@ void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__
 /* Call when a post is deleted for everyone or expires. `count` is the post's position among the chat's messages.
  * Schedules a pass that corrects the unread counts of the subscribers. Does nothing if the chat is not a channel. */
 void store_notices_removed(store_fsm *fsm, const store_chat *chat, uint64_t count);
+
+/* Call after responding to a request for a recount. `position` is the read position on the user's shard. It is ahead of
+ * the subscriber's row if the user last posted as a member. Does nothing unless the user is a subscriber. */
+void store_notices_recounted(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t position);
+
+/* Below STORE_GROUP_LEVEL_V1, removing a post could stop a subscriber's notices. Returns true if this channel, which
+ * must have subscribers, has yet to schedule the pass that resumes them. */
+bool store_notices_need_repair(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat);
+/* Schedules that pass if the chat needs it. */
+void store_notices_repair(store_fsm *fsm, const store_chat *chat);
 
 /* Applies a subscriber's `read`. read->seq must not be above the channel's head. */
 void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read *read);

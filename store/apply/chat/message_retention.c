@@ -196,6 +196,7 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }
+    store_notices_repair(fsm, chat);
     if (store_redelivery_step(fsm, chat)) {
         return;
     }

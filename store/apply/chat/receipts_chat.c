@@ -7,6 +7,7 @@
 #include "store/apply/common/webhook_queue.h"
 
 #include "mesh/num.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/common/deleted_index.h"
@@ -366,6 +367,7 @@ void store_receipts_chat_recount(store_fsm *fsm, const Mesh__Marks *ask)
         marks.recount_deleted = store_deleted_index_after(fsm, fsm->arena, chat, ask->user, ask->recount_from);
     }
     store_notice_send(fsm, &marks);
+    store_notices_recounted(fsm, chat, ask->user, ask->recount_from);
 }
 
 void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)

@@ -49,7 +49,9 @@ static void post_many(audience *c, unsigned n)
 TEST(a_burst_of_deletions_costs_an_unread_subscriber_one_recount)
 {
     audience c = audience_new();
-    post_many(&c, 6); /* seqs 2 to 7 */
+    post_many(&c, 5); /* seqs 2 to 6 */
+    /* The mention reports all six posts to bob, so the deletions do not clear his badge. */
+    audience_post_as(c.chats, "ann", c.bob, 0);
     pair_settle(c.p);
     uint64_t sent = audience_metric(c.chats, STORE_M_MARKS_OWED),
              inbox_head = fixture_inbox(c.bobs, c.bob, 0, 50)->head;
