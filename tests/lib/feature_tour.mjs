@@ -57,6 +57,7 @@ export async function tourFeatures(cluster, phase) {
     await attempt(guest, 'report', { chat, seq });
     for (let i = 0; i < 2; i++) await call(owner, 'chat.ban', { chat, user: admin, delete_messages: true });
     await post(owner, { mentions: [member] });
+    await post(owner, { mention_all: true });
     await call(owner, 'chat.convert', { chat, channel: !channel });
     await post(owner);
   }

@@ -251,12 +251,22 @@ void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *u
 
 /* ---- posts ---- */
 
+static bool lists(const Mesh__Entry *entry, const char *user)
+{
+    size_t i = 0;
+    while (i < entry->n_mentions && strcmp(entry->mentions[i], user) != 0) {
+        i++;
+    }
+    return i < entry->n_mentions;
+}
+
 static void mention(const channel *c, const Mesh__Entry *post, const char *user)
 {
     Store__SubscriberRow *row = store_subscriber_get(c->fsm, c->fsm->arena, c->chat, user);
     if (row != NULL && row->known < post->seq && strcmp(user, post->sender) != 0) {
         Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_MENTION);
         notice.mention_seq = post->seq;
+        notice.reply_only = c->fsm->level >= STORE_GROUP_LEVEL_V1 && !lists(post, user);
         send_notice(c, user, row, &notice);
         store_subscriber_save(c->fsm, c->chat, user, row);
     }
@@ -291,25 +301,35 @@ void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__En
     close_channel(&c);
 }
 
+static void send_withdrawal(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const char *user)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)user;
+    marks.chat = chat->id;
+    marks.withdrawn_seq = post->seq;
+    store_notice_enqueue(fsm, &marks);
+}
+
 static void withdraw(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const char *user)
 {
     const Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, user);
     if (row != NULL && row->read_seq < post->seq) {
-        Mesh__Marks marks = MESH__MARKS__INIT;
-        marks.to = (char *)(uintptr_t)user;
-        marks.chat = chat->id;
-        marks.withdrawn_seq = post->seq;
-        store_notice_enqueue(fsm, &marks);
+        send_withdrawal(fsm, chat, post, user);
     }
 }
 
-static bool lists(const Mesh__Entry *entry, const char *user)
+/* Withdraws the mentions of members who were subscribers at the time of the post. They receive the change itself, but
+ * it may overtake the notice of the mention. */
+static void withdraw_from_promoted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post,
+                                   const Mesh__Entry *change)
 {
-    size_t i = 0;
-    while (i < entry->n_mentions && strcmp(entry->mentions[i], user) != 0) {
-        i++;
+    for (size_t i = 0; i < post->n_mentions && !change->mention_all; i++) {
+        const store_member *member = store_chat_member(chat, post->mentions[i]);
+        if (member != NULL && store_member_present(member) && !store_member_entitled(member, post->seq) &&
+            member->read_count < post->count && !lists(change, member->user)) {
+            send_withdrawal(fsm, chat, post, member->user);
+        }
     }
-    return i < entry->n_mentions;
 }
 
 /* Returns the author of the post that `post` replies to, or "". A stored quote does not name the author. */
@@ -339,6 +359,9 @@ void store_notices_removed(store_fsm *fsm, const store_chat *chat, uint64_t coun
 
 void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const Mesh__Entry *change)
 {
+    if (fsm->level >= STORE_GROUP_LEVEL_V1) {
+        withdraw_from_promoted(fsm, chat, post, change);
+    }
     if (!chat->channel || post->count == 0 || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
         return;
     }

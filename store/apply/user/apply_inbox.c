@@ -270,6 +270,7 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
         store_push_schedule(fsm, user);
     }
     position.last_seq = entry->seq;
+    store_receipts_user_apply_role(fsm, user, entry->chat, &position);
     position.inbox_seq = ++user->head;
     if (strcmp(entry->sender, user->id) == 0 &&
         (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || fsm->level < STORE_GROUP_LEVEL_REFERENCES)) {
@@ -368,6 +369,8 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
             trim_after_append(fsm, user);
         }
+    } else if (store_inbox_notice_apply_late(fsm, user, marks, &position)) {
+        store_rows_pack(fsm->rows, &key, &position, STORE_ROW_HOT);
     }
     store_inbox_notice_apply_read(fsm, marks);
     return user->head;

@@ -3,6 +3,7 @@
 #include "store/apply/user/inbox_notice.h"
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/blocks.h"
@@ -72,14 +73,26 @@ void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Mark
     position->roster_version = mesh_max(position->roster_version, notice->roster_version);
     position->news_seq = mesh_max(position->news_seq, notice->last_seq);
     position->count = mesh_max(position->count, notice->count);
+    store_receipts_user_apply_role(fsm, user, marks->chat, position);
     if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
         return;
     }
     uint64_t mention_seq = is_new_mention(fsm, user, marks, position) ? notice->mention_seq : 0;
-    store_receipts_user_on_notice(fsm, user, marks->chat, mention_seq, position);
+    store_receipts_user_on_notice(fsm, user, marks->chat, mention_seq, notice->reply_only, position);
     if (user->n_push_devices > 0) {
         store_push_schedule(fsm, user);
     }
+}
+
+bool store_inbox_notice_apply_late(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
+                                   Store__UserChatRow *position)
+{
+    if (fsm->level < STORE_GROUP_LEVEL_V1 || marks->channel_notice->reply_only ||
+        position->standing == STORE_STANDING_LEFT || !is_new_mention(fsm, user, marks, position)) {
+        return false;
+    }
+    store_receipts_user_on_notice(fsm, user, marks->chat, marks->channel_notice->mention_seq, false, position);
+    return true;
 }
 
 void store_inbox_notice_apply_read(store_fsm *fsm, const Mesh__Marks *marks)

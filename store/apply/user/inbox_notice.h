@@ -24,6 +24,11 @@ Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *mark
  * caller saves `position`, the user's row for the channel. */
 void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks, Store__UserChatRow *position);
 
+/* Applies a notice for which store_inbox_notice_is_new is false. If the user's promotion has overtaken it, its mention
+ * still counts. Returns true if the caller must save `position`. */
+bool store_inbox_notice_apply_late(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
+                                   Store__UserChatRow *position);
+
 /* Records how far the user has read the channel, if the notice says so. Notices about a change to the subscription
  * (NOTICE_ROSTER) carry that information. Call it even for an outdated notice, and only after saving the user's row for
  * the channel. */

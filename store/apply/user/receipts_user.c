@@ -28,15 +28,28 @@ static void raise_to(uint64_t *value, uint64_t to, bool *changed)
     }
 }
 
+static bool has_seq(const uint64_t *list, size_t n, uint64_t seq)
+{
+    while (n > 0 && list[n - 1] != seq) {
+        n--;
+    }
+    return n > 0;
+}
+
+static void drop_seqs(uint64_t **list_p, size_t *n_p, uint64_t upto)
+{
+    for (; *n_p > 0 && **list_p <= upto; (*n_p)--) {
+        (*list_p)++;
+    }
+}
+
 /* Drops the mentions up to seq, which are now read. */
 static void drop_mentions(Store__UserChatRow *position, uint64_t seq)
 {
-    for (; position->n_mentions > 0 && position->mentions[0] <= seq; position->n_mentions--) {
-        position->mentions++;
-    }
-    for (; position->n_withdrawn > 0 && position->withdrawn[0] <= seq; position->n_withdrawn--) {
-        position->withdrawn++;
-    }
+    drop_seqs(&position->mentions, &position->n_mentions, seq);
+    drop_seqs(&position->all_mentions, &position->n_all_mentions, seq);
+    drop_seqs(&position->reply_mentions, &position->n_reply_mentions, seq);
+    drop_seqs(&position->withdrawn, &position->n_withdrawn, seq);
 }
 
 /* Adds seq to a sorted list of at most STORE_MENTIONS_MAX seqs, or removes it. */
@@ -59,9 +72,37 @@ static void set_seq(store_fsm *fsm, uint64_t **list_p, size_t *n_p, uint64_t seq
     *n_p = n;
 }
 
-static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq, bool on)
+/* How a message mentions the user. */
+typedef enum mention { NO_MENTION, BY_NAME, BY_MENTION_ALL, BY_REPLY } mention;
+
+static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq, mention how)
 {
-    set_seq(fsm, &position->mentions, &position->n_mentions, seq, on);
+    set_seq(fsm, &position->mentions, &position->n_mentions, seq, how != NO_MENTION);
+    if (fsm->level >= STORE_GROUP_LEVEL_V1) {
+        bool counted = has_seq(position->mentions, position->n_mentions, seq);
+        set_seq(fsm, &position->all_mentions, &position->n_all_mentions, seq, counted && how == BY_MENTION_ALL);
+        set_seq(fsm, &position->reply_mentions, &position->n_reply_mentions, seq, counted && how == BY_REPLY);
+    }
+}
+
+/* Drops the mentions that do not count for a subscriber, or those that do not count for a member. */
+static void restrict_mentions(store_fsm *fsm, Store__UserChatRow *position, bool subscriber)
+{
+    const uint64_t *dropped = subscriber ? position->all_mentions : position->reply_mentions;
+    size_t *n_dropped = subscriber ? &position->n_all_mentions : &position->n_reply_mentions;
+    if (*n_dropped == 0) {
+        return;
+    }
+    uint64_t *kept = mesh_arena_alloc(fsm->arena, (position->n_mentions + 1) * sizeof *kept);
+    size_t n = 0;
+    for (size_t i = 0; i < position->n_mentions; i++) {
+        if (!has_seq(dropped, *n_dropped, position->mentions[i])) {
+            kept[n++] = position->mentions[i];
+        }
+    }
+    position->mentions = kept;
+    position->n_mentions = n;
+    *n_dropped = 0;
 }
 
 static void set_mentions(store_state_item *item, const Store__UserChatRow *position)
@@ -79,6 +120,17 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
     store_state_item *item = store_state_feed_chat(fsm, user, chat);
     if (item != NULL) {
         set_mentions(item, position);
+    }
+}
+
+void store_receipts_user_apply_role(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *position)
+{
+    if (position->n_mentions == 0 || position->roster_version == 0 || fsm->level < STORE_GROUP_LEVEL_V1) {
+        return;
+    }
+    restrict_mentions(fsm, position, store_entry_user_is_subscriber(position));
+    if (!user->is_placeholder) {
+        store_receipts_user_mentions(fsm, user, chat, position);
     }
 }
 
@@ -140,7 +192,7 @@ static void withdraw_mention(store_fsm *fsm, Store__UserChatRow *position, uint6
         position->n_withdrawn--;
     }
     set_seq(fsm, &position->withdrawn, &position->n_withdrawn, seq, true);
-    set_mention(fsm, position, seq, false);
+    set_mention(fsm, position, seq, NO_MENTION);
 }
 
 /* Applies a correction of the unread counts from the chat's shard. It either gives the number of deleted unread
@@ -260,13 +312,14 @@ static bool is_change(const Mesh__Entry *entry)
            (entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && entry->n_users == 0);
 }
 
-static bool is_mentioned(const Mesh__Entry *entry, const char *user)
+static mention mention_in(const Mesh__Entry *entry, const char *user)
 {
-    bool is = entry->mention_all;
-    for (size_t i = 0; i < entry->n_mentions && !is; i++) {
-        is = strcmp(entry->mentions[i], user) == 0;
+    for (size_t i = 0; i < entry->n_mentions; i++) {
+        if (strcmp(entry->mentions[i], user) == 0) {
+            return BY_NAME;
+        }
     }
-    return is;
+    return entry->mention_all ? BY_MENTION_ALL : NO_MENTION;
 }
 
 /* Returns the seq of the message that the entry changes, or else the entry's own seq. */
@@ -290,16 +343,28 @@ static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char 
     }
 }
 
+/* Returns true if the user has become a subscriber since the entry, and the channel has withdrawn its mention. */
+static bool is_withdrawn(const store_fsm *fsm, const Mesh__Entry *entry, const Store__UserChatRow *position)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_V1 && (!is_change(entry) || entry->seq <= position->news_seq) &&
+           has_seq(position->withdrawn, position->n_withdrawn, message_of(entry));
+}
+
 /* Applies the entry to the list of unread mentions. `mentioned` means that the entry mentions the user. */
 static void update_mentions(store_fsm *fsm, const char *user, const Mesh__Entry *entry, bool mentioned,
                             const Mesh__ChatState *state, Store__UserChatRow *position)
 {
+    if (entry->seq > position->last_seq + 1) {
+        /* The user was a subscriber during the skipped entries, even if the notice of that has not arrived. */
+        restrict_mentions(fsm, position, true);
+    }
     if (store_unread_is_cleared_by(entry, user)) {
         drop_mentions(position, entry->seq);
     } else if (store_unread_is_deletion(entry, user)) {
-        set_mention(fsm, position, entry->ref_seq, false);
+        set_mention(fsm, position, entry->ref_seq, NO_MENTION);
     } else if (mentioned || is_change(entry)) {
-        set_mention(fsm, position, message_of(entry), mentioned && store_unread_contains(position, state, entry));
+        bool counts = mentioned && store_unread_contains(position, state, entry) && !is_withdrawn(fsm, entry, position);
+        set_mention(fsm, position, message_of(entry), counts ? mention_in(entry, user) : NO_MENTION);
     }
 }
 
@@ -313,7 +378,7 @@ static void update_mentions_legacy(store_fsm *fsm, const char *user, const Mesh_
         drop_mentions(position, entry->seq);
     }
     if (!own && message_of(entry) > (state != NULL ? state->read_seq : 0) && (mentioned || is_change(entry))) {
-        set_mention(fsm, position, message_of(entry), mentioned);
+        set_mention(fsm, position, message_of(entry), mentioned ? BY_NAME : NO_MENTION);
     }
 }
 
@@ -321,7 +386,7 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
                                   Store__UserChatRow *position)
 {
     bool own = strcmp(entry->sender, user->id) == 0;
-    bool mentioned = !own && is_mentioned(entry, user->id);
+    bool mentioned = !own && mention_in(entry, user->id) != NO_MENTION;
     bool comes_back = position->archived && !own && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
     if (position->last_seq == 0) {
         notify_hidden_receipts(fsm, user, entry->chat);
@@ -352,10 +417,10 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
 }
 
 void store_receipts_user_on_notice(store_fsm *fsm, store_user *user, const char *chat, uint64_t mention_seq,
-                                   Store__UserChatRow *position)
+                                   bool reply_only, Store__UserChatRow *position)
 {
     if (mention_seq != 0) {
-        set_mention(fsm, position, mention_seq, true);
+        set_mention(fsm, position, mention_seq, reply_only ? BY_REPLY : BY_NAME);
     }
     bool in_feed = !user->is_placeholder && (mention_seq != 0 || position->archived);
     store_state_item *item = in_feed ? store_state_feed_chat(fsm, user, chat) : NULL;

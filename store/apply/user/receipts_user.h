@@ -28,6 +28,10 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
 /* Call when a channel notifies the user of new posts. Unarchives the chat unless it is muted. If mention_seq is not 0,
  * records the post with that seq as an unread mention. The caller saves `position`. */
 void store_receipts_user_on_notice(store_fsm *fsm, store_user *user, const char *chat, uint64_t mention_seq,
-                                   Store__UserChatRow *position);
+                                   bool reply_only, Store__UserChatRow *position);
+
+/* Call after recording an entry or a notice in `position`, which may have turned a member into a subscriber or back.
+ * Drops the mentions that do not count in the user's current role. The caller saves `position`. */
+void store_receipts_user_apply_role(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *position);
 
 #endif
