@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/retention_scan.h"
 #include "tests/simulator/impl.h"
 
 #define ANSWER_MS 10000
@@ -54,6 +55,49 @@ static const char *requested_text(const channel_model *m, const Client__Message 
     return "";
 }
 
+/* Checks the post's reaction count. The workload uses one emoji, and has one reaction per user in flight. A request
+ * that was rejected on a retry may have been applied before. */
+static void check_reactions(const channel_model *m, const Client__Message *post)
+{
+    unsigned least = 0, most = 0, count = post->n_reactions ? post->reactions[0]->count : 0;
+    for (size_t user = 0; user < CHANNEL_USERS && !post->deleted; user++) {
+        bool on = false, unsure = false;
+        for (const sim_op *op = m->viewers[user].client->ops; op; op = op->next) {
+            const Client__Request *r = op->request;
+            if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_REACT && r->message_react->seq == post->seq) {
+                on = op->state == OP_DONE ? !r->message_react->off : on;
+                unsure = unsure || (op->state != OP_DONE && op->tries > 1);
+            }
+        }
+        least += on && !unsure;
+        most += on || unsure;
+    }
+    if (count < least || count > most) {
+        sim_violation(m->s, "channel: post %" PRIu64 " has %u reactions, not %u to %u", post->seq, count, least, most);
+    }
+}
+
+/* Checks the time between two posts of a user, unless the user's role or the chat's rules changed in between. */
+static void check_slow_mode(channel_model *m, const Client__Message *entry)
+{
+    for (size_t user = 1; user < CHANNEL_USERS; user++) {
+        const char *name = m->viewers[user].client->user;
+        uint64_t *last_ms = &m->slow.posted_ms[user];
+        if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES) {
+            m->slow.interval_ms = entry->rules->slow_s * UINT64_C(1000);
+            *last_ms = 0;
+        } else if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ROLE && strcmp(entry->users[0], name) == 0) {
+            m->slow.exempt[user] = entry->role != CLIENT__ROLE__ROLE_MEMBER;
+            *last_ms = 0;
+        } else if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(entry->sender, name) == 0) {
+            if (!m->slow.exempt[user] && entry->ts_ms > *last_ms && entry->ts_ms < *last_ms + m->slow.interval_ms) {
+                sim_violation(m->s, "channel: post %" PRIu64 " of %s ignores slow mode", entry->seq, name);
+            }
+            *last_ms = entry->ts_ms;
+        }
+    }
+}
+
 /* Builds the model's list of the chat's entries, m->log. Their order comes from the owner's history, and their texts
  * from the clients' requests. */
 static bool build_log(channel_model *m)
@@ -66,6 +110,8 @@ static bool build_log(channel_model *m)
         }
         for (size_t i = 0; i < e->page->n_messages; i++) {
             channel_log_append(&m->log, e->page->messages[i], requested_text(m, e->page->messages[i]));
+            check_reactions(m, e->page->messages[i]);
+            check_slow_mode(m, e->page->messages[i]);
         }
         more = e->page->has_more;
     }
@@ -97,6 +143,14 @@ static void check_rows(const channel_model *m, const char *text)
     }
 }
 
+/* Returns true if the request has written or edited a post that has expired since. */
+static bool has_expired(const channel_model *m, const sim_op *op)
+{
+    const Client__Request *r = op->request;
+    return op->asked < m->expired_at ||
+           (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_EDIT && r->message_edit->seq <= m->expired_seq);
+}
+
 static void check_viewer(const channel_model *m, const channel_viewer *v)
 {
     if (v->log.head != m->log.head) {
@@ -104,7 +158,7 @@ static void check_viewer(const channel_model *m, const channel_viewer *v)
                       v->log.head, m->log.head);
         return;
     }
-    for (uint64_t seq = 1; seq <= m->log.head; seq++) {
+    for (uint64_t seq = m->expired_seq + 1; seq <= m->log.head; seq++) {
         const channel_entry *has = &v->log.entries[seq], *due = &m->log.entries[seq];
         if (has->message_id != due->message_id || has->deleted != due->deleted || strcmp(has->tag, due->tag) != 0) {
             sim_violation(m->s, "channel: the viewer %s has entry %" PRIu64 " as \"%s\", not \"%s\"", v->client->name,
@@ -158,8 +212,8 @@ static bool is_notified(const sim_client *c, uint64_t seq)
 static void check_unread(const channel_model *m, size_t user, uint64_t read_seq)
 {
     const sim_client *c = m->viewers[user].client;
-    uint64_t unread = read_seq + 1;
-    while (unread <= m->log.head && !m->log.entries[unread].post) {
+    uint64_t unread = mesh_max(read_seq, m->expired_seq) + 1;
+    while (unread <= m->log.head && (!m->log.entries[unread].post || m->log.entries[unread].deleted)) {
         unread++;
     }
     if (unread <= m->log.head && !is_notified(c, unread)) {
@@ -216,6 +270,20 @@ static uint64_t unread_on_device(const channel_model *m, const sim_client *c)
     return count - mesh_max(own_count, sim_state(c, m->chat)->read_count);
 }
 
+/* Returns true if the inbox alone gives the device an unread count above 0. */
+static bool has_badge(const channel_model *m, const sim_client *c)
+{
+    uint64_t announced = 0, posts = 0;
+    for (size_t i = 0; i < c->n_got; i++) {
+        const Client__Message *got = c->got[i].message;
+        announced = mesh_max(announced, got->notice ? got->notice->count : got->count);
+    }
+    for (uint64_t seq = 1; seq <= m->log.head; seq++) {
+        posts += m->log.entries[seq].post;
+    }
+    return unread_on_device(m, c) > posts - announced;
+}
+
 /* Counts the undeleted posts after the user's read position, and compares that number with the unread counts in the
  * chat list and on the device. */
 static void check_counts(const channel_model *m, sim_client *c, const Client__Summary *listed)
@@ -227,14 +295,17 @@ static void check_counts(const channel_model *m, sim_client *c, const Client__Su
             position = strcmp(got->users[u], c->user) == 0 ? mesh_max(position, got->seq) : position;
         }
     }
-    for (uint64_t seq = position + 1; seq <= m->log.head; seq++) {
+    for (uint64_t seq = mesh_max(position, m->expired_seq) + 1; seq <= m->log.head; seq++) {
         due += m->log.entries[seq].post && !m->log.entries[seq].deleted;
     }
     /* A subscriber's device learns of deleted posts only in the next round of channel notifications, so wait for that
      * round. unread_on_device assumes that the device knows the channel's latest post count. A device that knows only
      * an earlier count would compute a lower bound of the unread count. */
     if (m->channel && listed->role == CLIENT__ROLE__ROLE_MEMBER) {
-        (void)SIM_WAIT(m->s, PASS_MS, unread_on_device(m, c) <= due);
+        (void)SIM_WAIT(m->s, PASS_MS, unread_on_device(m, c) <= due && (due == 0 || has_badge(m, c)));
+    }
+    if (due > 0 && !has_badge(m, c)) {
+        sim_violation(m->s, "channel: %s has %" PRIu64 " unread posts, but no unread badge", c->name, due);
     }
     if (listed->unread != due || unread_on_device(m, c) != due) {
         sim_violation(m->s, "channel: %s has %" PRIu64 " unread posts, but computes %" PRIu64 " and lists %" PRIu64,
@@ -303,8 +374,21 @@ static void check_user(const channel_model *m, size_t user)
     }
 }
 
-/* After all users have read everything, a new post must reach every inbox again. */
-static void check_next_post(const channel_model *m)
+static void wait_for_expiry(const channel_model *m)
+{
+    /* Start another retention scan, because the last one misses a chat whose slot was moving. */
+    sim_clock_jump(m->s, STORE_RETENTION_SCAN_EVERY_MS);
+    for (mesh_ms end = sim_now(m->s) + PASS_MS; sim_now(m->s) < end;) {
+        const Client__Event *e = answer_of(sim_history(m->viewers[0].client, m->chat, 0, 0, true, 1));
+        sim_run(m->s, 2000);
+        if (!e || e->page->oldest_available == m->expired_seq + 1) {
+            return;
+        }
+    }
+    sim_violation(m->s, "channel: the entries up to %" PRIu64 " have not expired", m->expired_seq);
+}
+
+void channel_check_next_post(const channel_model *m)
 {
     for (size_t user = 0; user < CHANNEL_USERS; user++) {
         if (m->role[user] != CLIENT__ROLE__ROLE_NONE) {
@@ -326,6 +410,9 @@ void channel_check(channel_model *m)
      * Otherwise the history pages would fill any gaps in the viewer's copy of the chat, and hide those gaps from the
      * check. */
     m->viewers[0].client->observe = NULL;
+    if (m->expired_seq > 0) {
+        wait_for_expiry(m);
+    }
     sim_check_replicas_wait(m->s);
     sim_check_replicas(m->s);
     if (!build_log(m)) {
@@ -335,7 +422,7 @@ void channel_check(channel_model *m)
         if (sim_sent(op)) {
             check_acked(m, op);
         }
-        if (text_of(op)) {
+        if (text_of(op) && !has_expired(m, op)) {
             check_rows(m, text_of(op));
         }
     }
@@ -350,5 +437,4 @@ void channel_check(channel_model *m)
         }
         check_user(m, user);
     }
-    check_next_post(m);
 }

@@ -55,7 +55,13 @@ typedef struct channel_model {
     channel_viewer viewers[CHANNEL_USERS];
     channel_absence absences[CHANNEL_USERS + CHANNEL_STEPS];
     size_t n_absences;
-    channel_log log; /* built by channel_check */
+    channel_log log;      /* built by channel_check */
+    uint64_t expired_seq; /* the entries up to this seq have expired */
+    mesh_ms expired_at;   /* when the last of those entries had been stored */
+    struct {              /* slow mode as of log.head */
+        uint64_t interval_ms, posted_ms[CHANNEL_USERS];
+        bool exempt[CHANNEL_USERS];
+    } slow;
 } channel_model;
 
 /* channel_viewer.c */
@@ -66,5 +72,7 @@ void channel_log_append(channel_log *log, const Client__Message *m, const char *
 
 /* channel_check.c: call after sim_settle. Reports every difference as a violation. */
 void channel_check(channel_model *m);
+/* Has all users read everything, and checks that a new post reaches every inbox. Call after channel_check. */
+void channel_check_next_post(const channel_model *m);
 
 #endif

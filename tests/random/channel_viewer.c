@@ -90,6 +90,9 @@ static void observe(void *observer, const Client__Event *e)
     } else if (e->body_case == CLIENT__EVENT__BODY_MESSAGE) {
         on_inbox(v, e->message);
     } else if (e->body_case == CLIENT__EVENT__BODY_PAGE) {
+        if (e->page->oldest_available > v->log.head + 1) { /* the entries in between have expired */
+            v->log.head = e->page->oldest_available - 1;
+        }
         receive(v, e->page->messages, e->page->n_messages);
         v->wanted = mesh_max(v->wanted, e->page->has_more ? e->page->last_seq : 0);
     }

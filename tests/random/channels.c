@@ -1,5 +1,5 @@
-/* The channel workload. Users post, edit, delete, read and watch in one chat, while its members change and the owner
- * converts it between a channel and a group. */
+/* The channel workload. Users post, edit, delete, react, read and watch in one chat, while its members change and the
+ * owner converts it between a channel and a group. Some runs add an open room, slow mode or expiry. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +14,7 @@
 typedef struct workload {
     plan *p;
     channel_model m;
+    bool open; /* anyone may join, so a post to the channel subscribes its author */
     struct {
         const sim_op *op; /* NULL if no change is in flight */
         size_t user;
@@ -21,6 +22,22 @@ typedef struct workload {
         bool banned, channel;
     } change;
 } workload;
+
+static bool is_waiting(const sim_client *c, Client__Request__BodyCase kind)
+{
+    const sim_op *op = c->ops;
+    while (op && (op->state != OP_WAITING || op->request->body_case != kind)) {
+        op = op->next;
+    }
+    return op != NULL;
+}
+
+/* Some texts are long, so that inbox rows reference a shared copy of the text instead of containing it. */
+static const char *new_text(plan *p, char text[1024])
+{
+    snprintf(text, 1024, "[post %u]%*s", ++p->texts, plan_pick(p, 4) ? 1 : 900, "x");
+    return text;
+}
 
 /* ---- membership ---- */
 
@@ -68,6 +85,10 @@ static const sim_op *admit(workload *w, sim_client *c)
 {
     w->change.role = CLIENT__ROLE__ROLE_MEMBER;
     end_absence(&w->m, w->change.user);
+    if (w->open && w->m.channel && plan_pick(w->p, 2)) {
+        char text[1024];
+        return sim_post(c, w->m.chat, new_text(w->p, text));
+    }
     return plan_pick(w->p, 2) ? sim_add(w->p->client[0], w->m.chat, c->user) : sim_join(c, w->m.invite);
 }
 
@@ -100,6 +121,9 @@ static const sim_op *any_change(workload *w, sim_client *c)
 static void start_change(workload *w)
 {
     size_t user = 1 + plan_pick(w->p, CHANNEL_USERS - 1);
+    if (w->open && is_waiting(w->p->client[user], CLIENT__REQUEST__BODY_SEND)) {
+        return; /* the post could undo the change */
+    }
     w->change.user = user;
     w->change.role = w->m.role[user];
     w->change.banned = w->m.banned[user];
@@ -108,13 +132,6 @@ static void start_change(workload *w)
 }
 
 /* ---- posts ---- */
-
-/* Some texts are long, so that inbox rows reference a shared copy of the text instead of containing it. */
-static const char *new_text(plan *p, char text[1024])
-{
-    snprintf(text, 1024, "[post %u]%*s", ++p->texts, plan_pick(p, 4) ? 1 : 900, "x");
-    return text;
-}
 
 /* Returns a random acknowledged post, or NULL. */
 static const sim_op *any_post(plan *p)
@@ -129,14 +146,23 @@ static const sim_op *any_post(plan *p)
     return chosen;
 }
 
+/* Returns the client that writes the next post. In an open room, the owner replaces a user whose post could change the
+ * membership. */
+static sim_client *author(const workload *w, size_t user)
+{
+    bool may_enter = w->m.role[user] == CLIENT__ROLE__ROLE_NONE || (w->change.op && w->change.user == user);
+    return w->p->client[w->open && may_enter ? 0 : user];
+}
+
 static void step(workload *w)
 {
     plan *p = w->p;
-    channel_viewer *v = &w->m.viewers[plan_pick(p, CHANNEL_USERS)];
+    size_t user = plan_pick(p, CHANNEL_USERS);
+    channel_viewer *v = &w->m.viewers[user];
     const char *chat = w->m.chat;
     const sim_op *post = any_post(p);
     char text[1024];
-    unsigned n = plan_pick(p, 100);
+    unsigned n = plan_pick(p, 110);
     if (n < 25) {
         (void)SIM_WAIT(p->s, CHANGE_MS, !w->change.op || w->change.op->state != OP_WAITING);
         finish_change(w);
@@ -144,9 +170,9 @@ static void step(workload *w)
             start_change(w);
         }
     } else if (n < 50 || !post) {
-        sim_post(plan_pick(p, 2) ? v->client : p->client[0], chat, new_text(p, text));
+        sim_post(author(w, plan_pick(p, 2) ? user : 0), chat, new_text(p, text));
     } else if (n < 55) {
-        sim_reply(v->client, chat, sim_sent(post)->seq, new_text(p, text));
+        sim_reply(author(w, user), chat, sim_sent(post)->seq, new_text(p, text));
     } else if (n < 64) {
         sim_change_message(post->by, SIM_EDIT, chat, sim_sent(post)->seq, new_text(p, text));
     } else if (n < 72) {
@@ -159,6 +185,10 @@ static void step(workload *w)
         sim_hello(v->client, NULL);
     } else if (n < 96) {
         sim_stall(v->client, plan_pick(p, 3000));
+    } else if (n < 106) {
+        if (!is_waiting(v->client, CLIENT__REQUEST__BODY_MESSAGE_REACT)) {
+            sim_change_message(v->client, plan_pick(p, 3) ? SIM_REACT : SIM_REACT_OFF, chat, sim_sent(post)->seq, "👍");
+        }
     } else if (p->shards > 1) {
         plan_move_slot(p);
     }
@@ -205,6 +235,8 @@ static bool populate(workload *w)
     }
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.post = CLIENT__ROLE__ROLE_MEMBER;
+    w->open = plan_pick(p, 3) == 0;
+    rules.join = w->open ? CLIENT__ACCESS__ACCESS_ANYONE : CLIENT__ACCESS__ACCESS_NONE;
     const sim_op *invite = sim_invite(owner, w->m.chat, 0);
     if (!succeeds(p, invite) || !succeeds(p, sim_rules(owner, w->m.chat, rules))) {
         return false;
@@ -218,15 +250,39 @@ static bool populate(workload *w)
     return true;
 }
 
-static void run(workload *w)
+static const sim_op *set_slow_mode(workload *w, bool on)
+{
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+    rules.slow_s = on ? 1 : 0;
+    rules.no_slow = !on;
+    return sim_rules(w->p->client[0], w->m.chat, rules);
+}
+
+/* Has the owner delete most of the newest posts and then post again. Single deletions rarely clear an unread badge. */
+static void replace_posts(workload *w)
 {
     plan *p = w->p;
+    const channel_log *log = &w->m.viewers[0].log;
+    char text[1024];
+    for (uint64_t seq = log->head, left = 1 + plan_pick(p, 12); seq > 0 && left > 0; seq--) {
+        if (log->entries[seq].post && !log->entries[seq].deleted && plan_pick(p, 8)) {
+            sim_change_message(p->client[0], SIM_DELETE, w->m.chat, seq, "");
+            left--;
+        }
+    }
+    sim_run(p->s, plan_pick(p, 15000)); /* often long enough for a notification pass */
+    sim_post(p->client[0], w->m.chat, new_text(p, text));
+}
+
+static void run(workload *w, unsigned steps)
+{
+    plan *p = w->p;
+    bool slow = plan_pick(p, 3) == 0 && succeeds(p, set_slow_mode(w, true));
     p->rough = plan_pick(p, 8) ? 1 + plan_pick(p, 100) : 0;
     if (p->rough) {
         plan_noise(p);
     }
-    for (unsigned steps = 30 + plan_pick(p, CHANNEL_STEPS - 30 - CHANNEL_USERS), gap_ms = 2 + plan_pick(p, 80);
-         steps > 0; steps--) {
+    for (unsigned gap_ms = 2 + plan_pick(p, 80); steps > 0; steps--) {
         step(w);
         if (plan_pick(p, 1000) < p->rough) {
             plan_fault(p);
@@ -236,8 +292,33 @@ static void run(workload *w)
         }
         sim_run(p->s, plan_pick(p, plan_pick(p, 30) ? gap_ms : 4000));
     }
+    if (plan_pick(p, 2)) {
+        replace_posts(w);
+    }
+    if (slow) {
+        set_slow_mode(w, false); /* a clock that was set back would delay the waiting posts for minutes */
+    }
     sim_settle(p->s);
     finish_change(w);
+}
+
+/* Runs the workload in three parts, 13 hours apart. The entries of the first part expire during the third. */
+static void run_with_expiry(workload *w, unsigned steps)
+{
+    plan *p = w->p;
+    char text[1024];
+    run(w, steps / 2);
+    channel_check(&w->m);
+    channel_viewer_start(&w->m.viewers[0], p->client[0], w->m.chat);
+    w->m.expired_seq = w->m.log.head;
+    p->aged++;
+    w->m.expired_at = sim_now(p->s);
+    for (unsigned part = 0; part < 2; part++) {
+        sim_age(p->s, 0);
+        sim_pass_hours(p->s, 13);
+        sim_post(p->client[0], w->m.chat, new_text(p, text)); /* a chat's last entry never expires */
+        run(w, steps / 4);
+    }
 }
 
 void plan_channels(plan *p)
@@ -246,8 +327,9 @@ void plan_channels(plan *p)
     w->p = p;
     w->m.s = p->s;
     if (populate(w)) {
-        run(w);
+        (p->keeps ? run_with_expiry : run)(w, 30 + plan_pick(p, CHANNEL_STEPS - 30 - CHANNEL_USERS));
         channel_check(&w->m);
+        channel_check_next_post(&w->m);
     }
     for (unsigned i = 0; i < p->devices; i++) {
         p->client[i]->observe = NULL;

@@ -15,7 +15,7 @@ typedef struct plan {
     bool late_came; /* true once the user who starts the run without a device has connected one */
     unsigned rough; /* fault rate: faults per thousand workload steps */
     unsigned texts;
-    bool keeps;                   /* messages expire after a day; see run_retention_phase */
+    bool keeps;                   /* messages expire after a day */
     unsigned aged, erased;        /* number of retention phases and of erased users */
     unsigned restored;            /* number of restores from a backup */
     uint64_t faults[PLAN_FAULTS]; /* faults injected, by type */

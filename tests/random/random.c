@@ -74,6 +74,7 @@
 #define ASKS_MAX 256
 #define MODEL_ONE_IN 3    /* without --keep, one run in MODEL_ONE_IN is checked by the reference model */
 #define CHANNELS_ONE_IN 7 /* without --keep and --model, one run in CHANNELS_ONE_IN tests channels */
+#define EXPIRY_ONE_IN 3   /* posts expire in one of EXPIRY_ONE_IN runs that test channels */
 #define UPGRADE_ONE_IN 5
 #define RESTORE_ONE_IN 12 /* one run in RESTORE_ONE_IN restores a backup */
 
@@ -336,7 +337,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* number of push nodes; 0 in a third of the runs */
     bool channels = asked_channels || (!asked_keep && !asked_model && seed % CHANNELS_ONE_IN == 0);
     bool modelled = channels || asked_model || (!asked_keep && seed % MODEL_ONE_IN == 0);
-    p.keeps = asked_keep && !modelled;
+    p.keeps = channels ? seed % EXPIRY_ONE_IN == 0 : asked_keep && !modelled;
     /* Half of the runs purge deleted texts from the Raft log after 6 s, which makes the stores truncate the log
      * constantly. */
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0;
@@ -379,7 +380,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
         sim_settle(p.s);
         sim_check(p.s);
     }
-    if (p.keeps && *sim_violations(p.s) == 0) {
+    if (p.keeps && !channels && *sim_violations(p.s) == 0) {
         run_retention_phase(&p);
     }
     sim_check_copies(p.s);

@@ -115,9 +115,11 @@ static void on_fault(sim_op *op, const Client__Error *e)
 static void check_sent(const sim_op *op, const Client__Sent *sent)
 {
     sim *s = op->by->s;
-    /* The ack of a repeated chat.leave in a channel has no message ID, because a former subscriber is not allowed to
-     * see any of the channel's entries. */
-    bool left = op->by->channels && sent->dup && op->request->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE;
+    /* The ack of a repeated chat.leave or reaction in a channel has no message ID if the user has left. Neither request
+     * creates an entry, and a former subscriber is not allowed to see any of the channel's entries. */
+    bool left = op->by->channels && sent->dup &&
+                (op->request->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE ||
+                 op->request->body_case == CLIENT__REQUEST__BODY_MESSAGE_REACT);
     /* If a former member's request changes nothing, its ack refers to an earlier entry. If that entry has expired, the
      * ack has no message ID either. */
     bool expired = s->aged && sent->dup && op->request->body_case != CLIENT__REQUEST__BODY_SEND;
