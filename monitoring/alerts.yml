@@ -99,6 +99,26 @@ groups:
         annotations:
           summary: "The moderation webhook is not responding, so before_default is applied to messages"
           next: "See docs/guides/moderation.md"
+      - alert: ParleyLinkMissing
+        expr: >-
+          parley_link_missing_seconds > 10
+          and on (peer) label_replace(parley_uptime_seconds > 10, "peer", "$1", "node", "(.*)")
+          or parley_link_missing_unnamed > 0
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $labels.node }} cannot reach {{ or $labels.peer "more than 64 nodes" }}'
+          next: "Check the firewall rules between the hosts; see docs/operations/troubleshooting.md"
+      - alert: ParleyHintPortBlocked
+        expr: >-
+          parley_hints_missing_seconds > 10
+          and on (peer) label_replace(parley_uptime_seconds > 10, "peer", "$1", "node", "(.*)")
+          or parley_hints_missing_unnamed > 0
+        for: 30s
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.node }} cannot reach the hint port of {{ or $labels.peer "more than 64 nodes" }}'
+          next: "Check the firewall rules between the hosts; see docs/operations/troubleshooting.md"
       - alert: ParleyLinksFlap
         expr: increase(parley_link_downs_total[10m]) > 10
         labels: { severity: ticket }

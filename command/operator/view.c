@@ -11,8 +11,8 @@
 #include "command/operator/metrics.h"
 #include "mesh/alloc.h"
 
-#define PROBLEM_SIZE 160
-#define PROBLEMS_MAX (4 * MESH_NODES_MAX) /* capacity of the problem list; each node adds at most four problems */
+#define PROBLEM_SIZE 256
+#define PROBLEMS_MAX (4 * MESH_NODES_MAX) /* capacity of the problem list; missing links are added last */
 
 struct cmd_view {
     const mesh_conf *conf;
@@ -176,6 +176,17 @@ static bool is_new_shard(const cmd_view *view, uint32_t shard)
     return view->others && shard > 0 && view->shards[shard].slots == 0;
 }
 
+/* Returns true if a router may be outside the ring only because some edges do not have it in their config yet. */
+static bool awaits_edges(const cmd_view *view, const cmd_node_view *router)
+{
+    for (size_t i = 0; i < view->n_nodes && !router->in_ring && router->uptime_s >= CMD_VIEW_LINK_S; i++) {
+        if (view->nodes[i].node->role == MESH_EDGE && view->nodes[i].config_differs) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_fresh(const cmd_view *view, const cmd_node_view *n)
 {
     if (n->config_differs) {
@@ -186,7 +197,7 @@ static bool is_fresh(const cmd_view *view, const cmd_node_view *n)
         return view->others && (is_new_shard(view, n->node->shard) ||
                                 (view->shards[n->node->shard].leader != MESH_NO_PEER && n->role == CMD_NO_MEMBER));
     case MESH_ROUTER:
-        return view->others && !n->listed;
+        return view->others && (!n->listed || awaits_edges(view, n));
     case MESH_EDGE:
         return view->others && (!n->up || n->epoch == 0);
     case MESH_PUSH:
@@ -258,7 +269,34 @@ static void check_node(cmd_view *view, cmd_node_view *n)
     }
 }
 
-static void check_cluster(cmd_view *view)
+/* Reports the node links or hint connections that `n` lacks to running nodes. A missing link is not serious if it
+ * carries only hints, or if an outdated config may be the cause. */
+static void check_links(cmd_view *view, const cmd_node_view *n, const char *text, bool hints)
+{
+    const char *name = n->node->name;
+    uint64_t unnamed =
+        cmd_metrics_sum(text, hints ? "parley_hints_missing_unnamed" : "parley_link_missing_unnamed", NULL);
+    cmd_sample sample;
+    while (cmd_metrics_next(&text, hints ? "parley_hints_missing_seconds" : "parley_link_missing_seconds", &sample)) {
+        char label[64], endpoint[MESH_HINTS_ENDPOINT_MAX];
+        mesh_peer peer = mesh_conf_find(view->conf, cmd_metrics_label(&sample, "peer", label, sizeof label));
+        if (peer == MESH_NO_PEER || sample.value < CMD_VIEW_LINK_S || view->nodes[peer].uptime_s < CMD_VIEW_LINK_S) {
+            continue;
+        }
+        const cmd_node_view *to = &view->nodes[peer];
+        if (!hints) {
+            add_problem(view, !to->config_differs && !n->config_differs, "%s cannot reach %s at %s", name, label,
+                        to->node->endpoint);
+        } else if (mesh_conf_hints(view->conf, to->node, endpoint)) {
+            add_problem(view, false, "%s cannot reach the hint port of %s at %s", name, label, endpoint);
+        }
+    }
+    if (unnamed > 0 && n->uptime_s >= CMD_VIEW_LINK_S) {
+        add_problem(view, false, "%s cannot reach %" PRIu64 " more %s", name, unnamed, hints ? "hint ports" : "nodes");
+    }
+}
+
+static void check_cluster(cmd_view *view, const char *const *texts)
 {
     for (size_t i = 0; i < view->n_nodes; i++) {
         view->others = view->others || view->nodes[i].config_differs;
@@ -274,6 +312,13 @@ static void check_cluster(cmd_view *view)
     for (size_t i = 0; i < view->n_nodes && view->n_shards > 0; i++) {
         if (view->nodes[i].node->role != MESH_OPERATOR) {
             check_node(view, &view->nodes[i]);
+        }
+    }
+    for (size_t i = 0; i < view->n_nodes; i++) {
+        check_links(view, &view->nodes[i], texts[i], false);
+        check_links(view, &view->nodes[i], texts[i], true);
+        if (cmd_metrics_sum(texts[i], "parley_edge_cut_off", NULL) != 0) {
+            add_problem(view, !view->others, "%s is cut off and returns 503", view->nodes[i].node->name);
         }
     }
 }
@@ -328,7 +373,7 @@ cmd_view *cmd_view_new(const mesh_conf *conf, const char *const *texts)
         read_ring(view, texts[source]);
         read_map(view, texts[source]);
     }
-    check_cluster(view);
+    check_cluster(view, texts);
     return view;
 }
 

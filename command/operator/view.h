@@ -7,6 +7,8 @@
 
 #define CMD_VIEW_NO_SHARD UINT32_MAX
 #define CMD_VIEW_LAG_MAX 2000 /* A replica that lags by more log entries than this is reported as a problem. */
+/* A link is reported once it has been missing this long while both nodes ran. Redialing takes up to LINK_DEAD_MS. */
+#define CMD_VIEW_LINK_S 3
 
 typedef enum cmd_member_role {
     CMD_NO_MEMBER,      /* the shard's leader does not list this store as a member, or the shard has no leader */

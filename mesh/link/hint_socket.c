@@ -13,6 +13,7 @@
 #include "mesh/alloc.h"
 #include "mesh/backoff.h"
 #include "mesh/link/link_sock.h"
+#include "mesh/link/missing.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/stats.h"
@@ -39,6 +40,7 @@ typedef struct source { /* an edge's SUB socket to one router, or a router's own
     /* attempts to open the socket, for the backoff; reset when the socket connects or `wanted` becomes true */
     uint64_t tries;
     mesh_ms retry_at;
+    mesh_ms down_at; /* when the socket was first wanted, or lost its connection */
 } source;
 
 struct mesh_hint_socket {
@@ -150,6 +152,7 @@ void mesh_hint_socket_up(mesh_hint_socket *hints, mesh_peer router, mesh_time no
     source *s = &hints->sources[router];
     if (!s->wanted && mesh_conf_hints(hints->conf, s->node, s->endpoint)) {
         s->wanted = true;
+        s->down_at = now.mono;
         s->tries = 0;
         open_source(hints, s, now);
     }
@@ -230,13 +233,14 @@ void mesh_hint_socket_send(mesh_hint_socket *hints, mesh_out *out)
 
 /* ---- edge side ---- */
 
-static void handle_events(source *s)
+static void handle_events(source *s, mesh_time now)
 {
     mesh_link_event event;
     while ((event = mesh_link_sock_event(s->socket)) != MESH_LINK_NONE) {
         if (event == MESH_LINK_REFUSED) {
             mesh_log(MESH_WARN, "key_refused_by", "peer=%s", s->node->name);
         }
+        s->down_at = s->connected ? now.mono : s->down_at;
         s->connected = event == MESH_LINK_CONNECTED;
         s->tries = s->connected ? 0 : s->tries;
     }
@@ -293,11 +297,16 @@ bool mesh_hint_socket_receive(mesh_hint_socket *hints, mesh_time now)
     for (size_t i = 0; i < hints->n; i++) {
         source *s = &hints->sources[i];
         if (s->socket != NULL) {
-            handle_events(s);
+            handle_events(s, now);
             more = drain(hints, s, now) || more;
         }
     }
     return more;
+}
+
+static bool is_missing(const source *s)
+{
+    return s->wanted && (s->socket == NULL || !s->connected);
 }
 
 mesh_ms mesh_hint_socket_tick(mesh_hint_socket *hints, mesh_time now)
@@ -305,7 +314,7 @@ mesh_ms mesh_hint_socket_tick(mesh_hint_socket *hints, mesh_time now)
     mesh_ms next = MESH_NEVER;
     for (size_t i = 0; i < hints->n; i++) {
         source *s = &hints->sources[i];
-        if (!s->wanted || (s->socket != NULL && s->connected)) {
+        if (!is_missing(s)) {
             continue;
         }
         if (now.mono >= s->retry_at) {
@@ -319,4 +328,11 @@ mesh_ms mesh_hint_socket_tick(mesh_hint_socket *hints, mesh_time now)
 void mesh_hint_socket_print_stats(const mesh_hint_socket *hints, const char *node, mesh_buf *out)
 {
     mesh_stats_print(hints->stats, node, out);
+    mesh_missing missing = { .kind = "hints", .node = node, .out = out };
+    for (const source *s = hints->sources; s < hints->sources + hints->n; s++) {
+        if (s->node != hints->node && is_missing(s)) {
+            mesh_missing_add(&missing, s->node->name, mesh_clock_now().mono - s->down_at);
+        }
+    }
+    mesh_missing_end(&missing);
 }

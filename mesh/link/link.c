@@ -13,6 +13,7 @@
 #include "mesh/alloc.h"
 #include "mesh/commit.h"
 #include "mesh/link/link_priv.h"
+#include "mesh/link/missing.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
@@ -303,10 +304,22 @@ void mesh_link_dial(mesh_link *link, mesh_peer peer)
     mesh_link_peer_redial(link, p, mesh_clock_now());
 }
 
+static void print_missing(const mesh_link *link, const char *node, mesh_buf *out)
+{
+    mesh_missing missing = { .kind = "link", .node = node, .out = out };
+    for (const mesh_link_peer *peer = link->peers; peer < link->peers + link->n_nodes; peer++) {
+        if (peer->state == LINK_HELLO) {
+            mesh_missing_add(&missing, peer->node->name, mesh_clock_now().mono - peer->down_at);
+        }
+    }
+    mesh_missing_end(&missing);
+}
+
 void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *out)
 {
     mesh_stats_set(link->stats, LINK_STAT_REFUSED_KEY, mesh_link_auth_refused());
     mesh_stats_print(link->stats, node, out);
+    print_missing(link, node, out);
     mesh_ms uptime = mesh_clock_now().mono - link->began.mono;
     mesh_buf_printf(out,
                     "# HELP parley_build_info Release, commit, node protocol versions and config checksum.\n"

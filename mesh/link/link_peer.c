@@ -118,6 +118,7 @@ void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     }
     if (peer->state != LINK_HELLO) {
         move_to(peer, LINK_HELLO);
+        peer->down_at = now.mono;
     }
 }
 

@@ -63,6 +63,7 @@ typedef struct mesh_link_peer {
     mesh_ms next_ping;
     bool sent; /* ZeroMQ has accepted a frame since next_ping was set */
     mesh_ms next_hello;
+    mesh_ms down_at;    /* time at which the state became LINK_HELLO */
     mesh_ms dialed_at;  /* time at which the socket was created */
     mesh_link_list out; /* send queue, with control frames first */
     mesh_link_list in;  /* received frames waiting to be handled */

@@ -253,6 +253,10 @@ mesh_link_sock *mesh_link_sock_subscribe(mesh_loop *loop, const char *endpoint, 
         return NULL;
     }
     set_common(socket);
+    /* A subscriber sends no pings, so only TCP keepalives can reveal that its packets are being dropped. */
+    set_int(socket, ZMQ_TCP_KEEPALIVE_IDLE, 2);
+    set_int(socket, ZMQ_TCP_KEEPALIVE_INTVL, 1);
+    set_int(socket, ZMQ_TCP_KEEPALIVE_CNT, 3);
     int rc = zmq_setsockopt(socket, ZMQ_SUBSCRIBE, topic, strlen(topic) + 1);
     assert(rc == 0);
     return open_dialer(loop, socket, endpoint, server_key, tries, keys);

@@ -164,6 +164,29 @@ test('released metrics keep their names, and all others follow the Prometheus co
   assert.deepEqual([...new Set(found)].sort(), RELEASED);
 });
 
+test('alerts name the missing links to running nodes only', { skip }, () => {
+  const series = [
+    'parley_uptime_seconds{node="router1"}',
+    'parley_link_missing_seconds{node="edge1",peer="router1"}',
+    'parley_link_missing_seconds{node="edge1",peer="stopped"}',
+    'parley_hints_missing_seconds{node="edge2",peer="router1"}',
+  ];
+  const firing = {
+    expr: 'sum by (alertname, node, peer) (ALERTS{alertstate="firing",peer!=""})',
+    eval_time: '2m',
+    exp_samples: [
+      { labels: '{alertname="ParleyLinkMissing",node="edge1",peer="router1"}', value: 1 },
+      { labels: '{alertname="ParleyHintPortBlocked",node="edge2",peer="router1"}', value: 1 },
+    ],
+  };
+  const input = series.map((name) => ({ series: name, values: '60+60x3' }));
+  const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
+  const file = join(cluster.data, 'prometheus/links.json');
+  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
+  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  assert.equal(status, 0, stdout + stderr);
+});
+
 test('an alert fires when a node is down', { skip }, async () => {
   await cluster.kill('router2');
   const [alert] = await until(

@@ -11,13 +11,14 @@
 #include "command/operator/cluster.h"
 #include "command/operator/metrics.h"
 #include "mesh/alloc.h"
+#include "mesh/link/missing.h"
 #include "tests/fixtures/test.h"
 
 enum { STORE1, STORE2, STORE3, ROUTER1, ROUTER2, EDGE1, OPERATOR, NODES };
 
 typedef struct world {
     mesh_conf *conf;
-    char texts[NODES][4096];
+    char texts[NODES][8192];
     const char *seen[NODES];
     mesh_buf out;
     cmd_view *view;
@@ -140,6 +141,58 @@ TEST(metrics_are_parsed)
     assert_true(cmd_metrics_next(&at, "a_b", &sample));
     assert_int_equal(sample.value, 4);
     assert_false(cmd_metrics_next(&at, "a_b", &sample));
+}
+
+static void put_missing(world *w, size_t node, const char *kind, const char *peer, mesh_ms ms, unsigned times)
+{
+    mesh_missing missing = { .kind = kind, .node = "x", .out = &w->out };
+    mesh_buf_clear(&w->out);
+    while (times-- > 0) {
+        mesh_missing_add(&missing, peer, ms);
+    }
+    mesh_missing_end(&missing);
+    line(w, node, "%.*s", (int)w->out.size, (const char *)w->out.data);
+}
+
+TEST(missing_links_between_running_nodes_are_named)
+{
+    world *w = world_new();
+    put_leader(w, STORE2, voters, all_there);
+    put_missing(w, ROUTER1, "link", "store3", 9000, 1);
+    put_missing(w, ROUTER2, "link", "store3", 2000, 1); /* may be redialing */
+    put_missing(w, EDGE1, "hints", "router2", 9000, 1);
+    look(w);
+    assert_int_equal(cmd_view_problems(w->view), 2);
+    assert_int_equal(cmd_view_serious(w->view), 1);
+    assert_string_equal(cmd_view_problem(w->view, 0), "router1 cannot reach store3 at inproc://store3");
+    assert_non_null(strstr(cmd_view_problem(w->view, 1), "edge1 cannot reach the hint port of router2"));
+    world_destroy(w);
+}
+
+TEST(links_to_a_stopped_or_starting_node_are_not_reported)
+{
+    world *w = world_new();
+    put_leader(w, STORE2, voters, all_there);
+    put_missing(w, ROUTER1, "link", "store3", 9000, 1);
+    strstr(w->texts[STORE3], " 4000")[1] = '0'; /* its uptime */
+    look(w);
+    assert_int_equal(cmd_view_problems(w->view), 0);
+    w->seen[STORE3] = NULL;
+    look(w);
+    assert_int_equal(cmd_view_problems(w->view), 1);
+    assert_string_equal(cmd_view_problem(w->view, 0), "store3 is down");
+    world_destroy(w);
+}
+
+TEST(missing_links_beyond_the_limit_are_counted)
+{
+    world *w = world_new();
+    put_leader(w, STORE2, voters, all_there);
+    put_missing(w, ROUTER1, "link", "store3", 9000, MESH_NODES_MAX);
+    look(w);
+    assert_int_equal(cmd_view_problems(w->view), MESH_MISSING_NAMED_MAX + 1);
+    assert_string_equal(cmd_view_problem(w->view, MESH_MISSING_NAMED_MAX), "router1 cannot reach 960 more nodes");
+    world_destroy(w);
 }
 
 TEST(healthy_cluster_is_green)
