@@ -146,6 +146,9 @@ static const char *not_ready_reason(void *arg)
     if (!edge_core_connected(s->core)) {
         return "no router of the ring is up";
     }
+    if (!edge_core_healthy(s->core)) {
+        return "cut off from a part of the cluster";
+    }
     return edge_listener_accepts(s->listener) ? NULL : "the socket limit is reached";
 }
 
@@ -154,7 +157,7 @@ static const char *not_ready_reason(void *arg)
 static bool is_ready(void *arg)
 {
     const serve *s = arg;
-    return edge_core_connected(s->core);
+    return edge_core_healthy(s->core);
 }
 
 static mesh_err on_open(void *arg, const edge_http_head *head, edge_session_id *session_p)

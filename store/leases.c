@@ -8,6 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/reach.h"
 
 #define STALL_MS 500 /* a gap this long between calls of store_leases_tick means that this store stalled */
 
@@ -25,6 +26,7 @@ struct store_leases {
     const mesh_conf *conf;
     const mesh_ring *ring;
     const mesh_peer_levels *peers;
+    store_reach *reach;
     mesh_ms first_lease_at;
     mesh_ms length; /* lease duration */
     mesh_ms last_tick;
@@ -39,6 +41,7 @@ store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring, con
     leases->conf = conf;
     leases->ring = ring;
     leases->peers = peers;
+    leases->reach = store_reach_new(conf, ring);
     leases->first_lease_at = MESH_NEVER;
     leases->length = mesh_conf_int(conf, "store.lease_ms");
     leases->last_tick = MESH_NEVER;
@@ -50,6 +53,7 @@ void store_leases_destroy(store_leases **leases_p)
 {
     store_leases *leases = *leases_p;
     if (leases != NULL) {
+        store_reach_destroy(&leases->reach);
         free(leases->of);
         free(leases);
         *leases_p = NULL;
@@ -88,14 +92,23 @@ mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Le
                                 .reported = true,
                                 .incomplete = renewal->level_incomplete,
                                 .level = renewal->level };
+    store_reach_report(leases->reach, from, renewal);
     leases->routers_level = (uint32_t)mesh_max(leases->routers_level, renewal->cluster_level);
     leases->first_lease_at = mesh_earlier(leases->first_lease_at, now.mono);
     return MESH_OK;
 }
 
-static bool is_live(const store_leases *leases, size_t peer, mesh_time now)
+/* Ends the leases that have expired, and returns the routers that belong in the ring. */
+static mesh_peer_set select_routers(store_leases *leases, mesh_time now)
 {
-    return leases->of[peer].live && leases->of[peer].until > now.mono;
+    mesh_peer_set live = { 0 };
+    for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {
+        leases->of[i].live = leases->of[i].live && leases->of[i].until > now.mono;
+        if (leases->of[i].live) {
+            mesh_peer_set_add(&live, i);
+        }
+    }
+    return store_reach_select(leases->reach, &live, now);
 }
 
 static int compare_names(const void *a, const void *b)
@@ -154,11 +167,11 @@ bool store_leases_differ(store_leases *leases, uint32_t min_level, mesh_time now
     level = (uint32_t)mesh_max(level, min_level);
     level = level > mesh_ring_level(leases->ring) ? level : 0;
     bool differ = level > 0 || mesh_ring_has_unlisted(leases->ring);
+    mesh_peer_set selected = select_routers(leases, now);
     size_t n = 0;
     for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {
-        bool live = is_live(leases, i, now);
+        bool live = mesh_peer_set_has(&selected, i);
         bool had = mesh_ring_has(leases->ring, (mesh_peer)i);
-        leases->of[i].live = live;
         n += live ? 1 : 0;
         differ = differ || live != had || (live && mesh_ring_boot(leases->ring, (mesh_peer)i) != leases->of[i].boot);
     }
@@ -169,7 +182,7 @@ bool store_leases_differ(store_leases *leases, uint32_t min_level, mesh_time now
     set->level = level;
     set->routers = mesh_arena_alloc(arena, (n + 1) * sizeof *set->routers);
     for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {
-        if (leases->of[i].live) {
+        if (mesh_peer_set_has(&selected, i)) {
             Mesh__RingNode *node = mesh_arena_alloc(arena, sizeof *node);
             mesh__ring_node__init(node);
             node->name = mesh_arena_strdup(arena, mesh_conf_node(leases->conf, (mesh_peer)i)->name);

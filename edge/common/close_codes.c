@@ -13,7 +13,7 @@ static const edge_close_info closes[] = {
     { EDGE_CLOSE_SILENT, "silent", "nothing received for 2.5 heartbeat intervals" },
     { EDGE_CLOSE_SLOW, "slow", "client reads too slowly" },
     { EDGE_CLOSE_FLOOD, "flood", "rate limit exceeded repeatedly" },
-    { EDGE_CLOSE_UNAVAILABLE, "unavailable", "server is starting" },
+    { EDGE_CLOSE_UNAVAILABLE, "unavailable", "server is cut off from its cluster" },
     { EDGE_CLOSE_DRAINING, "draining", "server is shutting down" },
     { EDGE_CLOSE_UNAUTHORIZED, "unauthorized", "token is missing or invalid" },
     { EDGE_CLOSE_TOKEN_EXPIRED, "token_expired", "token has expired" },

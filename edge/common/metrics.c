@@ -82,6 +82,7 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     G(EDGE_METRIC_WATCHED, "watched", "Distinct users whose presence clients subscribe to."),
     C(EDGE_METRIC_WATCHES, "watches_total", "Presence subscription requests sent to routers."),
     C(EDGE_METRIC_PRESENCE, "presence_total", "Presence updates sent to clients, counted per user."),
+    G(EDGE_METRIC_CUT_OFF, "cut_off", "1 if missing links keep the edge from serving its clients."),
     G(EDGE_METRIC_EPOCH, "ring_epoch", "Epoch of the current hash ring."),
     G(EDGE_METRIC_CLUSTER_LEVEL, "cluster_level", "Feature level that the cluster uses."),
     C(EDGE_METRIC_BEFORE_ASKED, "before_asked_total", "Messages submitted to the moderation webhook."),

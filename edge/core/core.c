@@ -10,6 +10,7 @@
 #include "edge/api/login.h"
 #include "edge/common/metrics.h"
 #include "edge/core/dispatch.h"
+#include "edge/core/health.h"
 #include "edge/core/key_wait.h"
 #include "edge/core/session_cleanup.h"
 #include "edge/handler/discovery.h"
@@ -84,6 +85,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->tenants = mesh_table_new(NULL);
     edge_core_set_limits(core, conf->conf);
     edge_discovery_init(core, now);
+    edge_health_init(core);
     edge_focus_init(core);
     edge_watch_init(core);
     edge_timer_wheel_init(&core->wheel, now.mono);
@@ -131,6 +133,7 @@ void edge_core_destroy(edge_core **core_p)
     edge_auth_throttle_fini(core);
     edge_rate_tenant_fini(core);
     edge_discovery_fini(core);
+    edge_health_fini(core);
     edge_focus_fini(core);
     edge_watch_fini(core);
     free(core->hint_sources);
@@ -184,6 +187,11 @@ bool edge_core_connected(const edge_core *core)
     return false;
 }
 
+bool edge_core_healthy(const edge_core *core)
+{
+    return !core->cut_off && edge_core_connected(core);
+}
+
 size_t edge_core_sessions(const edge_core *core)
 {
     return edge_session_count(core);
@@ -204,7 +212,7 @@ const mesh_ring *edge_core_ring(const edge_core *core)
 mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now,
                         edge_session_id *session_p)
 {
-    if (core->draining || edge_core_sessions(core) >= core->max_sessions ||
+    if (core->draining || core->sends_away || edge_core_sessions(core) >= core->max_sessions ||
         (token != NULL && core->token_bytes >= EDGE_HELLO_TOKENS_MAX)) {
         return MESH_FULL;
     }

@@ -50,7 +50,7 @@ void edge_core_set_api_keys(edge_core *core, const edge_api_keys *keys);
 
 /* ---- client connections ---- */
 /* Creates the session for a new WebSocket. `token` is the token that the client sent as its second
- * Sec-WebSocket-Protocol entry, or NULL. Returns MESH_FULL if the edge is full or draining. */
+ * Sec-WebSocket-Protocol entry, or NULL. Returns MESH_FULL if the edge is full, draining or cut off. */
 MESH_MUST mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now,
                                   edge_session_id *session_p);
 /* Sets the session's client address. `address` is the hash that edge_conn_limit_key returns. */
@@ -92,6 +92,7 @@ mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out);
  * or faster if needed to finish within edge.drain_ms. */
 void edge_core_drain(edge_core *core, mesh_time now);
 bool edge_core_connected(const edge_core *core); /* whether any router in the ring is up */
+bool edge_core_healthy(const edge_core *core);   /* connected, and not cut off (edge/core/health.h) */
 size_t edge_core_sessions(const edge_core *core);
 mesh_stats *edge_core_stats(edge_core *core);
 const mesh_ring *edge_core_ring(const edge_core *core); /* for tests */

@@ -4,6 +4,7 @@
 
 #include "edge/channel/channel.h"
 #include "edge/common/metrics.h"
+#include "edge/core/health.h"
 #include "edge/core/response.h"
 #include "edge/core/session_timeout.h"
 #include "edge/handler/discovery.h"
@@ -32,6 +33,7 @@ static void follow_ring(const mesh_turn *turn, edge_core *core)
             edge_response_lost(turn, core, (mesh_peer)i);
         }
     }
+    edge_health_changed(core);
     edge_attach_ring(turn, core);
     edge_focus_update_routers(core);
     edge_channel_update_routers(core);
@@ -56,6 +58,7 @@ void edge_core_nodes_added(edge_core *core, mesh_time now, mesh_out *out)
     const mesh_turn turn = { now, out, core->arena };
     mesh_arena_reset(core->arena);
     edge_discovery_nodes_added(core);
+    edge_health_changed(core);
     edge_load_shed_count_edges(core->load_shed, core->conf);
     if (mesh_ring_nodes_added(core->ring)) {
         follow_ring(&turn, core);
@@ -89,6 +92,9 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
         break;
     case MESH__MSG__BODY_EDGE_STATES:
         edge_discovery_take(&turn, core, msg->edge_states);
+        if (msg->edge_states->router != NULL) {
+            edge_health_router(core, from, msg->edge_states->router);
+        }
         break;
     case MESH__MSG__BODY_STATE_NEWS:
         edge_state_feed_update(&turn, core, from, msg->state_news);
@@ -137,6 +143,7 @@ void edge_core_down(edge_core *core, mesh_peer peer, mesh_time now, mesh_out *ou
 {
     const mesh_turn turn = { now, out, core->arena };
     core->up[peer] = false;
+    edge_health_changed(core);
     edge_response_lost(&turn, core, peer);
     edge_attach_down(&turn, core, peer);
     edge_hints_down(&turn, core, peer);
@@ -153,6 +160,7 @@ void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now,
         edge_core_down(core, peer, now, out);
     }
     core->up[peer] = true;
+    edge_health_router(core, peer, NULL);
     edge_attach_up(core, peer);
     edge_hints_up(core, peer, boot, now);
     edge_discovery_soon(core, now);
@@ -167,6 +175,7 @@ mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out)
     mesh_arena_reset(core->arena);
     edge_response_expire(&turn, core);
     mesh_ms next = edge_moderation_turn(&turn, core);
+    next = mesh_earlier(next, edge_health_turn(&turn, core));
     edge_session_timeout_turn(&turn, core);
     edge_attach_turn(&turn, core);
     next = mesh_earlier(next, edge_acks_turn(&turn, core));

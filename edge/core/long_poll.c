@@ -196,7 +196,7 @@ mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_
         }
         return MESH_OK;
     }
-    if (!edge_http_session_has_capacity(core)) {
+    if (core->sends_away || !edge_http_session_has_capacity(core)) {
         return MESH_FULL;
     }
     take_frames(turn, core, begin(turn, core, call, is_patient), call->body);

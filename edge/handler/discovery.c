@@ -39,7 +39,7 @@ static edge_discovery_load self_of(const edge_core *core, mesh_time now)
 {
     size_t n = edge_session_count(core);
     return (edge_discovery_load){ .used = (uint32_t)(mesh_min(n, core->max_sessions) * FULL / core->max_sessions),
-                                  .closed = core->draining || n >= core->max_sessions,
+                                  .closed = core->draining || core->cut_off || n >= core->max_sessions,
                                   .heard_at = now.mono };
 }
 

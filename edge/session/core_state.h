@@ -75,6 +75,9 @@ struct edge_core {
     edge_hint_source *hint_sources;
     uint64_t last_corr;
     bool draining;
+    struct edge_health *health; /* edge/core/health.h */
+    bool cut_off;               /* missing links keep this edge from serving its clients */
+    bool sends_away;            /* the edge is cut off, and the config has other edges */
     /* edge/session/stall.h */
     /* If the next event loop iteration starts after this time, the edge has stalled (edge/session/stall.h). The value
      * is 0 before the first iteration. */

@@ -13,6 +13,7 @@
 
 #include "mesh/alloc.h"
 #include "router/core/lease.h"
+#include "router/core/links.h"
 #include "router/core/response.h"
 #include "router/handler/attach.h"
 #include "router/handler/chat_quota.h"
@@ -136,6 +137,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->state_shards = mesh_conf_shard_capacity(conf->conf);
     core->state_lost_at = mesh_alloc(core->state_shards * sizeof *core->state_lost_at);
     core->next_lease = now.mono;
+    core->leased_at = now.mono;
     core->lease_to = MESH_NO_PEER;
     core->lease_since = MESH_NEVER;
     core->next_heads = now.mono;
@@ -380,6 +382,7 @@ void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time 
     core->up[peer] = true;
     if (role == MESH_EDGE) {
         router_hints_edge_up(core, peer);
+        router_links_edge_up(&turn, core, peer);
     }
     if (role == MESH_STORE) {
         router_retry_up(&turn, core, peer);
@@ -443,6 +446,7 @@ mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out)
 {
     mesh_turn turn = begin_turn(core, now, out);
     if (now.mono >= core->next_lease) {
+        router_links_check(&turn, core);
         router_lease_renew(&turn, core);
     }
     router_request *oldest;

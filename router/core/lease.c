@@ -7,6 +7,7 @@
 #include "router/core/lease.h"
 
 #include "mesh/num.h"
+#include "router/core/links.h"
 #include "router/inbox/session.h"
 #include "router/inbox/state_feed.h"
 #include "router/presence/focus.h"
@@ -89,6 +90,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
     }
     if (msg->corr == LEASE_CORR) {
         router_upstream_replied(core, from, turn->now);
+        core->leased_at = turn->now.mono;
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
     }
     /* mesh_ring_set fails if the received ring is not newer than this router's ring, which is the usual case. */
@@ -142,6 +144,7 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     lease.router = (char *)mesh_conf_node(core->conf, core->self)->name;
     lease.boot = core->boot;
     lease.leaving = core->leaving;
+    lease.links = router_links_report(turn, core);
     lease.cluster_level = (uint32_t)mesh_max(mesh_ring_level(core->ring), core->stored_level);
     lease.level = mesh_peer_levels_lowest(&core->levels);
     /* lease.level is the lowest feature level among the peers that have reported one. A peer that has not reported may

@@ -87,6 +87,8 @@ struct router_core {
     bool leaving;
     router_shard_budget *held_bytes;            /* bytes of deliveries that wait for an Append response */
     struct router_confirmations *confirmations; /* indexed by peer; see router/inbox/confirm.h */
+    bool no_lease, no_shard;                    /* the RouterState that the edges last received */
+    mesh_ms leased_at;                          /* when the lease was last renewed, or the router started */
     mesh_ms next_lease;
     mesh_peer lease_to;     /* recipient of the last lease request */
     mesh_ms lease_since;    /* when the oldest pending lease request was sent, or MESH_NEVER */

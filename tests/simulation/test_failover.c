@@ -223,8 +223,9 @@ TEST(edge_partitioned_from_a_router_catches_up_after_healing)
     for (int i = 0; i < 5; i++) {
         scenario_acked(s, sim_send(ann, bob_id, "into the dark"), 6000);
     }
-    sim_run(s, 8000);
-    assert_true(sim_ring_has(s, "edge1", "router1")); /* the router is up; only this edge cannot reach it */
+    sim_run(s, 3000); /* the link goes down, but the cut is too short to change the ring */
+    assert_false(sim_linked(s, "edge1", "router1"));
+    assert_true(sim_ring_has(s, "edge1", "router1"));
     assert_int_equal(bob->n_got, 0);
     sim_heal(s, "edge1", "router1");
     WITHIN(s, 5000, bob->n_got == 5);

@@ -151,9 +151,11 @@ static void dialer_try(sim *s, void *arg, uint64_t tag)
     l->span++;
     sim_pipe_clear(&l->pipe[0]);
     sim_pipe_clear(&l->pipe[1]);
-    sim_item *hello = sim_pipe_put(s, &l->pipe[0], HELLO, sim_latency(s), deliver, l, 0);
-    hello->span = l->span;
-    hello->boot = l->end[0]->boot;
+    if (!l->cut[1] || l->cut[0]) { /* no hello may pass a one-way cut, because the TCP handshake needs a reply */
+        sim_item *hello = sim_pipe_put(s, &l->pipe[0], HELLO, sim_latency(s), deliver, l, 0);
+        hello->span = l->span;
+        hello->boot = l->end[0]->boot;
+    }
     sim_at(s, s->now + sim_between(s, 100000, 1500000), dialer_try, l, tag);
     update_liveness(l);
 }

@@ -1,0 +1,322 @@
+/* Compares the routers' link reports, and narrows the live routers down to those that the ring can use. */
+#include "store/reach.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/alloc.h"
+#include "mesh/backoff.h"
+#include "mesh/log.h"
+
+#define CUT_TICKS (STORE_REACH_CUT_MS / STORE_REACH_TICK_MS)
+
+typedef struct router {
+    mesh_peer peer;
+    uint64_t boot; /* 0 until the first lease request */
+    bool reported; /* `linked` and `leaders` are valid; otherwise they are empty */
+    bool member;   /* was in the ring at the last evaluation */
+    mesh_peer_set linked, leaders;
+    uint8_t cut_ticks[MESH_NODES_MAX]; /* by peer: the age of the cut; 0 if there is none */
+    mesh_ms hold_ms, held_until;
+    bool lapsed;         /* has lost its lease since it last had one */
+    mesh_ms returned_at; /* when the router last regained its lease, or 0 */
+    size_t cost;         /* input of keep_cheapest */
+} router;
+
+struct store_reach {
+    const mesh_conf *conf;
+    const mesh_ring *ring;
+    size_t n_nodes, n_routers;
+    uint32_t checksum;
+    router *of[MESH_NODES_MAX]; /* by peer; NULL for other roles */
+    mesh_peer_set live, selected;
+    bool changed; /* a report has changed since `selected` was computed */
+    mesh_ms tick_at;
+};
+
+typedef struct router_list {
+    router *at[MESH_NODES_MAX];
+    size_t n;
+} router_list;
+
+typedef struct peer_list {
+    mesh_peer at[MESH_NODES_MAX];
+    size_t n;
+} peer_list;
+
+store_reach *store_reach_new(const mesh_conf *conf, const mesh_ring *ring)
+{
+    store_reach *reach = mesh_alloc(sizeof *reach);
+    reach->conf = conf;
+    reach->ring = ring;
+    return reach;
+}
+
+void store_reach_destroy(store_reach **reach_p)
+{
+    for (size_t i = 0; *reach_p != NULL && i < (*reach_p)->n_nodes; i++) {
+        free((*reach_p)->of[i]);
+    }
+    free(*reach_p);
+    *reach_p = NULL;
+}
+
+static void add_new_nodes(store_reach *reach)
+{
+    if (reach->n_nodes < mesh_conf_nodes(reach->conf)) {
+        reach->checksum = mesh_conf_checksum(reach->conf);
+    }
+    while (reach->n_nodes < mesh_conf_nodes(reach->conf)) {
+        mesh_peer peer = (mesh_peer)reach->n_nodes++;
+        if (mesh_conf_node(reach->conf, peer)->role == MESH_ROUTER) {
+            reach->of[peer] = mesh_alloc(sizeof(router));
+            reach->of[peer]->peer = peer;
+            reach->n_routers++;
+        }
+    }
+}
+
+void store_reach_report(store_reach *reach, mesh_peer from, const Mesh__Lease *lease)
+{
+    add_new_nodes(reach);
+    router *r = reach->of[from];
+    const Mesh__LinkReport *links = lease->links;
+    size_t size = mesh_peer_set_bytes(reach->conf);
+    mesh_peer_set linked = { 0 };
+    if (r->boot != lease->boot) {
+        *r = (router){ .peer = from, .boot = lease->boot };
+        reach->changed = true;
+    }
+    r->leaders = (mesh_peer_set){ 0 };
+    r->reported =
+        links != NULL && links->config == reach->checksum && links->linked.len == size && links->leaders.len == size;
+    if (r->reported) {
+        memcpy(linked.bits, links->linked.data, size);
+        memcpy(r->leaders.bits, links->leaders.data, size);
+    }
+    /* A router that waits to join is evaluated at once. The others can wait for the next tick. */
+    reach->changed = reach->changed || (!r->member && memcmp(&linked, &r->linked, sizeof linked) != 0);
+    r->linked = linked;
+}
+
+/* ---- finding cuts ---- */
+
+/* Updates the age of every cut, and lists the edges and shard leaders that at least one router reaches. */
+static void find_cuts(const store_reach *reach, const router_list *live, bool tick, peer_list *edges,
+                      peer_list *leaders)
+{
+    edges->n = leaders->n = 0;
+    for (size_t peer = 0; peer < reach->n_nodes; peer++) {
+        bool reached = false, leads = false;
+        for (size_t i = 0; i < live->n; i++) {
+            bool linked = mesh_peer_set_has(&live->at[i]->linked, peer);
+            reached = reached || linked;
+            leads = leads || (linked && mesh_peer_set_has(&live->at[i]->leaders, peer));
+        }
+        for (size_t i = 0; i < live->n; i++) {
+            router *r = live->at[i];
+            if (!reached || !r->reported || mesh_peer_set_has(&r->linked, peer)) {
+                r->cut_ticks[peer] = 0;
+            } else if (r->cut_ticks[peer] == 0 || (tick && r->cut_ticks[peer] <= CUT_TICKS)) {
+                r->cut_ticks[peer]++;
+            }
+        }
+        if (leads) {
+            leaders->at[leaders->n++] = (mesh_peer)peer;
+        } else if (reached && mesh_conf_node(reach->conf, (mesh_peer)peer)->role == MESH_EDGE) {
+            edges->at[edges->n++] = (mesh_peer)peer;
+        }
+    }
+}
+
+/* Only a lasting cut removes a router, but any cut keeps one from joining. */
+static bool is_cut(const router *r, mesh_peer peer)
+{
+    return r->cut_ticks[peer] > (r->member ? CUT_TICKS : 0);
+}
+
+static size_t cuts_of_router(const router *r, const peer_list *peers)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < peers->n; i++) {
+        n += is_cut(r, peers->at[i]);
+    }
+    return n;
+}
+
+/* Counts new cuts too, because the routers do not notice the same fault at the same moment. */
+static size_t cuts_of_edge(mesh_peer edge, const router_list *routers)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < routers->n; i++) {
+        n += routers->at[i]->cut_ticks[edge] > 0;
+    }
+    return n;
+}
+
+/* ---- the rules ---- */
+
+/* Keeps the routers with the lowest cost. Every rule ends with this step, so none can empty the ring. */
+static void keep_cheapest(router_list *kept)
+{
+    size_t lowest = SIZE_MAX, n = 0;
+    for (size_t i = 0; i < kept->n; i++) {
+        if (kept->at[i]->cost < lowest) {
+            lowest = kept->at[i]->cost;
+            n = 0;
+        }
+        if (kept->at[i]->cost == lowest) {
+            kept->at[n++] = kept->at[i];
+        }
+    }
+    kept->n = n;
+}
+
+static void serve_leaders(router_list *kept, const peer_list *leaders)
+{
+    for (size_t i = 0; i < kept->n; i++) {
+        kept->at[i]->cost = cuts_of_router(kept->at[i], leaders);
+    }
+    keep_cheapest(kept);
+}
+
+/* A cut between an edge and a router takes one of them out of service. The router goes if it is no larger a share of
+ * the routers than the affected edges are of the edges. In a large ring, that takes two edges that reach at least half
+ * of the routers. */
+static void serve_most_edges(const store_reach *reach, router_list *kept, const peer_list *edges)
+{
+    bool small = reach->n_routers <= STORE_REACH_SMALL_RING;
+    peer_list credible = { .n = 0 };
+    for (size_t i = 0; i < edges->n; i++) {
+        if (small || 2 * cuts_of_edge(edges->at[i], kept) <= kept->n) {
+            credible.at[credible.n++] = edges->at[i];
+        }
+    }
+    for (size_t i = 0; i < kept->n; i++) {
+        size_t cuts = cuts_of_router(kept->at[i], &credible);
+        kept->at[i]->cost = cuts >= (small ? 1u : 2u) && cuts * reach->n_routers >= edges->n;
+    }
+    keep_cheapest(kept);
+}
+
+/* Ensures that the best-connected edge reaches the whole ring, so that at least one edge stays healthy. */
+static void serve_one_edge(router_list *kept, const peer_list *edges)
+{
+    mesh_peer best = MESH_NO_PEER;
+    size_t fewest = SIZE_MAX;
+    for (size_t i = 0; i < edges->n && fewest > 0; i++) {
+        size_t cuts = cuts_of_edge(edges->at[i], kept);
+        if (cuts < fewest) {
+            fewest = cuts;
+            best = edges->at[i];
+        }
+    }
+    for (size_t i = 0; i < kept->n; i++) {
+        kept->at[i]->cost = best != MESH_NO_PEER && is_cut(kept->at[i], best);
+    }
+    keep_cheapest(kept);
+}
+
+/* Keeps routers out while they are on hold. A new leader also admits none until it can compare their links with those
+ * of every router in the ring. */
+static void delay_joins(router_list *kept, mesh_time now)
+{
+    bool incomplete = false;
+    for (size_t i = 0; i < kept->n; i++) {
+        incomplete = incomplete || kept->at[i]->boot == 0;
+    }
+    for (size_t i = 0; i < kept->n; i++) {
+        router *r = kept->at[i];
+        r->cost = now.mono < r->held_until || (incomplete && r->reported && !r->member);
+    }
+    keep_cheapest(kept);
+}
+
+static mesh_peer_set set_of(const router_list *routers)
+{
+    mesh_peer_set set = { 0 };
+    for (size_t i = 0; i < routers->n; i++) {
+        mesh_peer_set_add(&set, routers->at[i]->peer);
+    }
+    return set;
+}
+
+/* Starts or extends the hold of a router. */
+static void hold(const store_reach *reach, router *r, mesh_time now)
+{
+    if (now.mono >= r->held_until) {
+        bool recent = now.mono - r->held_until < STORE_REACH_FORGET_MS;
+        r->hold_ms = mesh_backoff_next(STORE_REACH_HOLD_MS, STORE_REACH_HOLD_MAX_MS, recent ? r->hold_ms : 0);
+        mesh_log(MESH_WARN, "router_left_out", "router=%s hold_s=%d", mesh_conf_node(reach->conf, r->peer)->name,
+                 (int)(r->hold_ms / 1000));
+    }
+    r->held_until = now.mono + r->hold_ms;
+}
+
+/* Puts a rejected router on hold, unless its links are only just coming up. */
+static void reject(const store_reach *reach, router *r, mesh_time now)
+{
+    if (now.mono < r->held_until || memchr(r->cut_ticks, CUT_TICKS + 1, reach->n_nodes) != NULL) {
+        hold(reach, r, now);
+    }
+}
+
+/* A flapping link to this store shows as a lease that expires repeatedly. From the second time on, the router is put on
+ * hold when it returns. */
+static void track_lease(const store_reach *reach, router *r, bool live, mesh_time now)
+{
+    if (live && r->lapsed) {
+        if (r->returned_at != 0 && now.mono - r->returned_at < STORE_REACH_FORGET_MS) {
+            hold(reach, r, now);
+        }
+        r->returned_at = now.mono;
+    } else if (!live && now.mono < r->held_until) {
+        hold(reach, r, now);
+    }
+    r->lapsed = !live && r->reported;
+}
+
+static mesh_peer_set evaluate(store_reach *reach, bool tick, mesh_time now)
+{
+    router_list kept = { .n = 0 };
+    peer_list edges, leaders;
+    for (size_t i = 0; i < reach->n_nodes; i++) {
+        if (reach->of[i] != NULL) {
+            track_lease(reach, reach->of[i], mesh_peer_set_has(&reach->live, i), now);
+        }
+        if (mesh_peer_set_has(&reach->live, i)) {
+            reach->of[i]->member = mesh_ring_has(reach->ring, (mesh_peer)i);
+            kept.at[kept.n++] = reach->of[i];
+        }
+    }
+    find_cuts(reach, &kept, tick, &edges, &leaders);
+    serve_leaders(&kept, &leaders);
+    serve_most_edges(reach, &kept, &edges);
+    serve_one_edge(&kept, &edges);
+    mesh_peer_set usable = set_of(&kept);
+    for (size_t i = 0; i < reach->n_nodes; i++) {
+        if (mesh_peer_set_has(&reach->live, i) && !mesh_peer_set_has(&usable, i)) {
+            reject(reach, reach->of[i], now);
+        }
+    }
+    delay_joins(&kept, now);
+    for (size_t i = 0; i < kept.n; i++) { /* a router that is needed despite its hold must not be removed again */
+        kept.at[i]->held_until = mesh_earlier(kept.at[i]->held_until, now.mono);
+    }
+    return set_of(&kept);
+}
+
+mesh_peer_set store_reach_select(store_reach *reach, const mesh_peer_set *live, mesh_time now)
+{
+    bool tick = now.mono >= reach->tick_at;
+    if (tick) {
+        reach->tick_at = now.mono - now.mono % STORE_REACH_TICK_MS + STORE_REACH_TICK_MS;
+    }
+    if (tick || reach->changed || memcmp(live, &reach->live, sizeof *live) != 0) {
+        add_new_nodes(reach);
+        reach->live = *live;
+        reach->changed = false;
+        reach->selected = evaluate(reach, tick, now);
+    }
+    return reach->selected;
+}
