@@ -300,8 +300,7 @@ char *cmd_data_code(const char *dir, const char *user, const char *name)
     return make(dir, user, NULL, name, CMD_CODE_TTL_S, EDGE_JWT_AS_CODE);
 }
 
-/* Returns true if host is a wildcard address. */
-static bool is_any(const char *host)
+bool cmd_data_is_wildcard(const char *host)
 {
     return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0 || strcmp(host, "*") == 0;
 }
@@ -310,7 +309,7 @@ client_url cmd_data_edge(const mesh_conf *conf)
 {
     client_url url = { .host = "127.0.0.1", .port = (int)mesh_conf_int(conf, "edge.port"), .path = "/v1/ws" };
     const char *host = mesh_conf_str(conf, "edge.host");
-    if (!is_any(host) && strlen(host) < sizeof url.host) {
+    if (!cmd_data_is_wildcard(host) && strlen(host) < sizeof url.host) {
         snprintf(url.host, sizeof url.host, "%s", host);
     }
     return url;

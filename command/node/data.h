@@ -63,6 +63,8 @@ char *cmd_data_code(const char *dir, const char *user, const char *name);
 
 /* Returns the URL at which local programs reach this config's edge. */
 client_url cmd_data_edge(const mesh_conf *conf);
+/* Returns true if `host`, a value of edge.host, stands for all addresses. */
+bool cmd_data_is_wildcard(const char *host);
 
 /* Determines the URL that a client connects to. Uses `url` if it is not NULL. Otherwise uses the address in
  * dir/cluster.conf, or 127.0.0.1:8080 if that file does not exist. A non-NULL `port` overrides the port of that

@@ -6,6 +6,7 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "command/probe/edge_host.h"
 #include "command/probe/placement.h"
 #include "command/probe/report.h"
 #include "edge/auth/jwt.h"
@@ -133,6 +134,10 @@ static bool add_paths(prober *p, const char *url)
         client_url target = shared;
         if (url == NULL && node->url[0] != '\0' && !url_of_edge(node, &target)) {
             return false;
+        }
+        mesh_host host;
+        if (url == NULL && node->url[0] == '\0' && probe_edge_host_find(p->conf, p->dir, node, &host)) {
+            snprintf(target.host, sizeof target.host, "%s", host.name);
         }
         p->settings.edges++;
         for (uint32_t shard = 0; shard < shards; shard++) {
