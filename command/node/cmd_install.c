@@ -1,6 +1,7 @@
 /* `parley install`: installs a bundle (see bundle.h) into /etc/parley, and enables and starts its systemd units. */
 #include <dirent.h>
 #include <errno.h>
+#include <fts.h>
 #include <pwd.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -17,6 +18,7 @@
 
 #define ETC "/etc/parley"
 #define STATE "/var/lib/parley"
+#define FIRST_LOGIN_UID 1000 /* systemd-sysusers allocates IDs below this one */
 #define UNIT_MAX (sizeof "parley-router@.service" + MESH_NODE_NAME_MAX)
 
 typedef struct installation {
@@ -298,8 +300,42 @@ static bool is_unused(const char *path)
     return unused;
 }
 
-/* Creates a role's data directory, and a systemd drop-in file that lets the role's units write there. An existing
- * directory with another owner is taken over only if it is empty, such as a new mount point. */
+/* Returns true for a media directory as `parley restore` leaves it: with a key, and owned by root or a person. Another
+ * system user may be the edge user of a host that shares the directory. */
+static bool is_restored_media(const char *path, uid_t owner)
+{
+    char key[MESH_FILE_PATH];
+    return (owner == 0 || owner >= FIRST_LOGIN_UID) && access(cmd_bundle_path(key, "%s/key", path), F_OK) == 0;
+}
+
+/* Gives everything of the user `from` below `path` to the role's user, without following symbolic links. */
+static bool take_over_contents(const installation *in, mesh_role role, char *path, uid_t from)
+{
+    char *paths[] = { path, NULL };
+    /* cppcheck-suppress nullPointer ; the comparison function is optional */
+    FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_XDEV, NULL);
+    if (tree == NULL) {
+        return false;
+    }
+    bool ok = true;
+    for (const FTSENT *file; ok && (file = fts_read(tree)) != NULL;) {
+        ok = file->fts_errno == 0;
+        if (ok && file->fts_level > 0 && file->fts_info != FTS_D && file->fts_statp->st_uid == from) {
+            ok = lchown(file->fts_accpath, in->users[role], in->group) == 0;
+        }
+    }
+    return fts_close(tree) == 0 && ok;
+}
+
+/* Takes over a directory that is empty, such as a new mount point, or that holds restored media. */
+static bool take_over(const installation *in, mesh_role role, char *path, uid_t from)
+{
+    bool restored = role == MESH_EDGE && is_restored_media(path, from);
+    return (restored ? take_over_contents(in, role, path, from) : is_unused(path)) &&
+           chown(path, in->users[role], in->group) == 0 && chmod(path, 0700) == 0;
+}
+
+/* Creates a role's data directory, and a systemd drop-in file that lets the role's units write there. */
 static bool put_data_dir(const installation *in, mesh_role role)
 {
     char path[MESH_FILE_PATH], text[3 * MESH_SETTING_MAX];
@@ -312,9 +348,7 @@ static bool put_data_dir(const installation *in, mesh_role role)
         return false;
     }
     struct stat st;
-    if (stat(path, &st) != 0 ||
-        (st.st_uid != in->users[role] &&
-         (!is_unused(path) || chown(path, in->users[role], in->group) != 0 || chmod(path, 0700) != 0))) {
+    if (stat(path, &st) != 0 || (st.st_uid != in->users[role] && !take_over(in, role, path, st.st_uid))) {
         cmd_args_fail("%s (%s) must belong to the user %s: change its owner, or use an empty directory", path,
                       data_setting(role), user_names[role]);
         return false;
