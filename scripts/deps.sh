@@ -30,7 +30,7 @@ test_packages=(
     libcmocka-dev                              # unit tests
     clang clang-format clang-tidy cppcheck shellcheck libclang-rt-dev # lint, fuzzing
     chromium chromium-headless-shell           # browser tests
-    procps strace iproute2                     # live tests
+    procps strace iproute2 nftables            # live tests
     nginx haproxy caddy openssl                # the proxies in docs/operations/tls-and-proxies.md
     nghttp2-server                             # third-party HTTP/2 server for the push tests
     prometheus                                 # monitoring/

@@ -7,11 +7,13 @@ import { once } from 'node:events';
 import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parley, run, tempDir, until } from '../../lib/cluster.mjs';
 import { whyNoHosts } from '../../lib/hosts.mjs';
 import { enabledUnits, systemRoot, whyNoInstall } from '../../lib/system_root.mjs';
 
 const ADDRESSES = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
+const TWO_SHARDS = `--hosts ${ADDRESSES} --shards 2 --media /mnt/parley-media`;
 const skip = whyNoInstall() || whyNoHosts() || false;
 
 // Installs the parley binary where every user can run it, next to a fake `systemctl` that records which units it is
@@ -78,6 +80,11 @@ class Machine {
     }
   }
 
+  // Silently drops the incoming packets that match an nftables expression.
+  drop(match) {
+    this.sh(`echo 'table ip cut { chain input { type filter hook input priority 0; ${match} drop; }; }' | nft -f -`);
+  }
+
   async crash() {
     for (const child of this.nodes) child.kill('SIGKILL');
     await Promise.all(this.nodes.splice(0).map((child) => child.ended));
@@ -94,20 +101,43 @@ async function bootHost(t, prefix, operator, shared, index) {
   return Object.assign(host, { root, address: ADDRESSES[index] });
 }
 
-test('three hosts form a cluster in ten steps, and it survives the loss of each host', { skip }, async (t) => {
+// Boots the operator machine and three hosts that have the package. All four share /mnt.
+async function bootSite(t) {
   const [prefix, data, shared] = [installPrograms(), tempDir('operator'), tempDir('shared')];
   chmodSync(shared, 0o755);
-  const operator = await Machine.boot(t, prefix, 'ip link add lan up type bridge; ip address add 10.0.0.9/24 dev lan');
+  const lan = 'ip link add lan up type bridge; ip address add 10.0.0.9/24 dev lan';
+  const operator = await Machine.boot(t, prefix, `${lan}; mount --bind ${shared} /mnt`);
   const hosts = [];
   for (const index of ADDRESSES.keys()) hosts.push(await bootHost(t, prefix, operator, shared, index)); // steps 1 to 3
   const logs = () => hosts.map((host) => host.log.slice(-3000)).join('\n');
   const delivers = (host) => operator.sh(`parley wait --data ${data} --url ws://${host.address}:8080/v1/ws --limit 60`);
   const green = () =>
     until('the cluster is green', () => operator.try(`parley cluster status --data ${data}`).status === 0, 60000, logs);
-  const install = (host) => {
+  const install = (host, options = '') => {
     cpSync(join(data, 'hosts', host.address), join(host.root, 'bundle'), { recursive: true });
-    host.sh(`parley install ${host.root}/bundle; rm -r ${host.root}/bundle`);
+    host.sh(`parley install ${host.root}/bundle ${options}; rm -r ${host.root}/bundle`);
   };
+  return { data, shared, operator, hosts, logs, delivers, green, install };
+}
+
+// Returns a site with a running cluster of two shards, and a token for the user ann.
+async function startSite(t) {
+  const site = await bootSite(t);
+  site.operator.sh(`parley init --data ${site.data} ${TWO_SHARDS}`);
+  for (const host of site.hosts) {
+    site.install(host);
+    host.startUnits(enabledUnits(host.root));
+  }
+  await site.green();
+  return { ...site, token: site.operator.sh(`parley token --data ${site.data} ann`).trim() };
+}
+
+const curl = (host, path) => `curl -s -m 10 --noproxy '*' 'http://${host.address}:8080${path}'`;
+const post = (host, token, type, body) =>
+  `${curl(host, `/v1/${type}`)} -H 'Authorization: Bearer ${token}' -d '${JSON.stringify(body)}'`;
+
+test('three hosts form a cluster in ten steps, and it survives the loss of each host', { skip }, async (t) => {
+  const { data, shared, operator, hosts, logs, delivers, green, install } = await bootSite(t);
 
   operator.sh(`parley init --data ${data} --hosts ${ADDRESSES} --media /mnt/parley-media`); // step 4
   assert.match(hosts[0].try(`parley install ${data}/hosts/10.0.0.2`).stderr, /not an address of this host/);
@@ -128,6 +158,11 @@ test('three hosts form a cluster in ten steps, and it survives the loss of each 
   assert.ok(existsSync(join(shared, 'parley-media/key')), 'the edges use the shared media directory');
   assert.match(operator.sh(`curl -sf --noproxy '*' http://10.0.0.3:8080/`), /<html/);
   assert.doesNotMatch(hosts.map((host) => host.log).join(''), /parley: warning/);
+
+  const probeDir = tempDir('probe'); // without the bundles, as under systemd
+  operator.sh(`cp -p ${data}/cluster.conf ${data}/token.key ${probeDir}`);
+  for (const dir of [data, probeDir])
+    assert.equal(operator.sh(`parley probe --data ${dir} --once`).match(/delivered/g).length, 3);
 
   const listening = hosts.map((host) =>
     host
@@ -156,4 +191,69 @@ test('three hosts form a cluster in ten steps, and it survives the loss of each 
     host.startUnits(enabledUnits(host.root));
     await green();
   }
+});
+
+test('broken links are named, and the edges that return 200 keep working', { skip }, async (t) => {
+  const { data, operator, hosts, logs, green, token } = await startSite(t);
+  const [one, two, three] = hosts;
+  const isolate = () => three.drop('ip saddr { 10.0.0.1, 10.0.0.2 }');
+  const separate = () => {
+    two.drop('ip saddr 10.0.0.3');
+    three.drop('ip saddr 10.0.0.2');
+  };
+  const cuts = [
+    ['partial', separate, '200 200 200', /edge2 cannot reach router3 at tcp:\/\/10.0.0.3:/],
+    ['one-way', () => one.drop('ip saddr 10.0.0.2'), '200 200 200', /store1 cannot reach store2.*push2 cannot reach/s],
+    ['full', isolate, '200 200 503', /router1 cannot reach store3.*edge3 is cut off/s],
+    ['hints', () => two.drop('ip saddr 10.0.0.1 tcp dport 10087'), '200 200 200', /edge1 .* hint port of router2/],
+  ];
+  for (const [name, cut, expected, finding] of cuts) {
+    cut();
+    await sleep(10000);
+    const health = hosts.map((host) => operator.sh(`${curl(host, '/healthz')} -o /dev/null -w '%{http_code}'`));
+    assert.equal(health.join(' '), expected, `${name}\n${logs()}`);
+    for (const host of hosts.filter((_, index) => health[index] === '200')) {
+      for (let i = 0; i < 15; i++) {
+        const message = { to: `user${i}`, body: 'hi', client_msg_id: `${name}-${host.address}` };
+        assert.match(operator.sh(post(host, token, 'send', message)), /"type":"ack"/, `${name}\n${logs()}`);
+      }
+    }
+    for (const command of ['cluster status', 'doctor']) {
+      const { status, stdout } = operator.try(`parley ${command} --data ${data}`);
+      assert.match(stdout, finding);
+      assert.equal(status, 1);
+    }
+    for (const host of hosts) host.sh('nft add table ip cut; nft delete table ip cut');
+    await green();
+  }
+});
+
+test('a backup with uploaded files is restored onto three new hosts in the documented order', { skip }, async (t) => {
+  const { token, ...old } = await startSite(t);
+  const call = (site, type, body) => JSON.parse(site.operator.sh(post(site.hosts[0], token, type, body)));
+  const file = { content_type: 'image/png', size: 5 };
+  const upload = (site) => {
+    const { url, ref } = call(site, 'upload', { to: 'bob', ...file });
+    site.operator.sh(`${curl(site.hosts[1], url)} -f -X PUT -H 'Content-Type: image/png' -d hello`);
+    return ref;
+  };
+  const ref = upload(old);
+  const { chat, seq } = call(old, 'send', { to: 'bob', client_msg_id: '1', attachments: [{ ref, ...file }] });
+  const backup = join(tempDir('backup'), 'today');
+  old.operator.sh(`parley backup --data ${old.data} --to ${backup}`);
+  for (const host of old.hosts) await host.crash();
+
+  const site = await bootSite(t);
+  const { data, operator, hosts } = site;
+  operator.sh(`parley init --data ${data} ${TWO_SHARDS}; parley restore ${backup} --data ${data}`);
+  operator.sh(`parley bundle --data ${data}; ln -s ${data}/token.key /mnt/parley-media/link`);
+  for (const host of hosts) site.install(host, '--no-start');
+  assert.equal(operator.sh(`stat -c %u ${data}/token.key`), '0\n', 'install follows no symbolic link');
+  hosts[0].sh(`mkdir -p /var/lib/parley; cp -r ${data}/store1 ${data}/store4 /var/lib/parley`);
+  hosts[0].sh('chown -R parley: /var/lib/parley');
+  for (const host of hosts) host.startUnits(enabledUnits(host.root));
+  await site.green();
+  operator.sh(`parley doctor --data ${data}; parley probe --data ${data} --once`);
+  assert.equal(operator.sh(curl(hosts[2], call(site, 'download', { chat, seq, ref }).url)), 'hello');
+  upload(site);
 });
