@@ -21,6 +21,7 @@ struct store_batch {
     zlistx_t *spare;            /* released entries, kept for reuse */
     size_t bytes;
     size_t pipeline;
+    uint64_t opened; /* number of entries so far */
 };
 
 store_batch *store_batch_new(size_t pipeline)
@@ -85,6 +86,7 @@ void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed)
         (entry->n > 0 && entry->payload.size + packed.size > STORE_ENTRY_SOFT_MAX)) {
         entry = entry_new(batch);
         zlistx_add_end(batch->open, entry);
+        batch->opened++;
     }
     size_t before = entry->payload.size;
     mesh_frame_put_packed(&entry->payload, packed);
@@ -107,6 +109,16 @@ bool store_batch_waits(const store_batch *batch)
 bool store_batch_empty(const store_batch *batch)
 {
     return zlistx_size(batch->open) == 0 && zlistx_size(batch->submitted) == 0;
+}
+
+uint64_t store_batch_mark(const store_batch *batch)
+{
+    return batch->opened;
+}
+
+bool store_batch_passed(const store_batch *batch, uint64_t mark)
+{
+    return batch->opened - zlistx_size(batch->open) - zlistx_size(batch->submitted) >= mark;
 }
 
 /* Removes the messages whose requests have timed out, and returns their number. */

@@ -37,9 +37,11 @@ void store_batch_destroy(store_batch **batch_p);
 
 /* Adds a packed message to the newest open entry, or to a new entry if that one is full. */
 void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed);
-size_t store_batch_bytes(const store_batch *batch); /* size of the unsubmitted messages */
-bool store_batch_waits(const store_batch *batch);   /* true if an entry waits to be submitted to Raft */
-bool store_batch_empty(const store_batch *batch);   /* true if there is no open or submitted entry */
+size_t store_batch_bytes(const store_batch *batch);               /* size of the unsubmitted messages */
+bool store_batch_waits(const store_batch *batch);                 /* true if an entry waits to be submitted to Raft */
+bool store_batch_empty(const store_batch *batch);                 /* true if there is no open or submitted entry */
+uint64_t store_batch_mark(const store_batch *batch);              /* the number of entries opened so far */
+bool store_batch_passed(const store_batch *batch, uint64_t mark); /* true if that many are committed or dropped */
 
 /* Removes timed-out messages from the oldest entry that is not yet submitted to Raft. If no message remains, discards
  * that entry and continues with the next one. Returns the number of messages removed. */

@@ -249,6 +249,9 @@ mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
     mesh_ms next = core->cons != NULL ? turn_consensus(core) : MESH_NEVER;
     next = mesh_earlier(next, store_snapshot_turn(core));
     next = mesh_earlier(next, store_group_send(core->group, core->cons, now, out));
+    uint64_t work = store_kv_work(core->kv)->done;
+    mesh_stats_add(core->stats, STORE_M_WORK, work - core->work_counted);
+    core->work_counted = work;
     core->out = NULL;
     return next;
 }
@@ -288,6 +291,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     store_metrics_begin(core->stats);
     core->arena = mesh_arena_new();
     core->batch = store_batch_new(STORE_PIPELINE);
+    core->allowance = store_allowance_new(mesh_conf_hash_key(core->conf), core->batch, core->stats);
     core->up = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->up);
     core->announced_at = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->announced_at);
     core->enough_space = true;
@@ -365,6 +369,7 @@ void store_core_destroy(store_core **core_p)
     store_retention_scan_destroy(&core->expiry);
     store_leases_destroy(&core->leases);
     store_fsm_destroy(&core->fsm);
+    store_allowance_destroy(&core->allowance);
     store_batch_destroy(&core->batch);
     drop_reads(core);
     mesh_arena_destroy(&core->arena);

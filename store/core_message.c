@@ -1,6 +1,7 @@
 /* Dispatches incoming messages after checking the sender. Writes go to the batch (store/batch.c), reads to
  * store/leader.c or store/apply/read/read.c, Raft messages to store/consensus/, operator commands to store/command.c,
  * and snapshot messages to store/snapshot.c. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/log.h"
@@ -144,8 +145,9 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     return mesh_buf_slice(&core->scratch);
 }
 
-static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
+static void batch_write(store_core *core, store_waiter waiter, const Mesh__Msg *msg, mesh_slice packed)
 {
+    mesh_peer from = waiter.from;
     if (msg->body_case == MESH__MSG__BODY_INBOX_ACK && store_read_push_ack_is_redundant(core->fsm, msg->inbox_ack)) {
         Mesh__Msg answer = MESH__MSG__INIT;
         store_entry_respond_done(core->arena, &answer);
@@ -171,12 +173,47 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
         return;
     }
     if (fault == FAULT_NONE) {
-        mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;
-        store_waiter waiter = { from, msg->corr, until, store_message_type_extra_count(msg) };
         store_batch_put(core->batch, waiter, log_form(core, msg, packed));
+        store_allowance_reserve(core->allowance, msg, core->now.mono);
     } else {
         mesh_stats_add(core->stats, STORE_M_SPACE_REFUSED, fault == FAULT_DISK_FULL ? 1 : 0);
         store_core_refuse(core, from, msg, fault);
+    }
+}
+
+/* The checks before a write is logged can load rows, so they are charged too. */
+static void start_write(store_core *core, store_waiter waiter, const Mesh__Msg *msg, mesh_slice packed)
+{
+    if (store_core_check_allowance(core, waiter.from, msg)) {
+        uint64_t work = store_fsm_work(core->fsm);
+        batch_write(core, waiter, msg, packed);
+        store_allowance_charge(core->allowance, msg, store_fsm_work(core->fsm) - work, core->now.mono);
+    }
+}
+
+static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
+{
+    mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;
+    store_waiter waiter = { from, msg->corr, until, store_message_type_extra_count(msg) };
+    mesh_err err = store_allowance_admit(core->allowance, msg, packed, waiter, core->now.mono);
+    if (err == MESH_OK) {
+        start_write(core, waiter, msg, packed);
+    } else if (err == MESH_FULL) {
+        store_core_refuse(core, from, msg, FAULT_BUSY);
+    }
+}
+
+void store_core_release_writes(store_core *core)
+{
+    for (store_held_write *held; (held = store_allowance_release(core->allowance)) != NULL; free(held)) {
+        ProtobufCMessage *message;
+        mesh_slice packed = { held->packed, held->size };
+        mesh_arena_reset(core->arena);
+        if (held->waiter.until <= core->now.mono) {
+            mesh_stats_add(core->stats, STORE_M_GIVEN_UP, 1);
+        } else if (mesh_wire_unpack(&mesh__msg__descriptor, packed, core->arena, &message) == MESH_OK) {
+            start_write(core, held->waiter, (const Mesh__Msg *)message, packed);
+        }
     }
 }
 
@@ -219,7 +256,7 @@ static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
 {
     store_kind kind = store_message_type_of(msg)->kind;
     if (kind == STORE_KIND_UNKNOWN || packed.size > STORE_MSG_MAX || !store_message_type_check_fields(msg) ||
-        has_implausible_epoch(core, msg)) {
+        has_implausible_epoch(core, msg) || !store_allowance_validate(msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
         store_core_refuse(core, from, msg, FAULT_MALFORMED);
     } else if (kind == STORE_KIND_RESPONSE) {
@@ -248,7 +285,8 @@ static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
 static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     bool hook = msg->body_case == MESH__MSG__BODY_HOOK_ANSWER;
-    if ((!hook && msg->body_case != MESH__MSG__BODY_PUSH_FATES) || !store_message_type_check_fields(msg)) {
+    if ((!hook && msg->body_case != MESH__MSG__BODY_PUSH_FATES) || msg->payer != NULL ||
+        !store_message_type_check_fields(msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
         /* A push node reports the result of a webhook or push notification job. If this replica is not a ready leader,

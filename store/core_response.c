@@ -49,6 +49,19 @@ void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mes
     store_core_response(core, to, msg, msg->corr, &answer);
 }
 
+bool store_core_check_allowance(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    uint32_t after_ms = store_allowance_delay_ms(core->allowance, msg, core->now.mono);
+    if (after_ms > 0) {
+        Mesh__Fault fault = MESH__FAULT__INIT;
+        fault.code = FAULT_RATE_LIMITED;
+        fault.after_ms = after_ms;
+        MESH_MSG(answer, FAULT, fault, &fault);
+        store_core_response(core, from, msg, msg->corr, &answer);
+    }
+    return after_ms == 0;
+}
+
 void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr)
 {
     MESH_MSG(msg, RING, ring, mesh_ring_message(core->fsm->ring, core->arena));
@@ -149,8 +162,13 @@ void store_core_send_state_updates(store_core *core)
 
 void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
+    if (!store_core_check_allowance(core, from, msg)) {
+        return;
+    }
     Mesh__Msg answer = MESH__MSG__INIT;
+    uint64_t work = store_fsm_work(core->fsm);
     store_fsm_read(core->fsm, core->arena, msg, (uint64_t)core->now.wall, &answer);
+    store_allowance_charge(core->allowance, msg, store_fsm_work(core->fsm) - work, core->now.mono);
     mesh_stats_add(core->stats, STORE_M_READS, 1);
     store_core_response(core, from, msg, msg->corr, &answer);
     store_fsm_evict(core->fsm);

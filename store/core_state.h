@@ -5,6 +5,7 @@
 
 #include "mesh/fault.h"
 #include "mesh/rand.h"
+#include "store/allowance.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/batch.h"
 #include "store/channel_passes.h"
@@ -59,6 +60,8 @@ struct store_core {
      * increase. */
     store_transfer_counts transfer_counts;
     store_fetch_counts fetch_counts;
+    uint64_t work_counted; /* the same for store_work.done */
+    store_allowance *allowance;
     store_verdict verdict;
     uint32_t min_level; /* a leader raises older data to this level: STORE_GROUP_LEVEL_MIN, except in tests */
     mesh_rand rand;
@@ -119,9 +122,14 @@ struct store_core {
     store_batch_entry *applying;
 };
 
+/* ---- core_message.c ---- */
+void store_core_release_writes(store_core *core); /* continues the held writes whose turn has come */
+
 /* ---- core_response.c ---- */
 void store_core_response(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer);
 void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code);
+/* Returns true if the request's payer has allowance left. Otherwise responds with FAULT_RATE_LIMITED. */
+bool store_core_check_allowance(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);

@@ -8,6 +8,8 @@
  *
  * When leadership ends, all waiting requests get FAULT_NOT_LEADER. Submitted entries may be lost or may still commit.
  * The sender learns the outcome by retrying the request on the next leader. */
+#include <stdlib.h>
+
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "store/apply/fsm.h"
@@ -38,17 +40,23 @@ void store_leader_log_noop(store_core *core)
 void store_leader_cancel_peer(store_core *core, mesh_peer peer)
 {
     store_batch_cancel_peer(core->batch, peer);
+    store_allowance_cancel_peer(core->allowance, peer);
     store_leader_reads_cancel_peer(core, peer);
 }
 
 /* ---- gaining and losing leadership ---- */
 
-static void refuse_entry(store_core *core, store_batch_entry *entry)
+static void refuse_waiter(store_core *core, store_waiter waiter)
 {
     Mesh__Msg nothing = MESH__MSG__INIT;
+    nothing.corr = waiter.corr;
+    store_core_refuse(core, waiter.from, &nothing, FAULT_NOT_LEADER);
+}
+
+static void refuse_entry(store_core *core, store_batch_entry *entry)
+{
     for (size_t i = 0; i < entry->n; i++) {
-        nothing.corr = entry->waiters[i].corr;
-        store_core_refuse(core, entry->waiters[i].from, &nothing, FAULT_NOT_LEADER);
+        refuse_waiter(core, entry->waiters[i]);
     }
     store_batch_done(core->batch, entry);
 }
@@ -61,6 +69,9 @@ void store_leader_refuse(store_core *core)
     }
     while ((entry = store_batch_drop(core->batch)) != NULL) {
         refuse_entry(core, entry);
+    }
+    for (store_held_write *held; (held = store_allowance_release(core->allowance)) != NULL; free(held)) {
+        refuse_waiter(core, held->waiter);
     }
     store_leader_reads_refuse(core);
 }
@@ -174,6 +185,7 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     }
     if (at < core->applying->n) {
         store_waiter w = core->applying->waiters[at];
+        store_allowance_charge(core->allowance, msg, core->fsm->entry.message_work, core->now.mono);
         store_core_watchers(core, w.from);
         store_core_response(core, w.from, msg, w.corr, answer);
     }
@@ -219,6 +231,9 @@ static void applied_own(store_core *core, uint64_t index)
      * direct message reveals it to the recipient. Routers cache this permission, so notify them. */
     store_core_watchers(core, MESH_NO_PEER);
     store_core_send_state_updates(core);
+    for (const store_charge *charge = core->fsm->entry.charges; charge != NULL; charge = charge->next) {
+        store_allowance_charge_step(core->allowance, charge->user, charge->units, core->now.mono);
+    }
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
     if (core->fsm->entry.slots_changed) {
@@ -414,6 +429,7 @@ mesh_ms store_leader_turn(store_core *core)
         log_opening(core);
     }
     if (core->ready) {
+        store_core_release_writes(core);
         next = store_outbox_turn(core->outbox, core->now, core->out);
         log_ring(core);
         log_move(core);

@@ -54,6 +54,12 @@ static void respond(const edge_ctx *ctx, const Mesh__SearchState *state)
     edge_ctx_reply(ctx, &event);
 }
 
+static void reject_over_limit(const edge_ctx *ctx, uint32_t after_ms)
+{
+    edge_session_chat_limited(ctx->turn, ctx->core, ctx->session, ctx->id, after_ms,
+                              "Too many searches. Try again shortly.", "search");
+}
+
 /* Sends the search's next query to a store. The query searches the first chat in state->chats. If that list is empty,
  * it fetches the next page of the user's chat list instead. Returns false if nothing was sent. In that case, the client
  * has received an error only if this was the request's first query. */
@@ -82,8 +88,7 @@ static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
     }
     if (!edge_rate_user_search(ctx->turn, ctx->core, ctx->session, first, &after_ms)) {
         if (first) {
-            edge_session_chat_limited(ctx->turn, ctx->core, ctx->session, ctx->id, after_ms,
-                                      "Too many searches. Try again shortly.", "search");
+            reject_over_limit(ctx, after_ms);
         }
         return false;
     }
@@ -114,6 +119,7 @@ static void take_page(const edge_ctx *ctx, Mesh__SearchState *state, const Mesh_
         found[i] = i < state->n_found ? state->found[i] : page->entries[i - state->n_found];
     }
     state->found = found;
+    state->advanced = true;
     state->n_found += page->n_entries;
     state->before = page->next_before;
     if (page->next_before == 0) {
@@ -144,6 +150,9 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
         state->more_chats = response->user_chat_page->has_more;
     } else if (response->fault->code == FAULT_INVALID) {
         edge_upstream_invalid(ctx, "query: must have 1 to 16 words; punctuation is ignored");
+        return true;
+    } else if (response->fault->code == FAULT_RATE_LIMITED) {
+        state->advanced ? respond(ctx, state) : reject_over_limit(ctx, response->fault->after_ms);
         return true;
     } else if (is_skipped(state, response->fault)) {
         leave_chat(state);

@@ -220,6 +220,24 @@ void edge_rate_user_charge_response(const mesh_turn *turn, edge_core *core, edge
     }
 }
 
+Mesh__Payer *edge_rate_user_payer(const mesh_turn *turn, const edge_core *core, const edge_session *s,
+                                  const Mesh__Msg *msg)
+{
+    /* The work of a plain direct message depends only on its size, for which the user has already paid. */
+    bool prepaid = msg->body_case == MESH__MSG__BODY_SEND && mesh_id_is_direct(msg->key);
+    /* The edge sends these by itself to keep a session up to date. */
+    bool internal = msg->body_case == MESH__MSG__BODY_ATTACH || msg->body_case == MESH__MSG__BODY_STATE_READ;
+    if (prepaid || internal || s->user_rate == NULL || is_app(s)) {
+        return NULL;
+    }
+    Mesh__Payer *payer = mesh_arena_alloc(turn->arena, sizeof *payer);
+    mesh__payer__init(payer);
+    payer->user = s->user_rate->user;
+    payer->rate = (uint32_t)core->rate;
+    payer->burst = (uint32_t)core->burst;
+    return payer;
+}
+
 void edge_rate_user_charge_guess(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     charge(turn, core, s, EDGE_COST_GUESS * EDGE_TOKEN_BUCKET_REQUEST);

@@ -8,6 +8,7 @@
 
 #include "edge/common/metrics.h"
 #include "edge/limit/load_shed.h"
+#include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
 #include "edge/session/stall.h"
 #include "edge/upstream/attachments.h"
@@ -102,6 +103,7 @@ static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__M
     msg->corr = r->corr;
     msg->ttl_ms = (uint32_t)ttl_of(core, r);
     edge_pending_stamp(core, msg, key);
+    msg->payer = edge_rate_user_payer(turn, core, r->session, msg);
     r->trace = msg->trace;
     mesh_log(MESH_DEBUG, "request", "trace=%016" PRIx64 " type=%s session=%016" PRIx64 " user=%s key=%s to=%s",
              r->trace, mesh_msg_kind_name(msg), r->session->id, r->session->user, key,

@@ -51,6 +51,7 @@ void router_chats_handle(const mesh_turn *turn, router_core *core, mesh_peer fro
     rows.limit = chats->limit;
     rows.filter = chats->filter;
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
+    ask.payer = msg->payer;
     ask.corr = msg->corr;
     ask.trace = msg->trace;
     ask.ttl_ms = msg->ttl_ms;
@@ -218,12 +219,16 @@ static void add_summaries(const mesh_turn *turn, router_core *core, router_reque
     router_requests_remove(core->requests, list);
 }
 
-/* Requests the summaries of one shard's chats. */
+/* Requests the summaries of one shard's chats. `origin` is the request of the previous step. */
 static void request_shard_heads(const mesh_turn *turn, router_core *core, router_request *list, Mesh__Heads *part,
-                                Mesh__ApiKey *api_key)
+                                const Mesh__Msg *origin)
 {
     MESH_MSG(msg, HEADS, heads, part);
-    msg.api_key = api_key;
+    /* readable_only is set if the client asked for specific chats by ID. The stores then need the request's API key,
+     * because an admin key may read chats in which its user is not a member. A user's own chat list never needs that
+     * access. */
+    msg.api_key = part->readable_only ? origin->api_key : NULL;
+    msg.payer = origin->payer;
     msg.corr = list->corr;
     msg.trace = list->trace;
     msg.ttl_ms = (uint32_t)mesh_later(list->deadline - turn->now.mono, 1);
@@ -237,7 +242,7 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
  * collects the responses and is freed once no chat is pending. Inside the loop, that can happen only if the last
  * shard's request fails immediately. This is safe, because the loop does not use `list` after the last request. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads,
-                          Mesh__ApiKey *api_key)
+                          const Mesh__Msg *origin)
 {
     bool *asked = mesh_arena_alloc(turn->arena, heads->n_chats * sizeof *asked + 1);
     for (size_t i = 0; i < heads->n_chats; i++) {
@@ -252,7 +257,7 @@ static void request_heads(const mesh_turn *turn, router_core *core, router_reque
             }
         }
         if (part.n_chats > 0) {
-            request_shard_heads(turn, core, list, &part, api_key);
+            request_shard_heads(turn, core, list, &part, origin);
         }
     }
 }
@@ -283,12 +288,8 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         s->attach_corr = list->corr;
     }
     save_progress(list, heads, empty);
-    /* readable_only is set if the client asked for specific chats by ID. The stores then need the request's API key,
-     * because an admin key may read chats in which its user is not a member. Get the key from the packed request in
-     * `req`. A user's own chat list never needs that access. */
-    const Mesh__Msg *rows =
-        heads->readable_only ? unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size) : NULL;
-    request_heads(turn, core, list, heads, rows != NULL ? rows->api_key : NULL);
+    request_heads(turn, core, list, heads,
+                  unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size));
 }
 
 /* Returns the valid chats from a page of the user's chats: at most MESH_CHAT_LIST_MAX, without duplicates. Each skipped
@@ -352,6 +353,7 @@ void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer f
     }
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
     ask.api_key = msg->api_key;
+    ask.payer = msg->payer;
     ask.corr = msg->corr;
     ask.trace = msg->trace;
     ask.ttl_ms = msg->ttl_ms;
@@ -387,6 +389,11 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
     if (!list) {
         return; /* the chat list has already timed out and was sent without this response */
     }
+    if (response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_RATE_LIMITED) {
+        failed(turn, core, list, response);
+        router_requests_remove(core->requests, list);
+        return;
+    }
     const Mesh__Msg *asked = unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size);
     if (response->body_case != MESH__MSG__BODY_CHAT_LIST) {
         add_summaries(turn, core, list, asked->heads, unavailable(turn, core, asked->heads));
@@ -398,7 +405,7 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
     Mesh__Heads again = without(turn->arena, asked->heads, answered.chats, answered.n_chats);
     add_summaries(turn, core, list, &answered, filter_requested(turn, core, &answered, got));
     if (again.n_chats > 0) {
-        request_heads(turn, core, list, &again, asked->api_key);
+        request_heads(turn, core, list, &again, asked);
     }
 }
 

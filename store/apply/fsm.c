@@ -117,6 +117,9 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         if (fsm->level < STORE_GROUP_LEVEL_V1 || store_restrictions_allow(fsm, fsm->arena, msg, fsm->stamp, answer)) {
             type->apply(fsm, msg, answer);
         }
+        if (answer->body_case == MESH__MSG__BODY_SENT) {
+            store_fsm_expect_work(fsm, (uint64_t)answer->sent->members * STORE_WORK_RECIPIENT);
+        }
         if (msg->body_case == MESH__MSG__BODY_APPEND) {
             store_slot_journal_note_entry(fsm, msg->append->entry);
         }
@@ -162,7 +165,9 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_respo
         fsm->level = level > fsm->level ? level : fsm->level;
         fsm->at = at + more;
         more += store_message_type_extra_count(msg);
+        uint64_t work = store_fsm_work(fsm);
         apply_message(fsm, msg, type, &answer);
+        fsm->entry.message_work = store_fsm_work(fsm) - work;
         if (fsm->error != MESH_OK) {
             return fsm->error;
         }

@@ -165,6 +165,11 @@ static mesh_err get_from_leveldb(store_kv *kv, mesh_slice key, mesh_buf *out)
     return MESH_OK;
 }
 
+store_work *store_kv_work(store_kv *kv)
+{
+    return &kv->work;
+}
+
 mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
 {
     mesh_buf_clear(out);

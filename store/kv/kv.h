@@ -29,6 +29,7 @@
 
 #include "mesh/buf.h"
 #include "mesh/err.h"
+#include "store/kv/work.h"
 
 /* When more than this many bytes are queued, store_kv_full returns true and callers must stop writing. */
 #define STORE_KV_QUEUE_MAX (64u * 1024 * 1024)
@@ -76,6 +77,9 @@ MESH_MUST mesh_err store_kv_open(const char *path, const store_kv_options *optio
                                  size_t why_size);
 /* Flushes all queued batches and closes the database. All iterators and views must have been destroyed (asserted). */
 void store_kv_close(store_kv **kv_p);
+
+/* Returns the counters that row reads, row writes and scans of this database add to. They live as long as kv. */
+store_work *store_kv_work(store_kv *kv);
 
 /* Replaces the contents of out with the value of key. Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out);

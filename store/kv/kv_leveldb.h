@@ -73,7 +73,8 @@ typedef enum kv_merge { KV_MERGE_NONE, KV_MERGE_RUNS, KV_MERGE_DONE } kv_merge;
 struct store_kv {
     /* The fields from here to `fd` are used only by the event loop thread. */
     char *path;
-    bool is_overlay;         /* path is a temporary directory (kv_overlay.h) */
+    bool is_overlay; /* path is a temporary directory (kv_overlay.h) */
+    store_work work;
     kv_database base;        /* the open LevelDB database; the flush thread also uses its write options */
     kv_part *filling;        /* the write buffer that receives new rows; reads check it first */
     kv_part *leaving;        /* the write buffer being flushed, or NULL; reads check it after `filling` */

@@ -8,6 +8,8 @@
 
 /* Returns the message of type desc that `value` encodes, allocated from arena, or NULL if it does not parse. */
 void *store_row_unpack(mesh_slice value, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
+/* Like store_kv_get, but counts the work (store/kv/work.h). */
+MESH_MUST mesh_err store_row_get_bytes(store_kv *kv, const store_key *key, mesh_buf *buffer);
 /* Reads a row from the database into `buffer` and decodes it. It does not see the writes of the current log entry.
  * row_p is the address of a pointer to a message of type desc, which is set to NULL on error. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT, MESH_IO. */

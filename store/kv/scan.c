@@ -5,7 +5,7 @@
 
 static store_scan open_scan(store_kv *kv, mesh_slice prefix)
 {
-    return (store_scan){ .it = store_kv_iter_new(kv, prefix), .rows_left = SIZE_MAX };
+    return (store_scan){ .it = store_kv_iter_new(kv, prefix), .work = store_kv_work(kv), .rows_left = SIZE_MAX };
 }
 
 store_scan store_scan_prefix(store_kv *kv, const store_key *prefix)
@@ -50,26 +50,27 @@ mesh_err store_scan_close(store_scan *scan, mesh_err err)
 }
 
 /* Every row that a scan reads passes through this function. */
-static bool read_row(store_scan *scan)
+static bool read_row(store_scan *scan, unsigned units)
 {
     scan->started = true;
     scan->held = false;
     scan->valid = !scan->corrupt && store_kv_iter_valid(scan->it);
     scan->key = scan->valid ? store_kv_iter_key(scan->it) : (mesh_slice){ 0 };
     scan->value = scan->valid ? store_kv_iter_value(scan->it) : (mesh_slice){ 0 };
+    store_work_count(scan->work, units, scan->value.size);
     return scan->valid;
 }
 
 bool store_scan_seek(store_scan *scan, mesh_slice key)
 {
     key.size > 0 ? store_kv_iter_seek(scan->it, key) : store_kv_iter_first(scan->it);
-    return read_row(scan);
+    return read_row(scan, STORE_WORK_LOOKUP);
 }
 
 bool store_scan_seek_back(store_scan *scan, mesh_slice key)
 {
     store_kv_iter_seek_back(scan->it, key);
-    return read_row(scan);
+    return read_row(scan, STORE_WORK_LOOKUP);
 }
 
 void store_scan_from(store_scan *scan, mesh_slice key)
@@ -88,7 +89,7 @@ bool store_scan_next(store_scan *scan)
         scan->held = false;
     } else if (scan->valid || !scan->started) {
         scan->started ? store_kv_iter_next(scan->it) : store_kv_iter_first(scan->it);
-        read_row(scan);
+        read_row(scan, STORE_WORK_STEP);
     }
     if (!scan->valid || scan->rows_left == 0) {
         scan->held = true; /* the row is unvisited, so a further call must not skip it */
@@ -104,7 +105,7 @@ bool store_scan_prev(store_scan *scan)
         return false;
     }
     scan->started ? store_kv_iter_prev(scan->it) : store_kv_iter_last(scan->it);
-    return read_row(scan);
+    return read_row(scan, STORE_WORK_STEP);
 }
 
 void *store_scan_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)

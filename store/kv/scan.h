@@ -18,6 +18,7 @@ typedef struct store_scan {
     mesh_slice key, value; /* that row, or empty; borrowed until the scan moves or closes */
     /* private */
     store_kv_iter *it;
+    store_work *work;
     bool started; /* `it` has been positioned */
     bool held;    /* store_scan_next returns the current row instead of moving */
     bool corrupt; /* a row did not parse */

@@ -79,6 +79,7 @@ struct store_kv {
     uint64_t wanted; /* sequence number of the newest write batch passed to store_kv_request_flush */
     mesh_err error;
     unsigned iterators, views;
+    store_work work;
     store_kv_counts counts;
 };
 
@@ -345,6 +346,11 @@ void store_kv_close(store_kv **kv_p)
     }
     free(kv);
     *kv_p = NULL;
+}
+
+store_work *store_kv_work(store_kv *kv)
+{
+    return &kv->work;
 }
 
 mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)

@@ -185,6 +185,19 @@ static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
 
 /* ---- the messages of a banned user or an erased subscriber ---- */
 
+/* Adds the start of a deletion to the cost of its request, so that a moderator cannot queue many deletions before the
+ * first step is charged. */
+static void expect_deletion(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    store_key prefix;
+    store_key_dedupe(&prefix, chat->slot, chat->id, user, "");
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    for (size_t n = 0; n < STORE_ERASE_ROWS && store_scan_next(&scan); n++) {
+        store_fsm_expect_work(fsm, STORE_WORK_NOTICE);
+    }
+    store_fsm_close_scan(fsm, &scan);
+}
+
 void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, char *user, char *by)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -193,6 +206,7 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
     marks.user = user;
     at.by = by;
     at.upto = chat->head_seq;
+    expect_deletion(fsm, chat, user);
     /* Queue the first step instead of running it now. A step finds messages with an iterator, which does not see the
      * rows written by the current log entry. */
     queue_continuation(fsm, &marks, at);
@@ -255,6 +269,15 @@ static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
     return store_fsm_close_scan(fsm, &scan);
 }
 
+static void delete_for_moderator(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
+{
+    uint64_t work = store_fsm_work(fsm);
+    (void)delete_messages(fsm, chat, marks, *marks->erasing, left);
+    store_charge *charge = mesh_arena_alloc(fsm->arena, sizeof *charge);
+    *charge = (store_charge){ fsm->entry.charges, marks->erasing->by, store_fsm_work(fsm) - work };
+    fsm->entry.charges = charge;
+}
+
 /* ---- steps ---- */
 
 static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
@@ -278,7 +301,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         return;
     }
     if (at.by[0] != '\0') {
-        (void)delete_messages(fsm, chat, marks, at, left);
+        delete_for_moderator(fsm, chat, marks, left);
         return;
     }
     /* To erase a channel subscriber's posts, find them through the user's dedupe rows, which record the seq of each

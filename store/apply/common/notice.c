@@ -55,5 +55,6 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
     }
     fsm->notices[fsm->entry.n_notices++] = copy;
     fsm->entry.notice_bytes += mesh_wire_size(copy);
+    store_fsm_expect_work(fsm, STORE_WORK_NOTICE);
     mesh_stats_add(fsm->stats, STORE_M_MARKS_OWED, 1);
 }

@@ -39,6 +39,16 @@ uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot)
     return fsm->eras[slot] != 0 ? fsm->eras[slot] : fsm->era;
 }
 
+uint64_t store_fsm_work(const store_fsm *fsm)
+{
+    return store_work_total(store_kv_work(fsm->kv));
+}
+
+void store_fsm_expect_work(store_fsm *fsm, uint64_t units)
+{
+    store_kv_work(fsm->kv)->queued += units;
+}
+
 void store_fsm_evict(store_fsm *fsm)
 {
     store_chats_evict(fsm->chats);

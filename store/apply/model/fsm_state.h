@@ -109,6 +109,13 @@ typedef struct store_sweep_budget { /* The remaining budget of one step of backg
     size_t rows, bytes;
 } store_sweep_budget;
 
+/* One step of background work that an earlier request of `user` started. The leader charges the user for it. */
+typedef struct store_charge {
+    struct store_charge *next;
+    const char *user;
+    uint64_t units;
+} store_charge;
+
 /* The state that store_fsm_apply resets before each log entry. It stays valid until the next entry. */
 typedef struct store_fsm_entry {
     size_t n_pending, n_notices, n_moved; /* lengths of the arrays in store_fsm, which are reused */
@@ -127,7 +134,9 @@ typedef struct store_fsm_entry {
     struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
     /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
     size_t notice_work, notice_bytes;
-    size_t totals_budget; /* number of chats that this log entry may still add to stored unread totals */
+    size_t totals_budget;  /* number of chats that this log entry may still add to stored unread totals */
+    uint64_t message_work; /* cost of the last applied message; store/kv/work.h */
+    store_charge *charges;
 } store_fsm_entry;
 
 typedef struct store_fsm {
@@ -210,6 +219,11 @@ typedef struct store_fsm {
 void *store_row_load(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
 /* Closes the scan, and sets fsm->error if it failed. Returns true if no rows remain. */
 bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan);
+
+/* Returns the units of work done and queued so far (store/kv/work.h). */
+uint64_t store_fsm_work(const store_fsm *fsm);
+/* Adds work that happens later, or on other shards, to the cost of the current request. */
+void store_fsm_expect_work(store_fsm *fsm, uint64_t units);
 
 /* Shrinks the caches to their limits. Call it after reads that happen outside a log entry. */
 void store_fsm_evict(store_fsm *fsm);

@@ -68,8 +68,10 @@ void store_rows_track(store_rows *rows, store_rows_watcher *tracker, void *arg)
     rows->tracker_arg = arg;
 }
 
-static void track(const store_rows *rows, const store_key *key)
+/* Every write and deletion passes through this function. */
+static void track(const store_rows *rows, const store_key *key, size_t size)
 {
+    store_work_count(store_kv_work(rows->kv), STORE_WORK_WRITE, size);
     if (rows->tracker != NULL) {
         rows->tracker(rows->tracker_arg, key);
     }
@@ -140,9 +142,10 @@ mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_s
     row *r = row_find(rows, key);
     if (r != NULL) {
         *value = mesh_buf_slice(&r->value);
+        store_work_count(store_kv_work(rows->kv), STORE_WORK_STEP, value->size);
         return r->removed ? MESH_NOT_FOUND : MESH_OK;
     }
-    mesh_err err = store_kv_get(rows->kv, store_key_slice(key), &rows->scratch);
+    mesh_err err = store_row_get_bytes(rows->kv, key, &rows->scratch);
     if (err != MESH_OK) {
         return err;
     }
@@ -204,7 +207,7 @@ static void row_set(store_rows *rows, row *r, mesh_slice value, bool hot)
 
 static void remember(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use)
 {
-    track(rows, key);
+    track(rows, key, value.size);
     if (use != STORE_ROW_ONLY) {
         row_set(rows, row_find_or_add(rows, key), value, use == STORE_ROW_HOT);
     }
@@ -224,7 +227,7 @@ void store_rows_add(store_rows *rows, const store_key *key, mesh_slice value, st
 
 void store_rows_defer(store_rows *rows, const store_key *key, mesh_slice value, bool is_new)
 {
-    track(rows, key);
+    track(rows, key, value.size);
     row *r = row_find_or_add(rows, key);
     is_new = r->deferred ? r->is_new : is_new;
     row_set(rows, r, value, false);
@@ -244,7 +247,7 @@ void store_rows_pack(store_rows *rows, const store_key *key, const void *message
 
 void store_rows_delete(store_rows *rows, const store_key *key)
 {
-    track(rows, key);
+    track(rows, key, 0);
     store_kv_batch_delete(rows->batch, store_key_slice(key));
 }
 

@@ -62,6 +62,9 @@ static void queue_continuation(store_fsm *fsm, const store_user *user, const Mes
     marks.to = user->id;
     marks.sweep = &rest;
     store_notice_enqueue(fsm, &marks);
+    if (sweep->after[0] == '\0') { /* the request that starts the scan pays for all steps */
+        store_fsm_expect_work(fsm, (uint64_t)user->chats * STORE_WORK_NOTICE);
+    }
 }
 
 void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)

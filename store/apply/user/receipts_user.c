@@ -474,7 +474,7 @@ static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, 
     for (uint64_t seq = from + 1; seq <= upto && err == MESH_OK; seq++) {
         store_key key;
         store_key_inbox(&key, user->slot, user->id, seq);
-        err = store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch);
+        err = store_row_get_bytes(fsm->kv, &key, &fsm->scratch);
         if (err == MESH_OK) {
             err = note_row(fsm, user, mesh_buf_slice(&fsm->scratch), chats, n_p);
         } else if (err == MESH_NOT_FOUND) { /* the row was already trimmed */
