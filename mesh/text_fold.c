@@ -7,6 +7,16 @@
 #define DECOMPOSED_MAX 32 /* code points; the longest decomposition in Unicode has 18 */
 /* Sorting moves a combining mark by at most this many positions. This is the limit for stream-safe text in UAX #15. */
 #define REORDER_MAX 30
+#define EXPANSION_MIN 4 /* code points */
+#define EXPANSIONS 8
+
+/* A character with a long decomposition, such as a ligature, and the location of its first occurrence in the folded
+ * text. Later occurrences are copied from there. Of two characters with the same index, the higher one is kept,
+ * because the longest decompositions are at U+FDFA and U+FDFB. */
+typedef struct expansion {
+    int32_t point;
+    size_t at, size;
+} expansion;
 
 /* Code point ranges of the scripts that are written without spaces between words: Han, Hiragana, Katakana, Hangul,
  * Thai, Lao, Khmer, Myanmar and Tibetan. Searches look up only the first code point of a word, after mesh_text_fold has
@@ -53,35 +63,66 @@ static void put_folded(mesh_buf *to, int32_t point)
     }
 }
 
-/* Folds non-ASCII text: converts it to lower case, decomposes it (NFKD) and removes the accents. */
-static void fold_unicode(mesh_slice text, mesh_buf *points, mesh_buf *to)
+/* Moves the decomposed code points to the folded text. */
+static void flush_points(mesh_buf *points, mesh_buf *to)
 {
-    mesh_buf_clear(points);
-    for (size_t at = 0; at < text.size;) {
-        int32_t parts[DECOMPOSED_MAX];
-        int unused = 0;
-        utf8proc_ssize_t n = utf8proc_decompose_char(utf8proc_tolower(mesh_text_fold_next(text, &at)), parts,
-                                                     DECOMPOSED_MAX, UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT, &unused);
-        for (utf8proc_ssize_t i = 0; i < n && i < DECOMPOSED_MAX; i++) {
-            put_ordered(points, parts[i]);
-        }
-    }
     for (size_t i = 0; i < points->size / sizeof(int32_t); i++) {
         put_folded(to, ((const int32_t *)(const void *)points->data)[i]);
     }
+    mesh_buf_clear(points);
+}
+
+static bool is_starter(int32_t point)
+{
+    return utf8proc_get_property(point)->combining_class == 0;
+}
+
+/* Folds non-ASCII text: converts it to lower case, decomposes it (NFKD) and removes the accents. */
+static void fold_unicode(mesh_slice text, expansion *known, mesh_buf *points, mesh_buf *to)
+{
+    mesh_buf_clear(points);
+    for (size_t at = 0; at < text.size;) {
+        int32_t point = mesh_text_fold_next(text, &at), parts[DECOMPOSED_MAX];
+        expansion *e = &known[point % EXPANSIONS];
+        if (e->point == point) {
+            flush_points(points, to);
+            uint8_t *copy = mesh_buf_grow(to, e->size);
+            memcpy(copy, to->data + e->at, e->size);
+            continue;
+        }
+        int unused = 0;
+        utf8proc_ssize_t n = utf8proc_decompose_char(utf8proc_tolower(point), parts, DECOMPOSED_MAX,
+                                                     UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT, &unused);
+        /* No combining mark moves across a starter, so such an expansion does not depend on its neighbours. */
+        bool keep = n >= EXPANSION_MIN && n <= DECOMPOSED_MAX && e->point < point && is_starter(parts[0]) &&
+                    is_starter(parts[n - 1]);
+        if (keep) {
+            flush_points(points, to);
+        }
+        for (utf8proc_ssize_t i = 0; i < n && i < DECOMPOSED_MAX; i++) {
+            put_ordered(points, parts[i]);
+        }
+        if (keep) {
+            size_t begin = to->size;
+            flush_points(points, to);
+            *e = (expansion){ point, begin, to->size - begin };
+        }
+    }
+    flush_points(points, to);
 }
 
 /* Runs of ASCII take a fast path that only converts them to lower case. The runs can be folded separately, because
  * normalization never moves a combining mark across an ASCII character. */
 void mesh_text_fold_put(mesh_slice text, mesh_buf *points, mesh_buf *to)
 {
+    expansion known[EXPANSIONS] = { 0 };
     for (size_t at = 0, end = 0; at < text.size; at = end) {
         bool ascii = text.data[at] < 0x80;
         while (end < text.size && (text.data[end] < 0x80) == ascii) {
             end++;
         }
         if (!ascii) {
-            fold_unicode((mesh_slice){ text.data + at, end - at }, points, to);
+            fold_unicode((mesh_slice){ text.data + at, end - at }, known, points, to);
             continue;
         }
         for (uint8_t *out = mesh_buf_grow(to, end - at); at < end; at++) {

@@ -116,9 +116,10 @@ static bool impose(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, Me
     if (fsm->level >= STORE_GROUP_LEVEL_V1) {
         ban.rank = rank_of(store_subscriber_lookup_requester(fsm, fsm->arena, chat, set->user));
     }
+    bool deletes = set->delete_messages && store_bans_note_deletion(fsm, chat, &ban);
     store_bans_put(fsm, chat, &ban);
     store_invite_rows_prune(fsm, chat);
-    if (set->delete_messages) {
+    if (deletes) {
         store_erase_chat_delete_messages(fsm, chat, ban.user, set->user);
     }
     return true;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
@@ -86,6 +87,8 @@ bool store_bans_allow_add(store_fsm *fsm, const store_chat *chat, char **users, 
 
 static void remove_ended(store_fsm *fsm, store_chat *chat)
 {
+    uint64_t first_end_ms = UINT64_MAX;
+    size_t rows = 0, current = 0;
     store_key key;
     store_key_bans(&key, chat->slot, chat->id);
     store_scan scan = store_scan_prefix(fsm->kv, &key);
@@ -96,12 +99,16 @@ static void remove_ended(store_fsm *fsm, store_chat *chat)
         if (ban != NULL && !is_current(ban, fsm->stamp)) {
             store_rows_remove(fsm->rows, &key);
             chat->n_bans--;
+        } else if (ban != NULL) {
+            current++;
+            first_end_ms = is_current(ban, first_end_ms) ? first_end_ms : ban->until_ms;
         }
-        /* Count the row toward this log entry's work limit, so that one log entry cannot run many of these scans. */
-        fsm->entry.notice_work++;
+        rows++;
     }
     store_fsm_close_scan(fsm, &scan);
-    store_chat_save(chat, fsm->rows);
+    /* Count the rows toward this log entry's work limit, so that one log entry cannot run many of these scans. */
+    fsm->entry.notice_work += rows;
+    chat->bans_current_until_ms = current == rows && rows == chat->n_bans ? first_end_ms : 0;
 }
 
 bool store_bans_reserve(store_fsm *fsm, store_chat *chat, const char *user)
@@ -109,12 +116,33 @@ bool store_bans_reserve(store_fsm *fsm, store_chat *chat, const char *user)
     if (chat->n_bans < STORE_BANS_MAX || find(fsm, chat, user) != NULL) {
         return true;
     }
-    remove_ended(fsm, chat);
+    if (fsm->stamp < chat->bans_current_until_ms) {
+        /* Danger: a replica without the cached time scans, so use up the same part of the log entry's work limit. The
+         * user pays for that part, because other users share the limit. */
+        fsm->entry.notice_work += chat->n_bans;
+        store_fsm_expect_work(fsm, chat->n_bans);
+    } else {
+        remove_ended(fsm, chat);
+    }
+    store_chat_save(chat, fsm->rows);
     return chat->n_bans < STORE_BANS_MAX;
+}
+
+bool store_bans_note_deletion(store_fsm *fsm, const store_chat *chat, Mesh__Ban *ban)
+{
+    /* While the count is 0, the chat can still import messages, which are not counted. */
+    if (fsm->level < STORE_GROUP_LEVEL_V1 || chat->head_count == 0) {
+        return true;
+    }
+    ban->deleted_seq = chat->head_seq;
+    ban->deleted_count = chat->head_count;
+    const Mesh__Ban *old = find(fsm, chat, ban->user);
+    return old == NULL || old->deleted_count != chat->head_count || old->deleted_seq < chat->picture_seq;
 }
 
 void store_bans_put(store_fsm *fsm, store_chat *chat, const Mesh__Ban *ban)
 {
+    chat->bans_current_until_ms = 0;
     if (find(fsm, chat, ban->user) == NULL) {
         chat->n_bans++;
         store_chat_save(chat, fsm->rows);

@@ -35,6 +35,9 @@ bool store_bans_allow_add(store_fsm *fsm, const store_chat *chat, char **users, 
 
 /* Returns true if a ban of the user can be stored. If the chat is at STORE_BANS_MAX, first deletes its ended bans. */
 bool store_bans_reserve(store_fsm *fsm, store_chat *chat, const char *user);
+/* Records in `ban`, which is not stored yet, that it deletes the user's messages. Returns false if the ban that it
+ * replaces has already started that deletion, and the chat has had no new message or avatar since. */
+bool store_bans_note_deletion(store_fsm *fsm, const store_chat *chat, Mesh__Ban *ban);
 /* Stores the ban, replacing an earlier one of the same user. store_bans_reserve must have returned true. */
 void store_bans_put(store_fsm *fsm, store_chat *chat, const Mesh__Ban *ban);
 void store_bans_remove(store_fsm *fsm, store_chat *chat, const char *user);

@@ -108,7 +108,8 @@ typedef struct store_chat {
     Mesh__Switch grow, list_subscribers;
     uint32_t slow_s;
     Mesh__Notify notify;
-    uint32_t n_bans; /* number of stored bans and mutes; see store/apply/common/bans.h */
+    uint32_t n_bans;                /* number of stored bans and mutes; see store/apply/common/bans.h */
+    uint64_t bans_current_until_ms; /* no stored ban ends before this time; 0 if unknown. Only cached, not stored. */
     /* Rate limiter for a channel's posts, as a Unix time in microseconds. Each post advances this time by 1/N seconds,
      * where N is the setting `store.channel_posts`. The leader rejects posts while this time is a second or more in the
      * future. The value is not stored and never affects how a log entry is applied (store/apply/chat/post_limits.h). */

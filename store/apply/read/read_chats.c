@@ -185,18 +185,20 @@ static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCha
     store_key key;
     *may = filter->kind == MESH__KIND_FILTER__KIND_ANY ||
            (filter->kind == MESH__KIND_FILTER__KIND_DIRECT) == mesh_id_is_direct(chat);
+    /* The tag rules out the most chats, so it is checked before the other rows are read. */
+    mesh_err err = *may && filter->tag[0] != '\0' ? has_tag(fsm, arena, ask, chat, may) : MESH_OK;
     if (!*may) {
-        return MESH_OK;
+        return err;
     }
     store_key_user_chat(&key, fsm->slot, ask->user, chat);
-    mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
+    err = store_entry_user_chat(fsm, arena, &key, false, &row);
     *may = err == MESH_OK && !(row.archived ? filter->no_archived : filter->archived);
     if (*may && filter->unread) {
         store_totals_counts counts;
         err = store_totals_count(fsm, arena, fsm->slot, ask->user, chat, &counts);
         *may = err == MESH_OK && (counts.unread > 0 || counts.unsure);
     }
-    return *may && filter->tag[0] != '\0' ? has_tag(fsm, arena, ask, chat, may) : err;
+    return err;
 }
 
 static uint64_t page_start(const Mesh__UserChats *ask, const store_recent *recent)

@@ -27,6 +27,11 @@
  * runs. */
 #define STORE_SEARCH_ENTRIES 128
 #define STORE_SEARCH_BYTES 32768
+/* A message is always searched whole. Beyond STORE_SEARCH_BYTES, this many bytes or comparisons are one unit of work.
+ */
+#define SEARCH_BYTES_PER_UNIT 16
+/* A page ends early once the messages that its replies quote have this size in total. */
+#define STORE_QUOTED_BYTES (1024u * 1024)
 
 typedef struct view { /* the part of a chat that one user may see */
     store_fsm *fsm;
@@ -44,6 +49,8 @@ typedef struct view { /* the part of a chat that one user may see */
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
     unsigned n_ranges;
     size_t bytes, elements; /* size of the page so far */
+    Mesh__Entry *quoted;    /* the message that was last read for a quote, or NULL */
+    size_t quoted_bytes;
 } view;
 
 /* Adds a visible range, excluding expired entries (store/apply/chat/message_retention.h). */
@@ -181,8 +188,27 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
+/* Like store_entry_resolve_fill, but consecutive replies to one message share one read of it. */
+static mesh_err resolve(view *v, Mesh__Entry *entry)
+{
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED || entry->quote == NULL || entry->quote->closed) {
+        return store_entry_resolve_fill(v->fsm, v->arena, entry);
+    }
+    if (v->quoted == NULL || v->quoted->seq != entry->quote->seq) {
+        Mesh__Entry *quoted;
+        mesh_err err = store_entry_read_row(v->fsm, v->arena, entry->chat, entry->quote->seq, &quoted);
+        if (err != MESH_OK) {
+            return err == MESH_NOT_FOUND ? MESH_OK : err;
+        }
+        v->quoted = quoted;
+        v->quoted_bytes += quoted->body.len;
+    }
+    store_entry_resolve_target(entry, v->quoted);
+    return MESH_OK;
+}
+
 /* Unpacks an entry's row into the form that this user may see. */
-static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entry **entry_p)
+static mesh_err unpack(view *v, uint64_t seq, mesh_slice value, Mesh__Entry **entry_p)
 {
     Mesh__Entry *entry = *entry_p = store_row_unpack(value, &mesh__entry__descriptor, v->arena);
     if (entry == NULL) {
@@ -190,7 +216,7 @@ static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entr
     }
     entry->chat = v->chat->id;
     entry->seq = seq;
-    mesh_err err = store_entry_resolve_fill(v->fsm, v->arena, entry);
+    mesh_err err = resolve(v, entry);
     if (err == MESH_OK) {
         err = store_reactions_fill(v->fsm, v->arena, v->chat->slot, v->user, entry);
     }
@@ -238,7 +264,7 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
             continue;
         }
         mesh_slice value = scan.value;
-        if (v->bytes > 0 && v->bytes + value.size > STORE_PAGE_BYTES) {
+        if (v->bytes > 0 && (v->bytes + value.size > STORE_PAGE_BYTES || v->quoted_bytes >= STORE_QUOTED_BYTES)) {
             break;
         }
         err = unpack(v, seq, value, &entry);
@@ -349,7 +375,9 @@ static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mes
         return MESH_OK;
     }
     mesh_err err = unpack(v, seq, value, &entry);
-    if (err == MESH_OK && is_match(v, search, entry)) {
+    /* The user sees either the whole text or none of it. */
+    bool same = err == MESH_OK && entry->body.len == row->body.len && row->n_attachments == 0;
+    if (err == MESH_OK && (same || is_match(v, search, entry))) {
         page->entries[page->n_entries++] = entry;
         v->bytes += mesh_wire_size(entry);
     }
@@ -368,7 +396,7 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
     uint64_t at = 0; /* the iterator's current seq */
     mesh_err err = MESH_OK;
     for (size_t n = 0; err == MESH_OK && seq != 0 && page->n_entries < limit && n < STORE_SEARCH_ENTRIES &&
-                       v->bytes < STORE_SEARCH_BYTES;
+                       v->bytes < STORE_SEARCH_BYTES && v->quoted_bytes < STORE_QUOTED_BYTES;
          n++) {
         if (seq + 1 == at) {
             store_scan_prev(&scan);
@@ -395,6 +423,8 @@ static mesh_err fill_matches(view *v, const Mesh__History *history, Mesh__Page *
     store_search_text search;
     mesh_err err =
         store_search_text_init(&search, history->query) ? search_entries(v, &search, history, page) : MESH_MALFORMED;
+    size_t effort = v->bytes + search.comparisons;
+    store_kv_work(v->fsm->kv)->done += (effort - mesh_min(effort, STORE_SEARCH_BYTES)) / SEARCH_BYTES_PER_UNIT;
     store_search_text_fini(&search);
     return err;
 }

@@ -58,14 +58,16 @@ static bool is_inside(mesh_slice text, size_t at)
     return mesh_text_fold_is_alphanumeric(mesh_text_fold_next(text, &at));
 }
 
-static bool has_word(mesh_slice text, mesh_slice word, bool anywhere)
+static bool has_word(store_search_text *search, mesh_slice word, bool anywhere)
 {
+    mesh_slice text = mesh_buf_slice(&search->text);
     for (size_t at = 0; at + word.size <= text.size; at++) {
         const uint8_t *found = memchr(text.data + at, word.data[0], text.size - word.size - at + 1);
         if (found == NULL) {
             break;
         }
         at = (size_t)(found - text.data);
+        search->comparisons++;
         if (memcmp(found, word.data, word.size) == 0 && (anywhere || at == 0 || !is_inside(text, at))) {
             return true;
         }
@@ -73,12 +75,11 @@ static bool has_word(mesh_slice text, mesh_slice word, bool anywhere)
     return false;
 }
 
-bool store_search_text_matches(const store_search_text *search)
+bool store_search_text_matches(store_search_text *search)
 {
     for (size_t i = 0; i < search->n_words; i++) {
         const struct store_search_word *word = &search->words[i];
-        if (!has_word(mesh_buf_slice(&search->text), (mesh_slice){ search->query.data + word->at, word->size },
-                      word->anywhere)) {
+        if (!has_word(search, (mesh_slice){ search->query.data + word->at, word->size }, word->anywhere)) {
             return false;
         }
     }

@@ -21,6 +21,7 @@ typedef struct store_search_text {
         bool anywhere;
     } words[STORE_SEARCH_WORDS_MAX];
     size_t n_words;
+    size_t comparisons; /* positions at which a word was compared, in all texts */
 } store_search_text;
 
 /* Returns false if the query has no words, or more than STORE_SEARCH_WORDS_MAX. Call fini in either case. */
@@ -29,6 +30,6 @@ void store_search_text_fini(store_search_text *search);
 
 void store_search_text_clear(store_search_text *search);                /* starts a new text */
 void store_search_text_add(store_search_text *search, mesh_slice part); /* no word spans two parts */
-bool store_search_text_matches(const store_search_text *search);
+bool store_search_text_matches(store_search_text *search);
 
 #endif
