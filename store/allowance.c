@@ -169,9 +169,8 @@ uint32_t store_allowance_delay_ms(store_allowance *allowance, const Mesh__Msg *m
     }
     const account *a = account_of(allowance, msg->payer, now);
     int64_t debt = -a->balance[category_of(msg)];
-    /* These reads complete a list. They may overdraw, or a list with an expensive first step would never finish. */
-    bool completes = msg->body_case == MESH__MSG__BODY_HEADS || msg->body_case == MESH__MSG__BODY_CARDS;
-    if (debt <= (completes ? a->full : 0)) {
+    /* Without an overdraft, a request with an expensive first step would never finish. */
+    if (debt <= (msg->follow_up ? a->full : 0)) {
         return 0;
     }
     mesh_stats_add(allowance->stats, STORE_M_WORK_LIMITED, 1);

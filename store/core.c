@@ -249,9 +249,6 @@ mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
     mesh_ms next = core->cons != NULL ? turn_consensus(core) : MESH_NEVER;
     next = mesh_earlier(next, store_snapshot_turn(core));
     next = mesh_earlier(next, store_group_send(core->group, core->cons, now, out));
-    uint64_t work = store_kv_work(core->kv)->done;
-    mesh_stats_add(core->stats, STORE_M_WORK, work - core->work_counted);
-    core->work_counted = work;
     core->out = NULL;
     return next;
 }

@@ -60,7 +60,6 @@ struct store_core {
      * increase. */
     store_transfer_counts transfer_counts;
     store_fetch_counts fetch_counts;
-    uint64_t work_counted; /* the same for store_work.done */
     store_allowance *allowance;
     store_verdict verdict;
     uint32_t min_level; /* a leader raises older data to this level: STORE_GROUP_LEVEL_MIN, except in tests */

@@ -91,6 +91,7 @@ void edge_profiles_complete(const edge_ctx *ctx, const Mesh__Msg *response, edge
     ask.unregistered = true;
     take_missing(ctx, response, &ask);
     if (ask.n_users > 0) {
+        msg.follow_up = true;
         r = edge_pending_send(ctx->turn, ctx->core, ctx->session, ctx->id, &msg, ask.users[0], MESH__MSG__BODY_CARDS,
                               &refused);
     }

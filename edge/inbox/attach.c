@@ -221,13 +221,23 @@ void edge_attach_check_live(const mesh_turn *turn, edge_core *core, edge_session
     edge_session_put(turn, core, s, &event);
 }
 
+/* Returns the cost of a resync's chat list, in rows. */
+static uint64_t resync_rows(const Mesh__Attached *attached)
+{
+    uint64_t rows = 0;
+    for (size_t i = 0; i < attached->n_chats; i++) {
+        rows += EDGE_COST_CHAT_ROWS + (uint64_t)attached->chats[i]->tokens * EDGE_COST_ROWS;
+    }
+    return rows;
+}
+
 /* Handles the first successful attach. The display name from the store overrides the name in the token, and the client
  * gets `welcome`. */
 static void first_attached(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached)
 {
     s->attached_once = true;
     uint64_t entries = attached->head > s->forwarded ? attached->head - s->forwarded : 0;
-    edge_rate_user_backlog(turn, core, s, attached->resync ? EDGE_COST_CHAT_ROWS * attached->n_chats : entries);
+    edge_rate_user_backlog(turn, core, s, attached->resync ? resync_rows(attached) : entries);
     if (mesh_content_name(attached->name, MESH_USER_NAME_MAX)) {
         free(s->name);
         s->name = mesh_strdup(attached->name);

@@ -214,20 +214,37 @@ bool edge_rate_user_charge(const mesh_turn *turn, edge_core *core, edge_session 
 void edge_rate_user_charge_response(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                     size_t size)
 {
+    if (answer->body_case == MESH__MSG__BODY_STATE_PAGE) {
+        edge_rate_user_backlog(turn, core, s, answer->state_page->n_items);
+    }
     int64_t cost = response_cost(answer, size);
     if (cost > 0) {
         charge(turn, core, s, cost);
     }
 }
 
+static bool is_work_exempt(const Mesh__Msg *msg)
+{
+    switch (msg->body_case) {
+    case MESH__MSG__BODY_SEND: /* the work of a plain direct message depends only on its size, which is paid for */
+        return mesh_id_is_direct(msg->key);
+    case MESH__MSG__BODY_ATTACH: /* these two are charged to the login bucket */
+    case MESH__MSG__BODY_STATE_READ:
+    case MESH__MSG__BODY_SEND_MANY: /* only the backend can import */
+    case MESH__MSG__BODY_REVOKE:    /* a debt must not prevent revoking or checking a token */
+    case MESH__MSG__BODY_USER_ADD:
+        return true;
+    case MESH__MSG__BODY_BLOCKS:
+        return msg->blocks->token != NULL;
+    default:
+        return false;
+    }
+}
+
 Mesh__Payer *edge_rate_user_payer(const mesh_turn *turn, const edge_core *core, const edge_session *s,
                                   const Mesh__Msg *msg)
 {
-    /* The work of a plain direct message depends only on its size, for which the user has already paid. */
-    bool prepaid = msg->body_case == MESH__MSG__BODY_SEND && mesh_id_is_direct(msg->key);
-    /* The edge sends these by itself to keep a session up to date. */
-    bool internal = msg->body_case == MESH__MSG__BODY_ATTACH || msg->body_case == MESH__MSG__BODY_STATE_READ;
-    if (prepaid || internal || s->user_rate == NULL || is_app(s)) {
+    if (s->user_rate == NULL || is_app(s) || is_work_exempt(msg)) {
         return NULL;
     }
     Mesh__Payer *payer = mesh_arena_alloc(turn->arena, sizeof *payer);

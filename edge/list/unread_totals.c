@@ -53,6 +53,7 @@ static void verify(const edge_ctx *ctx, const Mesh__UnreadTotals *from, const Cl
         ask->chat = from->to_verify[to.n_chats];
     }
     MESH_MSG(msg, HEADS, heads, &to);
+    msg.follow_up = true;
     edge_request *r = edge_upstream_send(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST);
     if (r != NULL) {
         r->on_response = on_heads;

@@ -19,6 +19,7 @@ bool edge_multi_step_continue(const edge_ctx *ctx, const Client__Request *reques
                               Mesh__Msg__BodyCase answer, edge_on_response *next)
 {
     mesh_fault refused;
+    msg->follow_up = true;
     edge_request *r = edge_pending_send(ctx->turn, ctx->core, ctx->session, ctx->id, msg, key, answer, &refused);
     if (r != NULL) {
         r->on_response = next;

@@ -52,6 +52,7 @@ void router_chats_handle(const mesh_turn *turn, router_core *core, mesh_peer fro
     rows.filter = chats->filter;
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
     ask.payer = msg->payer;
+    ask.follow_up = msg->follow_up;
     ask.corr = msg->corr;
     ask.trace = msg->trace;
     ask.ttl_ms = msg->ttl_ms;
@@ -229,6 +230,7 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
      * access. */
     msg.api_key = part->readable_only ? origin->api_key : NULL;
     msg.payer = origin->payer;
+    msg.follow_up = true;
     msg.corr = list->corr;
     msg.trace = list->trace;
     msg.ttl_ms = (uint32_t)mesh_later(list->deadline - turn->now.mono, 1);
@@ -354,6 +356,7 @@ void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer f
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
     ask.api_key = msg->api_key;
     ask.payer = msg->payer;
+    ask.follow_up = msg->follow_up;
     ask.corr = msg->corr;
     ask.trace = msg->trace;
     ask.ttl_ms = msg->ttl_ms;

@@ -193,6 +193,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     }
     fsm->stamp = (uint64_t)mesh_get_u32le(payload.data + 4) << 32 | mesh_get_u32le(payload.data);
     mesh_slice frame = { payload.data + STORE_STAMP_SIZE, payload.size - STORE_STAMP_SIZE };
+    uint64_t work = store_kv_work(fsm->kv)->done;
     store_inbox_sweep_step(fsm);
     mesh_err err = fsm->error == MESH_OK ? apply_frame(fsm, frame, answered, arg) : fsm->error;
     if (err == MESH_OK) {
@@ -232,6 +233,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     store_slot_evict(fsm);
     store_fsm_evict(fsm);
     mesh_stats_add(fsm->stats, STORE_M_ENTRIES, 1);
+    mesh_stats_add(fsm->stats, STORE_M_WORK, store_kv_work(fsm->kv)->done - work);
     return MESH_OK;
 }
 
@@ -241,7 +243,9 @@ void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uin
     fsm->read_ms = now_ms;
     if (store_fsm_owns(fsm, fsm->slot)) {
         store_admin_begin(fsm, msg);
+        uint64_t work = store_kv_work(fsm->kv)->done;
         store_message_type_of(msg)->read(fsm, arena, msg, answer);
+        mesh_stats_add(fsm->stats, STORE_M_WORK, store_kv_work(fsm->kv)->done - work);
         fsm->api_key = NULL;
     } else {
         store_entry_respond_elsewhere(arena, answer);

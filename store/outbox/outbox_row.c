@@ -81,7 +81,7 @@ const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id)
     if (row == NULL || ob->read_index != index) {
         store_key key;
         store_key_outbox(&key, index);
-        if (store_row_get_bytes(ob->fsm->kv, &key, &ob->value) != MESH_OK ||
+        if (store_kv_get(ob->fsm->kv, store_key_slice(&key), &ob->value) != MESH_OK ||
             store_outbox_unpack(ob, index, mesh_buf_slice(&ob->value), &row) != MESH_OK) {
             ob->fsm->error = MESH_CORRUPT;
             return NULL;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -10,6 +11,8 @@
 #include "store/apply/user/erase_names.h"
 
 #define ROW_WORK 10 /* units of work per deleted row; STORE_NOTICE_WORK limits the total per log entry */
+/* The most that the owner pays. A chat is deleted only once, and its members have paid for creating its rows. */
+#define CHARGE_MAX (1000 * STORE_WORK_TOKEN)
 
 static char empty[] = "";
 
@@ -120,6 +123,9 @@ void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
         store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
+    uint64_t work = (uint64_t)chat->subscribers * STORE_WORK_NOTICE +
+                    (chat->head_seq - chat->expired_seq + chat->n_members + chat->n_bans) * STORE_WORK_WRITE;
+    store_fsm_expect_work(fsm, mesh_min(work, CHARGE_MAX));
     bool channel = chat->channel;
     const Mesh__Entry *entry = remove_members(fsm, chat, request);
     close_chat(fsm, chat);

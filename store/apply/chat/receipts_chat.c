@@ -170,7 +170,7 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
     fsm->entry.notice_work++;
-    mesh_err err = store_entry_read(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
+    mesh_err err = store_entry_read_unresolved(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
@@ -298,7 +298,7 @@ mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member
 {
     Mesh__Entry *entry;
     store_receipts_change change;
-    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, chat->id, seq, &entry);
+    mesh_err err = store_entry_read_unresolved(fsm, fsm->arena, chat->slot, chat->id, seq, &entry);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         return err;
     }

@@ -168,8 +168,8 @@ static mesh_err find_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, co
     return err;
 }
 
-mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                          Mesh__Entry **entry_p)
+mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
+                                     Mesh__Entry **entry_p)
 {
     mesh_err err = find_entry(fsm, arena, slot, chat, seq, entry_p);
     if (err == MESH_NOT_FOUND) {
@@ -177,6 +177,13 @@ mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
         store_key_entry(&key, slot, chat, seq);
         err = confirm_absent(fsm, &key);
     }
+    return err;
+}
+
+mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
+                          Mesh__Entry **entry_p)
+{
+    mesh_err err = store_entry_read_unresolved(fsm, arena, slot, chat, seq, entry_p);
     return err == MESH_OK ? store_entry_resolve_fill(fsm, arena, *entry_p) : err;
 }
 

@@ -57,6 +57,9 @@ void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user,
  * unreadable, or if a database file that may contain it is missing. */
 MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                                     Mesh__Entry **entry_p);
+/* Like store_entry_read, but does not read the other rows that hold the quote, edited text and user names. */
+MESH_MUST mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat,
+                                               uint64_t seq, Mesh__Entry **entry_p);
 
 /* Like store_entry_read, but also looks among the copies that this shard keeps for old-format inbox rows
  * (store/apply/user/inbox_legacy.h). Such a row may omit the entry's body, and the entry's chat may be on another

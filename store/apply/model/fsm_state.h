@@ -36,6 +36,8 @@
 /* Limits of one page of a paginated response. */
 #define STORE_PAGE_BYTES (256u * 1024)
 #define STORE_PAGE_ROWS 200
+/* A page ends early once the messages that its replies quote have this size in total. */
+#define STORE_QUOTED_BYTES (1024u * 1024)
 /* Maximum protobuf elements per page (mesh/wire.h). Must stay below MESH_WIRE_ELEMENTS, the most that a receiver
  * accepts. */
 #define STORE_PAGE_ELEMENTS 4096

@@ -57,7 +57,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
             "Writes rejected because free disk space is below the watermark"),
     COUNTER(STORE_M_GIVEN_UP, "given_up_total", "Writes dropped before logging because the request had timed out"),
     COUNTER(STORE_M_LATE, "late_requests_total", "Requests addressed to an earlier leader term"),
-    COUNTER(STORE_M_WORK, "work_total", "Units of work done on rows"),
+    COUNTER(STORE_M_WORK, "work_total", "Units of work done for reads and log entries"),
     COUNTER(STORE_M_WORK_CHARGED, "work_charged_total", "Units of work charged to users, including queued work"),
     COUNTER(STORE_M_WORK_LIMITED, "work_limited_total", "Requests rejected because their user caused too much work"),
     COUNTER(STORE_M_BAD_MESSAGES, "bad_messages_total", "Messages that are malformed, unknown or not from a router"),

@@ -200,7 +200,9 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
             continue;
         }
         Mesh__Summary *summary = mesh_arena_alloc(arena, sizeof *summary);
+        uint64_t work = store_fsm_work(fsm);
         err = summarize(fsm, arena, chat, member, heads->chats[i], summary);
+        summary->tokens = (uint32_t)((store_fsm_work(fsm) - work) / STORE_WORK_TOKEN);
         if (err == MESH_NOT_FOUND) {
             continue;
         }

@@ -30,8 +30,6 @@
 /* A message is always searched whole. Beyond STORE_SEARCH_BYTES, this many bytes or comparisons are one unit of work.
  */
 #define SEARCH_BYTES_PER_UNIT 16
-/* A page ends early once the messages that its replies quote have this size in total. */
-#define STORE_QUOTED_BYTES (1024u * 1024)
 
 typedef struct view { /* the part of a chat that one user may see */
     store_fsm *fsm;

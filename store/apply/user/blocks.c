@@ -409,15 +409,17 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
         store_entry_respond_fault(arena, answer_p, FAULT_UNAUTHORIZED);
         return;
     }
-    store_scan scan = store_state_feed_scan_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);
     Mesh__BlockList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__block_list__init(list);
     list->registered = registered;
     list->name = ask_for->token != NULL ? mesh_arena_strdup(arena, user->name) : list->name;
-    size_t limit = mesh_min(ask_for->limit == 0 ? STORE_PAGE_ROWS : ask_for->limit, STORE_PAGE_ROWS);
-    if (store_scan_close(&scan, read_page(&scan, arena, limit, list)) != MESH_OK) {
-        store_entry_respond_corrupt(fsm, arena, answer_p);
-        return;
+    if (ask_for->token == NULL) { /* a token check does not need the list */
+        store_scan scan = store_state_feed_scan_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);
+        size_t limit = mesh_min(ask_for->limit == 0 ? STORE_PAGE_ROWS : ask_for->limit, STORE_PAGE_ROWS);
+        if (store_scan_close(&scan, read_page(&scan, arena, limit, list)) != MESH_OK) {
+            store_entry_respond_corrupt(fsm, arena, answer_p);
+            return;
+        }
     }
     answer_p->body_case = MESH__MSG__BODY_BLOCK_LIST;
     answer_p->block_list = list;
