@@ -40,6 +40,7 @@ static const struct {
     { "overload", figure_overload },
     { "typing", figure_typing },
     { "search", figure_search },
+    { "expensive", figure_expensive },
     { "presence", figure_presence },
     { "push_p99", figure_push_p99 },
     { "push_asleep", figure_push_asleep },

@@ -57,7 +57,8 @@ void cluster_start(cluster *c, const bench_options *options, unsigned edges);
 void cluster_start_as(cluster *c, const bench_options *options, const cluster_plan *plan);
 /* starts only the stores */
 void cluster_start_stores(cluster *c, const bench_options *options, const cluster_plan *plan);
-void cluster_stop(cluster *c); /* stops all nodes and removes the directory */
+void cluster_stop(cluster *c);    /* stops all nodes and removes the directory */
+void cluster_restart(cluster *c); /* kills all nodes and starts them with the current environment */
 driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients);
 void cluster_kill(cluster *c, unsigned node); /* kill -9; waits for the process to exit */
 void cluster_wipe(cluster *c, unsigned node); /* removes the directory of a stopped store */
@@ -156,6 +157,7 @@ void figure_search(const bench_options *options);   /* run_search.c */
 void figure_presence(const bench_options *options); /* run_presence.c */
 void figure_push_p99(const bench_options *options); /* run_push.c */
 void figure_push_asleep(const bench_options *options);
+void figure_expensive(const bench_options *options);   /* run_expensive.c */
 void figure_push_sent(const bench_options *options);   /* run_push_node.c */
 void figure_push_outage(const bench_options *options); /* run_outage.c */
 void figure_slots_move(const bench_options *options);  /* run_slots.c */

@@ -262,11 +262,9 @@ void cluster_start_stores(cluster *c, const bench_options *options, const cluste
     run_role(c, "store");
 }
 
-void cluster_start_as(cluster *c, const bench_options *options, const cluster_plan *plan)
+/* Starts all nodes but the stores, and waits until the cluster is healthy. */
+static void start_others(cluster *c)
 {
-    (void)setenv("PARLEY_EDGE_NEW_CHATS", "0", 1); /* no quota, because a few users generate the load of many */
-    (void)setenv("PARLEY_EDGE_INVITATIONS", "0", 1);
-    cluster_start_stores(c, options, plan);
     run_role(c, "push");
     run_role(c, "router");
     run_role(c, "edge");
@@ -275,10 +273,28 @@ void cluster_start_as(cluster *c, const bench_options *options, const cluster_pl
     if (edge_jwt_read_key(key, &c->token_key) != MESH_OK) {
         die("cannot read the token key");
     }
-    (void)snprintf(command, sizeof command, "%s/parley wait --data %s --port %u >/dev/null", options->build, c->dir,
+    (void)snprintf(command, sizeof command, "%s/parley wait --data %s --port %u >/dev/null", c->options->build, c->dir,
                    c->port);
     shell(command);
     wait_until_whole(c);
+}
+
+void cluster_start_as(cluster *c, const bench_options *options, const cluster_plan *plan)
+{
+    (void)setenv("PARLEY_EDGE_NEW_CHATS", "0", 1); /* no quota, because a few users generate the load of many */
+    (void)setenv("PARLEY_EDGE_INVITATIONS", "0", 1);
+    cluster_start_stores(c, options, plan);
+    start_others(c);
+}
+
+void cluster_restart(cluster *c)
+{
+    for (unsigned i = 0; i < c->n; i++) {
+        cluster_kill(c, i);
+    }
+    mesh_buf_fini(&c->token_key);
+    run_role(c, "store");
+    start_others(c);
 }
 
 void cluster_start(cluster *c, const bench_options *options, unsigned edges)

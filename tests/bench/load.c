@@ -77,7 +77,7 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
 {
     (void)id;
     load *l = arg;
-    if (c->index >= 2 * l->n && error->code == FAULT_BUSY) {
+    if (c->index >= 2 * l->n && (error->code == FAULT_BUSY || l->others_may_fail)) {
         return; /* the client is not one of the load's senders or recipients */
     }
     pair *p = &l->pairs[c->index / 2];

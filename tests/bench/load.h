@@ -35,6 +35,7 @@ typedef struct load {
     bool reads;       /* clients send read receipts */
     /* if true, a message stops counting as in flight when it is acked; otherwise when it is delivered */
     bool by_answer;
+    bool others_may_fail; /* ignore all errors of the driver's clients that are not part of the load */
     uint64_t arrived, last_us, longest_us;
     mesh_rand rand;
     /* state for sending at a fixed rate */
