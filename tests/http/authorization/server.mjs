@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { tempDir } from '../../lib/cluster.mjs';
+import { freePort, tempDir } from '../../lib/cluster.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { request } from '../../lib/poller.mjs';
 
@@ -17,9 +17,12 @@ export class Server {
   #backendKeys = {}; // API keys with all permissions, by tenant
   #agent = new Agent({ keepAlive: true });
   #server;
+  #adminPort;
 
-  async start() {
+  async start(settings) {
+    this.#adminPort = await freePort(0);
     this.#server = await startServer({
+      args: ['--admin', this.#adminPort],
       settings: {
         ...(await this.#startPushGateway()),
         CLUSTER_ACCOUNTS: 'on',
@@ -31,6 +34,7 @@ export class Server {
         MEDIA_FREE_MIN_MIB: 1,
         ROUTER_TTL_MS: 60000, // long timeouts here and below prevent `unavailable` on a busy machine
         STORE_LEASE_MS: 60000,
+        ...settings,
       },
     });
     this.port = this.#server.port;
@@ -61,6 +65,15 @@ export class Server {
     this.gateway.close();
     const { code } = await this.#server.stop();
     assert.equal(code, 0, this.#server.log.slice(-4000));
+  }
+
+  restart(settings) {
+    this.#agent.destroy();
+    return this.#server.restart(settings);
+  }
+
+  async metrics() {
+    return (await request(this.#adminPort, '/metrics')).text;
   }
 
   command(...args) {

@@ -1,0 +1,190 @@
+// Tests that users pay for the work of their requests, on data at the documented limits. Work is counted, not timed.
+// The requests are the rows of the authorization matrix, which must have a row for every request type.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Client } from '../lib/client.mjs';
+import { PERMISSIONS } from './authorization/credentials.mjs';
+import { Fixture } from './authorization/fixture.mjs';
+import { rows } from './authorization/requests.mjs';
+import { Server } from './authorization/server.mjs';
+import { transports } from './authorization/transports.mjs';
+
+const TOKEN = 200; // STORE_WORK_TOKEN
+const UNITS_PER_TOKEN_MAX = 6 * TOKEN; // queued work is charged by estimate
+const BACKEND_UNITS_MAX = 100 * TOKEN; // per request of an API key, which has no per-user limit
+const LONG = '\ufdfa'.repeat(100000); // the longest text, of the character with the longest decomposition
+const LIST_MAX = 10000; // chats, bans, contacts and blocked users
+const ROOM = 20; // left free in each list, so that requests can add to it
+const BURST = 100;
+
+const server = new Server();
+const transport = (name) => transports.find((t) => t.name === name);
+const withId = (fields) => ({ client_msg_id: randomUUID(), ...fields });
+const range = (n, item) => Array.from({ length: n }, (_, i) => item(i));
+const post = async (type, fields, sub = f.user) => (await server.post(f.token({ sub }), type, withId(fields))).frame;
+const chats = {};
+let f;
+
+async function connect(user) {
+  const address = () => ({ host: '127.0.0.1', port: server.port });
+  const client = new Client({ address, token: (sub) => f.token({ sub }), tails: () => '' }, user);
+  client.start();
+  await client.ready();
+  return client;
+}
+
+async function repeat(client, n, type, fields) {
+  const responses = [];
+  for (let i = 0; i < n; i += 100) {
+    const batch = range(Math.min(100, n - i), (j) => client.request(type, withId(fields(i + j))));
+    responses.push(...(await Promise.all(batch)));
+  }
+  return responses;
+}
+
+// Returns the store's counters once its background work has ended.
+async function settled() {
+  for (let last; ; await sleep(10)) {
+    const text = await server.metrics();
+    const value = (name) => Number(text.match(new RegExp(`^parley_store_${name}\\b\\S* (\\d+)`, 'm'))[1]);
+    const now = { done: value('work_total'), charged: value('work_charged_total') };
+    if (now.done === last?.done && value('outbox_items') === 0) return now;
+    last = now;
+  }
+}
+
+async function measure(action) {
+  const start = await settled();
+  const result = await action();
+  const end = await settled();
+  return { result, done: end.done - start.done, charged: end.charged - start.charged };
+}
+
+async function fill() {
+  const [user, spammer] = [await connect(f.user), await connect('spammer')];
+  const created = (await repeat(user, LIST_MAX - ROOM, 'chat.create', () => ({}))).map(({ chat }) => chat);
+  [chats.bans, chats.spam, chats.replies, chats.quotes, chats.imported] = created;
+  chats.long = created.slice(5, 25);
+  await repeat(user, chats.long.length, 'send', (i) => ({ chat: chats.long[i], body: LONG }));
+  await repeat(user, LIST_MAX, 'chat.ban', (i) => ({ chat: chats.bans, user: `banned${i}` }));
+  await repeat(user, LIST_MAX - ROOM, 'contact.add', (i) => ({ user: `contact${i}` }));
+  await repeat(user, LIST_MAX - ROOM, 'block', (i) => ({ user: `blocked${i}` }));
+  for (const chat of [chats.spam, chats.imported]) await post('chat.add', { chat, members: ['spammer'] });
+  // A chat with only imported messages is scanned by every ban.
+  for (let i = 0; i < 10; i++) {
+    const messages = range(200, () => withId({ as: 'spammer', body: 'x', ts_ms: Date.UTC(2019, 0, 1) }));
+    await server.backend('chat.import', { as: f.user, chat: chats.imported, messages });
+  }
+  await repeat(spammer, 500, 'send', () => ({ chat: chats.spam, body: 'x' }));
+  for (const [chat, n] of Object.entries({ [chats.replies]: 1, [chats.quotes]: 2, [f.chat]: 1 })) {
+    const long = await repeat(user, n, 'send', () => ({ chat, body: LONG }));
+    await repeat(user, 50, 'send', (i) => ({ chat, body: 'reply', reply_to: long[i % n].seq }));
+  }
+  const members = range(1000 - ROOM, (i) => `member${i}`);
+  for (const chat of [f.chat, f.emptyChat]) await user.request('chat.add', withId({ chat, members }));
+  f.own = await post('send', { chat: f.chat, body: LONG });
+  user.stop();
+  spammer.stop();
+}
+
+// The worst known arguments, where the matrix has cheaper ones.
+const expensive = [
+  ['search in a long message', () => ({ chat: chats.long[0], query: 'zebra' })],
+  ['history of replies to long messages', () => ({ chat: chats.quotes })],
+  ['heads of long messages', () => ({ chats: chats.long })],
+  ['chats with an unused tag', () => ({ tag: 'unused' })],
+  ['profile with a new name', () => ({ name: randomUUID() })],
+  ['chat.ban in a full list', () => ({ chat: chats.bans, user: 'another' }), 'invalid'],
+  ['chat.ban with a deletion', () => ({ chat: chats.imported, user: 'spammer', mute: true, delete_messages: true })],
+].map(([name, fields, error]) => ({ name, type: name.split(' ')[0], fields, error }));
+
+before(async () => {
+  await server.start({ CLUSTER_USERS: 'any', EDGE_NEW_CHATS: 0 });
+  await server.createKeys([{ name: 'admin', permissions: [...PERMISSIONS, 'admin'] }, { name: 'revoked', permissions: ['read'], rejected: true }], PERMISSIONS);
+  f = await Fixture.create(server, {});
+  await f.setPassword();
+  await fill();
+});
+
+after(() => server.stop());
+
+test('a repeated ban scans neither the ban list nor the messages again', async () => {
+  for (const chat of [chats.bans, chats.spam]) {
+    const ban = () => post('chat.ban', { chat, user: 'spammer', mute: true, delete_messages: true });
+    assert.ok((await measure(ban)).done > 20 * TOKEN);
+    assert.ok((await measure(ban)).done < 2 * TOKEN);
+  }
+});
+
+test('a repeated ban deletes the messages that were sent after the first one ended', async () => {
+  const { chat } = await post('chat.create', { members: ['spammer'] });
+  for (let round = 0; round < 2; round++) {
+    while ((await post('send', { chat, body: 'spam' }, 'spammer')).name === 'denied') await sleep(50);
+    const ban = { chat, user: 'spammer', mute: true, delete_messages: true };
+    await measure(() => post('chat.ban', { ...ban, until_ms: Date.now() + 1500 }));
+    assert.doesNotMatch(JSON.stringify(await post('history', { chat })), /"spam"/);
+  }
+});
+
+test('a page reads a quoted message once, and ends early if its quotes are expensive', async () => {
+  const same = await measure(() => post('history', { chat: chats.replies }));
+  assert.equal(same.result.messages.length, 50);
+  assert.ok(same.charged < 20 * TOKEN, `${same.charged}`);
+  const { messages, has_more } = await post('history', { chat: chats.quotes });
+  assert.deepEqual([messages.length, has_more], [4, true]);
+});
+
+test('concurrent expensive requests stop at the allowance, and block neither messages nor other users', async () => {
+  for (const { name, type, fields } of expensive) {
+    await server.restart({ EDGE_RATE: 1, EDGE_BURST: BURST });
+    const frames = await Promise.all(range(20, (i) => post(type, fields(f, i))));
+    const limited = frames.filter((frame) => frame.name === 'rate_limited');
+    assert.ok(limited.length >= 8, `${name}: only ${limited.length} were rejected`);
+    assert.equal(limited[0].chat_limit, type === 'search' ? 'search' : undefined);
+    assert.equal((await post(type, fields(f, 0))).name, 'rate_limited', name);
+    const sent = await post('send', { chat: chats.bans, body: 'x' });
+    assert.equal(sent.type, 'ack', `${name}: ${JSON.stringify(sent)}`);
+    assert.notEqual((await post(type, fields(f, 0), f.peer)).name, 'rate_limited', name);
+  }
+});
+
+test('a login pays for the long messages in its chat list', async () => {
+  await server.restart({ EDGE_RATE: 1, EDGE_BURST: BURST });
+  (await connect(f.user)).stop();
+  assert.equal((await transport('WebSocket').exchange(server, { token: f.token() }, [])).closed, 4103);
+});
+
+test('pipelined ordinary requests succeed in order with the default limits', async () => {
+  await server.restart({ EDGE_RATE: 100, EDGE_BURST: 500 });
+  const requests = [
+    ...range(40, (i) => ({ type: 'chat.update', chat: chats.bans, name: `name${i}` })),
+    ...range(5, () => ({ type: 'send', chat: f.chat, body: 'x' })),
+    { type: 'send', to: f.member, body: 'x' },
+    { type: 'chats', limit: 100 },
+  ].map((request, i) => withId({ id: i + 2, ...request }));
+  const { frames } = await transport('WebSocket').exchange(server, { token: f.token() }, requests);
+  assert.equal(frames.find(({ type }) => type === 'error'), undefined);
+  assert.deepEqual(frames.filter(({ type }) => type === 'ack').map(({ id }) => id), range(46, (i) => i + 2));
+});
+
+test('every request type causes a bounded amount of work per token', async () => {
+  await server.restart({ CLUSTER_USERS: 'known' });
+  const failures = [];
+  for (const row of [...expensive, ...rows]) {
+    const session = row.via === 'session' && (await connect(f.user));
+    const fields = withId(row.fields(f, f.token()));
+    const { result, done, charged } = await measure(async () => {
+      if (session) return session.request(row.type, fields).catch((error) => error.event);
+      const token = row.keyOnly ? server.keys.get('admin') : row.public ? undefined : f.token();
+      const as = row.keyOnly && !row.noAs ? f.user : undefined;
+      return (await server.post(token, row.type, { as, ...fields })).frame;
+    });
+    if (session) session.stop();
+    const limit = row.keyOnly ? BACKEND_UNITS_MAX : (1 + charged / TOKEN) * UNITS_PER_TOKEN_MAX;
+    if (done > limit) failures.push(`${row.name}: ${done} units of work, ${charged} charged`);
+    if (result.type === 'error' && result.name !== (row.error ?? row.outsider)) failures.push(`${row.name}: ${result.message}`);
+  }
+  assert.deepEqual(failures, []);
+});
