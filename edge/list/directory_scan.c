@@ -73,6 +73,7 @@ static void send_step(const edge_ctx *ctx, Mesh__DirectoryScan scan)
     (void)snprintf(tenant, sizeof tenant, "%.*s", (int)(mesh_qid_bare(user) - user), user);
     scan.tenant = tenant;
     MESH_MSG(msg, DIRECTORY_SCAN, directory_scan, &scan);
+    msg.follow_up = scan.steps > 0;
     edge_request *r = (scan.steps == 0 ? edge_upstream : edge_upstream_send)(
         ctx, &msg, edge_upstream_key_in_slot(ctx, scan.slot), MESH__MSG__BODY_DIRECTORY_SCAN);
     if (r != NULL) {

@@ -70,6 +70,7 @@ static void ask_store(const edge_ctx *ctx, unsigned step)
     Mesh__UnreadAsk to = MESH__UNREAD_ASK__INIT;
     to.user = ctx->session->user;
     MESH_MSG(msg, UNREAD_ASK, unread_ask, &to);
+    msg.follow_up = step > 0;
     edge_request *r =
         (step == 0 ? edge_upstream : edge_upstream_send)(ctx, &msg, to.user, MESH__MSG__BODY_UNREAD_TOTALS);
     if (r != NULL) {
