@@ -43,6 +43,18 @@ static void cut_entry(Mesh__Entry *last)
     last->body.len = size;
 }
 
+void mesh_chat_list_repair(Mesh__ChatList *list, mesh_arena *arena)
+{
+    for (size_t i = 0, bytes = 0; i < list->n_chats; i++) {
+        Mesh__Entry *last = list->chats[i]->last;
+        if (bytes > LIST_BYTES) {
+            cut_entry(last);
+        }
+        mesh_content_repair(last, arena);
+        bytes += last->body.len;
+    }
+}
+
 size_t mesh_chat_list_fit(Mesh__ChatList *list)
 {
     size_t dropped = 0;

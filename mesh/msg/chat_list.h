@@ -19,6 +19,10 @@
  * large is marked unavailable. */
 size_t mesh_chat_list_fit(Mesh__ChatList *list);
 
+/* Applies mesh_content_repair to the last entry that each summary must have. Text that cannot fit into the list is cut
+ * first, so that it is not validated in vain. */
+void mesh_chat_list_repair(Mesh__ChatList *list, mesh_arena *arena);
+
 /* Initializes s as the summary of a chat whose details are not available. Borrows chat. */
 void mesh_chat_list_set_unavailable(Mesh__Summary *s, char *chat, uint64_t inbox_seq);
 

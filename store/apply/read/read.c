@@ -113,7 +113,6 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     if (store_privacy_hides_subscribers(fsm, chat, member)) {
         store_privacy_redact(chat, member->user, summary->last);
     }
-    mesh_content_repair(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;
     seen = mesh_max(seen, chat->expired_count); /* expired messages are not unread */
     /* Nothing is unread if the user has left the chat, or wrote the chat's last message. Check this here, because
@@ -212,6 +211,7 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
         }
         list->chats[list->n_chats++] = summary;
     }
+    mesh_chat_list_repair(list, arena);
     mesh_chat_list_fit(list);
     answer->body_case = MESH__MSG__BODY_CHAT_LIST;
     answer->chat_list = list;
