@@ -261,10 +261,10 @@ void figure_expensive(const bench_options *options)
         const char *name;
         request_fn *request;
     } kinds[] = {
-        { "expensive_search", search_long },        { "expensive_history", read_replies },
-        { "expensive_heads", read_heads },          { "expensive_chats", list_tagged },
-        { "expensive_ban_full", ban_another },      { "expensive_profile", rename_user },
-        { "expensive_ban_delete", ban_and_delete },
+        { "expensive_search", search_long },  { "expensive_history", read_replies },
+        { "expensive_chats", list_tagged },   { "expensive_ban_full", ban_another },
+        { "expensive_profile", rename_user }, { "expensive_ban_delete", ban_and_delete },
+        { "expensive_heads", read_heads },
     };
     static heavy h;
     cluster c;

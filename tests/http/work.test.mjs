@@ -102,7 +102,13 @@ const expensive = [
 
 before(async () => {
   await server.start({ CLUSTER_USERS: 'any', EDGE_NEW_CHATS: 0 });
-  await server.createKeys([{ name: 'admin', permissions: [...PERMISSIONS, 'admin'] }, { name: 'revoked', permissions: ['read'], rejected: true }], PERMISSIONS);
+  await server.createKeys(
+    [
+      { name: 'admin', permissions: [...PERMISSIONS, 'admin'] },
+      { name: 'revoked', permissions: ['read'], rejected: true },
+    ],
+    PERMISSIONS,
+  );
   f = await Fixture.create(server, {});
   await f.setPassword();
   await fill();
@@ -165,8 +171,14 @@ test('pipelined ordinary requests succeed in order with the default limits', asy
     { type: 'chats', limit: 100 },
   ].map((request, i) => withId({ id: i + 2, ...request }));
   const { frames } = await transport('WebSocket').exchange(server, { token: f.token() }, requests);
-  assert.equal(frames.find(({ type }) => type === 'error'), undefined);
-  assert.deepEqual(frames.filter(({ type }) => type === 'ack').map(({ id }) => id), range(46, (i) => i + 2));
+  assert.equal(
+    frames.find(({ type }) => type === 'error'),
+    undefined,
+  );
+  assert.deepEqual(
+    frames.filter(({ type }) => type === 'ack').map(({ id }) => id),
+    range(46, (i) => i + 2),
+  );
 });
 
 test('every request type causes a bounded amount of work per token', async () => {
@@ -184,7 +196,8 @@ test('every request type causes a bounded amount of work per token', async () =>
     if (session) session.stop();
     const limit = row.keyOnly ? BACKEND_UNITS_MAX : (1 + charged / TOKEN) * UNITS_PER_TOKEN_MAX;
     if (done > limit) failures.push(`${row.name}: ${done} units of work, ${charged} charged`);
-    if (result.type === 'error' && result.name !== (row.error ?? row.outsider)) failures.push(`${row.name}: ${result.message}`);
+    if (result.type === 'error' && result.name !== (row.error ?? row.outsider))
+      failures.push(`${row.name}: ${result.message}`);
   }
   assert.deepEqual(failures, []);
 });
