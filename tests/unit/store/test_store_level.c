@@ -49,7 +49,7 @@ TEST(writes_are_rejected_until_the_ring_of_old_data_is_raised)
     fixture_at_level(STORE_GROUP_LEVEL_MIN);
     pair_restart(p, 1);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL_MIN);
-    assert_int_equal(store_core_cluster_level(r->core), STORE_GROUP_LEVEL_APPS);
+    assert_int_equal(mesh_ring_level(r->core->fsm->ring), STORE_GROUP_LEVEL_APPS);
     ASSERT_FAULT(attach(r, bob), FAULT_UNAVAILABLE);
     pair_raise_level(p, STORE_GROUP_LEVEL_MIN);
     ASSERT_KIND(attach(r, bob), ATTACHED);
