@@ -6,6 +6,7 @@
 
 #define CMD_UPGRADE_PENDING                                                                                            \
     "upgraded, not finalized: a downgrade to " MESH_VERSION_PREVIOUS " is still possible. "                            \
-    "Features and fixes that change stored data are waiting for `parley cluster finalize`; the changelog lists them."
+    "Waiting for `parley cluster finalize`: the channel rule list_subscribers, reports by viewers, and fixes to "      \
+    "channel notices, mentions, privacy settings and invite links (see the changelog)."
 
 #endif
