@@ -8,10 +8,9 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 
-#define LIST_BYTES (256u * 1024)
 #define LIST_ELEMENTS 4096u
-/* Once the list exceeds LIST_BYTES or LIST_ELEMENTS, the last message of each further chat is cut to this many
- * bytes. */
+/* Once the list exceeds MESH_CHAT_LIST_BYTES or LIST_ELEMENTS, the last message of each further chat is cut to this
+ * many bytes. */
 #define PREVIEW_BYTES 256u
 /* Maximum size of a chat summary after truncation. A truncated summary from a store is always below this size. */
 #define SUMMARY_BYTES 3584u
@@ -30,7 +29,7 @@ void mesh_chat_list_set_unavailable(Mesh__Summary *s, char *chat, uint64_t inbox
     s->unavailable = true;
 }
 
-static void cut_entry(Mesh__Entry *last)
+void mesh_chat_list_cut(Mesh__Entry *last)
 {
     last->base.n_unknown_fields = 0;
     last->metadata = (char *)(uintptr_t) "";
@@ -41,18 +40,6 @@ static void cut_entry(Mesh__Entry *last)
         size--; /* do not cut within a UTF-8 character */
     }
     last->body.len = size;
-}
-
-void mesh_chat_list_repair(Mesh__ChatList *list, mesh_arena *arena)
-{
-    for (size_t i = 0, bytes = 0; i < list->n_chats; i++) {
-        Mesh__Entry *last = list->chats[i]->last;
-        if (bytes > LIST_BYTES) {
-            cut_entry(last);
-        }
-        mesh_content_repair(last, arena);
-        bytes += last->body.len;
-    }
 }
 
 size_t mesh_chat_list_fit(Mesh__ChatList *list)
@@ -74,12 +61,12 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
         Mesh__Summary *s = list->chats[i];
         bytes += mesh_wire_size(s);
         elements += mesh_wire_elements(s) - s->n_pinned;
-        if (bytes <= LIST_BYTES && elements <= LIST_ELEMENTS) {
+        if (bytes <= MESH_CHAT_LIST_BYTES && elements <= LIST_ELEMENTS) {
             continue;
         }
         s->base.n_unknown_fields = 0;
         if (s->last) {
-            cut_entry(s->last);
+            mesh_chat_list_cut(s->last);
         }
         /* The chat's metadata does not count toward SUMMARY_BYTES. That allowance fits only in a list of up to 100
          * chats, which is the most that a client can request. */

@@ -7,6 +7,8 @@
 
 /* maximum chats in one list, including those still to be fetched from other shards */
 #define MESH_CHAT_LIST_MAX 200u
+/* Beyond this size of a list, last entries are truncated. */
+#define MESH_CHAT_LIST_BYTES (256u * 1024)
 /* Maximum tags that a user can give one chat. Danger: stores use this limit when they apply Raft log entries, so
  * replicas with different values would diverge. */
 #define MESH_CHAT_TAGS_MAX 10
@@ -19,9 +21,8 @@
  * large is marked unavailable. */
 size_t mesh_chat_list_fit(Mesh__ChatList *list);
 
-/* Applies mesh_content_repair to the last entry that each summary must have. Text that cannot fit into the list is cut
- * first, so that it is not validated in vain. */
-void mesh_chat_list_repair(Mesh__ChatList *list, mesh_arena *arena);
+/* Truncates a chat's last entry as mesh_chat_list_fit does. */
+void mesh_chat_list_cut(Mesh__Entry *last);
 
 /* Initializes s as the summary of a chat whose details are not available. Borrows chat. */
 void mesh_chat_list_set_unavailable(Mesh__Summary *s, char *chat, uint64_t inbox_seq);

@@ -94,9 +94,20 @@ static Mesh__Picture *picture_of(const store_chat *chat, mesh_arena *arena)
     return picture;
 }
 
-/* Builds one item of a user's chat list. Errors: MESH_NOT_FOUND if the last entry is missing; MESH_CORRUPT. */
+/* Replaces *last_p with a truncated copy in `arena`. */
+static mesh_err keep_preview(store_fsm *fsm, mesh_arena *arena, Mesh__Entry **last_p)
+{
+    mesh_chat_list_cut(*last_p);
+    mesh_buf_clear(&fsm->scratch);
+    mesh_wire_pack(*last_p, &fsm->scratch);
+    *last_p = store_row_unpack(mesh_buf_slice(&fsm->scratch), &mesh__entry__descriptor, arena);
+    return *last_p != NULL ? MESH_OK : MESH_CORRUPT;
+}
+
+/* Builds one item of a user's chat list. If the list is `full`, the item keeps only the start of the last message, so
+ * that long messages share one buffer. Errors: MESH_NOT_FOUND if the last entry is missing; MESH_CORRUPT. */
 static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const store_member *member,
-                          const Mesh__HeadAsk *ask, Mesh__Summary *summary)
+                          const Mesh__HeadAsk *ask, bool full, Mesh__Summary *summary)
 {
     mesh__summary__init(summary);
     summary->chat = mesh_arena_strdup(arena, chat->id);
@@ -106,7 +117,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
         summary_peer(fsm, arena, chat, member->user, summary);
         summary_avatar(fsm, arena, summary);
     }
-    mesh_err err = last_entry(fsm, arena, chat, member, &summary->last);
+    mesh_arena_reset(fsm->row_arena);
+    mesh_err err = last_entry(fsm, full ? fsm->row_arena : arena, chat, member, &summary->last);
     if (err != MESH_OK) {
         return err;
     }
@@ -118,6 +130,10 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     /* Nothing is unread if the user has left the chat, or wrote the chat's last message. Check this here, because
      * ask->own_count comes from the user's shard, which learns of either event later. */
     bool cleared = !store_member_present(member) || store_unread_is_cleared_by(summary->last, member->user);
+    if (full && keep_preview(fsm, arena, &summary->last) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    mesh_content_repair(summary->last, arena);
     /* Do not count deleted messages as unread. Only the chat's shard can subtract them, because the shards of a
      * channel's subscribers do not receive deletions. */
     if (!cleared && summary->last->count > seen) {
@@ -181,7 +197,7 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     mesh__chat_list__init(list);
     list->chats = mesh_arena_alloc(arena, (heads->n_chats + 1) * sizeof *list->chats);
     list->elsewhere = mesh_arena_alloc(arena, (heads->n_chats + 1) * sizeof *list->elsewhere);
-    for (size_t i = 0; i < heads->n_chats; i++) {
+    for (size_t i = 0, bytes = 0; i < heads->n_chats; i++) {
         store_chat *chat;
         if (!store_fsm_owns_id(fsm, heads->chats[i]->chat)) {
             /* The chat is on another shard, so list it in `elsewhere` for the router. The response can borrow the item
@@ -200,7 +216,7 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
         }
         Mesh__Summary *summary = mesh_arena_alloc(arena, sizeof *summary);
         uint64_t work = store_fsm_work(fsm);
-        err = summarize(fsm, arena, chat, member, heads->chats[i], summary);
+        err = summarize(fsm, arena, chat, member, heads->chats[i], bytes > MESH_CHAT_LIST_BYTES, summary);
         summary->tokens = (uint32_t)((store_fsm_work(fsm) - work) / STORE_WORK_TOKEN);
         if (err == MESH_NOT_FOUND) {
             continue;
@@ -210,8 +226,8 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
             return;
         }
         list->chats[list->n_chats++] = summary;
+        bytes += summary->last->body.len;
     }
-    mesh_chat_list_repair(list, arena);
     mesh_chat_list_fit(list);
     answer->body_case = MESH__MSG__BODY_CHAT_LIST;
     answer->chat_list = list;
