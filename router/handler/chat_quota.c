@@ -142,6 +142,7 @@ static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *r
     room->users = fault->users;
     room->n_users = fault->n_users;
     request->corr = req->from_corr;
+    request->follow_up = true;
     *open = room;
     return request;
 }

@@ -24,6 +24,7 @@ void router_forward_start(const mesh_turn *turn, router_core *core, mesh_peer fr
     ask.key = of->chat;
     ask.body_case = MESH__MSG__BODY_HISTORY;
     ask.history = &history;
+    ask.follow_up = true; /* the edge may have read the message already, to find its attachments */
     router_request *req = router_upstream_store(turn, core, ROUTER_FORWARD_READ, &ask, from);
     if (req) {
         req->context_size = mesh_wire_size(msg);
