@@ -187,6 +187,10 @@ static void start_write(store_core *core, store_waiter waiter, const Mesh__Msg *
     if (store_core_check_allowance(core, waiter.from, msg)) {
         uint64_t work = store_fsm_work(core->fsm);
         batch_write(core, waiter, msg, packed);
+        /* A router has copied this text into the request. The edge charges for it only if it is stored. */
+        if (msg->body_case == MESH__MSG__BODY_SEND_MORE && msg->send_more->forwarded != NULL) {
+            store_fsm_expect_work(core->fsm, msg->send_more->body.len / STORE_WORK_FORWARD_BYTES);
+        }
         store_allowance_charge(core->allowance, msg, store_fsm_work(core->fsm) - work, core->now.mono);
     }
 }

@@ -230,6 +230,8 @@ bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
         edge_hint_source_begin(ctx->core, ctx->turn->now);
     }
     replace(ctx->core, s, ids, from->n_users);
+    /* A new session has a new limit for `watch`, so the permission checks count against the user's logins. */
+    edge_rate_user_backlog(ctx->turn, ctx->core, s, from->n_users);
     s->watch->n_requests++;
     s->watch->period = s->watch->period != 0 ? s->watch->period : ctx->turn->now.mono;
     return true;

@@ -8,8 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define STORE_WORK_TOKEN 200 /* units per token of the rate limit */
-#define STORE_WORK_BYTES 256 /* bytes read or written per unit */
+#define STORE_WORK_TOKEN 200        /* units per token of the rate limit */
+#define STORE_WORK_BYTES 256        /* bytes read or written per unit */
+#define STORE_WORK_FORWARD_BYTES 40 /* bytes of forwarded text per unit, for validating and replicating it */
 
 /* Units per operation. */
 #define STORE_WORK_STEP 1

@@ -142,6 +142,52 @@ test('a page reads a quoted message once, and ends early if its quotes are expen
   assert.deepEqual([messages.length, has_more], [4, true]);
 });
 
+test('a list of long messages has the start of each', async () => {
+  const list = await post('heads', { chats: chats.long });
+  assert.deepEqual(
+    list.chats.map(({ last }) => [last.chat, last.body]).sort(),
+    chats.long.map((chat) => [chat, LONG.slice(0, 85)]).sort(),
+  );
+});
+
+test('receipts do not read every long message, and hiding them pays for all chats', async () => {
+  const [author, reader] = [await connect('author'), await connect('reader')];
+  const created = await repeat(reader, 101, 'chat.create', () => ({}));
+  const chat = created.map(({ chat }) => chat).sort()[100]; // beyond the first step of a scan
+  await post('chat.add', { chat, members: ['author'] }, 'reader');
+  author.stop();
+  reader.stop();
+  let seq;
+  for (const body of [LONG.slice(0, 80000), LONG, LONG, LONG]) ({ seq } = await post('send', { chat, body }, 'author'));
+  await post('read', { chat, seq }, 'reader');
+  const hide = await measure(() => post('settings', { hide_read: true }, 'reader'));
+  const show = await measure(() => post('settings', { hide_read: false }, 'reader'));
+  assert.ok(show.done - hide.done < 15 * TOKEN, `${show.done - hide.done} units of work`);
+  assert.ok(show.charged - hide.charged > TOKEN, `${show.charged - hide.charged} units charged`);
+});
+
+test('a rejected forward pays for its text', async () => {
+  const forward = { chat: f.chat, seq: f.own.seq };
+  const { result, charged } = await measure(() => post('send', { chat: 'missing', forward }));
+  assert.equal(result.name, 'not_found');
+  assert.ok(charged > 37 * TOKEN, `${charged}`);
+});
+
+test('a retry of an edited direct message pays for the new text', async () => {
+  const message = withId({ to: f.member, body: 'x' });
+  const { chat, seq } = await post('send', message);
+  assert.equal((await post('message.edit', { chat, seq, body: LONG })).type, 'ack');
+  await server.restart({ EDGE_RATE: 1, EDGE_BURST: 30 });
+  assert.equal((await post('send', message)).seq, seq);
+  assert.equal((await post('send', message)).name, 'rate_limited');
+});
+
+test('a forward finishes although its first read uses up the balance', async () => {
+  await server.restart({ EDGE_RATE: 1, EDGE_BURST: 10 });
+  const sent = await post('send', { chat: chats.spam, forward: { chat: chats.long[0], seq: 2 } });
+  assert.equal(sent.type, 'ack', sent.message);
+});
+
 test('concurrent expensive requests stop at the allowance, and block neither messages nor other users', async () => {
   for (const { name, type, fields } of expensive) {
     await server.restart({ EDGE_RATE: 1, EDGE_BURST: BURST });
@@ -160,6 +206,15 @@ test('a login pays for the long messages in its chat list', async () => {
   await server.restart({ EDGE_RATE: 1, EDGE_BURST: BURST });
   (await connect(f.user)).stop();
   assert.equal((await transport('WebSocket').exchange(server, { token: f.token() }, [])).closed, 4103);
+});
+
+test('reconnecting does not renew the limit for watch at no cost', async () => {
+  await server.restart({ EDGE_RATE: 1, EDGE_BURST: BURST });
+  const client = await connect('watcher');
+  for (let i = 0; i < 20; i++) await client.request('watch', { users: range(200, (j) => `member${j}`) });
+  client.stop();
+  const token = f.token({ sub: 'watcher' });
+  assert.equal((await transport('WebSocket').exchange(server, { token }, [])).closed, 4103);
 });
 
 test('pipelined ordinary requests succeed in order with the default limits', async () => {

@@ -273,9 +273,7 @@ static void delete_for_moderator(store_fsm *fsm, store_chat *chat, const Mesh__M
 {
     uint64_t work = store_fsm_work(fsm);
     (void)delete_messages(fsm, chat, marks, *marks->erasing, left);
-    store_charge *charge = mesh_arena_alloc(fsm->arena, sizeof *charge);
-    *charge = (store_charge){ fsm->entry.charges, marks->erasing->by, store_fsm_work(fsm) - work };
-    fsm->entry.charges = charge;
+    store_fsm_charge_step(fsm, marks->erasing->by, store_fsm_work(fsm) - work);
 }
 
 /* ---- steps ---- */

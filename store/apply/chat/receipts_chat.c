@@ -164,8 +164,9 @@ static void notify_author(store_fsm *fsm, const store_chat *chat, const store_re
     }
 }
 
-/* Returns the author of message seq. Returns NULL if the entry is not a member's message, or is unreadable. */
-static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uint64_t seq)
+/* Returns the author of message seq, and adds the size of its text to *bytes. Returns NULL if the entry is not a
+ * member's message, or is unreadable. */
+static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uint64_t seq, size_t *bytes)
 {
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
@@ -174,16 +175,21 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
+    *bytes += err == MESH_OK ? entry->body.len : 0;
     return err == MESH_OK && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT ? store_chat_member(chat, entry->sender)
                                                                          : NULL;
 }
 
-static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change, const rise *r)
+/* Returns false if it stops early because the messages are too long. */
+static bool notify_authors(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change, const rise *r)
 {
     const store_member *notified[STORE_RECEIPTS_AUTHORS];
-    size_t n = 0;
+    size_t n = 0, bytes = 0;
     for (uint64_t seq = r->above + 1; seq <= r->upto && fsm->error == MESH_OK; seq++) {
-        const store_member *author = author_of(fsm, chat, seq);
+        if (bytes > STORE_RECEIPTS_BYTES && fsm->level >= STORE_GROUP_LEVEL_V1) {
+            return false;
+        }
+        const store_member *author = author_of(fsm, chat, seq, &bytes);
         size_t i = 0;
         while (i < n && notified[i] != author) {
             i++;
@@ -193,6 +199,7 @@ static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_r
             notify_author(fsm, chat, change, author);
         }
     }
+    return true;
 }
 
 /* ---- changes ---- */
@@ -223,8 +230,7 @@ void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_recei
     if (r.upto <= r.above || chat->member_count < 2) {
         return;
     }
-    if (r.upto - r.above <= STORE_RECEIPTS_AUTHORS) {
-        notify_authors(fsm, chat, change, &r);
+    if (r.upto - r.above <= STORE_RECEIPTS_AUTHORS && notify_authors(fsm, chat, change, &r)) {
         return;
     }
     for (size_t i = 0; i < chat->n_members; i++) {

@@ -86,6 +86,8 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
     err = store_entry_read(fsm, fsm->arena, fsm->slot, chat, old->seq, &entry);
     if (err == MESH_OK) {
         store_entry_respond_sent(fsm, entry, client_msg_id, true, answer);
+        /* After an edit, a short retry can read a long text, and a plain direct message has no payer. */
+        answer->sent->bytes = entry->edited_ms != 0 && mesh_id_is_direct(chat) ? (uint32_t)entry->body.len : 0;
     } else {
         store_entry_respond_missing(fsm, err, chat, old->seq, answer);
     }

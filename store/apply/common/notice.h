@@ -14,6 +14,7 @@
 /* When messages become delivered or read, the store loads them to find their authors, and sends receipts only to those
  * authors. If more than this number of messages change at once, it sends receipts to all members instead. */
 #define STORE_RECEIPTS_AUTHORS 256
+#define STORE_RECEIPTS_BYTES (256u * 1024) /* from level 10, likewise once the loaded texts exceed this size */
 /* Limits on the work that notices may cause in one Raft log entry. Each applied notice counts toward STORE_NOTICE_WORK,
  * as does each message that is read to find its author. STORE_NOTICE_BYTES limits the size of the queued notices. At
  * either limit, requests that would create notices fail with FAULT_BUSY, and notices from other shards are rejected and

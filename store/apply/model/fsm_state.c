@@ -49,6 +49,13 @@ void store_fsm_expect_work(store_fsm *fsm, uint64_t units)
     store_kv_work(fsm->kv)->queued += units;
 }
 
+void store_fsm_charge_step(store_fsm *fsm, const char *user, uint64_t units)
+{
+    store_charge *charge = mesh_arena_alloc(fsm->arena, sizeof *charge);
+    *charge = (store_charge){ fsm->entry.charges, mesh_arena_strdup(fsm->arena, user), units };
+    fsm->entry.charges = charge;
+}
+
 void store_fsm_evict(store_fsm *fsm)
 {
     store_chats_evict(fsm->chats);

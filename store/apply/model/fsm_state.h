@@ -226,6 +226,8 @@ bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan);
 uint64_t store_fsm_work(const store_fsm *fsm);
 /* Adds work that happens later, or on other shards, to the cost of the current request. */
 void store_fsm_expect_work(store_fsm *fsm, uint64_t units);
+/* Charges for one step of the background work that an earlier request of `user` started. */
+void store_fsm_charge_step(store_fsm *fsm, const char *user, uint64_t units);
 
 /* Shrinks the caches to their limits. Call it after reads that happen outside a log entry. */
 void store_fsm_evict(store_fsm *fsm);

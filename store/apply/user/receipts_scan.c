@@ -71,6 +71,7 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
 {
     char chat[STORE_KEY_MAX + 1]; /* the last chat examined */
     size_t notified = 0, rows = 0;
+    uint64_t prepaid_until = store_fsm_work(fsm) + (uint64_t)STORE_SCAN_CHATS * STORE_WORK_NOTICE;
     snprintf(chat, sizeof chat, "%s", sweep->after);
     store_key prefix, key;
     store_key_user_chats(&prefix, user->slot, user->id);
@@ -100,4 +101,8 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
         }
     }
     store_fsm_close_scan(fsm, &scan);
+    /* Each change of this setting can resend the receipts of a whole chat, which the estimate does not cover. */
+    if (sweep->hide != 0 && sweep->after[0] != '\0' && store_fsm_work(fsm) > prepaid_until) {
+        store_fsm_charge_step(fsm, user->id, store_fsm_work(fsm) - prepaid_until);
+    }
 }
