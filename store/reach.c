@@ -64,7 +64,7 @@ void store_reach_destroy(store_reach **reach_p)
 static void add_new_nodes(store_reach *reach)
 {
     if (reach->n_nodes < mesh_conf_nodes(reach->conf)) {
-        reach->checksum = mesh_conf_checksum(reach->conf);
+        reach->checksum = mesh_conf_names_checksum(reach->conf);
     }
     while (reach->n_nodes < mesh_conf_nodes(reach->conf)) {
         mesh_peer peer = (mesh_peer)reach->n_nodes++;

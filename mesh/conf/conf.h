@@ -185,6 +185,8 @@ size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *
 /* Returns a checksum of the cluster name, tenants and nodes, ignoring all other settings. It is the same on all nodes
  * of a cluster. */
 uint32_t mesh_conf_checksum(const mesh_conf *conf);
+/* Returns a checksum of the node names in their order. Configs with the same checksum number their peers alike. */
+uint32_t mesh_conf_names_checksum(const mesh_conf *conf);
 
 void mesh_conf_dump(const mesh_conf *conf, FILE *to); /* prints every setting with its value and description */
 

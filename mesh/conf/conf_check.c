@@ -301,6 +301,8 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
 
 /* ---- checksum (FNV-1a) ---- */
 
+#define CHECKSUM_START 2166136261u
+
 static uint32_t add_text(uint32_t sum, const char *text)
 {
     do {
@@ -311,7 +313,7 @@ static uint32_t add_text(uint32_t sum, const char *text)
 
 uint32_t mesh_conf_checksum(const mesh_conf *conf)
 {
-    uint32_t sum = add_text(2166136261u, mesh_conf_str(conf, "cluster.name"));
+    uint32_t sum = add_text(CHECKSUM_START, mesh_conf_str(conf, "cluster.name"));
     sum = add_text(sum, mesh_conf_str(conf, "cluster.tenants"));
     for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
@@ -319,6 +321,15 @@ uint32_t mesh_conf_checksum(const mesh_conf *conf)
         snprintf(shard, sizeof shard, "%u", node->shard);
         sum = add_text(add_text(sum, node->name), mesh_role_name(node->role));
         sum = add_text(add_text(add_text(sum, node->endpoint), node->public_key), shard);
+    }
+    return sum;
+}
+
+uint32_t mesh_conf_names_checksum(const mesh_conf *conf)
+{
+    uint32_t sum = CHECKSUM_START;
+    for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
+        sum = add_text(sum, mesh_conf_node(conf, (mesh_peer)i)->name);
     }
     return sum;
 }

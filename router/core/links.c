@@ -12,13 +12,14 @@ Mesh__LinkReport *router_links_report(const mesh_turn *turn, const router_core *
         if (core->up[i] && node->role != MESH_OPERATOR) {
             mesh_peer_set_add(linked, i);
         }
-        if (node->role == MESH_STORE && router_leaders_last(core->leaders, node->shard) == i) {
+        if (node->role == MESH_STORE && router_leaders_known(core->leaders, node->shard) &&
+            router_leaders_target(core->leaders, node->shard) == i) {
             mesh_peer_set_add(leaders, i);
         }
     }
     Mesh__LinkReport *report = mesh_arena_alloc(turn->arena, sizeof *report);
     mesh__link_report__init(report);
-    report->config = mesh_conf_checksum(core->conf);
+    report->config = mesh_conf_names_checksum(core->conf);
     report->linked = (ProtobufCBinaryData){ mesh_peer_set_bytes(core->conf), linked->bits };
     report->leaders = (ProtobufCBinaryData){ mesh_peer_set_bytes(core->conf), leaders->bits };
     return report;

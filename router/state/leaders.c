@@ -119,12 +119,6 @@ bool router_leaders_known(const router_leaders *leaders, uint32_t number)
     return s && s->known;
 }
 
-mesh_peer router_leaders_last(const router_leaders *leaders, uint32_t number)
-{
-    const shard *s = find(leaders, number);
-    return s ? s->leader : MESH_NO_PEER;
-}
-
 bool router_leaders_any_majority(const router_leaders *leaders)
 {
     for (const shard *s = leaders->shards; s < leaders->shards + leaders->n; s++) {

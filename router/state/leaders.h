@@ -30,8 +30,6 @@ mesh_peer router_leaders_target(const router_leaders *leaders, uint32_t shard);
 mesh_ms router_leaders_ready_at(const router_leaders *leaders, uint32_t shard);
 /* Returns true if the shard's leader is known. */
 bool router_leaders_known(const router_leaders *leaders, uint32_t shard);
-/* Returns the shard's last known leader, even if its link is down, or MESH_NO_PEER. */
-mesh_peer router_leaders_last(const router_leaders *leaders, uint32_t shard);
 /* Returns true if a majority of the stores of at least one shard is up. */
 bool router_leaders_any_majority(const router_leaders *leaders);
 /* Returns the highest Raft term that the shard has reported, or 0. */

@@ -243,3 +243,22 @@ TEST(one_edge_stays_healthy_if_each_lacks_a_different_router)
     expect_edges(s, "ynn");
     scenario_end(&s);
 }
+
+TEST(former_leader_does_not_keep_a_router_in_the_ring)
+{
+    sim *s =
+        sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .replicas = 3, .has_operator = true, .seed = 3913 });
+    move_leader(s, 1, 1);
+    sim_cut(s, "router1", "store4");
+    sim_cut(s, "router2", "store5");
+    WITHIN(s, RECOVERY_MS, ring_size(s, 2) == 1);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    move_leader(s, 1, 2);
+    for (unsigned i = 0; i < 8; i++) {
+        sim_send(ann, node("peer", i).s, "hi");
+    }
+    sim_run(s, RECOVERY_MS);
+    assert_false(sim_ring_has(s, "edge1", "router2"));
+    expect_edges(s, "y");
+    scenario_end(&s);
+}
