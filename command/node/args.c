@@ -49,8 +49,8 @@ bool cmd_args_unambiguous(const char *name, const char *text)
     const char *number = text + strspn(text, BLANKS "+");
     size_t whole = strspn(number, DIGITS);
     const char *point = number + whole;
-    if (whole < 1 || whole > 3 || number[0] == '0' || *point != '.' || strspn(point + 1, DIGITS) != 3 ||
-        point[4] == 'e' || point[4] == 'E') {
+    bool may_be_thousands = whole >= 1 && number[0] != '0' && (whole <= 3 || strncmp(point, ".000", 4) == 0);
+    if (!may_be_thousands || *point != '.' || strspn(point + 1, DIGITS) != 3 || point[4] == 'e' || point[4] == 'E') {
         return true;
     }
     cmd_args_fail("--%s is '%s', which is ambiguous; write thousands without a separator, and a fraction "

@@ -142,7 +142,12 @@ test('list items may be separated and surrounded by whitespace', () => {
 });
 
 test('a number whose point could separate thousands is rejected', () => {
-  for (const words of ['size --users 200.000', 'size --users 9 --rate 1.500', 'load direct --max-p99 1.500ms']) {
+  for (const words of [
+    'size --users 200.000',
+    'size --users 1000.000',
+    'size --users 9 --rate 1.500',
+    'load direct --max-p99 1.500ms',
+  ]) {
     const { status, text } = command(words.split(' '));
     assert.match(text, /ambiguous/);
     assert.equal(status, 2);
