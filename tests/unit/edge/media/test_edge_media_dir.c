@@ -264,7 +264,7 @@ TEST(every_due_file_is_eventually_checked)
     place *p = begin();
     mesh_ms now = mesh_clock_now().wall + 48 * HOUR;
     for (unsigned i = 0; i < FILES; i++) {
-        edge_media_use use = { ID, { "default/g" }, 0, { "default/ann" }, "", 0 };
+        edge_media_use use = { .id = ID, .chat = { "default/g" }, .sender = { "default/ann" } };
         edge_media_part part;
         use.id[10] = use.client_msg_id[0] = (char)('0' + i);
         assert_int_equal(edge_media_dir_begin(&p->dir, use.id, 0, &part), MESH_OK);
