@@ -28,6 +28,12 @@ function mount(t, client, chat) {
   return () => conversation.snapshot().messages.some(({ body }) => body === 'post');
 }
 
+async function isQuiet(mock) {
+  mock.resetCalls();
+  await sleep(300);
+  return mock.callCount() === 0;
+}
+
 const LOSSES = {
   leaving: (chat) => bob.leave(chat),
   removal: (chat) => ann.removeMembers(chat, ['bob']),
@@ -45,17 +51,41 @@ for (const [name, lose] of Object.entries(LOSSES)) {
     t.after(bob.on('chats', () => void bob.history(chat).catch(() => {})));
     await lose(chat);
     await until('the post is gone', () => !sees() && ownerSees() === (name !== 'deletion'), 10000);
-    const isQuiet = async () => {
-      mock.resetCalls();
-      await sleep(300);
-      return mock.callCount() === 0;
-    };
-    await until('the requests stop', isQuiet, 10000);
+    await until('the requests stop', () => isQuiet(mock), 10000);
     if (name !== 'removal') return;
     await ann.addMembers(chat, ['bob']);
     await until('the post is back', sees);
   });
+
+  // A former admin can still read the earlier posts, but gets no summary.
+  test(`after ${name}, the client of a channel's admin goes quiet`, async (t) => {
+    const { chat } = await ann.createChannel(name, ['bob']);
+    await ann.setRole(chat, 'bob', 'admin');
+    await ann.send({ chat, body: 'post' });
+    await until('the post is shown', mount(t, bob, chat));
+    const { mock } = t.mock.method(bob, 'history');
+    await lose(chat);
+    await until('the role is gone', () => bob.chat(chat).role === 'none');
+    await bob.heads([chat]);
+    await until('the requests stop', () => isQuiet(mock), 10000);
+  });
 }
+
+test('deleting a group also removes the messages that only the hook holds', async () => {
+  const listeners = {};
+  const client = {
+    connection: { state: 'online', live: true },
+    chat: () => ({ role: 'member' }),
+    on: (event, listener) => Object.assign(listeners, { [event]: listener }),
+    history: async () => ({ messages: [{ chat: 'g', seq: 2, body: 'post' }] }),
+  };
+  const conversation = new Conversation(client, 'g');
+  conversation.subscribe(() => {});
+  await until('the page is loaded', () => !conversation.snapshot().loading);
+  const deletion = { chat: 'g', seq: 3, kind: 'removed', chatDeleted: true };
+  listeners.message(deletion);
+  assert.deepEqual(conversation.snapshot().messages, [deletion]);
+});
 
 test('events that leave the access unchanged do not repeat a rejected load', async (t) => {
   const listeners = {};

@@ -262,9 +262,11 @@ export class Channels {
   async #restart(id, head) {
     const { cache, messages, emit, skipped } = this.#options;
     const hadCopy = Boolean(cache.get(id)?.head);
+    // A former admin can read old posts but gets no summary. Asking for one would discard the new copy, in a loop.
+    const hasSummary = !isRemoved(cache.get(id)) || this.#feeds.get(id)?.isLive;
     await messages.restart(id, head);
     // Fetch the channel's summary again, because the entries that the new copy skips may have changed it.
-    if (head > 0) this.#heads.expire(id);
+    if (head > 0 && hasSummary) this.#heads.expire(id);
     skipped();
     if (hadCopy) emit('gap', { chat: id });
   }

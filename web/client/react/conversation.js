@@ -14,6 +14,7 @@ import { isNoAccess, isOffline } from '../errors.js';
  * @param {Update} update
  */
 function applied(messages, { message, isNew }) {
+  if (message.chatDeleted) return [message, ...messages.filter(({ seq }) => seq > message.seq)];
   if (message.seq > (messages.at(-1)?.seq ?? 0)) return isNew ? [...messages, message] : messages;
   const at = messages.findIndex(({ seq }) => seq === message.seq);
   return isNew || at < 0 ? messages : messages.map((one, i) => (i === at ? message : one));
