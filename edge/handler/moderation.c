@@ -393,6 +393,14 @@ static bool is_valid_text(const Mesh__Msg *msg, const char *text)
     return !forwarded && mesh_content_text(body) == MESH_TEXT_VALID && (body.size > 0 || has_files);
 }
 
+/* Whether to reject a message whose call has failed, because its size is the likely cause. Not every backend responds
+ * with 413: some close the connection, time out or respond with 500. */
+static bool blames_size(const edge_moderation *b, const edge_held_message *held)
+{
+    return b->hook->before_default == MESH_MODERATION_ALLOW && b->failures < EDGE_MODERATION_FAILURES &&
+           held->msg.size > EDGE_MODERATION_LARGE_BYTES;
+}
+
 /* Updates the circuit breaker with the result of a call. Returns the verdict to apply: NONE, ALLOW, CHANGE or REFUSE.
  */
 static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_held_message *held, edge_verdict result)
@@ -407,7 +415,7 @@ static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_hel
         return none;
     case EDGE_VERDICT_NONE:
         fail(core, held->from->user, result.text, turn->now);
-        return none;
+        return blames_size(b, held) ? rejected : none;
     case EDGE_VERDICT_BAD_REQUEST:
         fail(core, held->from->user, result.text, turn->now);
         return b->failures < EDGE_MODERATION_FAILURES ? rejected : none;
@@ -419,7 +427,9 @@ static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_hel
          * example, the text of a forwarded message cannot be changed. */
         if (!is_valid_text(unpack(held, turn->arena), result.text)) {
             report_error(core, "the returned `body` is not valid for this message", turn->now);
-            return none;
+            /* A sender can pad a text so that its rewritten form is too long. */
+            mesh_slice body = { (const uint8_t *)result.text, strlen(result.text) };
+            return mesh_content_text(body) == MESH_TEXT_TOO_LONG ? rejected : none;
         }
         break;
     case EDGE_VERDICT_REFUSE:

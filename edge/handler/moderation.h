@@ -40,6 +40,8 @@
 /* Maximum concurrent calls for one user; further messages are queued. Without this limit, one user's slow calls could
  * occupy all connections to the backend, and the calls of other users would time out. */
 #define EDGE_MODERATION_USER_CALLS 32
+/* Escaping can make a text 6 times as long, so a larger message may exceed a backend's typical limit of 100 KB. */
+#define EDGE_MODERATION_LARGE_BYTES (16u * 1024)
 #define EDGE_MODERATION_FAILURES 5
 #define EDGE_MODERATION_BACKOFF_MS 1000 /* first backoff delay; doubles with each failure */
 #define EDGE_MODERATION_BACKOFF_MAX_MS 30000

@@ -18,7 +18,8 @@ typedef struct push_webhook_verdict { /* the caller frees body and refuse; if bo
     const char *invalid;              /* static string that says why the response is invalid */
 } push_webhook_verdict;
 /* Parses the backend's moderation response. A field that is null or "" counts as absent. If `refuse` is present, all
- * other fields are ignored. If the response is invalid, returns MESH_MALFORMED and sets only verdict->invalid. */
+ * other fields are ignored. Invalid JSON with a `body` counts as a rejection. For any other invalid response,
+ * returns MESH_MALFORMED and sets only verdict->invalid. */
 MESH_MUST mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict);
 
 #endif

@@ -1,6 +1,7 @@
 /* Parses the backend's response to a moderation webhook. */
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
@@ -16,15 +17,14 @@ static size_t skip_string(mesh_slice text, size_t at)
     return at + 1;
 }
 
-/* Scans a moderation response that jansson could not parse. Returns the rejection reason, which is a non-empty
- * top-level `refuse` string, or NULL if there is none.
+/* Scans a moderation response that jansson could not parse. Returns the non-empty top-level string of `key`, which
+ * includes its quotes. Returns "" if that string cannot be decoded, and NULL if there is none.
  *
  * jansson fails on a whole document if it contains a duplicate key, huge number, NaN, NUL or unpaired surrogate. A
  * backend may echo part of the chat message in its response. Without this scan, a sender could put such a value in the
- * message to make the backend's rejection unparsable, and so bypass moderation. */
-static char *find_rejection(mesh_slice text)
+ * message to make the backend's decision unparsable, and so bypass moderation. */
+static char *find_string(mesh_slice text, const char *key)
 {
-    static const char key[] = "\"refuse\"";
     bool after_key = false;
     long depth = 0;
     for (size_t at = 0, end; at < text.size; at = end) {
@@ -33,9 +33,9 @@ static char *find_rejection(mesh_slice text)
         if (c == '"' && end <= text.size) {
             if (after_key && end - at > 2) {
                 json_t *value = json_loadb((const char *)text.data + at, end - at, JSON_DECODE_ANY, NULL);
-                char *reason = mesh_strdup(value != NULL ? json_string_value(value) : "");
+                char *found = mesh_strdup(value != NULL ? json_string_value(value) : "");
                 json_decref(value);
-                return reason;
+                return found;
             }
             after_key = depth == 1 && end - at == strlen(key) && memcmp(text.data + at, key, end - at) == 0;
         } else if (c != ':' && c > ' ') {
@@ -81,7 +81,13 @@ mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict
         return MESH_OK;
     }
     json_t *root = json_loadb((const char *)answer.data, answer.size, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, NULL);
-    verdict->refuse = root == NULL ? find_rejection(answer) : NULL;
+    verdict->refuse = root == NULL ? find_string(answer, "\"refuse\"") : NULL;
+    if (root == NULL && verdict->refuse == NULL) {
+        /* The backend wants to replace the text, so the original must not be stored. */
+        char *body = find_string(answer, "\"body\"");
+        verdict->refuse = body != NULL ? mesh_strdup("") : NULL;
+        free(body);
+    }
     verdict->invalid = verdict->refuse == NULL ? read_verdict(root, verdict) : NULL;
     json_decref(root);
     return verdict->invalid == NULL ? MESH_OK : MESH_MALFORMED;

@@ -20,10 +20,12 @@ let cluster, backend, untrusted, ann, bob, examplePort;
 // a message that causes an `undelivered` event after 10 s; sent before the first test to shorten the wait
 let undelivered;
 
-// How the moderation webhook fails for a message with each of these texts.
+// How the moderation webhook fails for a message with each of these texts, ignoring trailing spaces.
 const failures = {
   ...Object.fromEntries([400, 403, 413, 422, 429, 500].map((n) => [`status ${n}`, (to) => to.writeHead(n).end()])),
   oversized: (to) => to.end(' '.repeat(1400000)),
+  'long rewrite': (to) => to.end(JSON.stringify({ body: 'x'.repeat(100001) })),
+  'broken rewrite': (to) => to.end(JSON.stringify({ body: `${'💩'[0]}***` })),
   reset: (to) => to.socket.destroy(),
   garbage: (to) => to.socket.end('not HTTP\r\n\r\n'),
 };
@@ -69,7 +71,8 @@ class Backend {
       this.moderationCalls.push(call);
       this.moderated.push(call.before);
       if (this.broken) return response.writeHead(500).end();
-      if (Object.hasOwn(failures, call.before.body)) return failures[call.before.body](response);
+      const text = call.before.body?.trimEnd();
+      if (Object.hasOwn(failures, text)) return failures[text](response);
       const decision = this.decide(call.before);
       response
         .writeHead(decision ? 200 : 204, { 'content-type': 'application/json' })
@@ -339,10 +342,17 @@ test('parley hooks shows how long the moderation webhook has been failing, and w
 test('failures that one sender causes leave moderation on, and unacceptable messages are rejected', async () => {
   for (const [n, body] of Object.keys(failures).entries()) {
     const token = cluster.token(`mal${n}`);
-    const expected = /400|403|413|422|oversized/.test(body) ? 'refused' : undefined;
+    const expected = /400|403|413|422|oversized|rewrite/.test(body) ? 'refused' : undefined;
     for (let i = 0; i < 5; i++) assert.equal((await sendAs(token, body)).name, expected, body);
     assert.equal((await sendAs(token, 'spam')).message, 'Be kind.', body);
   }
+});
+
+test('a large message is rejected however the moderation webhook fails on it', async () => {
+  const token = cluster.token('max');
+  for (const body of ['status 500', 'reset', 'garbage'])
+    assert.equal((await sendAs(token, body.padEnd(20000))).name, 'refused', body);
+  assert.equal((await sendAs(token, 'fine'.padEnd(20000))).type, 'ack');
 });
 
 test('an event that is too large for the backend arrives truncated, and its chat continues', async () => {
