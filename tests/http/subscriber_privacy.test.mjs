@@ -54,6 +54,8 @@ test('the entries of a converted group do not name its subscribers', async () =>
   for (const channel of [true, false]) await call('shop', 'chat.convert', { chat, channel });
   await call('shop', 'chat.rules', { chat, join: 'anyone' });
   await call('bea-customer', 'chat.join', { chat });
+  const offer = await call('shop', 'send', { chat, body: 'An offer' });
+  assert.equal((await call('bea-customer', 'message.react', { chat, seq: offer.seq, reaction: '👍' })).type, 'ack');
   await call('zoe-customer', 'chat.leave', { chat });
   await call('shop', 'chat.add', { chat, members: ['cy-customer'] });
   await call('shop', 'chat.convert', { chat, channel: true });

@@ -34,20 +34,31 @@ static void keep_visible_users(const store_chat *chat, const char *reader, Mesh_
     entry->n_user_names = names;
 }
 
-void store_privacy_redact(const store_chat *chat, const char *reader, Mesh__Entry *entry)
+static void clear_entry(Mesh__Entry *entry)
 {
     static char none[] = "";
+    entry->sender = entry->sender_name = entry->client_msg_id = none;
+    entry->kind = MESH__ENTRY_KIND__ENTRY_NONE;
+    entry->reaction = none;
+    entry->ref_seq = 0;
+    entry->off = false;
+    entry->n_apps = 0;
+}
+
+void store_privacy_redact(const store_chat *chat, const char *reader, Mesh__Entry *entry)
+{
     bool joins_or_leaves = entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
                            entry->kind == MESH__ENTRY_KIND__ENTRY_REMOVED ||
                            entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT;
     bool lists_all = entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES;
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_REACTED && !is_visible(chat, reader, entry->sender)) {
+        clear_entry(entry);
+    }
     if (entry->channel || entry->chat_deleted || (!joins_or_leaves && !lists_all)) {
         return;
     }
     keep_visible_users(chat, reader, entry);
     if (joins_or_leaves && entry->n_users == 0) {
-        entry->kind = MESH__ENTRY_KIND__ENTRY_NONE;
-        entry->sender = entry->sender_name = entry->client_msg_id = none;
-        entry->n_apps = 0;
+        clear_entry(entry);
     }
 }

@@ -10,7 +10,7 @@
 bool store_privacy_hides_subscribers(const store_fsm *fsm, const store_chat *chat, const store_member *reader);
 
 /* A channel that was a group has entries that list its members. Removes every user but the staff and `reader` from such
- * an entry. An entry that only records how others joined or left becomes a placeholder without a kind. */
+ * an entry. An entry that only records how others joined, left or reacted becomes a placeholder without a kind. */
 void store_privacy_redact(const store_chat *chat, const char *reader, Mesh__Entry *entry);
 
 #endif
