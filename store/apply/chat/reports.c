@@ -181,6 +181,9 @@ bool store_reports_allow_logging(store_fsm *fsm, mesh_arena *arena, const Mesh__
         respond_error(arena, answer, FAULT_UNSUPPORTED, FAULT_DETAIL_VIEWER);
         return false;
     }
+    if (store_webhook_queue_has_receiver(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED)) {
+        return true; /* the backend must get every report, and only a logged one causes the event */
+    }
     bool is_new = first_reporter(fsm, chat, report->seq) == NULL;
     const char *limit = is_new ? limit_of(compute_shares(fsm, arena, chat), report->user) : NULL;
     if (limit != NULL) {

@@ -224,6 +224,21 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
     }
 }
 
+static bool receives(const store_fsm *fsm, size_t hook, const store_chat *chat, Mesh__HookKind kind)
+{
+    return (fsm->hooks[hook].kinds & 1u << kind) != 0 && store_webhook_queue_covers_chat(&fsm->hooks[hook], chat->id);
+}
+
+bool store_webhook_queue_has_receiver(const store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind)
+{
+    for (size_t i = 0; i < fsm->n_hooks; i++) {
+        if (receives(fsm, i, chat, kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
                                uint64_t seq, const char *reason)
 {
@@ -235,7 +250,7 @@ void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__Hoo
     row.reason = (char *)(uintptr_t)reason;
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         store_key key;
-        if ((fsm->hooks[i].kinds & 1u << kind) != 0 && store_webhook_queue_covers_chat(&fsm->hooks[i], chat->id)) {
+        if (receives(fsm, i, chat, kind)) {
             event_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
             schedule(fsm, &fsm->hooks[i], chat->id);

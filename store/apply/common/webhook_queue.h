@@ -53,6 +53,8 @@ MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_COR
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
                                uint64_t seq, const char *reason);
+/* Returns true if any webhook receives this kind of event from the chat. */
+bool store_webhook_queue_has_receiver(const store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind);
 
 /* Returns the webhook that subscribes to `undelivered` events, or NULL. */
 const store_webhook *store_webhook_queue_undelivered(const store_fsm *fsm);

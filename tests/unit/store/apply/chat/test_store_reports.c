@@ -4,6 +4,7 @@
 #include "store/apply/chat/reports.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/copies.h"
+#include "tests/fixtures/store/webhooks.h"
 
 static Mesh__Msg *report(harness *r, const char *user, const char *chat, uint64_t seq, const char *reason)
 {
@@ -125,6 +126,21 @@ TEST(reporter_has_a_share_before_and_after_finalize)
     ASSERT_KIND(resolve_report(r, "g1", 2), DONE);
     ASSERT_KIND(report(r, "bob", "g1", seq, ""), DONE);
     assert_int_equal(all(r)->n_items, STORE_REPORTS_USER + 1);
+    fixture_destroy(r);
+}
+
+TEST(webhook_gets_reports_beyond_a_share_before_finalize)
+{
+    fixture_at_level(9);
+    harness *r = fixture_with_webhook("reported");
+    fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    for (unsigned i = 0; i <= STORE_REPORTS_USER; i++) {
+        uint64_t seq = fixture_post_text(r, "bob", "g1", "spam")->sent->seq;
+        report(r, "ann", "g1", seq, "");
+        const Mesh__Msg *job = fixture_wait_webhook_job(r, 5000);
+        assert_int_equal(job->hook_job->news[0]->seq, seq);
+        fixture_respond_webhook(r, job, true, "");
+    }
     fixture_destroy(r);
 }
 
