@@ -85,14 +85,14 @@ typedef enum mesh_fault {
 /* denied: either the requester is banned from the chat, or the request would add a banned user, who is named in
  * Fault.users */
 #define FAULT_DETAIL_BANNED "banned"
-#define FAULT_DETAIL_CREATE "create" /* denied: only the backend may create chats in this tenant */
-#define FAULT_DETAIL_MUTED "muted"   /* denied: the requester is muted in the chat */
-/* rate_limited: the channel's subscribers together post faster than the setting store.channel_posts allows */
+#define FAULT_DETAIL_CREATE "create"   /* denied: only the backend may create chats in this tenant */
+#define FAULT_DETAIL_MUTED "muted"     /* denied: the requester is muted in the chat */
 #define FAULT_DETAIL_RANK "rank"       /* denied: a higher rank imposed the ban */
 #define FAULT_DETAIL_REPORTS "reports" /* invalid: the chat has too many open reports */
 #define FAULT_DETAIL_SHARE "share"     /* invalid: the user has too many open reports in the chat */
 #define FAULT_DETAIL_REASONS "reasons" /* invalid: too many users have reported the message */
 #define FAULT_DETAIL_VIEWER "viewer"   /* unsupported: a report by a non-member needs feature level 10 */
+/* rate_limited: the channel's subscribers together post faster than the setting store.channel_posts allows */
 #define FAULT_DETAIL_POSTS "posts"
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */
 #define FAULT_DETAIL_BANS "bans"       /* invalid: the chat has too many bans */

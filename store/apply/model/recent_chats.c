@@ -266,7 +266,7 @@ uint64_t store_recent_before(const store_recent *recent, mesh_page_token token)
     const import bound = { .ms = token.position, .chat = token.imported };
     uint64_t older = 0;
     for (size_t i = 0; i < recent->n_imports; i++) {
-import other = recent->imports[i];
+        struct import other = recent->imports[i];
         other.chat = mesh_qid_bare((const char *)recent->ids.data + other.id);
         older += compare_import_time(&other, &bound) < 0 ? 1 : 0;
     }
