@@ -126,6 +126,18 @@ for (const converted of [false, true]) {
   });
 }
 
+test('a subscriber accepts a channel by posting, and then receives its events', async () => {
+  await ok('max', 'settings', { requests: true });
+  const { chat } = await ok('lou', 'chat.create', { name: 'Ads', channel: true, members: ['max'] });
+  const isRequest = async () => (await ok('max', 'chats')).chats?.[0].request;
+  await server.until('the request arrives', isRequest);
+  await ok('lou', 'chat.rules', { chat, post: 'member' });
+  const max = await open('max', chat);
+  await ok('max', 'send', { chat, body: 'Hello' });
+  await server.until('the request ends', async () => !(await isRequest()));
+  await reach(max, chat, 'welcome');
+});
+
 test('events are bounded, and their rate limit leaves room for messages', async () => {
   const { chat } = await ok('gus', 'chat.create', { name: 'Room' });
   assert.match((await call('gus', 'chat.event', { chat })).message, /^name/);

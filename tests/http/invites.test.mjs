@@ -14,9 +14,9 @@ before(async () => {
     settings: { CLUSTER_TENANTS: 'default other', EDGE_GROW_GROUPS: '1', STORE_CHANNEL_POSTS: '1' },
   });
   for (const tenant of ['default', 'other'])
-    keys[tenant] = server.command('key', 'make', tenant, '--rights', 'read,send,manage,as', '--tenant', tenant);
+    keys[tenant] = server.command('key', 'make', tenant, '--rights', 'read,send,manage,as,users', '--tenant', tenant);
   await server.reload('event=api_keys_read');
-  for (const user of ['ann', 'bob', 'cat', 'eve']) tokens[user] = server.command('token', user);
+  for (const user of ['ann', 'bob', 'cat', 'eve', 'mal']) tokens[user] = server.command('token', user);
 });
 
 after(() => server.stop());
@@ -125,4 +125,19 @@ test('guessing links exhausts the rate limit quickly', async () => {
   for (let round = 0; round < 10 && !limited; round++)
     limited = (await Promise.all(Array.from({ length: 10 }, guess))).some(({ name }) => name === 'rate_limited');
   assert.ok(limited);
+});
+
+test('a ban from the tenant revokes only the links of the banned user', async () => {
+  const links = [];
+  for (const channel of [false, true]) {
+    const { chat } = await ok('ann', 'chat.create', { members: ['mal'], channel });
+    await ok('ann', 'chat.role', { chat, client_msg_id: randomUUID(), user: 'mal', role: 'admin' });
+    links.push([await ok('ann', 'chat.invite', { chat }), await ok('mal', 'chat.invite', { chat })]);
+  }
+  await until('mal has the chats', async () => (await ok('mal', 'chats', {})).chats?.length === 2);
+  await ok('default', 'user.ban', { user: 'mal' });
+  for (const [kept, { invite }] of links) {
+    await until('the link is revoked', async () => (await call('cat', 'chat.peek', { invite })).name === 'not_found');
+    await ok('bob', 'chat.join', { invite: kept.invite });
+  }
 });

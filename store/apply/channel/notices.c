@@ -32,14 +32,14 @@ typedef struct channel {
     store_fsm *fsm;
     const store_chat *chat;
     Store__NoticeQueueRow *queue;
-    uint64_t cached_seq,
-        cached_count; /* the entry that known_count read last; one pass gives many subscribers the same */
+    /* the entry that known_count read last; one pass gives many subscribers the same */
+    uint64_t cached_seq, cached_count;
 } channel;
 
 static channel open_channel(store_fsm *fsm, const store_chat *chat)
 {
-    return (
-        channel){ .fsm = fsm, .chat = chat, .queue = store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id) };
+    Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id);
+    return (channel){ .fsm = fsm, .chat = chat, .queue = queue };
 }
 
 Mesh__Notify store_notices_setting(const store_chat *chat, const Store__SubscriberRow *row)
@@ -272,6 +272,18 @@ static void mention(const channel *c, const Mesh__Entry *post, const char *user)
     }
 }
 
+/* Posting accepts a message request, but the shard of a subscriber does not receive the post. */
+static void accept_request(store_fsm *fsm, const store_chat *chat, char *user, uint32_t request)
+{
+    if (request % 2 == 1) {
+        Mesh__Marks marks = MESH__MARKS__INIT;
+        marks.to = user;
+        marks.chat = chat->id;
+        marks.request = request;
+        store_notice_enqueue(fsm, &marks);
+    }
+}
+
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
 {
     if (!chat->channel || post->count == 0) { /* an imported post has a count of 0 and is never unread */
@@ -296,6 +308,7 @@ void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__En
     /* Posting marks the channel as read for the author, so send the new read position to the author's devices. */
     if (author != NULL) {
         send_read_position(fsm, chat, post->sender, author, false);
+        accept_request(fsm, chat, post->sender, author->request);
         notify_or_wait(&c, post->sender, author);
     }
     close_channel(&c);

@@ -12,6 +12,7 @@
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/invite_rows.h"
 
 #define NONE UINT64_MAX
 
@@ -390,6 +391,9 @@ void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)
         /* The user has no receipts to update. For example, a direct chat may not exist yet, or this shard was restored
          * from a backup made before the user joined. */
         return;
+    }
+    if (marks->banned) { /* only sent after finalize, so it also applies if this shard's level has yet to rise */
+        store_invite_rows_revoke_all(fsm, chat, marks->user);
     }
     uint64_t end = store_member_end(member, chat->head_seq);
     apply_hide(fsm, chat, member, marks->hide);

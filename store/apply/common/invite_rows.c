@@ -1,6 +1,8 @@
 /* Stores the invite links of a chat, and decides which are usable. */
 #include "store/apply/common/invite_rows.h"
 
+#include <string.h>
+
 #include "mesh/version.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/model/permissions.h"
@@ -76,5 +78,20 @@ void store_invite_rows_prune(store_fsm *fsm, const store_chat *chat)
         stored != NULL ? store_invite_rows_load_unmuted(fsm, fsm->arena, chat, fsm->stamp) : NULL;
     if (usable != NULL && usable->n_invites < stored->n_invites) {
         store_invite_rows_save(fsm, chat, usable);
+    }
+}
+
+void store_invite_rows_revoke_all(store_fsm *fsm, const store_chat *chat, const char *creator)
+{
+    Mesh__InviteList *list = store_invite_rows_load(fsm, fsm->arena, chat, fsm->stamp);
+    size_t kept = 0;
+    for (size_t i = 0; i < list->n_invites; i++) {
+        if (list->invites[i]->admin || strcmp(list->invites[i]->creator, creator) != 0) {
+            list->invites[kept++] = list->invites[i];
+        }
+    }
+    if (kept < list->n_invites) {
+        list->n_invites = kept;
+        store_invite_rows_save(fsm, chat, list);
     }
 }

@@ -21,5 +21,7 @@ void store_invite_rows_save(store_fsm *fsm, const store_chat *chat, const Mesh__
 /* Deletes the links that are not usable now. Call it before a change that could make them usable again, such as a
  * promotion, and after a mute, which can end by itself. Does nothing below STORE_GROUP_LEVEL_V1. */
 void store_invite_rows_prune(store_fsm *fsm, const store_chat *chat);
+/* Deletes the links that the user created without admin access. */
+void store_invite_rows_revoke_all(store_fsm *fsm, const store_chat *chat, const char *creator);
 
 #endif

@@ -203,7 +203,7 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
             entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS, position);
     } else if (is_odd(position->request) && store_entry_user_is_subscriber(position)) {
         /* A channel's subscriber has just been promoted to its staff, but has not accepted the channel yet. Report that
-         * to the channel's shard again, because it does not record this state for mere subscribers. */
+         * to the channel's shard again, because a promotion does not carry this state over. */
         notify_request(fsm, user, entry->chat, position->request);
     }
 }
@@ -259,6 +259,16 @@ void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Mark
         /* The inbox has no entry of this chat after the one at which the user left, so the user has not rejoined. Mark
          * the chat as left. */
         answer(fsm, user, marks->chat, &row, STORE_STANDING_LEFT);
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
+    }
+}
+
+void store_blocks_apply_post(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
+{
+    Store__UserChatRow row;
+    store_key key;
+    if (find_chat(fsm, user, marks->chat, &key, &row) == MESH_OK && row.request == marks->request) {
+        answer(fsm, user, marks->chat, &row, STORE_STANDING_ANSWERED);
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
     }
 }

@@ -1,7 +1,7 @@
 /* Sends an update to each of a user's chats: a read receipt, a delivery receipt, the user's setting for hiding read
- * receipts, or the user's new name. One Raft log entry handles one batch of chats. It then queues a notice in the
- * outbox, addressed to the same user, and that notice starts the next batch. The outbox is durable, so the scan resumes
- * after any crash. */
+ * receipts, the user's new name, or a ban. One Raft log entry handles one batch of chats. It then queues a notice in
+ * the outbox, addressed to the same user, and that notice starts the next batch. The outbox is durable, so the scan
+ * resumes after any crash. */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,7 +23,7 @@ static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *ch
 }
 
 /* Fills in `marks`, the update for one of the user's chats. `sweep` selects what to send: receipts, the setting that
- * hides read receipts, or the user's new name. Returns false if there is nothing to send. */
+ * hides read receipts, the user's new name, or a ban. Returns false if there is nothing to send. */
 static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
                         Mesh__Marks *marks)
 {
@@ -33,6 +33,7 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
     marks->hide = sweep->hide;
     marks->name = sweep->name;
     marks->named = sweep->named;
+    marks->banned = sweep->banned && !mesh_id_is_direct(marks->to);
     /* Send a delivery receipt if the chat's last entry is in the acked range of the inbox. If that entry is beyond the
      * range, the chat gets its receipt when the entry is acked. */
     if (sweep->from < position->inbox_seq && position->inbox_seq <= sweep->upto) {
@@ -51,7 +52,7 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
         }
         clear_marked_unread(fsm, user, marks->to);
     }
-    return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0;
+    return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0 || marks->banned;
 }
 
 static void queue_continuation(store_fsm *fsm, const store_user *user, const Mesh__Sweep *sweep, char *after)

@@ -277,6 +277,10 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
         store_blocks_apply_leave(fsm, user, marks);
         return;
     }
+    if (marks->request != 0) {
+        store_blocks_apply_post(fsm, user, marks);
+        return;
+    }
     if (marks->read_seq > 0 || marks->others_read_seq > 0) {
         store_early_state_repair(fsm, user);
     }

@@ -1,7 +1,9 @@
 /* Stores and checks tenant-wide bans of users. */
 #include "store/apply/user/user_ban.h"
 
+#include "mesh/version.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
 
 bool store_user_ban_is_current(const Mesh__UserBan *ban, uint64_t now_ms)
 {
@@ -34,6 +36,17 @@ bool store_user_ban_admits(store_fsm *fsm, mesh_arena *arena, const store_user *
     return ban == NULL;
 }
 
+/* A banned user could otherwise return to their chats with another account. */
+static void revoke_invite_links(store_fsm *fsm, const store_user *user)
+{
+    Mesh__Sweep sweep = MESH__SWEEP__INIT;
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    sweep.banned = true;
+    marks.to = user->id;
+    marks.sweep = &sweep;
+    store_notice_enqueue(fsm, &marks);
+}
+
 void store_user_ban_set(store_fsm *fsm, const store_user *user, const Mesh__UserBan *request)
 {
     store_key key;
@@ -48,6 +61,9 @@ void store_user_ban_set(store_fsm *fsm, const store_user *user, const Mesh__User
     row.reason = request->reason;
     row.ts_ms = fsm->stamp;
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+    if (fsm->level >= STORE_GROUP_LEVEL_V1 && user->chats > 0 && store_user_ban_is_current(&row, fsm->stamp)) {
+        revoke_invite_links(fsm, user);
+    }
 }
 
 void store_user_ban_erase(store_fsm *fsm, const store_user *user)
