@@ -21,7 +21,6 @@ static const struct {
     { "one_to_one_throughput", figure_one_to_one },
     { "one_to_one_latency", figure_latency },
     { "paced", figure_paced },
-    { "one_to_one_of_bare", figure_ratio },
     { "messages_per_fsync", figure_fsyncs },
     { "group_deliveries", figure_group },
     { "channel", figure_channel },
@@ -57,18 +56,37 @@ static const struct {
 };
 #define FIGURES (sizeof figures / sizeof *figures)
 
-/* Returns true if the comma-separated list selects this benchmark. An item matches if it starts with the benchmark's
- * name, so the name of a result also selects its benchmark. A NULL list selects all benchmarks except fill_store and
- * full_store, which leave a large database on the disk. */
+/* Other names that --only accepts. */
+static const struct {
+    const char *name, *figure;
+} aliases[] = {
+    { "one_to_one_of_bare", "one_to_one_throughput" },
+};
+
+/* Returns true if an item of the comma-separated list starts with `name`. The name of a result therefore also selects
+ * its benchmark. */
+static bool is_listed(const char *list, const char *name)
+{
+    bool listed = false;
+    for (const char *at = list; !listed && at != NULL; at = strchr(at, ',')) {
+        at += *at == ',' ? 1 : 0;
+        listed = strncmp(at, name, strlen(name)) == 0;
+    }
+    return listed;
+}
+
+/* A NULL list selects all benchmarks except fill_store and full_store, which leave a large database on the disk. */
 static bool is_wanted(const char *list, const char *figure)
 {
-    size_t size = strlen(figure);
-    bool wanted = list == NULL && strcmp(figure, "fill_store") != 0 && strcmp(figure, "full_store") != 0;
-    for (const char *at = list; !wanted && at != NULL; at = strchr(at, ',')) {
-        at += *at == ',' ? 1 : 0;
-        wanted = strncmp(at, figure, size) == 0;
+    if (list == NULL) {
+        return strcmp(figure, "fill_store") != 0 && strcmp(figure, "full_store") != 0;
     }
-    return wanted;
+    for (size_t i = 0; i < sizeof aliases / sizeof *aliases; i++) {
+        if (strcmp(aliases[i].figure, figure) == 0 && is_listed(list, aliases[i].name)) {
+            return true;
+        }
+    }
+    return is_listed(list, figure);
 }
 
 static int usage(void)

@@ -1,18 +1,13 @@
 # Speed and memory benchmarks. `make bench` runs all of them and writes build/bench.json. BENCH_ARGS passes
 # options to tests/bench/bench.c, for example `make bench BENCH_ARGS="--quick --only group_deliveries"`.
-BARE_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/bench/bare*.c))
-BENCH_O := $(patsubst %.c,$(B)/%.o,$(filter-out tests/bench/bare%,$(wildcard tests/bench/*.c)))
-
-$(B)/tests/bench/bare: $(BARE_O) $(B)/mesh/buf.o $(B)/mesh/alloc.o $(B)/mesh/clock.o \
-    $(B)/store/kv/kv_overrides.o $(B)/store/kv/kv_crc.o
-	$(LINK) $(LDLIBS)
+BENCH_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/bench/*.c))
 
 $(B)/tests/bench/bench: $(BENCH_O) $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
-build-bench: $(B)/tests/capacity/capacity.o $(B)/tests/bench/bench $(B)/tests/bench/bare
+build-bench: $(B)/tests/capacity/capacity.o $(B)/tests/bench/bench
 
-bench: $(B)/parley $(B)/tests/bench/bench $(B)/tests/bench/bare
+bench: $(B)/parley $(B)/tests/bench/bench
 	$(B)/tests/bench/bench --build $(B) $(BENCH_ARGS)
 
 # Compares the main figures of this tree with those of the commit or build directory BASE. COMPARE_ARGS passes options

@@ -1,7 +1,5 @@
-/* 1:1 benchmarks: throughput at saturation, latency at a fixed rate, throughput relative to the baseline (bare.h), and
- * messages per fsync. */
+/* 1:1 benchmarks: throughput at saturation, latency at a fixed rate, and messages per fsync. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 
 #include "mesh/clock.h"
@@ -92,57 +90,6 @@ void figure_latency(const bench_options *options)
            (double)(after.syncs - before.syncs) / n, (double)(after.entries - before.entries) / n,
            (double)(after.acks - before.acks) / n);
     load_settle(&l);
-    load_fini(&l);
-    driver_destroy(&d);
-    cluster_stop(&c);
-}
-
-typedef struct bare_result {
-    double rate, rows, row_bytes;
-} bare_result;
-
-static bare_result run_bare(const bench_options *options, unsigned commits, double seconds)
-{
-    char command[256], line[512] = "";
-    bare_result r = { 0 };
-    (void)snprintf(command, sizeof command, "%s/tests/bench/bare --pairs %u --window %u --commits %u --seconds %.1f",
-                   options->build, options->pairs, options->window, commits, seconds);
-    FILE *f = popen(command, "re");
-    if (f == NULL || fgets(line, sizeof line, f) == NULL || pclose(f) != 0 ||
-        sscanf(line, "{\"messages_per_s\": %lf, \"rows_per_message\": %lf, \"row_bytes_per_message\": %lf", &r.rate,
-               &r.rows, &r.row_bytes) != 3) {
-        fprintf(stderr, "bench: %s failed\n", command);
-        exit(1);
-    }
-    return r;
-}
-
-/* Compares parley's throughput with that of the baseline (bare.h), which runs with one and with two commits per
- * message. The runs alternate, so that background noise affects all of them. */
-void figure_ratio(const bench_options *options)
-{
-    cluster c;
-    load l;
-    double seconds = options->quick ? 4 : 15, real = 0, bare = 0, once = 0;
-    bare_result r = { 0 };
-    cluster_start(&c, options, 2);
-    driver *d = load_driver(&c, "p", options->pairs);
-    load_init(&l, d, options->pairs, options->window);
-    load_warm_up(&l, 2);
-    for (int half = 0; half < 2; half++) {
-        once += run_bare(options, 1, seconds).rate / 2;
-        r = run_bare(options, 2, seconds);
-        bare += r.rate / 2;
-        real += load_rate(&l, seconds) / 2;
-        load_settle(&l);
-    }
-    result_put("bare_throughput", bare, "messages/s");
-    result_put("bare_rows", r.rows, "rows/message");
-    result_put("bare_row_bytes", r.row_bytes, "bytes/message");
-    result_put("one_to_one_of_bare", real / bare, "ratio");
-    result_put("bare_one_commit_throughput", once, "messages/s");
-    result_put("one_to_one_of_bare_one_commit", real / once, "ratio");
-    printf("    parley in the same run: %.0f messages/s\n", real);
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);
