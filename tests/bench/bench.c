@@ -20,7 +20,6 @@ static const struct {
     { "main_idle", figure_main_idle },
     { "one_to_one_throughput", figure_one_to_one },
     { "one_to_one_latency", figure_latency },
-    { "paced", figure_paced },
     { "messages_per_fsync", figure_fsyncs },
     { "group_deliveries", figure_group },
     { "channel", figure_channel },
@@ -61,6 +60,7 @@ static const struct {
     const char *name, *figure;
 } aliases[] = {
     { "one_to_one_of_bare", "one_to_one_throughput" },
+    { "paced", "main_paced" },
 };
 
 /* Returns true if an item of the comma-separated list starts with `name`. The name of a result therefore also selects

@@ -99,23 +99,7 @@ uint64_t cluster_elections(const cluster *c);                   /* number of ele
 uint64_t cluster_rss(const cluster *c, const char *role);       /* bytes, sum over the role's processes */
 /* Returns a field of /proc/PID/status, such as "RssAnon:", in bytes and summed over the role's processes. */
 uint64_t cluster_memory(const cluster *c, const char *role, const char *field);
-double cluster_cpu(const cluster *c, const char *role); /* CPU seconds used so far */
-
-/* ---- cluster_threads.c ---- */
-
-typedef enum cluster_thread {
-    CLUSTER_LOOP, /* the role's event loop */
-    CLUSTER_ZMQ,
-    CLUSTER_OTHER, /* the store's writer and LevelDB's threads */
-    CLUSTER_THREADS
-} cluster_thread;
-
-typedef struct cluster_threads {
-    double cpu[CLUSTER_THREADS];      /* CPU seconds used so far */
-    double switches[CLUSTER_THREADS]; /* voluntary context switches */
-} cluster_threads;
-
-cluster_threads cluster_threads_counted(const cluster *c, const char *role); /* sum over the role's processes */
+double cluster_cpu(const cluster *c, const char *role);       /* CPU seconds used so far */
 double cluster_cpu_exact(const cluster *c, const char *role); /* like cluster_cpu, but not rounded to clock ticks */
 
 /* ---- result.c ---- */
@@ -144,7 +128,6 @@ void figure_receipts(const bench_options *options); /* run_receipts.c */
 void figure_group_receipts(const bench_options *options);
 void figure_storm(const bench_options *options);
 void figure_group(const bench_options *options);
-void figure_paced(const bench_options *options);    /* run_paced.c */
 void figure_replicas(const bench_options *options); /* run_replicas.c */
 void figure_cross_shard(const bench_options *options);
 void figure_store_alone(const bench_options *options); /* run_store.c */

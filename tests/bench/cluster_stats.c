@@ -1,4 +1,5 @@
 /* Queries the metrics of a cluster's nodes, as `parley cluster status` does. */
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -151,4 +152,35 @@ void cluster_print_stores(const cluster *c)
         }
     }
     status_free(&l);
+}
+
+static double thread_cpu(pid_t pid, int thread)
+{
+    char path[64], line[256];
+    (void)snprintf(path, sizeof path, "/proc/%d/task/%d/schedstat", (int)pid, thread);
+    FILE *f = fopen(path, "re");
+    if (f == NULL) {
+        return 0;
+    }
+    double ns = fgets(line, sizeof line, f) != NULL ? strtod(line, NULL) : 0;
+    (void)fclose(f);
+    return ns / 1e9;
+}
+
+double cluster_cpu_exact(const cluster *c, const char *role)
+{
+    double sum = 0;
+    for (unsigned i = 0; i < c->n; i++) {
+        char path[64];
+        (void)snprintf(path, sizeof path, "/proc/%d/task", (int)c->nodes[i].pid);
+        DIR *tasks = strcmp(c->nodes[i].role, role) == 0 ? opendir(path) : NULL;
+        if (tasks == NULL) {
+            continue;
+        }
+        for (const struct dirent *task; (task = readdir(tasks)) != NULL;) {
+            sum += task->d_name[0] != '.' ? thread_cpu(c->nodes[i].pid, atoi(task->d_name)) : 0;
+        }
+        (void)closedir(tasks);
+    }
+    return sum;
 }
