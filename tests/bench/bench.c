@@ -19,7 +19,6 @@ static const struct {
     { "main_paced", figure_main_paced },
     { "main_idle", figure_main_idle },
     { "one_to_one_throughput", figure_one_to_one },
-    { "one_to_one_latency", figure_latency },
     { "messages_per_fsync", figure_fsyncs },
     { "group_deliveries", figure_group },
     { "channel", figure_channel },
@@ -60,6 +59,7 @@ static const struct {
     const char *name, *figure;
 } aliases[] = {
     { "one_to_one_of_bare", "one_to_one_throughput" },
+    { "one_to_one_latency", "main_paced" },
     { "paced", "main_paced" },
 };
 

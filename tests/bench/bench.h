@@ -121,7 +121,6 @@ void figure_main_idle(const bench_options *options);
 void figure_fill_store(const bench_options *options); /* run_full_store.c */
 void figure_full_store(const bench_options *options);
 void figure_one_to_one(const bench_options *options); /* run_pairs.c */
-void figure_latency(const bench_options *options);
 void figure_fsyncs(const bench_options *options);
 void figure_idle(const bench_options *options);     /* run_many.c */
 void figure_receipts(const bench_options *options); /* run_receipts.c */

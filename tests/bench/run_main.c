@@ -81,6 +81,7 @@ void figure_main_paced(const bench_options *options)
     load_settle(&l);
     result_put("main_paced_p50", load_latency(&l, 50), "ms");
     result_put("main_paced_p99", load_latency(&l, 99), "ms");
+    result_put("main_paced_max", load_latency(&l, 100), "ms");
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);

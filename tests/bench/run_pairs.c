@@ -1,4 +1,4 @@
-/* 1:1 benchmarks: throughput at saturation, latency at a fixed rate, and messages per fsync. */
+/* 1:1 benchmarks: throughput at saturation, and messages per fsync. */
 #include <stdio.h>
 #include <time.h>
 
@@ -61,35 +61,6 @@ void figure_one_to_one(const bench_options *options)
     printf("    %.0f messages, per 100: %.1f client acks, %.1f cursor moves, %.2f log entries, %.2f redeliveries\n", n,
            (double)(driver_counted(d)->acks - acks) * 100 / n, (double)(after.acks - before.acks) * 100 / n,
            (double)(after.entries - before.entries) * 100 / n, (double)(after.resent - before.resent) * 100 / n);
-    load_fini(&l);
-    driver_destroy(&d);
-    cluster_stop(&c);
-}
-
-void figure_latency(const bench_options *options)
-{
-    cluster c;
-    load l;
-    double seconds = options->quick ? 5 : 30;
-    cluster_start(&c, options, 2);
-    driver *d = load_driver(&c, "p", 100);
-    load_init(&l, d, 100, 0);
-    load_warm_up(&l, 1);
-    l.per_s = 1000;
-    load_run(&l, 1);
-    load_settle(&l);
-    load_take_latency(&l, (size_t)(seconds * 1200));
-    cluster_store_counts before = cluster_store_counted(&c);
-    load_run(&l, seconds);
-    cluster_store_counts after = cluster_store_counted(&c);
-    double n = (double)(after.messages - before.messages);
-    result_put("one_to_one_latency_p50", load_latency(&l, 50), "ms");
-    result_put("one_to_one_latency_p99", load_latency(&l, 99), "ms");
-    result_put("one_to_one_latency_max", load_latency(&l, 100), "ms");
-    printf("    per message: %.2f fsyncs, %.2f log entries, %.2f cursor moves\n",
-           (double)(after.syncs - before.syncs) / n, (double)(after.entries - before.entries) / n,
-           (double)(after.acks - before.acks) / n);
-    load_settle(&l);
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);
