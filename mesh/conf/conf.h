@@ -146,8 +146,18 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 
+/* How a node reports a setting to `parley doctor` (mesh/conf/facts.h). */
+enum {
+    MESH_FACT_LOCAL = 1,    /* the value, or the content of the file, may differ between nodes */
+    MESH_FACT_RELOADED = 2, /* an edge reloads it on SIGHUP */
+    MESH_FACT_OPTIONAL = 4, /* the file need not exist */
+    MESH_FACT_HIDDEN = 8    /* the value may be secret, so only its fingerprint is reported */
+};
+
 typedef struct mesh_setting { /* one row of the table in mesh/conf/conf_settings.c */
     const char *name;         /* section.key */
+    unsigned roles;           /* bit mask of the roles that use the value or file and report it to `parley doctor` */
+    unsigned flags;           /* MESH_FACT_* */
     mesh_setting_type type;
     const char *fallback; /* default, as text */
     int64_t min, max;     /* valid range, for MESH_SETTING_INT only */

@@ -3,286 +3,303 @@
  * `parley config defaults` and the settings reference print the descriptions, so each must make sense on its own. */
 #include "mesh/conf/conf_priv.h"
 
-#define INT(name, fallback, min, max, comment)                                                                         \
+/* Short names for the roles and flags columns. */
+enum { EDGE = 1 << MESH_EDGE, ROUTER = 1 << MESH_ROUTER, STORE = 1 << MESH_STORE, PUSH = 1 << MESH_PUSH };
+enum { ALL = EDGE | ROUTER | STORE | PUSH };
+enum {
+    LOCAL = MESH_FACT_LOCAL,
+    RELOADED = MESH_FACT_RELOADED,
+    OPTIONAL = MESH_FACT_OPTIONAL,
+    HIDDEN = MESH_FACT_HIDDEN
+};
+
+#define INT(name, roles, flags, fallback, min, max, comment)                                                           \
     {                                                                                                                  \
-        name, MESH_SETTING_INT, fallback, min, max, comment                                                            \
+        name, roles, flags, MESH_SETTING_INT, fallback, min, max, comment                                              \
     }
-#define TEXT(name, fallback, comment)                                                                                  \
+#define TEXT(name, roles, flags, fallback, comment)                                                                    \
     {                                                                                                                  \
-        name, MESH_SETTING_TEXT, fallback, 0, 0, comment                                                               \
+        name, roles, flags, MESH_SETTING_TEXT, fallback, 0, 0, comment                                                 \
     }
-#define WORDS(name, fallback, comment)                                                                                 \
+#define WORDS(name, roles, flags, fallback, comment)                                                                   \
     {                                                                                                                  \
-        name, MESH_SETTING_WORDS, fallback, 0, 0, comment                                                              \
+        name, roles, flags, MESH_SETTING_WORDS, fallback, 0, 0, comment                                                \
     }
-#define PATH(name, fallback, comment)                                                                                  \
+#define PATH(name, roles, flags, fallback, comment)                                                                    \
     {                                                                                                                  \
-        name, MESH_SETTING_PATH, fallback, 0, 0, comment                                                               \
+        name, roles, flags, MESH_SETTING_PATH, fallback, 0, 0, comment                                                 \
     }
 
 const mesh_setting mesh_conf_settings[] = {
-    { "cluster.name", MESH_SETTING_NAME, "parley", 0, 0,
+    { "cluster.name", ALL, 0, MESH_SETTING_NAME, "parley", 0, 0,
       "Name of the cluster. Nodes reject connections from nodes with a different cluster name." },
-    { "cluster.hash_key", MESH_SETTING_HEX, "00000000000000000000000000000000", 0, 0,
+    { "cluster.hash_key", ALL, HIDDEN, MESH_SETTING_HEX, "00000000000000000000000000000000", 0, 0,
       "Key (32 hex digits) of the hash that assigns users and chats to slots. Never change it, and include it in every "
       "backup." },
-    { "cluster.tenants", MESH_SETTING_TENANTS, "default", 0, 0,
+    { "cluster.tenants", ALL, 0, MESH_SETTING_TENANTS, "default", 0, 0,
       "Space-separated list of the tenants that the cluster serves." },
-    { "cluster.presence", MESH_SETTING_SWITCH, "on", 0, 0,
+    { "cluster.presence", ALL, 0, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether presence (online status) is available: on or off." },
-    { "cluster.users", MESH_SETTING_USERS, "any", 0, 0,
+    { "cluster.users", ALL, 0, MESH_SETTING_USERS, "any", 0, 0,
       "Which users can be messaged. any: every valid user ID. known: only users who are registered on this server." },
-    { "cluster.list_subscribers", MESH_SETTING_SWITCH, "on", 0, 0,
+    { "cluster.list_subscribers", STORE, 0, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether a channel's subscribers may list each other, unless the channel's own rule decides. New configs set it "
       "to off." },
-    { "cluster.accounts", MESH_SETTING_ACCOUNTS, "off", 0, 0,
+    { "cluster.accounts", ALL, 0, MESH_SETTING_ACCOUNTS, "off", 0, 0,
       "Built-in password accounts. off: disabled. on: users can sign up and log in. known: users can log in, but only "
       "your backend creates accounts." },
-    TEXT("edge.host", "127.0.0.1", "Address on which edges listen for clients."),
-    INT("edge.port", "8080", 0, 65535,
+    TEXT("edge.host", EDGE, LOCAL, "127.0.0.1", "Address on which edges listen for clients."),
+    INT("edge.port", EDGE, LOCAL, "8080", 0, 65535,
         "TCP port on which edges serve WebSocket, HTTP, the web app, health checks and metrics. 0 picks a free port."),
-    INT("edge.reuse_port", "1", 0, 1,
+    INT("edge.reuse_port", EDGE, LOCAL, "1", 0, 1,
         "1 lets several edges on one host share edge.port (SO_REUSEPORT); 0 disables sharing."),
-    { "edge.auto_admin_port", MESH_SETTING_SWITCH, "on", 0, 0,
+    { "edge.auto_admin_port", EDGE, LOCAL, MESH_SETTING_SWITCH, "on", 0, 0,
       "If on, an edge without an admin port opens a random one on 127.0.0.1 and redirects /metrics to it. New "
       "configurations turn this off." },
-    PATH("edge.tls_cert", "",
+    PATH("edge.tls_cert", EDGE, LOCAL, "",
          "PEM file with the TLS certificate chain that edges present to clients. Empty disables TLS."),
-    PATH("edge.tls_key", "",
+    PATH("edge.tls_key", EDGE, LOCAL, "",
          "PEM file with the private key for edge.tls_cert. If empty, the key is read from the certificate file."),
-    { "edge.trusted_proxies", MESH_SETTING_RANGES, "", 0, 0,
+    { "edge.trusted_proxies", EDGE, LOCAL, MESH_SETTING_RANGES, "", 0, 0,
       "Space-separated IP addresses or CIDR ranges (10.1.0.0/16) of reverse proxies that are trusted to report the "
       "client's address. Empty trusts no proxy." },
-    { "edge.proxy_protocol", MESH_SETTING_SWITCH, "off", 0, 0,
+    { "edge.proxy_protocol", EDGE, LOCAL, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, every connection from an address in edge.trusted_proxies must begin with a PROXY protocol header." },
-    INT("edge.rate", "100", 1, 1000000,
+    INT("edge.rate", EDGE, RELOADED, "100", 1, 1000000,
         "Sustained rate limit per user, in messages per second. Long messages, large groups and large pages count as "
         "several messages."),
-    INT("edge.burst", "500", 1, 1000000, "Burst size of the per-user rate limit (edge.rate), in messages."),
-    INT("edge.lookups", "5000", 200, 1000000,
+    INT("edge.burst", EDGE, RELOADED, "500", 1, 1000000,
+        "Burst size of the per-user rate limit (edge.rate), in messages."),
+    INT("edge.lookups", EDGE, RELOADED, "5000", 200, 1000000,
         "Daily quota of directory lookups (`cards`) per user, in user IDs per 24 hours."),
-    INT("edge.user_search", "0", 0, 1,
+    INT("edge.user_search", EDGE, RELOADED, "0", 0, 1,
         "Set to 1 to let users find each other by name (`user.search`). This exposes the tenant's user list."),
-    INT("edge.new_chats", "5000", 0, 1000000,
+    INT("edge.new_chats", EDGE, RELOADED, "5000", 0, 1000000,
         "Daily quota of new chats per user, in chats per 24 hours. 0 means unlimited."),
-    INT("edge.invitations", "100000", 0, 1000000,
+    INT("edge.invitations", EDGE, RELOADED, "100000", 0, 1000000,
         "Daily quota of group invitations per user, in members added per 24 hours. 0 means unlimited."),
-    INT("edge.grow_groups", "0", 0, 1,
+    INT("edge.grow_groups", EDGE, 0, "0", 0, 1,
         "1 creates groups with the rule grow on, so that they become channels at 1,000 members. Existing groups keep "
         "their rule."),
-    { "edge.create_chats", MESH_SETTING_CREATORS, "anyone", 0, 0,
+    { "edge.create_chats", EDGE, RELOADED, MESH_SETTING_CREATORS, "anyone", 0, 0,
       "Who may create chats, including direct chats: anyone, or only your backend." },
-    { "edge.change_name", MESH_SETTING_SWITCH, "on", 0, 0,
+    { "edge.change_name", EDGE, RELOADED, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether users may change their own display name: on or off. Your backend can always change it." },
-    { "edge.reactions", MESH_SETTING_REACTIONS, "any", 0, 0,
+    { "edge.reactions", EDGE, RELOADED, MESH_SETTING_REACTIONS, "any", 0, 0,
       "What users may react with. any: any short text. emoji: exactly one emoji." },
-    { "edge.custom_events", MESH_SETTING_SWITCH, "on", 0, 0,
+    { "edge.custom_events", EDGE, RELOADED, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether users may send custom events: on or off. Your backend can always send them." },
-    INT("edge.receipts", "1", 0, 1,
+    INT("edge.receipts", EDGE, 0, "1", 0, 1,
         "1 enables delivery and read receipts; 0 disables them. A user's own devices always share read positions."),
-    { "edge.origins", MESH_SETTING_ORIGINS, "", 0, 0,
+    { "edge.origins", EDGE, 0, MESH_SETTING_ORIGINS, "", 0, 0,
       "Space-separated web origins (https://app.example) that may connect in addition to the edge's own host. * allows "
       "all origins; empty allows no others." },
-    { "edge.strict_fields", MESH_SETTING_SWITCH, "off", 0, 0,
+    { "edge.strict_fields", EDGE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, an HTTP request with an unknown field or query parameter is rejected, unless it sets strict to false." },
-    PATH("edge.web_dir", "", "Directory with the files of the web app. If empty, the web app is not served."),
-    PATH("edge.token_key_file", "",
+    PATH("edge.web_dir", 0, 0, "", "Directory with the files of the web app. If empty, the web app is not served."),
+    PATH("edge.token_key_file", EDGE, 0, "",
          "File with the HS256 key that signs and verifies tokens (JWTs), at least 32 bytes long. May be empty if a JWK "
          "Set is configured and cluster.accounts is off."),
-    PATH("edge.token_previous_key_file", "",
+    PATH("edge.token_previous_key_file", EDGE, OPTIONAL, "",
          "File with the previous HS256 key during a key rotation. It is used only to verify tokens, and the file may "
          "be missing. Empty means no previous key."),
-    { "edge.token_require_app_claim", MESH_SETTING_SWITCH, "off", 0, 0,
+    { "edge.token_require_app_claim", EDGE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, only tokens with the claim app = true may act as the user of an API key." },
-    PATH("edge.api_key_file", "api.keys",
+    PATH("edge.api_key_file", EDGE, OPTIONAL, "api.keys",
          "File with the hashes of your backend's API keys, written by `parley key`. The file may be missing."),
-    PATH("edge.token_jwks_file", "",
+    PATH("edge.token_jwks_file", EDGE, 0, "",
          "File with a JWK Set of additional keys for verifying tokens (HS256, RS256, ES256, EdDSA). Empty means no "
          "file."),
-    TEXT("edge.token_jwks_url", "",
+    TEXT("edge.token_jwks_url", EDGE, HIDDEN, "",
          "HTTPS URL of a JWK Set (JWKS) for verifying tokens, fetched every 5 minutes and when a token matches no key. "
          "Empty disables fetching."),
-    { "edge.token_jwks_allow", MESH_SETTING_RANGES, "", 0, 0,
+    { "edge.token_jwks_allow", EDGE, 0, MESH_SETTING_RANGES, "", 0, 0,
       "Space-separated non-public IP addresses or CIDR ranges (10.1.0.0/16) that edge.token_jwks_url may resolve to. "
       "Empty allows only public addresses." },
-    PATH("edge.token_jwks_ca_file", "",
+    PATH("edge.token_jwks_ca_file", EDGE, LOCAL, "",
          "PEM file with the CA certificates to trust when fetching edge.token_jwks_url. Empty uses the system's "
          "certificates."),
-    WORDS("edge.token_jwks_file_tenants", "",
+    WORDS("edge.token_jwks_file_tenants", EDGE, 0, "",
           "Space-separated tenants for which the keys in edge.token_jwks_file may sign tokens. Empty or * means all "
           "tenants."),
-    WORDS("edge.token_jwks_url_tenants", "",
+    WORDS("edge.token_jwks_url_tenants", EDGE, 0, "",
           "Space-separated tenants for which the keys from edge.token_jwks_url may sign tokens. Empty or * means all "
           "tenants."),
-    WORDS("edge.token_issuer", "",
+    WORDS("edge.token_issuer", EDGE, 0, "",
           "Space-separated issuers (iss claim) accepted in tokens that are signed with a JWK Set key. Empty or * "
           "disables "
           "the issuer check."),
-    TEXT("edge.token_user_claim", "sub", "Claim that holds the user ID in tokens that are signed with a JWK Set key."),
-    TEXT("edge.token_name_claim", "name",
+    TEXT("edge.token_user_claim", EDGE, 0, "sub",
+         "Claim that holds the user ID in tokens that are signed with a JWK Set key."),
+    TEXT("edge.token_name_claim", EDGE, 0, "name",
          "Claim that holds the user's display name in tokens that are signed with a JWK Set key."),
-    TEXT("edge.token_rights_claim", "rights",
+    TEXT("edge.token_rights_claim", EDGE, 0, "rights",
          "Claim that holds the user's permissions in tokens that are signed with a JWK Set key. The only supported "
          "value is read_only."),
-    WORDS("edge.token_audience", "parley",
+    WORDS("edge.token_audience", EDGE, 0, "parley",
           "Space-separated audiences accepted in tokens; * disables the check. If set explicitly, an identity "
           "provider's tokens must contain one of them."),
-    WORDS("edge.token_audience_claims", "aud client_id azp",
+    WORDS("edge.token_audience_claims", EDGE, 0, "aud client_id azp",
           "Space-separated claims that may hold the audience in an identity provider's token. The first one present in "
           "the token is checked."),
-    INT("edge.token_skew_s", "60", 0, 60, "Clock skew tolerated between the edge and the token issuer, in seconds."),
-    INT("edge.max_sockets", "100000", 1, 10000000, "Maximum number of client connections per edge."),
-    INT("edge.max_sockets_per_address", "20000", 1, 10000000,
+    INT("edge.token_skew_s", EDGE, 0, "60", 0, 60,
+        "Clock skew tolerated between the edge and the token issuer, in seconds."),
+    INT("edge.max_sockets", EDGE, LOCAL, "100000", 1, 10000000, "Maximum number of client connections per edge."),
+    INT("edge.max_sockets_per_address", EDGE, LOCAL, "20000", 1, 10000000,
         "Maximum number of connections from one IP address to one edge."),
-    INT("edge.address_hellos", "200", 0, 1000000,
+    INT("edge.address_hellos", EDGE, RELOADED, "200", 0, 1000000,
         "Sustained rate limit for token logins per IP address, in logins per second. Bursts of 100 times this value "
         "are allowed. 0 means unlimited."),
-    INT("edge.address_refused", "50", 0, 1000000,
+    INT("edge.address_refused", EDGE, RELOADED, "50", 0, 1000000,
         "Sustained rate limit for rejected tokens and API keys per IP address, per second, with bursts of 100 times "
         "this value. Above it, only tokens that were valid before are checked. 0 means unlimited."),
-    INT("edge.address_passwords", "2", 0, 1000000,
+    INT("edge.address_passwords", EDGE, RELOADED, "2", 0, 1000000,
         "Sustained rate limit for password attempts (cluster.accounts) per IP address, per second, with bursts of 100 "
         "times this value. A sign-up counts as 5 attempts. 0 means unlimited."),
-    INT("edge.tenant_share", "80", 1, 100,
+    INT("edge.tenant_share", EDGE, RELOADED, "80", 1, 100,
         "Maximum share of an edge's connections that one tenant may use, in percent. Applies only if there are several "
         "tenants."),
-    INT("edge.tenant_rate", "0", 0, 1000000,
+    INT("edge.tenant_rate", EDGE, RELOADED, "0", 0, 1000000,
         "Rate limit for all users of one tenant on one edge together, in messages per second. 0 means unlimited."),
-    INT("edge.heartbeat_ms", "30000", 1000, 600000,
+    INT("edge.heartbeat_ms", EDGE, 0, "30000", 1000, 600000,
         "Heartbeat interval in milliseconds. The edge pings a client that has been silent for this long, and "
         "disconnects it after 2.5 times this interval."),
-    INT("edge.edit_s", "172800", 0, 2000000000,
+    INT("edge.edit_s", EDGE, 0, "172800", 0, 2000000000,
         "How long after sending a message its author may edit it, in seconds. 0 means no time limit."),
-    INT("edge.delete_s", "172800", 0, 2000000000,
+    INT("edge.delete_s", EDGE, 0, "172800", 0, 2000000000,
         "How long after sending a message its author may delete it for everyone, in seconds. 0 means no time limit. "
         "Group admins can always delete messages."),
-    INT("edge.drain_ms", "20000", 0, 600000,
+    INT("edge.drain_ms", EDGE, 0, "20000", 0, 600000,
         "Time within which a stopping edge asks all its clients to reconnect, in milliseconds."),
-    INT("router.sessions_max", "1000000", 1, 100000000, "Maximum number of sessions per router."),
-    INT("router.ttl_ms", "5000", 100, 60000,
+    INT("router.sessions_max", ROUTER, LOCAL, "1000000", 1, 100000000, "Maximum number of sessions per router."),
+    INT("router.ttl_ms", EDGE | ROUTER, 0, "5000", 100, 60000,
         "Request timeout at the router, in milliseconds. A request that times out fails with `unavailable`."),
-    INT("router.away_s", "600", 10, 3600, "Idle time on all devices after which a user is shown as away, in seconds."),
-    INT("router.presence_cache_mib", "64", 1, 16384,
+    INT("router.away_s", ROUTER, 0, "600", 10, 3600,
+        "Idle time on all devices after which a user is shown as away, in seconds."),
+    INT("router.presence_cache_mib", ROUTER, LOCAL, "64", 1, 16384,
         "Size of a router's cache of who may see whose presence, in MiB. Each pair of users takes 8 bytes."),
-    INT("router.hints_offset", "1000", 0, 60000,
+    INT("router.hints_offset", EDGE | ROUTER, 0, "1000", 0, 60000,
         "Offset added to a router's endpoint port to get the port on which it publishes hints. 0 disables hints, "
         "including typing indicators."),
-    PATH("store.path", "",
+    PATH("store.path", 0, 0, "",
          "Directory in which each store keeps its database, in a subdirectory named after the node. Empty uses the "
          "data directory."),
-    INT("store.write_buffer_mib", "0", 0, 4096,
+    INT("store.write_buffer_mib", STORE, LOCAL, "0", 0, 4096,
         "Size of the LevelDB write buffer, in MiB. A larger buffer reduces the compaction work of a large store, but "
         "uses up to twice its size in memory and lengthens a restart. With 0, the buffer has 64 MiB below 1 GiB of "
         "data, and grows with the data to 256 MiB at 2 GiB. It shrinks again below 2 GiB of free disk space."),
-    INT("store.block_cache_mib", "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
-    INT("store.max_open_files", "4000", 64, 100000, "Maximum number of table files that LevelDB keeps open."),
-    INT("store.cache_chats", "20000", 100, 50000000,
+    INT("store.block_cache_mib", STORE, LOCAL, "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
+    INT("store.max_open_files", STORE, LOCAL, "4000", 64, 100000,
+        "Maximum number of table files that LevelDB keeps open."),
+    INT("store.cache_chats", STORE, LOCAL, "20000", 100, 50000000,
         "Maximum number of chats that a store keeps in memory. They may have 25 members each on average."),
-    INT("store.cache_users", "100000", 100, 50000000,
+    INT("store.cache_users", STORE, LOCAL, "100000", 100, 50000000,
         "Maximum number of users that a store keeps in memory. It also keeps twice as many inbox positions."),
-    INT("store.channel_posts", "20", 0, 100000,
+    INT("store.channel_posts", STORE, 0, "20", 0, 100000,
         "Maximum posts per second by all subscribers of one channel together. Owners and admins are exempt. 0 means "
         "unlimited."),
-    INT("store.free_min_mib", "256", 0, 1048576,
+    INT("store.free_min_mib", STORE, LOCAL, "256", 0, 1048576,
         "Minimum free disk space of a store, in MiB. Below it, the store rejects writes."),
-    INT("store.log_trail_kib", "65536", 16, 67108864,
+    INT("store.log_trail_kib", STORE, 0, "65536", 16, 67108864,
         "Amount of Raft log kept so that lagging replicas can catch up, in KiB. A replica that is further behind "
         "receives a snapshot."),
-    INT("store.log_hold_mib", "4096", 0, 67108864,
+    INT("store.log_hold_mib", STORE, 0, "4096", 0, 67108864,
         "Maximum additional Raft log kept for replicas that are receiving a snapshot or catching up, in MiB. 0 keeps "
         "no additional log."),
-    INT("store.election_ms", "300", 50, 60000,
+    INT("store.election_ms", STORE, 0, "300", 50, 60000,
         "Raft election timeout in milliseconds. A replica starts an election after this long without a message from a "
         "leader."),
-    INT("store.heartbeat_ms", "50", 5, 10000,
+    INT("store.heartbeat_ms", STORE, 0, "50", 5, 10000,
         "Raft heartbeat interval in milliseconds. Must be a fraction of store.election_ms."),
-    INT("store.balance_leaders_s", "60", 0, 86400,
+    INT("store.balance_leaders_s", STORE, 0, "60", 0, 86400,
         "Seconds for which a shard's preferred leader must be healthy before leadership moves to it. Applies only to "
         "stores with a zone. 0 turns leader balancing off."),
-    INT("store.copy_mib_s", "64", 0, 100000,
+    INT("store.copy_mib_s", STORE, LOCAL, "64", 0, 100000,
         "Maximum rate at which a replica sends snapshots, in MiB per second. 0 means unlimited."),
-    INT("store.keep_days", "0", 0, 36500,
+    INT("store.keep_days", STORE, 0, "0", 0, 36500,
         "Message retention period in days. Older messages are deleted. 0 keeps messages forever."),
-    INT("store.forget_s", "21600", 0, 31536000,
+    INT("store.forget_s", STORE, 0, "21600", 0, 31536000,
         "Time within which deleted message text is purged from the Raft log and LevelDB's files, in seconds. With 0, "
         "it remains until enough new data has been written."),
-    INT("store.forget_mib_s", "64", 0, 100000,
+    INT("store.forget_mib_s", STORE, LOCAL, "64", 0, 100000,
         "Maximum rate at which a store rewrites its files to purge deleted text, in MiB per second. It takes "
         "precedence over store.forget_s. 0 means unlimited."),
-    { "store.group_presence", MESH_SETTING_SWITCH, "off", 0, 0,
+    { "store.group_presence", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, the members of a group with at most 10 members see each other's presence." },
-    INT("store.last_seen_step_s", "60", 1, 86400,
+    INT("store.last_seen_step_s", ROUTER | STORE, 0, "60", 1, 86400,
         "Granularity of the last-seen times that other users see, in seconds."),
-    INT("store.lease_ms", "2500", 500, 60000,
+    INT("store.lease_ms", STORE, 0, "2500", 500, 60000,
         "Duration of a router's lease in milliseconds. A router that does not renew it within this time is removed "
         "from the ring."),
-    PATH("push.apns_key_file", "",
+    PATH("push.apns_key_file", PUSH, 0, "",
          "APNs authentication key from Apple, a .p8 file. Empty disables push notifications through APNs."),
-    TEXT("push.apns_key_id", "", "ID of the APNs key in push.apns_key_file (10 letters and digits)."),
-    TEXT("push.apns_team", "", "ID of the Apple developer team that owns the APNs key."),
-    WORDS("push.apns_apps", "",
+    TEXT("push.apns_key_id", PUSH, 0, "", "ID of the APNs key in push.apns_key_file (10 letters and digits)."),
+    TEXT("push.apns_team", PUSH, 0, "", "ID of the Apple developer team that owns the APNs key."),
+    WORDS("push.apns_apps", PUSH, 0, "",
           "Space-separated bundle IDs of the apps that use APNs. The first is the default for devices that do not "
           "specify one."),
-    TEXT("push.apns_url", "https://api.push.apple.com", "URL of the APNs production service."),
-    TEXT("push.apns_sandbox_url", "https://api.sandbox.push.apple.com",
+    TEXT("push.apns_url", PUSH, 0, "https://api.push.apple.com", "URL of the APNs production service."),
+    TEXT("push.apns_sandbox_url", PUSH, 0, "https://api.sandbox.push.apple.com",
          "URL of the APNs sandbox service, used for development builds of apps."),
-    PATH("push.fcm_account_file", "",
+    PATH("push.fcm_account_file", PUSH, 0, "",
          "JSON file with the Firebase service account. Empty disables push notifications through FCM."),
-    INT("push.fcm_data_only", "0", 0, 1,
+    INT("push.fcm_data_only", PUSH, 0, "0", 0, 1,
         "1 sends FCM data messages, which wake an Android app so that it displays the notification itself; 0 lets "
         "Android display it."),
-    TEXT("push.fcm_url", "https://fcm.googleapis.com", "URL of the Firebase Cloud Messaging (FCM) service."),
-    PATH("push.web_key_file", "",
+    TEXT("push.fcm_url", PUSH, 0, "https://fcm.googleapis.com", "URL of the Firebase Cloud Messaging (FCM) service."),
+    PATH("push.web_key_file", PUSH, 0, "",
          "File with the Web Push (VAPID) keys created by `parley push keys`, newest first. Empty disables push "
          "notifications to browsers and UnifiedPush."),
-    TEXT("push.web_public_key", "",
+    TEXT("push.web_public_key", EDGE, 0, "",
          "Public key of the newest key pair in push.web_key_file, which browsers subscribe with. If empty, the web app "
          "does not offer notifications."),
-    TEXT("push.web_contact", "",
+    TEXT("push.web_contact", PUSH, 0, "",
          "Contact address sent to Web Push services: mailto:admin@example.com or an HTTPS URL."),
-    { "push.allow", MESH_SETTING_RANGES, "", 0, 0,
+    { "push.allow", PUSH, 0, MESH_SETTING_RANGES, "", 0, 0,
       "Space-separated non-public IP addresses or CIDR ranges (10.1.0.0/16 fd00::/8) that push services may resolve "
       "to. Empty allows only public addresses." },
-    PATH("push.ca_file", "",
+    PATH("push.ca_file", PUSH, LOCAL, "",
          "PEM file with the CA certificates to trust when connecting to push services. Empty uses the system's "
          "certificates."),
-    INT("push.webhook_concurrency", "16", 1, 1000,
+    INT("push.webhook_concurrency", STORE | PUSH, 0, "16", 1, 1000,
         "Maximum requests in flight per webhook and shard. Also the maximum connections from a push node to one "
         "webhook host."),
-    INT("push.connections", "4", 1, 100, "Maximum number of concurrent connections to one push service."),
-    INT("push.previews", "0", 0, 1,
+    INT("push.connections", PUSH, LOCAL, "4", 1, 100, "Maximum number of concurrent connections to one push service."),
+    INT("push.previews", STORE | PUSH, 0, "0", 0, 1,
         "1 includes names and message text in push notifications for users who enable previews; 0 never includes "
         "them."),
-    INT("push.ttl_s", "604800", 60, 2419200,
+    INT("push.ttl_s", PUSH, 0, "604800", 60, 2419200,
         "Maximum age of a message for which a push notification is still sent, in seconds."),
-    PATH("media.dir", "",
+    PATH("media.dir", 0, 0, "",
          "Directory for uploaded files (attachments). If empty, files are stored in media.s3_url, or uploads are "
          "disabled if that is empty too."),
-    INT("media.max_mib", "100", 1, 1048576, "Maximum size of an uploaded file, in MiB."),
-    WORDS("media.types", "*",
+    INT("media.max_mib", EDGE, 0, "100", 1, 1048576, "Maximum size of an uploaded file, in MiB."),
+    WORDS("media.types", EDGE, 0, "*",
           "Space-separated content types that may be uploaded, such as image/* application/pdf. * allows all types."),
-    INT("media.user_mib", "0", 0, 1048576, "Daily upload quota per user, in MiB per 24 hours. 0 means unlimited."),
-    INT("media.keep_days", "0", 0, 36500,
+    INT("media.user_mib", EDGE, RELOADED, "0", 0, 1048576,
+        "Daily upload quota per user, in MiB per 24 hours. 0 means unlimited."),
+    INT("media.keep_days", EDGE, 0, "0", 0, 36500,
         "File retention period in days. Older files are deleted. 0 keeps files forever."),
-    INT("media.free_min_mib", "1024", 0, 1048576,
+    INT("media.free_min_mib", EDGE, LOCAL, "1024", 0, 1048576,
         "Minimum free disk space in media.dir, in MiB. An upload that would leave less is rejected."),
-    TEXT("media.s3_url", "",
+    TEXT("media.s3_url", EDGE, 0, "",
          "URL of an S3-compatible bucket (https://bucket.s3.example) that stores uploaded files instead of media.dir. "
          "Empty disables S3 storage."),
-    TEXT("media.s3_region", "us-east-1", "Region of the S3 bucket in media.s3_url."),
-    INT("media.s3_clean", "0", 0, 1,
+    TEXT("media.s3_region", EDGE, 0, "us-east-1", "Region of the S3 bucket in media.s3_url."),
+    INT("media.s3_clean", EDGE, 0, "0", 0, 1,
         "1 deletes files from the S3 bucket when no message references them or media.keep_days has passed; 0 never "
         "deletes from the bucket."),
-    INT("media.s3_write_once", "0", 0, 1,
+    INT("media.s3_write_once", EDGE, 0, "0", 0, 1,
         "1 prevents an S3 upload URL from overwriting a file; clients must then send If-None-Match. 0 allows "
         "overwriting."),
-    PATH("media.s3_key_file", "",
+    PATH("media.s3_key_file", EDGE, LOCAL, "",
          "File with the credentials for media.s3_url, one per line: the access key ID, the secret key and, for "
          "temporary credentials, the session token. The edge reloads it when it changes."),
-    PATH("media.s3_ref_key_file", "",
+    PATH("media.s3_ref_key_file", EDGE, 0, "",
          "File with a secret of at least 32 bytes that signs file references, the same on all edges. Empty derives the "
          "secret from the secret key in media.s3_key_file."),
-    { "log.level", MESH_SETTING_LEVEL, "info", 0, 0, "Minimum level of log messages: debug, info, warn or error." },
+    { "log.level", 0, 0, MESH_SETTING_LEVEL, "info", 0, 0,
+      "Minimum level of log messages: debug, info, warn or error." },
 };
 const size_t mesh_conf_settings_count = sizeof mesh_conf_settings / sizeof *mesh_conf_settings;
 

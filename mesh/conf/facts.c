@@ -17,94 +17,6 @@
 #define FILES_PER_NODE 2 /* a link and a hint socket */
 #define FILES_SPARE 100
 
-enum { EDGE = 1 << MESH_EDGE, ROUTER = 1 << MESH_ROUTER, STORE = 1 << MESH_STORE, PUSH = 1 << MESH_PUSH };
-enum {
-    LOCAL = 1,    /* the value, or the content of the file, may differ between nodes */
-    RELOADED = 2, /* an edge reloads it on SIGHUP */
-    OPTIONAL = 4, /* the file need not exist */
-    HIDDEN = 8    /* the value may be secret, so only its fingerprint is reported */
-};
-
-typedef struct rule {
-    const char *name; /* a setting, or a prefix that ends with '.' or '_' */
-    unsigned roles;   /* bit mask of the node roles that use the setting; for a path, the roles that read the file */
-    unsigned flags;
-} rule;
-
-/* Determines which nodes report each setting, so that `parley doctor` can compare their values. The first matching row
- * applies. A setting without its own row matches the row of its section, such as "edge.". */
-static const rule rules[] = {
-    { "cluster.hash_key", EDGE | ROUTER | STORE | PUSH, HIDDEN },
-    { "cluster.list_subscribers", STORE, 0 },
-    { "cluster.", EDGE | ROUTER | STORE | PUSH, 0 },
-    { "edge.host", EDGE, LOCAL },
-    { "edge.port", EDGE, LOCAL },
-    { "edge.reuse_port", EDGE, LOCAL },
-    { "edge.auto_admin_port", EDGE, LOCAL },
-    { "edge.tls_", EDGE, LOCAL },
-    { "edge.trusted_proxies", EDGE, LOCAL },
-    { "edge.proxy_protocol", EDGE, LOCAL },
-    { "edge.max_sockets", EDGE, LOCAL },
-    { "edge.max_sockets_per_address", EDGE, LOCAL },
-    { "edge.web_dir", 0, 0 },
-    { "edge.token_jwks_ca_file", EDGE, LOCAL },
-    { "edge.token_jwks_url", EDGE, HIDDEN },
-    { "edge.token_previous_key_file", EDGE, OPTIONAL },
-    { "edge.api_key_file", EDGE, OPTIONAL },
-    { "edge.rate", EDGE, RELOADED },
-    { "edge.burst", EDGE, RELOADED },
-    { "edge.address_", EDGE, RELOADED },
-    { "edge.tenant_", EDGE, RELOADED },
-    { "edge.new_chats", EDGE, RELOADED },
-    { "edge.invitations", EDGE, RELOADED },
-    { "edge.lookups", EDGE, RELOADED },
-    { "edge.user_search", EDGE, RELOADED },
-    { "edge.create_chats", EDGE, RELOADED },
-    { "edge.change_name", EDGE, RELOADED },
-    { "edge.reactions", EDGE, RELOADED },
-    { "edge.custom_events", EDGE, RELOADED },
-    { "edge.", EDGE, 0 },
-    { "router.sessions_max", ROUTER, LOCAL },
-    { "router.presence_cache_mib", ROUTER, LOCAL },
-    { "router.ttl_ms", EDGE | ROUTER, 0 },
-    { "router.hints_offset", EDGE | ROUTER, 0 },
-    { "router.", ROUTER, 0 },
-    { "store.path", 0, 0 },
-    { "store.write_buffer_mib", STORE, LOCAL },
-    { "store.block_cache_mib", STORE, LOCAL },
-    { "store.max_open_files", STORE, LOCAL },
-    { "store.cache_chats", STORE, LOCAL },
-    { "store.cache_users", STORE, LOCAL },
-    { "store.free_min_mib", STORE, LOCAL },
-    { "store.copy_mib_s", STORE, LOCAL },
-    { "store.forget_mib_s", STORE, LOCAL },
-    { "store.last_seen_step_s", ROUTER | STORE, 0 },
-    { "store.", STORE, 0 },
-    { "push.ca_file", PUSH, LOCAL },
-    { "push.connections", PUSH, LOCAL },
-    { "push.webhook_concurrency", STORE | PUSH, 0 },
-    { "push.previews", STORE | PUSH, 0 },
-    { "push.web_public_key", EDGE, 0 },
-    { "push.", PUSH, 0 },
-    { "media.dir", 0, 0 },
-    { "media.free_min_mib", EDGE, LOCAL },
-    { "media.s3_key_file", EDGE, LOCAL },
-    { "media.user_mib", EDGE, RELOADED },
-    { "media.", EDGE, 0 },
-};
-
-static rule rule_of(const char *setting)
-{
-    for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
-        size_t n = strlen(rules[i].name);
-        bool is_prefix = strchr("._", rules[i].name[n - 1]) != NULL;
-        if (strncmp(setting, rules[i].name, n) == 0 && (is_prefix || setting[n] == '\0')) {
-            return rules[i];
-        }
-    }
-    return (rule){ setting, 0, 0 };
-}
-
 const char *mesh_facts_fingerprint(mesh_slice bytes, char out[MESH_FACTS_FINGERPRINT])
 {
     static const char purpose[] = "parley fingerprint";
@@ -126,12 +38,12 @@ static void print_file(const char *name, const char *path, unsigned flags, mesh_
 {
     mesh_buf bytes = { 0 };
     mesh_err err = path[0] != '\0' ? mesh_file_read(path, FILE_MAX, &bytes) : MESH_NOT_FOUND;
-    bool absent = err == MESH_NOT_FOUND && (path[0] == '\0' || (flags & OPTIONAL) != 0);
+    bool absent = err == MESH_NOT_FOUND && (path[0] == '\0' || (flags & MESH_FACT_OPTIONAL) != 0);
     if (err != MESH_OK && err != MESH_TOO_BIG && !absent) {
         mesh_buf_printf(out, "unusable.%s=%s: %s\n", name, path, strerror(errno));
-    } else if (absent && (flags & LOCAL) == 0) {
+    } else if (absent && (flags & MESH_FACT_LOCAL) == 0) {
         mesh_buf_printf(out, "file.%s=missing\n", name);
-    } else if ((flags & LOCAL) == 0) {
+    } else if ((flags & MESH_FACT_LOCAL) == 0) {
         print_fingerprint("file", name, mesh_buf_slice(&bytes), out);
     }
     if (bytes.size > 0) {
@@ -140,14 +52,14 @@ static void print_file(const char *name, const char *path, unsigned flags, mesh_
     mesh_buf_fini(&bytes);
 }
 
-static void print_setting(const mesh_conf *conf, const mesh_setting *setting, unsigned flags, mesh_buf *out)
+static void print_setting(const mesh_conf *conf, const mesh_setting *setting, mesh_buf *out)
 {
     const char *value = mesh_conf_str(conf, setting->name);
     if (setting->type == MESH_SETTING_PATH) {
-        print_file(setting->name, value, flags, out);
-    } else if ((flags & HIDDEN) != 0 && value[0] != '\0') {
+        print_file(setting->name, value, setting->flags, out);
+    } else if ((setting->flags & MESH_FACT_HIDDEN) != 0 && value[0] != '\0') {
         print_fingerprint("setting", setting->name, (mesh_slice){ (const uint8_t *)value, strlen(value) }, out);
-    } else if ((flags & LOCAL) == 0) {
+    } else if ((setting->flags & MESH_FACT_LOCAL) == 0) {
         mesh_buf_printf(out, "setting.%s=%s\n", setting->name, value);
     }
 }
@@ -200,9 +112,8 @@ void mesh_facts_print(const mesh_conf *conf, const mesh_conf *reloaded, mesh_rol
 {
     const mesh_setting *setting;
     for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
-        rule r = rule_of(setting->name);
-        if ((r.roles & 1u << role) != 0) {
-            print_setting((r.flags & RELOADED) != 0 ? reloaded : conf, setting, r.flags, out);
+        if ((setting->roles & 1u << role) != 0) {
+            print_setting((setting->flags & MESH_FACT_RELOADED) != 0 ? reloaded : conf, setting, out);
         }
     }
     if (role != MESH_ROUTER) {
