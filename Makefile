@@ -27,6 +27,7 @@ LDLIBS := $(shell pkg-config --libs $(PKGS)) -lpthread -lm
 # LevelDB is linked statically, so that store/kv/kv_overrides.c can replace four of its functions. Where only the
 # shared library is installed, the replacements have no effect and a large store uses more CPU.
 LEVELDB_A := $(wildcard $(shell $(CC) -print-file-name=libleveldb.a))
+LEVELDB_WARNING := libleveldb.a was not found; with the shared LevelDB library, a large store uses more CPU
 LEVELDB_WRAP := _ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE \
     _ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_ _ZN7leveldb6crc32c6ExtendEjPKcm \
     _ZN7leveldb8MemTable22ApproximateMemoryUsageEv
@@ -102,6 +103,7 @@ $(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 	$(call show,AR) ar rcs $@ $^
 
 $(B)/parley: $(B)/command/main.o $(B)/libparley.a
+	$(if $(LEVELDB_A),,$(warning warning: $(LEVELDB_WARNING)))
 	$(LINK) $(LDLIBS)
 
 # Optimizing the test cases takes longer than running them.
