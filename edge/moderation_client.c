@@ -5,18 +5,18 @@
 
 #include "edge/handler/moderation.h"
 #include "mesh/alloc.h"
+#include "mesh/http/webhook_json.h"
+#include "mesh/http/webhook_request.h"
 #include "mesh/log.h"
-#include "push/http/webhook_json.h"
-#include "push/http/webhook_request.h"
 
 struct edge_moderation_client {
     const mesh_hook_conf *hook;
     edge_core *core;
     mesh_out *out;
     mesh_allow allow;
-    push_http *http;
-    push_webhook_secret secret;
-    push_request request;
+    mesh_http *http;
+    mesh_webhook_secret secret;
+    mesh_http_request request;
 };
 
 static void report_verdict(edge_moderation_client *client, uint64_t ticket, edge_verdict_kind kind, const char *text)
@@ -25,10 +25,10 @@ static void report_verdict(edge_moderation_client *client, uint64_t ticket, edge
     edge_moderation_on_verdict(client->core, ticket, &verdict, mesh_clock_now(), client->out);
 }
 
-static edge_verdict_kind classify_failure(const push_reply *reply)
+static edge_verdict_kind classify_failure(const mesh_http_reply *reply)
 {
-    if (reply->transport_error != PUSH_ANSWERED) {
-        return push_reply_is_unreachable(reply) ? EDGE_VERDICT_UNREACHABLE : EDGE_VERDICT_NONE;
+    if (reply->transport_error != MESH_HTTP_ANSWERED) {
+        return mesh_http_reply_is_unreachable(reply) ? EDGE_VERDICT_UNREACHABLE : EDGE_VERDICT_NONE;
     }
     switch (reply->status) {
     case 400: /* backends use these two for invalid content and for an invalid signature */
@@ -46,19 +46,19 @@ static edge_verdict_kind classify_failure(const push_reply *reply)
     }
 }
 
-static void on_done(void *arg, void *number, const push_reply *reply)
+static void on_done(void *arg, void *number, const mesh_http_reply *reply)
 {
     edge_moderation_client *client = arg;
     uint64_t ticket = (uintptr_t)number;
-    push_webhook_verdict verdict = { 0 };
-    char why[PUSH_HOOK_WHY + 1];
-    if (reply->transport_error != PUSH_ANSWERED || reply->status < 200 || reply->status > 299) {
-        report_verdict(client, ticket, classify_failure(reply), push_webhook_describe_failure(reply, why));
+    mesh_webhook_verdict verdict = { 0 };
+    char why[MESH_HOOK_WHY + 1];
+    if (reply->transport_error != MESH_HTTP_ANSWERED || reply->status < 200 || reply->status > 299) {
+        report_verdict(client, ticket, classify_failure(reply), mesh_webhook_describe_failure(reply, why));
     } else if (reply->is_too_large) {
         report_verdict(client, ticket, EDGE_VERDICT_BAD_CONTENT, "the response is too large");
     } else if (!reply->is_whole) {
         report_verdict(client, ticket, EDGE_VERDICT_NONE, "the response was truncated");
-    } else if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {
+    } else if (mesh_webhook_json_read(reply->body, &verdict) != MESH_OK) {
         report_verdict(client, ticket, EDGE_VERDICT_NONE, verdict.invalid);
     } else if (verdict.refuse != NULL) {
         report_verdict(client, ticket, EDGE_VERDICT_REFUSE, verdict.refuse);
@@ -76,15 +76,15 @@ void edge_moderation_client_turn(edge_moderation_client *client, mesh_time now)
     uint64_t ticket;
     const Mesh__Msg *msg;
     while (client != NULL && edge_moderation_next(client->core, &ticket, &msg)) {
-        push_request_clear(&client->request);
-        push_webhook_json_moderation(client->hook->name, msg, &client->request.body);
-        const char *error = push_webhook_request(client->hook, &client->secret, now, &client->request);
+        mesh_http_request_clear(&client->request);
+        mesh_webhook_json_moderation(client->hook->name, msg, &client->request.body);
+        const char *error = mesh_webhook_request(client->hook, &client->secret, now, &client->request);
         if (error != NULL) {
             report_verdict(client, ticket, EDGE_VERDICT_UNREACHABLE, error);
         } else {
             /* Identify the call by its ID (`ticket`), not by a pointer to the message under moderation. The message may
              * be freed before the response arrives. */
-            push_http_post(client->http, &client->request, (void *)(uintptr_t)ticket);
+            mesh_http_post(client->http, &client->request, (void *)(uintptr_t)ticket);
         }
     }
 }
@@ -105,14 +105,14 @@ edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_c
                  "requests go to public addresses only");
         client->allow.n = 0;
     }
-    const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
+    const mesh_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
                                   .allow = &client->allow,
                                   .connections = EDGE_MODERATION_CLIENT_CONNECTIONS,
                                   .plain = true,
                                   .answer_ms = hook->before_ms,
                                   .body_max = EDGE_MODERATION_CLIENT_RESPONSE_MAX };
-    client->http = push_http_new(loop, &http, on_done, client);
-    push_webhook_check_secret_file(hook);
+    client->http = mesh_http_new(loop, &http, on_done, client);
+    mesh_webhook_check_secret_file(hook);
     return client;
 }
 
@@ -122,9 +122,9 @@ void edge_moderation_client_destroy(edge_moderation_client **client_p)
     if (client == NULL) {
         return;
     }
-    push_http_destroy(&client->http);
-    push_webhook_secret_fini(&client->secret);
-    push_request_fini(&client->request);
+    mesh_http_destroy(&client->http);
+    mesh_webhook_secret_fini(&client->secret);
+    mesh_http_request_fini(&client->request);
     free(client);
     *client_p = NULL;
 }

@@ -3,7 +3,7 @@
  * A client could supply a host in the operator's own network. The filter therefore rejects private, loopback,
  * link-local, multicast and documentation ranges, and IPv6 addresses that embed an IPv4 address. The settings
  * push.allow and edge.token_jwks_allow list exceptions; edge.trusted_proxies uses the same list format.
- * push/http/curl_request.c applies the filter when it opens the socket, so the address checked is the address used.
+ * mesh/http/curl_request.c applies the filter when it opens the socket, so the address checked is the address used.
  *
  * Source: the special-purpose address registries of RFC 6890, as of 2025. */
 #ifndef MESH_IP_FILTER_H

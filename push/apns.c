@@ -107,7 +107,7 @@ static const char *find_app(const push_apns *apns, const char *name, size_t *siz
     return NULL;
 }
 
-const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time now, push_request *request)
+const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time now, mesh_http_request *request)
 {
     const Mesh__PushTarget *target = task->device->target;
     size_t n = strspn(target->token, "0123456789abcdefABCDEF");
@@ -125,14 +125,14 @@ const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time 
     request->token_at = apns->token_at;
     const char *host = mesh_conf_str(apns->conf, target->sandbox ? "push.apns_sandbox_url" : "push.apns_url");
     mesh_buf_printf(&request->url, "%s/3/device/%s", host, target->token);
-    push_request_header(request, "authorization: bearer %s", apns->token);
-    push_request_header(request, "apns-topic: %.*s", (int)size, app);
-    push_request_header(request, "apns-push-type: %s", task->payload.silent ? "background" : "alert");
+    mesh_http_request_header(request, "authorization: bearer %s", apns->token);
+    mesh_http_request_header(request, "apns-topic: %.*s", (int)size, app);
+    mesh_http_request_header(request, "apns-push-type: %s", task->payload.silent ? "background" : "alert");
     /* APNs requires priority 5 for background pushes */
-    push_request_header(request, "apns-priority: %d", task->payload.silent ? 5 : 10);
-    push_request_header(request, "apns-expiration: %lld", (long long)(now.wall + task->payload.ttl) / 1000);
-    push_request_header(request, "apns-collapse-id: %s", task->payload.tag);
-    push_request_header(request, "content-type: application/json");
+    mesh_http_request_header(request, "apns-priority: %d", task->payload.silent ? 5 : 10);
+    mesh_http_request_header(request, "apns-expiration: %lld", (long long)(now.wall + task->payload.ttl) / 1000);
+    mesh_http_request_header(request, "apns-collapse-id: %s", task->payload.tag);
+    mesh_http_request_header(request, "content-type: application/json");
     push_json_apns(&task->payload, &request->body);
     return request->body.size > PUSH_APNS_PAYLOAD_MAX ? "the notification is too long" : NULL;
 }

@@ -8,8 +8,8 @@
 #define PUSH_APNS_H
 
 #include "mesh/conf/conf.h"
+#include "mesh/http/http.h"
 #include "push/core.h"
-#include "push/http/http.h"
 
 #define PUSH_APNS_TOKEN_MS (30 * 60 * 1000)
 #define PUSH_APNS_PAYLOAD_MAX 4096
@@ -23,7 +23,7 @@ push_apns *push_apns_new(const mesh_conf *conf, const char **why);
 void push_apns_destroy(push_apns **apns_p);
 /* Fills in `request` with the APNs HTTP request for `task`. Returns NULL on success, or the reason why the task's
  * device cannot be notified. */
-const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time now, push_request *request);
+const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time now, mesh_http_request *request);
 /* Discards the provider token, so that the next request signs a new one. `made_at` is the monotonic time at which the
  * rejected token was signed. If that token has already been replaced, the call does nothing. */
 void push_apns_renew(push_apns *apns, mesh_ms made_at);

@@ -18,15 +18,15 @@ typedef struct check {
     const mesh_conf *conf;
     FILE *to;
     mesh_loop *loop;
-    push_http *http;
+    mesh_http *http;
     push_apns *apns;
     push_fcm *fcm;
-    push_request request;
+    mesh_http_request request;
     unsigned open; /* requests in flight */
     int found, wrong;
 } check;
 
-typedef struct trial { /* one credential check; push_http_post passes it back to the completion callback */
+typedef struct trial { /* one credential check; mesh_http_post passes it back to the completion callback */
     check *c;
     Mesh__PushPlatform platform;
     bool access;
@@ -44,7 +44,7 @@ static void try_message(check *c, trial *t, const char *app);
 
 /* Returns why the push service rejected the credentials, or NULL if they work. The check notifies a fake device, so
  * a response that rejects only the device proves that the credentials work. */
-static const char *credential_error(const trial *t, const push_reply *reply, push_response *response)
+static const char *credential_error(const trial *t, const mesh_http_reply *reply, push_response *response)
 {
     /* Classify the response as if the push service had recently accepted a notification. Without accepted_lately,
      * push_response_read would treat the expected rejection of the fake device as a configuration error. */
@@ -57,7 +57,7 @@ static const char *credential_error(const trial *t, const push_reply *reply, pus
     return response->outcome == PUSH_ACCEPTED || response->remove_registration ? NULL : response->reason;
 }
 
-static void on_done(void *arg, void *ticket, const push_reply *reply)
+static void on_done(void *arg, void *ticket, const mesh_http_reply *reply)
 {
     check *c = arg;
     trial *t = ticket;
@@ -89,7 +89,7 @@ static void try_message(check *c, trial *t, const char *app)
     target.token = t->platform == APNS ? device : fake_token;
     target.app = (char *)(uintptr_t)app;
     mesh_time now = mesh_clock_now();
-    push_request_clear(&c->request);
+    mesh_http_request_clear(&c->request);
     const char *why = t->platform == APNS ? push_apns_request(c->apns, &task, now, &c->request)
                                           : push_fcm_request(c->fcm, &task, true, now, &c->request);
     if (why) {
@@ -97,7 +97,7 @@ static void try_message(check *c, trial *t, const char *app)
         return;
     }
     c->open++;
-    push_http_post(c->http, &c->request, t);
+    mesh_http_post(c->http, &c->request, t);
 }
 
 /* Checks each app in push.apns_apps. */
@@ -151,9 +151,9 @@ int push_check_run(const mesh_conf *conf, FILE *to)
     trial apple[16], firebase = { .c = &c, .platform = FCM, .access = true, .what = "Firebase" };
     const char *wrong;
     const mesh_allow none = { .n = 0 };
-    const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"), .allow = &none, .connections = 1 };
+    const mesh_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"), .allow = &none, .connections = 1 };
     c.loop = mesh_loop_new(turn, &c);
-    c.http = push_http_new(c.loop, &http, on_done, &c);
+    c.http = mesh_http_new(c.loop, &http, on_done, &c);
     c.apns = push_apns_new(conf, &wrong);
     if (c.apns) {
         try_apple(&c, apple, sizeof apple / sizeof *apple);
@@ -168,10 +168,10 @@ int push_check_run(const mesh_conf *conf, FILE *to)
     }
     check_web_push(&c);
     mesh_loop_run(c.loop);
-    push_http_destroy(&c.http);
+    mesh_http_destroy(&c.http);
     push_apns_destroy(&c.apns);
     push_fcm_destroy(&c.fcm);
-    push_request_fini(&c.request);
+    mesh_http_request_fini(&c.request);
     mesh_loop_destroy(&c.loop);
     return c.found > 0 ? c.wrong : -1;
 }

@@ -305,8 +305,8 @@ bool push_core_is_access(const void *ticket)
     return ((const push_notification *)ticket)->job == NULL;
 }
 
-static void classify_response(push_core *core, push_notification *notification, const push_reply *reply, mesh_time now,
-                              push_response *response)
+static void classify_response(push_core *core, push_notification *notification, const mesh_http_reply *reply,
+                              mesh_time now, push_response *response)
 {
     push_service *service = notification->service;
     push_response_context *context = &notification->context;
@@ -323,8 +323,8 @@ static void classify_response(push_core *core, push_notification *notification, 
     }
 }
 
-unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lifetime, mesh_time now,
-                            mesh_out *out)
+unsigned push_core_answered(push_core *core, void *ticket, const mesh_http_reply *reply, mesh_ms lifetime,
+                            mesh_time now, mesh_out *out)
 {
     push_notification *notification = ticket;
     push_service *service = notification->service;

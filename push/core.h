@@ -65,8 +65,8 @@ bool push_core_next(push_core *core, mesh_time now, push_task *task);
 bool push_core_is_access(const void *ticket); /* true if the task requests an FCM access token */
 /* Completes a task with its response. If the response contains an access token, `lifetime` is its lifetime in
  * milliseconds, or 0 if unknown. Returns a set of push_response_flag values. */
-unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lifetime, mesh_time now,
-                            mesh_out *out);
+unsigned push_core_answered(push_core *core, void *ticket, const mesh_http_reply *reply, mesh_ms lifetime,
+                            mesh_time now, mesh_out *out);
 /* Completes a task for which the caller could not build an HTTP request. `why` is the reason. */
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
 

@@ -72,21 +72,21 @@ void push_fcm_destroy(push_fcm **fcm_p)
     }
 }
 
-static const char *access_request(const push_fcm *fcm, mesh_time now, push_request *request)
+static const char *access_request(const push_fcm *fcm, mesh_time now, mesh_http_request *request)
 {
     char *assertion;
     if (make_assertion(fcm, now, &assertion) != MESH_OK) {
         return "push.fcm_account_file cannot sign";
     }
     mesh_buf_puts(&request->url, fcm->account.token_url);
-    push_request_header(request, "content-type: application/x-www-form-urlencoded");
+    mesh_http_request_header(request, "content-type: application/x-www-form-urlencoded");
     mesh_buf_puts(&request->body, GRANT);
     mesh_buf_puts(&request->body, assertion);
     free(assertion);
     return NULL;
 }
 
-const char *push_fcm_request(push_fcm *fcm, const push_task *task, bool dry, mesh_time now, push_request *request)
+const char *push_fcm_request(push_fcm *fcm, const push_task *task, bool dry, mesh_time now, mesh_http_request *request)
 {
     if (!task->device) {
         return access_request(fcm, now, request);
@@ -102,16 +102,16 @@ const char *push_fcm_request(push_fcm *fcm, const push_task *task, bool dry, mes
     request->token_at = fcm->access_at;
     mesh_buf_printf(&request->url, "%s/v1/projects/%s/messages:send", mesh_conf_str(fcm->conf, "push.fcm_url"),
                     fcm->account.project);
-    push_request_header(request, "authorization: Bearer %s", fcm->access ? fcm->access : "");
-    push_request_header(request, "content-type: application/json");
+    mesh_http_request_header(request, "authorization: Bearer %s", fcm->access ? fcm->access : "");
+    mesh_http_request_header(request, "content-type: application/json");
     push_json_fcm(&note, token, dry, &request->body);
     return NULL;
 }
 
-mesh_ms push_fcm_take_access(push_fcm *fcm, const push_reply *reply, mesh_time now)
+mesh_ms push_fcm_take_access(push_fcm *fcm, const mesh_http_reply *reply, mesh_time now)
 {
     push_json_access found;
-    if (reply->transport_error != PUSH_ANSWERED || reply->status != 200 ||
+    if (reply->transport_error != MESH_HTTP_ANSWERED || reply->status != 200 ||
         push_json_read_access(reply->body, &found) != MESH_OK) {
         return 0;
     }

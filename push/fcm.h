@@ -8,8 +8,8 @@
 #define PUSH_FCM_H
 
 #include "mesh/conf/conf.h"
+#include "mesh/http/http.h"
 #include "push/core.h"
-#include "push/http/http.h"
 
 #define PUSH_FCM_TTL_MAX (28LL * 24 * 3600 * 1000)
 #define PUSH_FCM_TOKEN_MAX 4096 /* maximum bytes of a registration token */
@@ -22,9 +22,9 @@ push_fcm *push_fcm_new(const mesh_conf *conf, const char **why);
 void push_fcm_destroy(push_fcm **fcm_p);
 /* Fills in a notification request, or an access token request if task->device is NULL. With `dry`, FCM only validates
  * the message. Returns NULL on success, or the reason for failure. */
-const char *push_fcm_request(push_fcm *fcm, const push_task *task, bool dry, mesh_time now, push_request *request);
+const char *push_fcm_request(push_fcm *fcm, const push_task *task, bool dry, mesh_time now, mesh_http_request *request);
 /* Stores the access token from a response. Returns its lifetime in milliseconds, or 0 if the token or lifetime is
  * missing. */
-mesh_ms push_fcm_take_access(push_fcm *fcm, const push_reply *reply, mesh_time now);
+mesh_ms push_fcm_take_access(push_fcm *fcm, const mesh_http_reply *reply, mesh_time now);
 
 #endif

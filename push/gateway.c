@@ -17,13 +17,13 @@ struct push_gateway {
     push_fcm *fcm;
     push_web *web;
     mesh_allow allow;
-    push_http *http;
+    mesh_http *http;
     push_core *core;
     mesh_out *out;
-    push_request request; /* reused for each request */
+    mesh_http_request request; /* reused for each request */
 };
 
-static void on_done(void *arg, void *ticket, const push_reply *reply)
+static void on_done(void *arg, void *ticket, const mesh_http_reply *reply)
 {
     push_gateway *gateway = arg;
     mesh_time now = mesh_clock_now();
@@ -75,7 +75,7 @@ mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
     report_key(conf, "fcm", "push.fcm_account_file", why);
     gateway->web = push_web_new(conf, &why);
     report_key(conf, "web", "push.web_key_file", why);
-    const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
+    const mesh_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
                                   .allow = &gateway->allow,
                                   .connections = (unsigned)mesh_conf_int(conf, "push.connections") };
     /* An unusable CA file is not fatal. libcurl reads the file when it connects, so a repaired file takes effect
@@ -84,7 +84,7 @@ mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
         mesh_log(MESH_ERROR, "ca_file_unusable", "file=%s hint=%s", http.ca_file,
                  "push.ca_file must be a readable, complete PEM file of certificates, saved as UTF-8");
     }
-    gateway->http = push_http_new(loop, &http, on_done, gateway);
+    gateway->http = mesh_http_new(loop, &http, on_done, gateway);
     gateway->core = new_core(gateway, conf);
     *gateway_p = gateway;
     return MESH_OK;
@@ -95,12 +95,12 @@ void push_gateway_destroy(push_gateway **gateway_p)
     push_gateway *gateway = *gateway_p;
     if (gateway) {
         /* destroy the HTTP client first, because its pending requests point into the core */
-        push_http_destroy(&gateway->http);
+        mesh_http_destroy(&gateway->http);
         push_core_destroy(&gateway->core);
         push_apns_destroy(&gateway->apns);
         push_fcm_destroy(&gateway->fcm);
         push_web_destroy(&gateway->web);
-        push_request_fini(&gateway->request);
+        mesh_http_request_fini(&gateway->request);
         free(gateway);
         *gateway_p = NULL;
     }
@@ -115,7 +115,7 @@ push_core *push_gateway_core(push_gateway *gateway)
  * task's platform (`apns`, `fcm` or `web`) is never NULL. */
 static const char *make_request(push_gateway *gateway, const push_task *task, mesh_time now)
 {
-    push_request_clear(&gateway->request);
+    mesh_http_request_clear(&gateway->request);
     switch (task->platform) {
     case MESH__PUSH_PLATFORM__PUSH_APNS:
         return push_apns_request(gateway->apns, task, now, &gateway->request);
@@ -137,7 +137,7 @@ void push_gateway_send(push_gateway *gateway, mesh_time now)
             push_core_request_failed(gateway->core, task.ticket, why, now, gateway->out);
         } else {
             gateway->request.renewed_at = task.renewed_at;
-            push_http_post(gateway->http, &gateway->request, task.ticket);
+            mesh_http_post(gateway->http, &gateway->request, task.ticket);
         }
     }
 }

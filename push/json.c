@@ -15,7 +15,7 @@
 
 static json_t *parse(mesh_slice text)
 {
-    /* No further limits are needed: a response has at most PUSH_HTTP_BODY_MAX bytes, and jansson limits nesting to
+    /* No further limits are needed: a response has at most MESH_HTTP_BODY_MAX bytes, and jansson limits nesting to
      * 2,048 levels. */
     return json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
 }

@@ -114,12 +114,12 @@ static const rule access_token[] = {
 };
 
 static const rule transport_errors[] = {
-    /* transport errors, indexed by push_transport_error */
-    [PUSH_UNREACHABLE] = { 0, 0, "unreachable", RETRY, 10, 60, PUSH_SAME_RATE, 0 },
-    [PUSH_BAD_ADDRESS] = { 0, 0, "address", OVER, 0, 0, PUSH_SAME_RATE, 0 },
-    [PUSH_TIMEOUT] = { 0, 0, "no answer in time", RETRY, 10, 60, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
-    [PUSH_DISCONNECTED] = { 0, 0, "connection lost", RETRY, 0, 60, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
-    [PUSH_NOT_PROCESSED] = { 0, 0, "not taken", RETRY, 0, 5, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
+    /* transport errors, indexed by mesh_http_error */
+    [MESH_HTTP_UNREACHABLE] = { 0, 0, "unreachable", RETRY, 10, 60, PUSH_SAME_RATE, 0 },
+    [MESH_HTTP_BAD_ADDRESS] = { 0, 0, "address", OVER, 0, 0, PUSH_SAME_RATE, 0 },
+    [MESH_HTTP_TIMEOUT] = { 0, 0, "no answer in time", RETRY, 10, 60, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
+    [MESH_HTTP_DISCONNECTED] = { 0, 0, "connection lost", RETRY, 0, 60, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
+    [MESH_HTTP_NOT_PROCESSED] = { 0, 0, "not taken", RETRY, 0, 5, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
 };
 
 static const rule *find(const push_response_context *context, int status, const char *code)
@@ -173,7 +173,8 @@ static mesh_ms read_retry_after(const char *text, mesh_ms wall)
 
 /* A Web Push service may keep a notification for less time than requested. If it granted less than half of the
  * requested TTL, adds the granted TTL to response->reason. */
-static void report_short_ttl(const push_reply *reply, const push_response_context *context, push_response *response)
+static void report_short_ttl(const mesh_http_reply *reply, const push_response_context *context,
+                             push_response *response)
 {
     unsigned long seconds = reply->ttl ? strtoul(reply->ttl, NULL, 10) : ULONG_MAX;
     if (seconds < (unsigned long)(mesh_later(context->ttl, 0) / SECOND) / 2) {
@@ -183,7 +184,8 @@ static void report_short_ttl(const push_reply *reply, const push_response_contex
 
 /* Compares our clock with the response's Date header. If they differ by more than PUSH_CLOCK_MS, reports the skew in
  * response->reason, because it would explain why the service rejects our auth tokens. */
-static void report_clock_skew(const push_reply *reply, const push_response_context *context, push_response *response)
+static void report_clock_skew(const mesh_http_reply *reply, const push_response_context *context,
+                              push_response *response)
 {
     mesh_ms date = read_date(reply->date);
     mesh_ms ahead = context->wall - date;
@@ -231,7 +233,7 @@ static void classify_expired(const push_response_context *context, push_response
     response->flags |= PUSH_NEW_TOKEN;
 }
 
-static void classify_retry(const rule *r, const push_reply *reply, const push_response_context *context,
+static void classify_retry(const rule *r, const mesh_http_reply *reply, const push_response_context *context,
                            push_response *response)
 {
     mesh_ms asked = read_retry_after(reply->retry_after, context->wall);
@@ -248,25 +250,25 @@ static void classify_retry(const rule *r, const push_reply *reply, const push_re
 /* Returns true if the reply indicates a failure of the whole push service. Status 507 does not count, because it
  * concerns only one device. Neither does a request that the server reports as not processed, which is simply
  * retried. */
-static bool is_service_failure(const push_reply *reply)
+static bool is_service_failure(const mesh_http_reply *reply)
 {
-    if (reply->transport_error == PUSH_ANSWERED) {
+    if (reply->transport_error == MESH_HTTP_ANSWERED) {
         return reply->status >= 500 && reply->status != 507;
     }
-    return reply->transport_error == PUSH_UNREACHABLE || reply->transport_error == PUSH_TIMEOUT ||
-           reply->transport_error == PUSH_DISCONNECTED;
+    return reply->transport_error == MESH_HTTP_UNREACHABLE || reply->transport_error == MESH_HTTP_TIMEOUT ||
+           reply->transport_error == MESH_HTTP_DISCONNECTED;
 }
 
-void push_response_read(const push_reply *reply, const push_response_context *context, push_response *response)
+void push_response_read(const mesh_http_reply *reply, const push_response_context *context, push_response *response)
 {
     push_json_answer body;
     push_json_read_answer(reply->body, &body);
-    const rule *r = reply->transport_error != PUSH_ANSWERED ? &transport_errors[reply->transport_error]
-                                                            : find(context, reply->status, body.code);
+    const rule *r = reply->transport_error != MESH_HTTP_ANSWERED ? &transport_errors[reply->transport_error]
+                                                                 : find(context, reply->status, body.code);
     *response = (push_response){ .outcome = PUSH_NO_RETRY, .rate_action = r->rate_action, .flags = r->flags };
     response->service_failed = is_service_failure(reply);
-    response->affects_all = push_reply_is_unreachable(reply) || r->kind == CONFIG || r->kind == EXPIRED;
-    if (reply->transport_error != PUSH_ANSWERED) {
+    response->affects_all = mesh_http_reply_is_unreachable(reply) || r->kind == CONFIG || r->kind == EXPIRED;
+    if (reply->transport_error != MESH_HTTP_ANSWERED) {
         snprintf(response->reason, sizeof response->reason, "%s", r->code);
     } else {
         snprintf(response->reason, sizeof response->reason, "%d%s%.58s", reply->status, body.code[0] ? " " : "",

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #include "mesh.pb-c.h"
-#include "push/http/reply.h"
+#include "mesh/http/reply.h"
 
 #define PUSH_REASON_MAX 64   /* maximum length of a result reason */
 #define PUSH_REFUSALS_MAX 10 /* a registration is removed after this many consecutive rejections */
@@ -69,6 +69,6 @@ typedef struct push_response {
     char reason[PUSH_REASON_MAX + 1];
 } push_response;
 
-void push_response_read(const push_reply *reply, const push_response_context *context, push_response *response);
+void push_response_read(const mesh_http_reply *reply, const push_response_context *context, push_response *response);
 
 #endif

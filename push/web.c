@@ -138,7 +138,7 @@ static mesh_err seal(const Mesh__PushTarget *target, const push_payload *note, m
     return err;
 }
 
-const char *push_web_request(push_web *web, const push_task *task, mesh_time now, push_request *request)
+const char *push_web_request(push_web *web, const push_task *task, mesh_time now, mesh_http_request *request)
 {
     const Mesh__PushTarget *target = task->device->target;
     const push_web_key *key = find_key(web, target->key);
@@ -158,11 +158,11 @@ const char *push_web_request(push_web *web, const push_task *task, mesh_time now
     }
     request->untrusted_host = true;
     mesh_buf_puts(&request->url, target->endpoint);
-    push_request_header(request, "authorization: vapid t=%s, k=%s", token, key->text);
-    push_request_header(request, "ttl: %lld", (long long)task->payload.ttl / 1000);
-    push_request_header(request, "urgency: high");
-    push_request_header(request, "topic: %s", task->payload.tag);
-    push_request_header(request, "content-encoding: aes128gcm");
-    push_request_header(request, "content-type: application/octet-stream");
+    mesh_http_request_header(request, "authorization: vapid t=%s, k=%s", token, key->text);
+    mesh_http_request_header(request, "ttl: %lld", (long long)task->payload.ttl / 1000);
+    mesh_http_request_header(request, "urgency: high");
+    mesh_http_request_header(request, "topic: %s", task->payload.tag);
+    mesh_http_request_header(request, "content-encoding: aes128gcm");
+    mesh_http_request_header(request, "content-type: application/octet-stream");
     return NULL;
 }

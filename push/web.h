@@ -6,8 +6,8 @@
 #define PUSH_WEB_H
 
 #include "mesh/conf/conf.h"
+#include "mesh/http/http.h"
 #include "push/core.h"
-#include "push/http/http.h"
 #include "push/web_keys.h"
 
 /* A payload is padded to one of two sizes to hide its length. This is the smaller size, in bytes. */
@@ -22,7 +22,7 @@ typedef struct push_web push_web;
  * invalid, returns NULL and sets *why to a static error message. */
 push_web *push_web_new(const mesh_conf *conf, const char **why);
 void push_web_destroy(push_web **web_p);
-const char *push_web_request(push_web *web, const push_task *task, mesh_time now, push_request *request);
+const char *push_web_request(push_web *web, const push_task *task, mesh_time now, mesh_http_request *request);
 const char *push_web_new_key(const push_web *web); /* public key for new subscriptions; borrowed */
 
 #endif

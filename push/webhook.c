@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "push/http/webhook_json.h"
-#include "push/http/webhook_request.h"
+#include "mesh/http/webhook_json.h"
+#include "mesh/http/webhook_request.h"
 
 typedef struct call {
     struct call *next, **link;
@@ -20,23 +20,23 @@ struct push_webhooks {
     const mesh_conf *conf;
     mesh_out *out;
     mesh_allow allow;
-    push_http *http;
+    mesh_http *http;
     call *calls;
     size_t n;
-    push_webhook_secret secrets[MESH_HOOKS_MAX]; /* indexed like the webhooks in the config */
-    push_request request;                        /* reused for each request */
+    mesh_webhook_secret secrets[MESH_HOOKS_MAX]; /* indexed like the webhooks in the config */
+    mesh_http_request request;                   /* reused for each request */
 };
 
 /* Reports a result to the store. `reply` is NULL if no request was sent. `why` is empty if the request succeeded. */
-static void answer(push_webhooks *hooks, mesh_peer to, uint64_t corr, const char *chat, const push_reply *reply,
+static void answer(push_webhooks *hooks, mesh_peer to, uint64_t corr, const char *chat, const mesh_http_reply *reply,
                    const char *why)
 {
     Mesh__HookAnswer said = MESH__HOOK_ANSWER__INIT;
     said.ok = why[0] == '\0';
     if (reply != NULL) {
-        said.answered = reply->transport_error == PUSH_ANSWERED;
+        said.answered = reply->transport_error == MESH_HTTP_ANSWERED;
         said.too_large = reply->status == 413;
-        said.interrupted = !said.answered && !push_reply_is_unreachable(reply);
+        said.interrupted = !said.answered && !mesh_http_reply_is_unreachable(reply);
     }
     said.reason = (char *)(uintptr_t)why;
     MESH_MSG(msg, HOOK_ANSWER, hook_answer, &said);
@@ -47,13 +47,13 @@ static void answer(push_webhooks *hooks, mesh_peer to, uint64_t corr, const char
     }
 }
 
-static void on_done(void *arg, void *ticket, const push_reply *reply)
+static void on_done(void *arg, void *ticket, const mesh_http_reply *reply)
 {
     push_webhooks *hooks = arg;
     call *c = ticket;
-    char why[PUSH_HOOK_WHY + 1] = "";
-    bool ok = reply->transport_error == PUSH_ANSWERED && reply->status >= 200 && reply->status < 300;
-    answer(hooks, c->from, c->corr, c->chat, reply, ok ? why : push_webhook_describe_failure(reply, why));
+    char why[MESH_HOOK_WHY + 1] = "";
+    bool ok = reply->transport_error == MESH_HTTP_ANSWERED && reply->status >= 200 && reply->status < 300;
+    answer(hooks, c->from, c->corr, c->chat, reply, ok ? why : mesh_webhook_describe_failure(reply, why));
     *c->link = c->next;
     if (c->next != NULL) {
         c->next->link = c->link;
@@ -76,9 +76,9 @@ static size_t find(const mesh_conf *conf, const char *name)
 /* Builds the signed request. Returns an error message, or NULL on success. */
 static const char *make_request(push_webhooks *hooks, size_t i, const Mesh__HookJob *job, mesh_time now)
 {
-    push_request_clear(&hooks->request);
-    push_webhook_json(job, &hooks->request.body);
-    return push_webhook_request(mesh_conf_hook(hooks->conf, i), &hooks->secrets[i], now, &hooks->request);
+    mesh_http_request_clear(&hooks->request);
+    mesh_webhook_json(job, &hooks->request.body);
+    return mesh_webhook_request(mesh_conf_hook(hooks->conf, i), &hooks->secrets[i], now, &hooks->request);
 }
 
 void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now)
@@ -101,7 +101,7 @@ void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg
     }
     hooks->calls = c;
     hooks->n++;
-    push_http_post(hooks->http, &hooks->request, c);
+    mesh_http_post(hooks->http, &hooks->request, c);
 }
 
 /* ---- lifecycle ---- */
@@ -113,15 +113,15 @@ mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
         free(hooks);
         return MESH_MALFORMED;
     }
-    const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
+    const mesh_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
                                   .allow = &hooks->allow,
                                   .connections = (unsigned)mesh_conf_int(conf, "push.webhook_concurrency"),
                                   .plain = true };
     hooks->conf = conf;
     hooks->out = out;
-    hooks->http = push_http_new(loop, &http, on_done, hooks);
+    hooks->http = mesh_http_new(loop, &http, on_done, hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
-        push_webhook_check_secret_file(mesh_conf_hook(conf, i));
+        mesh_webhook_check_secret_file(mesh_conf_hook(conf, i));
     }
     *hooks_p = hooks;
     return MESH_OK;
@@ -133,16 +133,16 @@ void push_webhook_destroy(push_webhooks **hooks_p)
     if (hooks == NULL) {
         return;
     }
-    push_http_destroy(&hooks->http);
+    mesh_http_destroy(&hooks->http);
     while (hooks->calls != NULL) {
         call *c = hooks->calls;
         hooks->calls = c->next;
         free(c);
     }
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
-        push_webhook_secret_fini(&hooks->secrets[i]);
+        mesh_webhook_secret_fini(&hooks->secrets[i]);
     }
-    push_request_fini(&hooks->request);
+    mesh_http_request_fini(&hooks->request);
     free(hooks);
     *hooks_p = NULL;
 }

@@ -4,7 +4,7 @@
  * The push node persists nothing and leaves retries to the store. The store waits for the result, and submits the job
  * to another push node if none arrives.
  *
- * The address filter of push/http/http.h applies: non-public addresses must be listed in push.allow. Headers and
+ * The address filter of mesh/http/http.h applies: non-public addresses must be listed in push.allow. Headers and
  * signatures follow Standard Webhooks 1.0.0. */
 #ifndef PUSH_WEBHOOK_H
 #define PUSH_WEBHOOK_H

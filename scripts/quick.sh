@@ -19,6 +19,7 @@ changed_since() { # COMMIT
 unit_folders() { # FILE: prints the folders of tests/unit that cover it
     case "$1" in
     store/* | tests/fixtures/store/* | proto/store.proto) echo store disk ;;
+    mesh/http/*) echo mesh push ;;
     proto/client.proto) echo mesh edge ;;
     proto/*) echo mesh ;;
     tests/fixtures/replica/*) echo store/replica ;;

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/http/curl_request.h"
 #include "mesh/ip_filter.h"
 #include "mesh/log.h"
-#include "push/http/curl_request.h"
 
 struct edge_jwks_fetch {
     const char *url, *ca_file; /* borrowed from the config */
@@ -47,14 +47,14 @@ static int on_progress(void *arg, curl_off_t all, curl_off_t now, curl_off_t up_
 static void *run(void *arg)
 {
     edge_jwks_fetch *f = arg;
-    push_curl_request request = { .ca_file = f->ca_file,
+    mesh_curl_request request = { .ca_file = f->ca_file,
                                   .connect_ms = EDGE_JWKS_CONNECT_MS,
                                   .timeout_ms = EDGE_JWKS_ANSWER_MS,
                                   .body = &f->text,
                                   .body_max = EDGE_JWKS_BYTES_MAX,
                                   .public_only = true,
                                   .allow = &f->allow };
-    CURL *easy = push_curl_request_new(&request, f->url);
+    CURL *easy = mesh_curl_request_new(&request, f->url);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, f->why);
     curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, on_progress);

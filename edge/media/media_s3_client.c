@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
+#include "mesh/http/curl_request.h"
 #include "mesh/num.h"
-#include "push/http/curl_request.h"
 
 #define ABORT_CHECK_MS 100 /* how often a running request checks the abort flag give_up */
 
@@ -22,14 +22,14 @@ void edge_media_call_fini(edge_media_call *call)
     mesh_buf_fini(&call->response);
 }
 
-static CURL *begin(edge_media_call *call, push_curl_request *request, struct curl_slist *headers)
+static CURL *begin(edge_media_call *call, mesh_curl_request *request, struct curl_slist *headers)
 {
-    *request = (push_curl_request){ .plain = true,
+    *request = (mesh_curl_request){ .plain = true,
                                     .connect_ms = EDGE_MEDIA_S3_CLIENT_CONNECT_MS,
                                     .timeout_ms = EDGE_MEDIA_S3_CLIENT_ANSWER_MS,
                                     .body = &call->response,
                                     .body_max = EDGE_MEDIA_S3_CLIENT_MAX };
-    CURL *easy = push_curl_request_new(request, (const char *)call->url.data);
+    CURL *easy = mesh_curl_request_new(request, (const char *)call->url.data);
     curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, call->method);
     if (call->body != NULL) {
         curl_easy_setopt(easy, CURLOPT_POSTFIELDS, call->body);
@@ -53,7 +53,7 @@ static void collect(edge_media_s3_client *http)
 
 static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t n)
 {
-    push_curl_request requests[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
+    mesh_curl_request requests[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
     CURL *easy[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
     /* An empty Content-Type header stops libcurl from adding its default, which is the type of an HTML form. */
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type:");

@@ -1,4 +1,4 @@
-/* The `webhooks` section of the OpenAPI document (docs/guides/webhooks.md). push/http/webhook_json.c builds the actual
+/* The `webhooks` section of the OpenAPI document (docs/guides/webhooks.md). mesh/http/webhook_json.c builds the actual
  * payloads, and a test validates them against these schemas. */
 #include "edge/openapi/json_schema.h"
 

@@ -9,7 +9,7 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/response.h"
 
-static void interpret(const push_reply *reply, const push_response_context *facts)
+static void interpret(const mesh_http_reply *reply, const push_response_context *facts)
 {
     push_response meaning;
     push_response_read(reply, facts, &meaning);
@@ -21,7 +21,7 @@ static void interpret(const push_reply *reply, const push_response_context *fact
     assert(!meaning.remove_registration || (reply->status >= 400 && reply->status < 500 && !facts->credentials));
 }
 
-static void check(const push_reply *reply)
+static void check(const mesh_http_reply *reply)
 {
     for (int healthy = 0; healthy < 2; healthy++) {
         push_response_context facts = { .accepted_lately = healthy,

@@ -43,7 +43,7 @@ static void read_answer(Mesh__PushPlatform platform, mesh_slice body)
         const push_response_context facts = {
             .platform = platform, .ttl = 1000000, .wall = 1760000000000, .accepted_lately = i % 2
         };
-        const push_reply reply = { .status = statuses[i], .retry_after = header, .date = header, .body = body };
+        const mesh_http_reply reply = { .status = statuses[i], .retry_after = header, .date = header, .body = body };
         push_response meaning;
         push_response_read(&reply, &facts, &meaning);
         assert(strlen(meaning.reason) <= PUSH_REASON_MAX);

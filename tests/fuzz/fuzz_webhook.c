@@ -5,21 +5,21 @@
 #include <string.h>
 
 #include "edge/handler/moderation.h"
+#include "mesh/http/webhook_json.h"
+#include "mesh/http/webhook_request.h"
 #include "mesh/msg/content_check.h"
-#include "push/http/webhook_json.h"
-#include "push/http/webhook_request.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/response.h"
 
-static void check(const push_reply *reply)
+static void check(const mesh_http_reply *reply)
 {
-    char why[PUSH_HOOK_WHY + 1];
-    size_t size = strlen(push_webhook_describe_failure(reply, why));
+    char why[MESH_HOOK_WHY + 1];
+    size_t size = strlen(mesh_webhook_describe_failure(reply, why));
     /* the text must be valid, because it is logged and sent to a store */
-    assert(size > 0 && mesh_content_name(why, PUSH_HOOK_WHY));
+    assert(size > 0 && mesh_content_name(why, MESH_HOOK_WHY));
 
-    push_webhook_verdict verdict = { 0 };
-    if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {
+    mesh_webhook_verdict verdict = { 0 };
+    if (mesh_webhook_json_read(reply->body, &verdict) != MESH_OK) {
         assert(verdict.body == NULL && verdict.refuse == NULL);
         return;
     }

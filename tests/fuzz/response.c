@@ -6,18 +6,18 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "push/http/http.h"
+#include "mesh/http/http.h"
 
 typedef struct exchange {
-    void (*check)(const push_reply *reply);
+    void (*check)(const mesh_http_reply *reply);
     bool done;
 } exchange;
 
 static struct {
     mesh_loop *loop;
     mesh_allow allow;
-    push_http *http;
-    push_request request;
+    mesh_http *http;
+    mesh_http_request request;
     int listener;
 } state;
 
@@ -28,7 +28,7 @@ static mesh_ms on_turn(void *arg, mesh_time now)
     return MESH_NEVER;
 }
 
-static void on_done(void *arg, void *ticket, const push_reply *reply)
+static void on_done(void *arg, void *ticket, const mesh_http_reply *reply)
 {
     (void)arg;
     exchange *e = ticket;
@@ -47,15 +47,15 @@ static void start(void)
         getsockname(state.listener, (struct sockaddr *)&self, &size) != 0) {
         abort();
     }
-    const push_http_conf conf = { .ca_file = "", .allow = &state.allow, .connections = 1, .plain = true };
+    const mesh_http_conf conf = { .ca_file = "", .allow = &state.allow, .connections = 1, .plain = true };
     state.loop = mesh_loop_new(on_turn, NULL);
-    state.http = push_http_new(state.loop, &conf, on_done, NULL);
+    state.http = mesh_http_new(state.loop, &conf, on_done, NULL);
     mesh_buf_printf(&state.request.url, "http://127.0.0.1:%u/", (unsigned)ntohs(self.sin_port));
-    push_request_header(&state.request, "content-type: application/json");
+    mesh_http_request_header(&state.request, "content-type: application/json");
     mesh_buf_puts(&state.request.body, "{}");
 }
 
-void fuzz_response(mesh_slice bytes, void (*check)(const push_reply *reply))
+void fuzz_response(mesh_slice bytes, void (*check)(const mesh_http_reply *reply))
 {
     if (state.http == NULL) {
         start();
@@ -63,7 +63,7 @@ void fuzz_response(mesh_slice bytes, void (*check)(const push_reply *reply))
     exchange e = { .check = check };
     int fd = -1;
     size_t sent = 0;
-    push_http_post(state.http, &state.request, &e);
+    mesh_http_post(state.http, &state.request, &e);
     while (!e.done) {
         uv_run(mesh_loop_uv(state.loop), UV_RUN_NOWAIT);
         int accepted = accept4(state.listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);

@@ -93,7 +93,7 @@ test('requests to stalled servers time out without delaying other requests', asy
   for (let i = 0; i < 20; i++) assert.equal((await node.notify({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
   const [connect, response] = await Promise.all(stalled);
   assert.deepEqual([connect.verdict, response.verdict], ['held', 'held']);
-  // The timeouts are PUSH_HTTP_CONNECT_MS and PUSH_HTTP_ANSWER_MS.
+  // The timeouts are MESH_HTTP_CONNECT_MS and MESH_HTTP_ANSWER_MS.
   assert.ok(connect.after >= 8000 && response.after >= 20000, `${connect.after} ${response.after}`);
   assert.equal(await node.stop(), 0, node.log);
   for (const socket of sockets) socket.destroy();

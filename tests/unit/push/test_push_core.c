@@ -95,7 +95,7 @@ TEST(stalled_sender_does_not_block_other_senders)
     /* The queued job is now too old. It is returned to the store, which resubmits it with up-to-date content. */
     push_fixture_wait(f, 1);
     assert_int_equal(push_fixture_fate(f)->verdict, HELD);
-    push_fixture_trouble(f, stalled.ticket, PUSH_TIMEOUT);
+    push_fixture_trouble(f, stalled.ticket, MESH_HTTP_TIMEOUT);
     const Mesh__PushFate *fate = push_fixture_fate(f);
     assert_int_equal(fate->verdict, HELD);
     assert_in_range(fate->until_ms, f->now.wall + 10000, f->now.wall + 60000);
@@ -270,7 +270,7 @@ TEST(late_rejection_of_an_old_token_keeps_the_new_token)
     push_fixture_job(f);
     push_fixture_job(f);
     push_task first = push_fixture_task(f), second = push_fixture_task(f);
-    const push_reply refused = { .status = 401, .token_at = old };
+    const mesh_http_reply refused = { .status = 401, .token_at = old };
     push_core_answered(f->core, first.ticket, &refused, 0, f->now, f->out);
     push_fixture_job(f);
     push_fixture_answer(f, push_fixture_task(f).ticket, 200, ""); /* answer the request for a new access token */

@@ -24,8 +24,8 @@ static const char *word(const json_t *object, const char *name)
     return value ? value : "";
 }
 
-/* Some rows describe a network failure instead of an HTTP response. Returns the push_transport_error that
- * push/http/http.c reports for such a row. Returns -1 if http.c handles the failure itself; the test then skips the
+/* Some rows describe a network failure instead of an HTTP response. Returns the mesh_http_error that
+ * mesh/http/http.c reports for such a row. Returns -1 if http.c handles the failure itself; the test then skips the
  * row. */
 static int trouble_of(const char *id)
 {
@@ -33,25 +33,25 @@ static int trouble_of(const char *id)
         const char *id;
         int trouble;
     } events[] = {
-        { "apns-goaway", PUSH_NOT_PROCESSED },
-        { "apns-refused-stream", PUSH_NOT_PROCESSED },
+        { "apns-goaway", MESH_HTTP_NOT_PROCESSED },
+        { "apns-refused-stream", MESH_HTTP_NOT_PROCESSED },
         { "apns-one-stream", -1 },
-        { "any-refused", PUSH_UNREACHABLE },
-        { "any-no-name", PUSH_UNREACHABLE },
-        { "any-private-address", PUSH_BAD_ADDRESS },
+        { "any-refused", MESH_HTTP_UNREACHABLE },
+        { "any-no-name", MESH_HTTP_UNREACHABLE },
+        { "any-private-address", MESH_HTTP_BAD_ADDRESS },
         { "any-rebind", -1 },
-        { "any-certificate", PUSH_UNREACHABLE },
-        { "any-stall-connect", PUSH_TIMEOUT },
-        { "any-stall-answer", PUSH_TIMEOUT },
-        { "any-cut", PUSH_DISCONNECTED },
-        { "any-trickle", PUSH_TIMEOUT },
+        { "any-certificate", MESH_HTTP_UNREACHABLE },
+        { "any-stall-connect", MESH_HTTP_TIMEOUT },
+        { "any-stall-answer", MESH_HTTP_TIMEOUT },
+        { "any-cut", MESH_HTTP_DISCONNECTED },
+        { "any-trickle", MESH_HTTP_TIMEOUT },
     };
     for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
         if (strcmp(events[i].id, id) == 0) {
             return events[i].trouble;
         }
     }
-    return PUSH_ANSWERED;
+    return MESH_HTTP_ANSWERED;
 }
 
 static push_response_context facts_of(const json_t *row, Mesh__PushPlatform platform)
@@ -153,10 +153,10 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
         retry_after = date;
     }
     int trouble = trouble_of(word(row, "id"));
-    const push_reply reply = { .transport_error = (push_transport_error)trouble,
-                               .status = (int)number(row, "status", 0),
-                               .retry_after = retry_after[0] ? retry_after : NULL,
-                               .body = text(packed) };
+    const mesh_http_reply reply = { .transport_error = (mesh_http_error)trouble,
+                                    .status = (int)number(row, "status", 0),
+                                    .retry_after = retry_after[0] ? retry_after : NULL,
+                                    .body = text(packed) };
     push_response meaning;
     if (trouble >= 0) {
         push_response_read(&reply, &facts, &meaning);
@@ -197,7 +197,7 @@ TEST(every_known_response_has_the_expected_outcome)
 TEST(clock_skew_is_reported)
 {
     const push_response_context facts = { .platform = WEB, .wall = WALL };
-    push_reply reply = { .status = 403, .date = "Thu, 09 Oct 2025 10:10:00 GMT" };
+    mesh_http_reply reply = { .status = 403, .date = "Thu, 09 Oct 2025 10:10:00 GMT" };
     push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "this machine's clock is 60 min behind");
@@ -212,7 +212,7 @@ TEST(clock_skew_is_reported)
 TEST(shortened_ttl_is_reported)
 {
     const push_response_context facts = { .platform = WEB, .wall = WALL, .ttl = DAY };
-    push_reply reply = { .status = 201, .ttl = "60" };
+    mesh_http_reply reply = { .status = 201, .ttl = "60" };
     push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201, kept for 60 s");
@@ -228,7 +228,7 @@ TEST(service_error_text_is_truncated_and_sanitized)
     size_t n = strlen(body);
     memset(body + n, 'x', 200);
     memcpy(body + n + 200, "\"}", 3);
-    const push_reply reply = { .status = 400, .body = text(body) };
+    const mesh_http_reply reply = { .status = 400, .body = text(body) };
     push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_memory_equal(meaning.reason, "400 New[31mxxx", 14);
@@ -240,7 +240,7 @@ TEST(service_error_text_is_truncated_and_sanitized)
 TEST(status_above_999_ends_the_notification)
 {
     const push_response_context cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };
-    const push_reply reply = { .status = 1000 };
+    const mesh_http_reply reply = { .status = 1000 };
     push_response meaning;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         push_response_read(&reply, &cases[i], &meaning);

@@ -45,13 +45,13 @@ static void drop_keys(keys *k)
 }
 
 /* Returns true if the token, which is the first header, differs from `last`. Copies the token to `last`. */
-static bool is_new(push_request *request, char last[TOKEN_MAX])
+static bool is_new(mesh_http_request *request, char last[TOKEN_MAX])
 {
     const char *token = (const char *)request->headers.data;
     assert_non_null(strstr(token, "authorization: "));
     bool other = strcmp(token, last) != 0;
     (void)snprintf(last, TOKEN_MAX, "%s", token);
-    push_request_clear(request);
+    mesh_http_request_clear(request);
     return other;
 }
 
@@ -64,7 +64,7 @@ TEST(apns_token_is_reused_for_half_an_hour)
     push_fixture *f = push_fixture_new();
     push_fixture_job(f);
     push_task task = push_fixture_task(f);
-    push_request request = { .untrusted_host = false };
+    mesh_http_request request = { .untrusted_host = false };
     push_apns *apns = push_apns_new(k.conf, &why);
     assert_null(why);
     mesh_time now = mesh_clock_now();
@@ -78,7 +78,7 @@ TEST(apns_token_is_reused_for_half_an_hour)
      * than one new token in 20 minutes. */
     assert_int_equal(tokens, 10);
     push_apns_destroy(&apns);
-    push_request_fini(&request);
+    mesh_http_request_fini(&request);
     drop_keys(&k);
 }
 
@@ -100,7 +100,7 @@ TEST(web_push_token_is_per_service_and_reused_for_six_hours)
     f->targets[0].auth = (ProtobufCBinaryData){ sizeof auth, auth };
     push_fixture_job(f);
     push_task task = push_fixture_task(f);
-    push_request request = { .untrusted_host = false };
+    mesh_http_request request = { .untrusted_host = false };
     push_web *web = push_web_new(k.conf, &why);
     assert_null(why);
     mesh_time now = mesh_clock_now();
@@ -117,6 +117,6 @@ TEST(web_push_token_is_per_service_and_reused_for_six_hours)
     assert_int_equal(tokens, 2 * 24 / 6);
     push_web_destroy(&web);
     push_crypt_pair_destroy(&browser);
-    push_request_fini(&request);
+    mesh_http_request_fini(&request);
     drop_keys(&k);
 }

@@ -1,7 +1,7 @@
 /* Tests webhook signatures and bodies, and the parsing of moderation responses. */
+#include "mesh/http/webhook_json.h"
+#include "mesh/http/webhook_sign.h"
 #include "mesh/wire.h"
-#include "push/http/webhook_json.h"
-#include "push/http/webhook_sign.h"
 #include "push/webhook.h"
 #include "tests/fixtures/fixture.h"
 
@@ -12,7 +12,7 @@
 TEST(signature_matches_the_standard_webhooks_example)
 {
     mesh_buf out = { 0 };
-    assert_int_equal(push_webhook_sign(text(SECRET "\n"), "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, text(BODY), &out),
+    assert_int_equal(mesh_webhook_sign(text(SECRET "\n"), "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, text(BODY), &out),
                      MESH_OK);
     assert_int_equal(out.size, strlen("v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="));
     assert_memory_equal(out.data, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=", out.size);
@@ -23,7 +23,7 @@ TEST(each_secret_adds_a_signature)
 {
     mesh_buf out = { 0 };
     const char *two = SECRET "\r\n\nMfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
-    assert_int_equal(push_webhook_sign(text(two), "msg_1", 1, text(BODY), &out), MESH_OK);
+    assert_int_equal(mesh_webhook_sign(text(two), "msg_1", 1, text(BODY), &out), MESH_OK);
     assert_int_equal(out.size, 2 * 47 + 1);
     assert_memory_equal(out.data, out.data + 48, 47); /* the same secret, with and without the prefix */
     mesh_buf_fini(&out);
@@ -39,20 +39,20 @@ TEST(invalid_secrets_are_rejected)
                                        SECRET "\n" SECRET "\n" SECRET "\n" SECRET "\n" SECRET };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         mesh_buf out = { 0 };
-        assert_int_equal(push_webhook_sign(text(bad[i]), "msg_1", 1, text(BODY), &out), MESH_MALFORMED);
+        assert_int_equal(mesh_webhook_sign(text(bad[i]), "msg_1", 1, text(BODY), &out), MESH_MALFORMED);
         mesh_buf_fini(&out);
     }
 }
 
 TEST(the_same_body_has_the_same_id)
 {
-    char a[PUSH_HOOK_ID], b[PUSH_HOOK_ID], c[PUSH_HOOK_ID];
-    push_webhook_id(text("one"), a);
-    push_webhook_id(text("one"), b);
-    push_webhook_id(text("two"), c);
+    char a[MESH_HOOK_ID], b[MESH_HOOK_ID], c[MESH_HOOK_ID];
+    mesh_webhook_id(text("one"), a);
+    mesh_webhook_id(text("one"), b);
+    mesh_webhook_id(text("two"), c);
     assert_string_equal(a, b);
     assert_string_not_equal(a, c);
-    assert_int_equal(strlen(a), PUSH_HOOK_ID - 1);
+    assert_int_equal(strlen(a), MESH_HOOK_ID - 1);
 }
 
 TEST(body_reports_subscribers_who_joined_and_left)
@@ -74,7 +74,7 @@ TEST(body_reports_subscribers_who_joined_and_left)
     job.member_count = 5000;
     job.news = news;
     job.n_news = 2;
-    push_webhook_json(&job, &out);
+    mesh_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
     const char *body = (const char *)out.data;
     assert_non_null(strstr(body, "\"channel\":true"));
@@ -101,8 +101,8 @@ TEST(metadata_is_an_object_in_events_and_moderation_calls)
     Mesh__Msg msg = MESH__MSG__INIT;
     msg.body_case = MESH__MSG__BODY_SEND_MORE;
     msg.send_more = &send;
-    push_webhook_json(&job, &events);
-    push_webhook_json_moderation(hook, &msg, &moderation);
+    mesh_webhook_json(&job, &events);
+    mesh_webhook_json_moderation(hook, &msg, &moderation);
     mesh_buf_put(&events, "", 1);
     mesh_buf_put(&moderation, "", 1);
     assert_non_null(strstr((const char *)events.data, "\"metadata\":{\"order\":17}"));
@@ -139,7 +139,7 @@ TEST(body_contains_all_events_of_the_chat)
     job.n_entries = 1;
     job.news = news;
     job.n_news = 1;
-    push_webhook_json(&job, &out);
+    mesh_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal(
         (const char *)out.data,
@@ -161,7 +161,7 @@ static void expect_event(Mesh__Entry *entry, const char *has)
     job.chat = chat;
     job.entries = entries;
     job.n_entries = 1;
-    push_webhook_json(&job, &out);
+    mesh_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
     assert_non_null(strstr((const char *)out.data, has));
     mesh_buf_fini(&out);
@@ -227,7 +227,7 @@ TEST(hidden_message_is_not_reported_as_deleted)
     job.chat = chat;
     job.entries = entries;
     job.n_entries = 1;
-    push_webhook_json(&job, &out);
+    mesh_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
     assert_non_null(strstr((const char *)out.data, "\"kind\":\"hidden\",\"sender\":\"ann\",\"users\":[\"ann\"]"));
     mesh_buf_fini(&out);
@@ -265,7 +265,7 @@ TEST(body_includes_members_and_quoted_messages)
     job.news = news;
     job.n_members = 2;
     job.n_about = entry.n_reactions = job.n_entries = job.n_news = 1;
-    push_webhook_json(&job, &out);
+    mesh_webhook_json(&job, &out);
     mesh_buf_put(&out, "", 1);
 #define QUOTE "\"quote\":{\"seq\":2,\"sender\":\"ann\",\"sender_name\":\"Ann\",\"body\":\"at 8?\"}"
     assert_string_equal((const char *)out.data,
@@ -282,8 +282,8 @@ TEST(body_includes_members_and_quoted_messages)
 static void assert_verdict(const char *response, const char *expected)
 {
     char got[200];
-    push_webhook_verdict verdict;
-    mesh_err err = push_webhook_json_read((mesh_slice){ (const uint8_t *)response, strlen(response) }, &verdict);
+    mesh_webhook_verdict verdict;
+    mesh_err err = mesh_webhook_json_read((mesh_slice){ (const uint8_t *)response, strlen(response) }, &verdict);
     if (err != MESH_OK) {
         snprintf(got, sizeof got, "invalid: %s", verdict.invalid);
     } else if (verdict.refuse != NULL) {

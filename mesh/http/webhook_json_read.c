@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
-#include "push/http/webhook_json.h"
+#include "mesh/http/webhook_json.h"
 
 /* Returns the offset after the JSON string that starts at `at`. The result exceeds text.size if the string is
  * unterminated. */
@@ -59,7 +59,7 @@ static bool read_field(const json_t *root, const char *name, char **text_p)
 
 /* Reads the backend's moderation response into `verdict`. Returns why the response is invalid, or NULL if it is
  * valid. */
-static const char *read_verdict(const json_t *root, push_webhook_verdict *verdict)
+static const char *read_verdict(const json_t *root, mesh_webhook_verdict *verdict)
 {
     /* accept null, which web frameworks send for a handler that returns nothing */
     if (!json_is_object(root) && !json_is_null(root)) {
@@ -74,9 +74,9 @@ static const char *read_verdict(const json_t *root, push_webhook_verdict *verdic
     return NULL;
 }
 
-mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict)
+mesh_err mesh_webhook_json_read(mesh_slice answer, mesh_webhook_verdict *verdict)
 {
-    *verdict = (push_webhook_verdict){ 0 };
+    *verdict = (mesh_webhook_verdict){ 0 };
     if (answer.size == 0) {
         return MESH_OK;
     }

@@ -2,25 +2,25 @@
  *
  * A secret is 24 to 64 bytes in base64, with an optional "whsec_" prefix. The signature is the HMAC-SHA256 of
  * "ID.SECONDS.BODY". */
-#ifndef PUSH_WEBHOOK_SIGN_H
-#define PUSH_WEBHOOK_SIGN_H
+#ifndef MESH_WEBHOOK_SIGN_H
+#define MESH_WEBHOOK_SIGN_H
 
 #include <stdint.h>
 
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-#define PUSH_HOOK_SECRETS 4 /* maximum secrets per file; each adds a signature */
-#define PUSH_HOOK_SECRET_MIN 24
-#define PUSH_HOOK_SECRET_MAX 64
-#define PUSH_HOOK_ID 37 /* size of a webhook ID: "msg_", 32 hex digits and a NUL */
+#define MESH_HOOK_SECRETS 4 /* maximum secrets per file; each adds a signature */
+#define MESH_HOOK_SECRET_MIN 24
+#define MESH_HOOK_SECRET_MAX 64
+#define MESH_HOOK_ID 37 /* size of a webhook ID: "msg_", 32 hex digits and a NUL */
 
 /* Derives the webhook ID from the body, so that a retry with the same body has the same ID. */
-void push_webhook_id(mesh_slice body, char id[PUSH_HOOK_ID]);
+void mesh_webhook_id(mesh_slice body, char id[MESH_HOOK_ID]);
 /* Signs the webhook once with each secret, and appends the signatures to `out`, separated by spaces. `secrets` is the
  * text of the secret file, which has one secret per line. Returns MESH_MALFORMED if a secret is invalid, or if there
- * are none or more than PUSH_HOOK_SECRETS. */
-MESH_MUST mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body,
+ * are none or more than MESH_HOOK_SECRETS. */
+MESH_MUST mesh_err mesh_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body,
                                      mesh_buf *out);
 
 #endif

@@ -2,8 +2,8 @@
  *
  * A handle verifies certificates, follows no redirects, uses no proxy or signals, has timeouts, and limits the size of
  * the response. It can also be restricted to public addresses, which prevents server-side request forgery (SSRF). */
-#ifndef PUSH_CURL_REQUEST_H
-#define PUSH_CURL_REQUEST_H
+#ifndef MESH_CURL_REQUEST_H
+#define MESH_CURL_REQUEST_H
 
 #include <curl/curl.h>
 #include <stdbool.h>
@@ -13,7 +13,7 @@
 #include "mesh/ip_filter.h"
 
 /* The options and state of one request. */
-typedef struct push_curl_request {
+typedef struct mesh_curl_request {
     bool plain;          /* also allow http:// */
     const char *ca_file; /* NULL or empty selects the system's CA certificates */
     mesh_ms connect_ms;  /* connect timeout, including the TLS handshake */
@@ -27,9 +27,9 @@ typedef struct push_curl_request {
     bool public_only;        /* connect only to addresses that are public or in `allow` */
     const mesh_allow *allow; /* required if public_only is set */
     bool bad_address;        /* output: the address filter blocked the connection */
-} push_curl_request;
+} mesh_curl_request;
 
 /* Returns a handle for url. The caller frees it with curl_easy_cleanup, and keeps *request alive until then. */
-CURL *push_curl_request_new(push_curl_request *request, const char *url);
+CURL *mesh_curl_request_new(mesh_curl_request *request, const char *url);
 
 #endif

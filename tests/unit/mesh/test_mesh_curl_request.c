@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "push/http/curl_request.h"
+#include "mesh/http/curl_request.h"
 #include "tests/fixtures/test.h"
 
 #define HELLO "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello"
@@ -34,7 +34,7 @@ static void *serve(void *arg)
 }
 
 /* Sends one plain HTTP request to a server that answers with `response`. */
-static exchange get(push_curl_request *request, const char *response)
+static exchange get(mesh_curl_request *request, const char *response)
 {
     exchange e = { .response = response, .listener = socket(AF_INET, SOCK_STREAM, 0) };
     struct sockaddr_in address = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
@@ -50,7 +50,7 @@ static exchange get(push_curl_request *request, const char *response)
     snprintf(url, sizeof url, "http://127.0.0.1:%d/", ntohs(address.sin_port));
     request->connect_ms = request->timeout_ms = 30000;
     request->body = &body;
-    CURL *easy = push_curl_request_new(request, url);
+    CURL *easy = mesh_curl_request_new(request, url);
     e.code = curl_easy_perform(easy);
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &e.status);
     curl_easy_cleanup(easy);
@@ -66,28 +66,28 @@ static exchange get(push_curl_request *request, const char *response)
 
 TEST(body_at_the_limit_is_read)
 {
-    exchange e = get(&(push_curl_request){ .plain = true, .body_max = 5 }, HELLO);
+    exchange e = get(&(mesh_curl_request){ .plain = true, .body_max = 5 }, HELLO);
     assert_int_equal(e.code, CURLE_OK);
     assert_string_equal(e.body, "hello");
 }
 
 TEST(body_over_the_limit_is_cut_off_and_fails)
 {
-    exchange e = get(&(push_curl_request){ .plain = true, .body_max = 4 }, HELLO);
+    exchange e = get(&(mesh_curl_request){ .plain = true, .body_max = 4 }, HELLO);
     assert_int_equal(e.code, CURLE_WRITE_ERROR);
     assert_string_equal(e.body, "hell");
 }
 
 TEST(plain_http_is_rejected_by_default)
 {
-    exchange e = get(&(push_curl_request){ .body_max = 5 }, HELLO);
+    exchange e = get(&(mesh_curl_request){ .body_max = 5 }, HELLO);
     assert_int_equal(e.code, CURLE_UNSUPPORTED_PROTOCOL);
     assert_int_equal(e.connections, 0);
 }
 
 TEST(redirect_is_not_followed)
 {
-    exchange e = get(&(push_curl_request){ .plain = true, .body_max = 5 },
+    exchange e = get(&(mesh_curl_request){ .plain = true, .body_max = 5 },
                      "HTTP/1.1 302 Found\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n");
     assert_int_equal(e.status, 302);
     assert_int_equal(e.connections, 1);
@@ -96,7 +96,7 @@ TEST(redirect_is_not_followed)
 TEST(address_filter_rejects_loopback_unless_it_is_allowed)
 {
     mesh_allow allow = { 0 };
-    push_curl_request request = { .plain = true, .body_max = 5, .public_only = true, .allow = &allow };
+    mesh_curl_request request = { .plain = true, .body_max = 5, .public_only = true, .allow = &allow };
     exchange e = get(&request, HELLO);
     assert_int_equal(e.code, CURLE_COULDNT_CONNECT);
     assert_int_equal(e.connections, 0);

@@ -3,7 +3,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-#include "push/http/resolve.h"
+#include "mesh/http/resolve.h"
 #include "tests/fixtures/fixture.h"
 
 #define WAIT_MS 20000
@@ -21,7 +21,7 @@ int getaddrinfo(const char *host, const char *port, const struct addrinfo *hints
     (void)hints;
     (void)list;
     atomic_fetch_add(&started, 1);
-    for (int ms = 0; atomic_load(&started) < PUSH_RESOLVE_LOOKUPS; ms++) {
+    for (int ms = 0; atomic_load(&started) < MESH_RESOLVE_LOOKUPS; ms++) {
         if (ms == WAIT_MS) {
             atomic_fetch_add(&timed_out, 1);
             break;
@@ -31,12 +31,12 @@ int getaddrinfo(const char *host, const char *port, const struct addrinfo *hints
     return EAI_AGAIN;
 }
 
-static void on_done(void *arg, push_transport_error trouble, const char *pins)
+static void on_done(void *arg, mesh_http_error trouble, const char *pins)
 {
     (void)arg;
     (void)trouble;
     (void)pins;
-    if (++answers == PUSH_RESOLVE_LOOKUPS) {
+    if (++answers == MESH_RESOLVE_LOOKUPS) {
         mesh_loop_stop(loop);
     }
 }
@@ -52,13 +52,13 @@ TEST(all_permitted_lookups_run_at_the_same_time)
 {
     const mesh_allow allow = { .n = 0 };
     loop = mesh_loop_new(turn, NULL);
-    push_resolver *resolver = push_resolver_new(loop, &allow);
-    for (int i = 0; i < PUSH_RESOLVE_LOOKUPS; i++) {
-        push_resolve(resolver, "localhost", "443", on_done, NULL);
+    mesh_resolver *resolver = mesh_resolver_new(loop, &allow);
+    for (int i = 0; i < MESH_RESOLVE_LOOKUPS; i++) {
+        mesh_resolve(resolver, "localhost", "443", on_done, NULL);
     }
     mesh_loop_run(loop);
-    push_resolver_destroy(&resolver);
+    mesh_resolver_destroy(&resolver);
     mesh_loop_destroy(&loop);
-    assert_int_equal(atomic_load(&started), PUSH_RESOLVE_LOOKUPS);
+    assert_int_equal(atomic_load(&started), MESH_RESOLVE_LOOKUPS);
     assert_int_equal(atomic_load(&timed_out), 0);
 }

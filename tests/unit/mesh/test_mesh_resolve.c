@@ -1,18 +1,18 @@
 /* Tests DNS resolution, filtering and caching of host names that clients supply. Only localhost is looked up. */
 #include "mesh/alloc.h"
+#include "mesh/http/resolve.h"
 #include "mesh/loop.h"
-#include "push/http/resolve.h"
 #include "tests/fixtures/fixture.h"
 
 typedef struct asking {
     mesh_loop *loop;
-    push_resolver *resolver;
+    mesh_resolver *resolver;
     int answers;
-    push_transport_error trouble;
-    char pins[PUSH_RESOLVE_PINS_MAX];
+    mesh_http_error trouble;
+    char pins[MESH_RESOLVE_PINS_MAX];
 } asking;
 
-static void on_done(void *arg, push_transport_error trouble, const char *pins)
+static void on_done(void *arg, mesh_http_error trouble, const char *pins)
 {
     asking *a = arg;
     a->answers++;
@@ -32,7 +32,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 static void end(void *object)
 {
     asking *a = object;
-    push_resolver_destroy(&a->resolver);
+    mesh_resolver_destroy(&a->resolver);
     mesh_loop_destroy(&a->loop);
     free(a);
 }
@@ -42,7 +42,7 @@ static asking *begin(mesh_allow *allow, const char *exceptions)
     asking *a = mesh_alloc(sizeof *a);
     assert_int_equal(mesh_ip_filter_parse(exceptions, allow), MESH_OK);
     a->loop = mesh_loop_new(turn, a);
-    a->resolver = push_resolver_new(a->loop, allow);
+    a->resolver = mesh_resolver_new(a->loop, allow);
     fixture_keep(a, end);
     return a;
 }
@@ -51,13 +51,13 @@ TEST(allowed_host_name_is_cached)
 {
     mesh_allow allow;
     asking *a = begin(&allow, "127.0.0.0/8 ::1");
-    push_resolve(a->resolver, "localhost", "443", on_done, a);
+    mesh_resolve(a->resolver, "localhost", "443", on_done, a);
     assert_int_equal(a->answers, 0);
     mesh_loop_run(a->loop);
-    assert_int_equal(a->trouble, PUSH_ANSWERED);
+    assert_int_equal(a->trouble, MESH_HTTP_ANSWERED);
     assert_non_null(strstr(a->pins, "127.0.0.1"));
     assert_memory_equal(a->pins, "+localhost:443:", 15);
-    push_resolve(a->resolver, "localhost", "443", on_done, a);
+    mesh_resolve(a->resolver, "localhost", "443", on_done, a);
     assert_int_equal(a->answers, 2);
 }
 
@@ -67,10 +67,10 @@ TEST(blocked_host_name_is_not_cached)
     asking *a = begin(&allow, "");
     for (int i = 0; i < 2; i++) {
         a->answers = 0;
-        push_resolve(a->resolver, "localhost", "443", on_done, a);
+        mesh_resolve(a->resolver, "localhost", "443", on_done, a);
         assert_int_equal(a->answers, 0);
         mesh_loop_run(a->loop);
-        assert_int_equal(a->trouble, PUSH_BAD_ADDRESS);
+        assert_int_equal(a->trouble, MESH_HTTP_BAD_ADDRESS);
         assert_string_equal(a->pins, "");
     }
 }
@@ -80,23 +80,23 @@ TEST(concurrent_lookups_are_limited)
     mesh_allow allow;
     char port[16];
     asking *a = begin(&allow, "127.0.0.0/8 ::1");
-    for (int i = 0; i < PUSH_RESOLVE_LOOKUPS; i++) {
+    for (int i = 0; i < MESH_RESOLVE_LOOKUPS; i++) {
         snprintf(port, sizeof port, "%d", 1000 + i);
-        push_resolve(a->resolver, "localhost", port, on_done, a);
+        mesh_resolve(a->resolver, "localhost", port, on_done, a);
     }
     assert_int_equal(a->answers, 0);
-    push_resolve(a->resolver, "localhost", "443", on_done, a);
+    mesh_resolve(a->resolver, "localhost", "443", on_done, a);
     assert_int_equal(a->answers, 1);
-    assert_int_equal(a->trouble, PUSH_TIMEOUT);
+    assert_int_equal(a->trouble, MESH_HTTP_TIMEOUT);
 }
 
 TEST(overlong_host_name_is_rejected)
 {
     mesh_allow allow;
-    char host[PUSH_RESOLVE_HOST_MAX + 40];
+    char host[MESH_RESOLVE_HOST_MAX + 40];
     asking *a = begin(&allow, "");
     memset(host, 'x', sizeof host);
     host[sizeof host - 1] = '\0';
-    push_resolve(a->resolver, host, "443", on_done, a);
-    assert_int_equal(a->trouble, PUSH_BAD_ADDRESS);
+    mesh_resolve(a->resolver, host, "443", on_done, a);
+    assert_int_equal(a->trouble, MESH_HTTP_BAD_ADDRESS);
 }

@@ -1,6 +1,6 @@
 /* Asynchronous HTTP client built on libcurl's multi interface. The libuv event loop watches libcurl's sockets and runs
  * libcurl's timer. */
-#include "push/http/http.h"
+#include "mesh/http/http.h"
 
 #include <assert.h>
 #include <curl/curl.h>
@@ -13,18 +13,18 @@
 #include <unistd.h>
 
 #include "mesh/alloc.h"
+#include "mesh/http/curl_request.h"
+#include "mesh/http/resolve.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "push/http/curl_request.h"
-#include "push/http/resolve.h"
 
 #define HEADER_MAX 64 /* buffer size for a response header value */
 
 typedef struct transfer {
     struct transfer *next, **link;
-    push_http *http;
+    mesh_http *http;
     void *ticket;
-    push_curl_request options;
+    mesh_curl_request options;
     CURL *easy;
     struct curl_slist *headers, *pins;
     mesh_ms token_at;
@@ -37,24 +37,24 @@ typedef struct transfer {
 
 typedef struct watch { /* a socket that is polled for libcurl */
     uv_poll_t poll;    /* must be first: callbacks cast it back to the watch */
-    push_http *http;
+    mesh_http *http;
     curl_socket_t fd;
 } watch;
 
-struct push_http {
-    push_http_conf conf;
+struct mesh_http {
+    mesh_http_conf conf;
     uv_loop_t *uv;
     uv_timer_t *timer; /* allocated separately, because libuv finishes closing the timer after this struct is freed */
     CURLM *multi;
-    push_resolver *resolver;
-    push_http_done *done;
+    mesh_resolver *resolver;
+    mesh_http_done *done;
     void *arg;
     transfer *transfers;
 };
 
 /* ---- requests ---- */
 
-void push_request_clear(push_request *request)
+void mesh_http_request_clear(mesh_http_request *request)
 {
     mesh_buf_clear(&request->url);
     mesh_buf_clear(&request->headers);
@@ -64,14 +64,14 @@ void push_request_clear(push_request *request)
     request->renewed_at = 0;
 }
 
-void push_request_fini(push_request *request)
+void mesh_http_request_fini(mesh_http_request *request)
 {
     mesh_buf_fini(&request->url);
     mesh_buf_fini(&request->headers);
     mesh_buf_fini(&request->body);
 }
 
-void push_request_header(push_request *request, const char *format, ...)
+void mesh_http_request_header(mesh_http_request *request, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
@@ -99,30 +99,30 @@ static void transfer_destroy(transfer *t)
     free(t);
 }
 
-static void finish(transfer *t, push_transport_error error, int status)
+static void finish(transfer *t, mesh_http_error error, int status)
 {
-    const push_reply reply = { .transport_error = error,
-                               .status = status,
-                               .tls = t->tls_failed ? t->error : NULL,
-                               .is_whole = t->is_whole,
-                               .is_too_large = t->is_too_large,
-                               .token_at = t->token_at,
-                               .retry_after = t->retry_after[0] ? t->retry_after : NULL,
-                               .date = t->date[0] ? t->date : NULL,
-                               .ttl = t->ttl[0] ? t->ttl : NULL,
-                               .body = mesh_buf_slice(&t->answer) };
+    const mesh_http_reply reply = { .transport_error = error,
+                                    .status = status,
+                                    .tls = t->tls_failed ? t->error : NULL,
+                                    .is_whole = t->is_whole,
+                                    .is_too_large = t->is_too_large,
+                                    .token_at = t->token_at,
+                                    .retry_after = t->retry_after[0] ? t->retry_after : NULL,
+                                    .date = t->date[0] ? t->date : NULL,
+                                    .ttl = t->ttl[0] ? t->ttl : NULL,
+                                    .body = mesh_buf_slice(&t->answer) };
     t->http->done(t->http->arg, t->ticket, &reply);
     transfer_destroy(t);
 }
 
-static push_transport_error transport_error_of(const transfer *t, CURLcode code)
+static mesh_http_error transport_error_of(const transfer *t, CURLcode code)
 {
     if (t->options.bad_address) {
-        return PUSH_BAD_ADDRESS;
+        return MESH_HTTP_BAD_ADDRESS;
     }
     switch (code) {
     case CURLE_OPERATION_TIMEDOUT:
-        return PUSH_TIMEOUT;
+        return MESH_HTTP_TIMEOUT;
     case CURLE_SEND_ERROR:
     case CURLE_RECV_ERROR:
     case CURLE_GOT_NOTHING:
@@ -132,9 +132,9 @@ static push_transport_error transport_error_of(const transfer *t, CURLcode code)
     case CURLE_UNSUPPORTED_PROTOCOL: /* the response has no status line */
     case CURLE_HTTP2:
     case CURLE_HTTP2_STREAM:
-        return PUSH_DISCONNECTED;
+        return MESH_HTTP_DISCONNECTED;
     default:
-        return PUSH_UNREACHABLE;
+        return MESH_HTTP_UNREACHABLE;
     }
 }
 
@@ -150,7 +150,7 @@ static bool is_body_complete(const transfer *t, CURLcode code, long status)
     return code == CURLE_OK && (has_end || t->answer.size > 0);
 }
 
-static void collect(push_http *http)
+static void collect(mesh_http *http)
 {
     CURLMsg *message;
     int left;
@@ -166,9 +166,9 @@ static void collect(push_http *http)
         t->is_too_large = code == CURLE_WRITE_ERROR;
         /* A request counts as answered once a final HTTP status has arrived, even if the body is too long or
          * incomplete. The status alone is enough to decide the result of a notification. */
-        push_transport_error error = status >= 200 ? PUSH_ANSWERED : transport_error_of(t, code);
+        mesh_http_error error = status >= 200 ? MESH_HTTP_ANSWERED : transport_error_of(t, code);
         t->tls_failed = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR;
-        if (error != PUSH_ANSWERED) {
+        if (error != MESH_HTTP_ANSWERED) {
             mesh_log(MESH_DEBUG, "push_no_answer", "error=%s", curl_easy_strerror(code));
         }
         finish(t, error, (int)status);
@@ -180,7 +180,7 @@ static void collect(push_http *http)
 static void on_socket(uv_poll_t *poll, int status, int events)
 {
     watch *w = (watch *)poll;
-    push_http *http = w->http;
+    mesh_http *http = w->http;
     int running;
     int flags = (status < 0 ? CURL_CSELECT_ERR : 0) | (events & UV_READABLE ? CURL_CSELECT_IN : 0) |
                 (events & UV_WRITABLE ? CURL_CSELECT_OUT : 0);
@@ -190,7 +190,7 @@ static void on_socket(uv_poll_t *poll, int status, int events)
 
 static void on_timer(uv_timer_t *timer)
 {
-    push_http *http = timer->data;
+    mesh_http *http = timer->data;
     int running;
     curl_multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
     collect(http);
@@ -198,7 +198,7 @@ static void on_timer(uv_timer_t *timer)
 
 static int set_timer(CURLM *multi, long ms, void *arg)
 {
-    push_http *http = arg;
+    mesh_http *http = arg;
     (void)multi;
     if (ms < 0) {
         uv_timer_stop(http->timer);
@@ -215,7 +215,7 @@ static void free_handle(uv_handle_t *handle)
 
 static int set_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
 {
-    push_http *http = arg;
+    mesh_http *http = arg;
     watch *w = socket_arg;
     (void)easy;
     if (what == CURL_POLL_REMOVE) {
@@ -270,7 +270,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
  * network silently drops a connection, its requests then fail without waiting for the request timeout. */
 static int set_up_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
-    unsigned ms = PUSH_HTTP_CONNECT_MS;
+    unsigned ms = MESH_HTTP_CONNECT_MS;
     (void)arg;
     (void)purpose;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
@@ -282,13 +282,13 @@ static void set_connection(CURL *easy)
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS);
     curl_easy_setopt(easy, CURLOPT_PIPEWAIT, 1L); /* prefer multiplexing to opening another connection */
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
-    curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)PUSH_HTTP_KEEPALIVE_S);
-    curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)PUSH_HTTP_KEEPALIVE_S);
-    curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)PUSH_HTTP_IDLE_S);
+    curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)MESH_HTTP_KEEPALIVE_S);
+    curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)MESH_HTTP_KEEPALIVE_S);
+    curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)MESH_HTTP_IDLE_S);
     curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, set_up_socket);
 }
 
-static void set_request(transfer *t, const push_request *request)
+static void set_request(transfer *t, const mesh_http_request *request)
 {
     const char *header = (const char *)request->headers.data;
     const char *end = header + request->headers.size;
@@ -314,10 +314,10 @@ static void start(transfer *t)
     assert(code == CURLM_OK);
 }
 
-static void on_resolved(void *arg, push_transport_error error, const char *pins)
+static void on_resolved(void *arg, mesh_http_error error, const char *pins)
 {
     transfer *t = arg;
-    if (error != PUSH_ANSWERED) {
+    if (error != MESH_HTTP_ANSWERED) {
         finish(t, error, 0);
         return;
     }
@@ -334,19 +334,19 @@ static void start_foreign(transfer *t, const char *url)
               curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
               curl_url_get(parts, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) == CURLUE_OK;
     if (!ok) {
-        finish(t, PUSH_BAD_ADDRESS, 0);
+        finish(t, MESH_HTTP_BAD_ADDRESS, 0);
     } else if (host[0] == '[') {
         /* An IPv6 literal needs no DNS lookup. The address filter checks it when libcurl opens the socket. */
         start(t);
     } else {
-        push_resolve(t->http->resolver, host, port, on_resolved, t);
+        mesh_resolve(t->http->resolver, host, port, on_resolved, t);
     }
     curl_free(host);
     curl_free(port);
     curl_url_cleanup(parts);
 }
 
-void push_http_post(push_http *http, const push_request *request, void *ticket)
+void mesh_http_post(mesh_http *http, const mesh_http_request *request, void *ticket)
 {
     transfer *t = mesh_alloc(sizeof *t);
     char *url = mesh_alloc(request->url.size + 1);
@@ -354,15 +354,15 @@ void push_http_post(push_http *http, const push_request *request, void *ticket)
     t->http = http;
     t->ticket = ticket;
     t->token_at = request->token_at;
-    t->options = (push_curl_request){ .plain = http->conf.plain,
+    t->options = (mesh_curl_request){ .plain = http->conf.plain,
                                       .ca_file = http->conf.ca_file,
-                                      .connect_ms = PUSH_HTTP_CONNECT_MS,
+                                      .connect_ms = MESH_HTTP_CONNECT_MS,
                                       .timeout_ms = http->conf.answer_ms,
                                       .body = &t->answer,
                                       .body_max = http->conf.body_max,
                                       .public_only = request->untrusted_host,
                                       .allow = http->conf.allow };
-    t->easy = push_curl_request_new(&t->options, url);
+    t->easy = mesh_curl_request_new(&t->options, url);
     t->next = http->transfers;
     t->link = &http->transfers;
     if (t->next) {
@@ -381,17 +381,17 @@ void push_http_post(push_http *http, const push_request *request, void *ticket)
 
 /* ---- lifecycle ---- */
 
-push_http *push_http_new(mesh_loop *loop, const push_http_conf *conf, push_http_done *done, void *arg)
+mesh_http *mesh_http_new(mesh_loop *loop, const mesh_http_conf *conf, mesh_http_done *done, void *arg)
 {
-    push_http *http = mesh_alloc(sizeof *http);
+    mesh_http *http = mesh_alloc(sizeof *http);
     http->conf = *conf;
-    http->conf.answer_ms = conf->answer_ms > 0 ? conf->answer_ms : PUSH_HTTP_ANSWER_MS;
-    http->conf.body_max = conf->body_max > 0 ? conf->body_max : PUSH_HTTP_BODY_MAX;
+    http->conf.answer_ms = conf->answer_ms > 0 ? conf->answer_ms : MESH_HTTP_ANSWER_MS;
+    http->conf.body_max = conf->body_max > 0 ? conf->body_max : MESH_HTTP_BODY_MAX;
     http->uv = mesh_loop_uv(loop);
     http->timer = mesh_alloc(sizeof *http->timer);
     uv_timer_init(http->uv, http->timer);
     http->timer->data = http;
-    http->resolver = push_resolver_new(loop, conf->allow);
+    http->resolver = mesh_resolver_new(loop, conf->allow);
     http->done = done;
     http->arg = arg;
     http->multi = curl_multi_init();
@@ -401,17 +401,17 @@ push_http *push_http_new(mesh_loop *loop, const push_http_conf *conf, push_http_
     curl_multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, set_timer);
     curl_multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
     curl_multi_setopt(http->multi, CURLMOPT_MAX_HOST_CONNECTIONS, (long)conf->connections);
-    curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS, (long)PUSH_HTTP_CONNECTIONS_MAX);
+    curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS, (long)MESH_HTTP_CONNECTIONS_MAX);
     return http;
 }
 
-void push_http_destroy(push_http **http_p)
+void mesh_http_destroy(mesh_http **http_p)
 {
-    push_http *http = *http_p;
+    mesh_http *http = *http_p;
     if (!http) {
         return;
     }
-    push_resolver_destroy(&http->resolver);
+    mesh_resolver_destroy(&http->resolver);
     while (http->transfers) {
         curl_multi_remove_handle(http->multi, http->transfers->easy);
         transfer_destroy(http->transfers);

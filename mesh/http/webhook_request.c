@@ -1,27 +1,27 @@
 /* Signs webhook requests with a periodically reloaded secret, and describes delivery failures. */
-#include "push/http/webhook_request.h"
+#include "mesh/http/webhook_request.h"
 
 #include <stdio.h>
 
 #include "mesh/file.h"
+#include "mesh/http/webhook_sign.h"
 #include "mesh/log.h"
 #include "mesh/text_file.h"
 #include "mesh/utf8.h"
-#include "push/http/webhook_sign.h"
 
 #define SECRET_FILE_MAX 1024
 
-void push_webhook_secret_fini(push_webhook_secret *secret)
+void mesh_webhook_secret_fini(mesh_webhook_secret *secret)
 {
     mesh_buf_fini(&secret->text);
 }
 
-/* Returns the contents of the webhook's secret file, which are cached for PUSH_HOOK_SECRET_MS. If the file cannot be
+/* Returns the contents of the webhook's secret file, which are cached for MESH_HOOK_SECRET_MS. If the file cannot be
  * read, returns the contents from the last successful read. */
-static mesh_slice read_secret(const mesh_hook_conf *hook, push_webhook_secret *secret, mesh_time now)
+static mesh_slice read_secret(const mesh_hook_conf *hook, mesh_webhook_secret *secret, mesh_time now)
 {
     mesh_buf text = { 0 };
-    if (secret->read_at != 0 && now.mono < secret->read_at + PUSH_HOOK_SECRET_MS) {
+    if (secret->read_at != 0 && now.mono < secret->read_at + MESH_HOOK_SECRET_MS) {
         return mesh_buf_slice(&secret->text);
     }
     if (mesh_text_file_read(hook->secret_file, SECRET_FILE_MAX, &text) == MESH_OK) {
@@ -34,34 +34,34 @@ static mesh_slice read_secret(const mesh_hook_conf *hook, push_webhook_secret *s
     return mesh_buf_slice(&secret->text);
 }
 
-const char *push_webhook_request(const mesh_hook_conf *hook, push_webhook_secret *secret, mesh_time now,
-                                 push_request *request)
+const char *mesh_webhook_request(const mesh_hook_conf *hook, mesh_webhook_secret *secret, mesh_time now,
+                                 mesh_http_request *request)
 {
-    char id[PUSH_HOOK_ID];
+    char id[MESH_HOOK_ID];
     mesh_buf signature = { 0 };
     request->untrusted_host = true;
     mesh_buf_puts(&request->url, hook->url);
-    push_webhook_id(mesh_buf_slice(&request->body), id);
-    mesh_err err = push_webhook_sign(read_secret(hook, secret, now), id, now.wall / 1000,
+    mesh_webhook_id(mesh_buf_slice(&request->body), id);
+    mesh_err err = mesh_webhook_sign(read_secret(hook, secret, now), id, now.wall / 1000,
                                      mesh_buf_slice(&request->body), &signature);
     if (err == MESH_OK) {
-        push_request_header(request, "content-type: application/json");
-        push_request_header(request, "webhook-id: %s", id);
-        push_request_header(request, "webhook-timestamp: %lld", (long long)now.wall / 1000);
-        push_request_header(request, "webhook-signature: %.*s", (int)signature.size, (const char *)signature.data);
+        mesh_http_request_header(request, "content-type: application/json");
+        mesh_http_request_header(request, "webhook-id: %s", id);
+        mesh_http_request_header(request, "webhook-timestamp: %lld", (long long)now.wall / 1000);
+        mesh_http_request_header(request, "webhook-signature: %.*s", (int)signature.size, (const char *)signature.data);
     }
     mesh_buf_fini(&signature);
     return err == MESH_OK ? NULL : "its secret_file is unreadable or has no valid secret";
 }
 
-static const char *describe_failure(push_transport_error error)
+static const char *describe_failure(mesh_http_error error)
 {
     switch (error) {
-    case PUSH_BAD_ADDRESS:
+    case MESH_HTTP_BAD_ADDRESS:
         return "the address is not public: see push.allow";
-    case PUSH_TIMEOUT:
+    case MESH_HTTP_TIMEOUT:
         return "no answer in time";
-    case PUSH_DISCONNECTED:
+    case MESH_HTTP_DISCONNECTED:
         return "the connection was lost";
     default:
         return "cannot connect";
@@ -77,19 +77,19 @@ static const char *hint_of(int status)
                                             : "";
 }
 
-const char *push_webhook_describe_failure(const push_reply *reply, char text[PUSH_HOOK_WHY + 1])
+const char *mesh_webhook_describe_failure(const mesh_http_reply *reply, char text[MESH_HOOK_WHY + 1])
 {
-    if (reply->transport_error == PUSH_ANSWERED) {
-        (void)snprintf(text, PUSH_HOOK_WHY + 1, "answered %d%s", reply->status, hint_of(reply->status));
+    if (reply->transport_error == MESH_HTTP_ANSWERED) {
+        (void)snprintf(text, MESH_HOOK_WHY + 1, "answered %d%s", reply->status, hint_of(reply->status));
     } else if (reply->tls != NULL) {
-        mesh_utf8_format(text, PUSH_HOOK_WHY + 1, "TLS failed: %s", reply->tls);
+        mesh_utf8_format(text, MESH_HOOK_WHY + 1, "TLS failed: %s", reply->tls);
     } else {
-        (void)snprintf(text, PUSH_HOOK_WHY + 1, "%s", describe_failure(reply->transport_error));
+        (void)snprintf(text, MESH_HOOK_WHY + 1, "%s", describe_failure(reply->transport_error));
     }
     return text;
 }
 
-void push_webhook_check_secret_file(const mesh_hook_conf *hook)
+void mesh_webhook_check_secret_file(const mesh_hook_conf *hook)
 {
     unsigned mode;
     if (mesh_file_is_world_accessible(hook->secret_file, &mode)) {

@@ -1,6 +1,6 @@
 /* DNS lookups with a cache and address filtering. Each lookup runs in its own thread. libuv's thread pool would run
  * only two lookups at a time, so two lookups stuck on unresponsive name servers would block all other lookups. */
-#include "push/http/resolve.h"
+#include "mesh/http/resolve.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -14,7 +14,7 @@
 #include "mesh/alloc.h"
 
 typedef struct name {
-    char pins[PUSH_RESOLVE_PINS_MAX]; /* the addresses, as "+HOST:PORT:ADDRESS,..." */
+    char pins[MESH_RESOLVE_PINS_MAX]; /* the addresses, as "+HOST:PORT:ADDRESS,..." */
     /* length of the prefix "+HOST:PORT:" in `pins`; 0 if this cache entry is unused */
     size_t head;
     mesh_ms found_at; /* time of the lookup (monotonic) */
@@ -23,10 +23,10 @@ typedef struct name {
 typedef struct lookup {
     pthread_t thread;
     uv_async_t ended;
-    push_resolver *resolver;
+    mesh_resolver *resolver;
     struct lookup *next, **link;
-    char head[PUSH_RESOLVE_HOST_MAX + 9];
-    push_resolve_done *done; /* NULL for a background refresh of a cached name */
+    char head[MESH_RESOLVE_HOST_MAX + 9];
+    mesh_resolve_done *done; /* NULL for a background refresh of a cached name */
     void *arg;
     /* Only the lookup's thread may access the fields below until that thread has been joined. */
     char *host, *port;
@@ -34,18 +34,18 @@ typedef struct lookup {
     struct addrinfo *list;
 } lookup;
 
-struct push_resolver {
+struct mesh_resolver {
     uv_loop_t *uv;
     const mesh_allow *allow;
     lookup *lookups;
     size_t n_lookups;
     size_t next; /* next cache entry to use; the oldest is evicted */
-    name names[PUSH_RESOLVE_NAMES];
+    name names[MESH_RESOLVE_NAMES];
 };
 
-push_resolver *push_resolver_new(mesh_loop *loop, const mesh_allow *allow)
+mesh_resolver *mesh_resolver_new(mesh_loop *loop, const mesh_allow *allow)
 {
-    push_resolver *resolver = mesh_alloc(sizeof *resolver);
+    mesh_resolver *resolver = mesh_alloc(sizeof *resolver);
     resolver->uv = mesh_loop_uv(loop);
     resolver->allow = allow;
     return resolver;
@@ -62,9 +62,9 @@ static void on_closed(uv_handle_t *handle)
     free(l);
 }
 
-void push_resolver_destroy(push_resolver **resolver_p)
+void mesh_resolver_destroy(mesh_resolver **resolver_p)
 {
-    push_resolver *resolver = *resolver_p;
+    mesh_resolver *resolver = *resolver_p;
     if (resolver) {
         for (lookup *l = resolver->lookups; l; l = l->next) {
             (void)pthread_join(l->thread, NULL);
@@ -77,10 +77,10 @@ void push_resolver_destroy(push_resolver **resolver_p)
 
 /* ---- cache ---- */
 
-static name *find(push_resolver *resolver, const char *head)
+static name *find(mesh_resolver *resolver, const char *head)
 {
     size_t size = strlen(head);
-    for (size_t i = 0; i < PUSH_RESOLVE_NAMES; i++) {
+    for (size_t i = 0; i < MESH_RESOLVE_NAMES; i++) {
         name *known = &resolver->names[i];
         if (known->head == size && memcmp(known->pins, head, size) == 0) {
             return known;
@@ -89,27 +89,27 @@ static name *find(push_resolver *resolver, const char *head)
     return NULL;
 }
 
-static void print_pins(const char *head, const struct addrinfo *list, char pins[PUSH_RESOLVE_PINS_MAX])
+static void print_pins(const char *head, const struct addrinfo *list, char pins[MESH_RESOLVE_PINS_MAX])
 {
-    size_t n = (size_t)snprintf(pins, PUSH_RESOLVE_PINS_MAX, "%s", head);
+    size_t n = (size_t)snprintf(pins, MESH_RESOLVE_PINS_MAX, "%s", head);
     for (const struct addrinfo *one = list; one; one = one->ai_next) {
         char text[INET6_ADDRSTRLEN];
         bool six = one->ai_family == AF_INET6;
         const void *from = six ? (const void *)&((struct sockaddr_in6 *)(void *)one->ai_addr)->sin6_addr
                                : (const void *)&((struct sockaddr_in *)(void *)one->ai_addr)->sin_addr;
         inet_ntop(one->ai_family, from, text, sizeof text);
-        if (n + strlen(text) + 4 > PUSH_RESOLVE_PINS_MAX) {
+        if (n + strlen(text) + 4 > MESH_RESOLVE_PINS_MAX) {
             break; /* the buffer is full; skip the remaining addresses */
         }
-        n += (size_t)snprintf(pins + n, PUSH_RESOLVE_PINS_MAX - n, six ? "%s[%s]" : "%s%s", one == list ? "" : ",",
+        n += (size_t)snprintf(pins + n, MESH_RESOLVE_PINS_MAX - n, six ? "%s[%s]" : "%s%s", one == list ? "" : ",",
                               text);
     }
 }
 
-static const char *remember(push_resolver *resolver, const char *head, const struct addrinfo *list)
+static const char *remember(mesh_resolver *resolver, const char *head, const struct addrinfo *list)
 {
     name *place = find(resolver, head);
-    place = place ? place : &resolver->names[resolver->next++ % PUSH_RESOLVE_NAMES];
+    place = place ? place : &resolver->names[resolver->next++ % MESH_RESOLVE_NAMES];
     print_pins(head, list, place->pins);
     place->head = strlen(head);
     place->found_at = mesh_clock_now().mono;
@@ -120,16 +120,16 @@ static const char *remember(push_resolver *resolver, const char *head, const str
 
 static void conclude(lookup *l, int status, const struct addrinfo *list)
 {
-    push_resolver *resolver = l->resolver;
-    push_transport_error error = PUSH_ANSWERED;
+    mesh_resolver *resolver = l->resolver;
+    mesh_http_error error = MESH_HTTP_ANSWERED;
     const char *pins = NULL;
     if (status != 0) {
-        error = PUSH_UNREACHABLE; /* The lookup failed. Keep any cached addresses until they expire. */
+        error = MESH_HTTP_UNREACHABLE; /* The lookup failed. Keep any cached addresses until they expire. */
     } else if (mesh_ip_filter_permits_all(resolver->allow, list)) {
         pins = remember(resolver, l->head, list);
     } else {
         name *known = find(resolver, l->head);
-        error = PUSH_BAD_ADDRESS;
+        error = MESH_HTTP_BAD_ADDRESS;
         if (known) {
             known->head = 0;
         }
@@ -166,8 +166,8 @@ static void on_found(uv_async_t *ended)
     finish(l);
 }
 
-static void look_up(push_resolver *resolver, const char *host, const char *port, const char *head,
-                    push_resolve_done *done, void *arg)
+static void look_up(mesh_resolver *resolver, const char *host, const char *port, const char *head,
+                    mesh_resolve_done *done, void *arg)
 {
     lookup *l = mesh_alloc(sizeof *l);
     int rc = uv_async_init(resolver->uv, &l->ended, on_found);
@@ -192,7 +192,7 @@ static void look_up(push_resolver *resolver, const char *host, const char *port,
     }
 }
 
-static bool is_looked_up(const push_resolver *resolver, const char *head)
+static bool is_looked_up(const mesh_resolver *resolver, const char *head)
 {
     const lookup *l = resolver->lookups;
     while (l && strcmp(l->head, head) != 0) {
@@ -201,25 +201,25 @@ static bool is_looked_up(const push_resolver *resolver, const char *head)
     return l != NULL;
 }
 
-void push_resolve(push_resolver *resolver, const char *host, const char *port, push_resolve_done *done, void *arg)
+void mesh_resolve(mesh_resolver *resolver, const char *host, const char *port, mesh_resolve_done *done, void *arg)
 {
-    char head[PUSH_RESOLVE_HOST_MAX + 9];
+    char head[MESH_RESOLVE_HOST_MAX + 9];
     int size = snprintf(head, sizeof head, "+%s:%s:", host, port);
-    bool room = resolver->n_lookups < PUSH_RESOLVE_LOOKUPS;
+    bool room = resolver->n_lookups < MESH_RESOLVE_LOOKUPS;
     if (size < 0 || (size_t)size >= sizeof head) {
-        done(arg, PUSH_BAD_ADDRESS, NULL);
+        done(arg, MESH_HTTP_BAD_ADDRESS, NULL);
         return;
     }
     const name *known = find(resolver, head);
     mesh_ms age = known ? mesh_clock_now().mono - known->found_at : MESH_NEVER;
-    if (age < PUSH_RESOLVE_OLD_MS) {
-        if (age >= PUSH_RESOLVE_MS && room && !is_looked_up(resolver, head)) {
+    if (age < MESH_RESOLVE_OLD_MS) {
+        if (age >= MESH_RESOLVE_MS && room && !is_looked_up(resolver, head)) {
             look_up(resolver, host, port, head, NULL, NULL);
         }
-        done(arg, PUSH_ANSWERED, known->pins);
+        done(arg, MESH_HTTP_ANSWERED, known->pins);
     } else if (room) {
         look_up(resolver, host, port, head, done, arg);
     } else {
-        done(arg, PUSH_TIMEOUT, NULL);
+        done(arg, MESH_HTTP_TIMEOUT, NULL);
     }
 }

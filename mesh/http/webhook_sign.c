@@ -1,5 +1,5 @@
 /* Computes webhook IDs and HMAC signatures. */
-#include "push/http/webhook_sign.h"
+#include "mesh/http/webhook_sign.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -12,17 +12,17 @@
 #define PREFIX "whsec_"
 #define MAC_TEXT 45 /* size of a 32-byte HMAC in base64, including the NUL */
 
-void push_webhook_id(mesh_slice body, char id[PUSH_HOOK_ID])
+void mesh_webhook_id(mesh_slice body, char id[MESH_HOOK_ID])
 {
     unsigned char hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256(hash, body.data, body.size);
     memcpy(id, "msg_", 4);
-    sodium_bin2hex(id + 4, PUSH_HOOK_ID - 4, hash, 16);
+    sodium_bin2hex(id + 4, MESH_HOOK_ID - 4, hash, 16);
 }
 
 static void sign(const unsigned char *key, size_t size, const char *id, int64_t seconds, mesh_slice body, mesh_buf *out)
 {
-    char head[PUSH_HOOK_ID + 32];
+    char head[MESH_HOOK_ID + 32];
     unsigned char mac[crypto_auth_hmacsha256_BYTES];
     char text[MAC_TEXT];
     crypto_auth_hmacsha256_state state;
@@ -35,11 +35,11 @@ static void sign(const unsigned char *key, size_t size, const char *id, int64_t 
     mesh_buf_printf(out, "%sv1,%s", out->size > 0 ? " " : "", text);
 }
 
-mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body, mesh_buf *out)
+mesh_err mesh_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body, mesh_buf *out)
 {
     const char *at = (const char *)secrets.data;
     const char *end = at + secrets.size;
-    unsigned char key[PUSH_HOOK_SECRET_MAX];
+    unsigned char key[MESH_HOOK_SECRET_MAX];
     mesh_err err = MESH_OK;
     unsigned n = 0;
     while (err == MESH_OK && at < end) {
@@ -57,8 +57,8 @@ mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, 
             line += strlen(PREFIX);
             size -= strlen(PREFIX);
         }
-        if (n++ == PUSH_HOOK_SECRETS || !mesh_base64_decode(line, size, key, sizeof key, &got) ||
-            got < PUSH_HOOK_SECRET_MIN) {
+        if (n++ == MESH_HOOK_SECRETS || !mesh_base64_decode(line, size, key, sizeof key, &got) ||
+            got < MESH_HOOK_SECRET_MIN) {
             err = MESH_MALFORMED;
         } else {
             sign(key, got, id, seconds, body, out);

@@ -1,5 +1,5 @@
 /* Builds webhook payloads. Field names match those of the client protocol's `message` event. */
-#include "push/http/webhook_json.h"
+#include "mesh/http/webhook_json.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -291,7 +291,7 @@ static void remove_large_fields(json_t *object)
     }
 }
 
-void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
+void mesh_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
 {
     json_t *root = begin(job->hook, job->chat);
     json_t *events = json_array();
@@ -413,7 +413,7 @@ static void put_profile_moderation(const char *hook, const Mesh__Msg *msg, mesh_
     finish(root, out);
 }
 
-void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
+void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
 {
     const char *chat;
     json_t *payload;

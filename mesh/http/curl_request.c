@@ -1,5 +1,5 @@
 /* Sets the libcurl options that all outgoing requests share. */
-#include "push/http/curl_request.h"
+#include "mesh/http/curl_request.h"
 
 #include <assert.h>
 #include <sys/socket.h>
@@ -9,7 +9,7 @@
 
 static size_t on_body(char *data, size_t size, size_t n, void *arg)
 {
-    push_curl_request *request = arg;
+    mesh_curl_request *request = arg;
     size_t fits = mesh_min(n * size, request->body_max - request->body->size);
     mesh_buf_put(request->body, data, fits);
     return fits; /* returning less than the full size makes libcurl abort the request */
@@ -19,7 +19,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
  * about to connect to, not the result of an earlier DNS lookup. This prevents DNS rebinding. */
 static curl_socket_t open_public(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
-    push_curl_request *request = arg;
+    mesh_curl_request *request = arg;
     (void)purpose;
     if (request->bad_address || !mesh_ip_filter_permits(request->allow, &address->addr)) {
         request->bad_address = true;
@@ -28,7 +28,7 @@ static curl_socket_t open_public(void *arg, curlsocktype purpose, struct curl_so
     return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
-CURL *push_curl_request_new(push_curl_request *request, const char *url)
+CURL *mesh_curl_request_new(mesh_curl_request *request, const char *url)
 {
     CURL *easy = curl_easy_init();
     assert(easy);

@@ -1,25 +1,25 @@
 /* JSON payloads of webhook requests, and parsing of moderation responses. See docs/guides/webhooks.md for the
  * format. */
-#ifndef PUSH_WEBHOOK_JSON_H
-#define PUSH_WEBHOOK_JSON_H
+#ifndef MESH_WEBHOOK_JSON_H
+#define MESH_WEBHOOK_JSON_H
 
 #include "mesh.pb-c.h"
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* appends the request body for a job */
+void mesh_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* appends the request body for a job */
 /* Appends the request body of the moderation webhook. `msg` is the request to moderate: a message, an edit, the
  * creation or renaming of a chat, or a user's display name or status text. */
-void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out);
+void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out);
 
-typedef struct push_webhook_verdict { /* the caller frees body and refuse; if both are NULL, the message is allowed */
+typedef struct mesh_webhook_verdict { /* the caller frees body and refuse; if both are NULL, the message is allowed */
     char *body;                       /* replacement text */
     char *refuse;                     /* rejection reason, which may be empty */
     const char *invalid;              /* static string that says why the response is invalid */
-} push_webhook_verdict;
+} mesh_webhook_verdict;
 /* Parses the backend's moderation response. A field that is null or "" counts as absent. If `refuse` is present, all
  * other fields are ignored. Invalid JSON with a `body` counts as a rejection. For any other invalid response,
  * returns MESH_MALFORMED and sets only verdict->invalid. */
-MESH_MUST mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict);
+MESH_MUST mesh_err mesh_webhook_json_read(mesh_slice answer, mesh_webhook_verdict *verdict);
 
 #endif
