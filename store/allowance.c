@@ -14,7 +14,7 @@
 #define IDLE_MS 10000   /* an account outlives its last request, so that later steps can still be charged */
 #define HEADROOM_MS 100 /* added to a retry delay, so that the balance covers a request with several steps */
 
-typedef enum category { MESSAGES, WRITES, SEARCHES, READS, CATEGORIES } category;
+typedef enum category { MESSAGES, WRITES, SEARCHES, READS, LOGINS, LOGIN_READS, CATEGORIES } category;
 
 /* Tokens that an uncommitted write reserves. The default burst covers all messages that a session can have in flight.
  */
@@ -82,6 +82,9 @@ void store_allowance_destroy(store_allowance **allowance_p)
 
 static category category_of(const Mesh__Msg *msg)
 {
+    if (msg->payer->login) { /* two balances, so that an expensive attach cannot block its own chat list */
+        return store_message_type_of(msg)->kind == STORE_KIND_READ ? LOGIN_READS : LOGINS;
+    }
     switch (msg->body_case) {
     case MESH__MSG__BODY_SEND:
     case MESH__MSG__BODY_SEND_MORE:
@@ -229,7 +232,7 @@ static bool is_fully_reserved(const store_allowance *allowance, const account *a
 static account *queue_of(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now)
 {
     account *a = NULL;
-    if (msg->payer != NULL) {
+    if (msg->payer != NULL && !msg->payer->login) {
         a = account_of(allowance, msg->payer, now);
     } else if (allowance->held_bytes > 0 && msg->body_case == MESH__MSG__BODY_SEND) {
         /* A plain direct message has no payer, but must not overtake its sender's earlier writes. */

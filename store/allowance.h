@@ -3,7 +3,8 @@
  * An edge can price a request only by its size and its response. It therefore names the user in Msg.payer, and the
  * leader deducts the counted work (store/kv/work.h) from that user's balance, whether or not the request succeeds or
  * the client still waits. A balance refills like the edge's token bucket, but has no lower limit. While it is negative,
- * requests are rejected. Each user has separate balances for messages, other writes, searches and other reads.
+ * requests are rejected. Each user has separate balances for messages, other writes, searches, other reads,
+ * logins, and the chat lists of logins.
  *
  * The cost of a write is known only after it commits. Each uncommitted write therefore reserves a fixed amount. If the
  * balance does not cover another one, the user's writes are held, in order, until the earlier ones are charged. */

@@ -15,7 +15,7 @@ struct edge_rate_user {
     unsigned sessions;
     edge_token_bucket limit;
     edge_token_bucket logins;
-    edge_token_bucket searches, events;
+    edge_token_bucket searches, events, watches;
     TAILQ_ENTRY(edge_rate_user) idle; /* link in core->idle_user_rates while the user has no session */
 };
 
@@ -40,7 +40,8 @@ static void evict_refilled(const mesh_turn *turn, edge_core *core)
 {
     edge_rate_user *a;
     while ((a = TAILQ_FIRST(&core->idle_user_rates)) != NULL && is_full(turn, core, &a->limit) &&
-           is_full(turn, core, &a->logins) && is_full(turn, core, &a->searches) && is_full(turn, core, &a->events)) {
+           is_full(turn, core, &a->logins) && is_full(turn, core, &a->searches) && is_full(turn, core, &a->events) &&
+           is_full(turn, core, &a->watches)) {
         evict(core, a);
     }
 }
@@ -65,6 +66,7 @@ static edge_rate_user *find_or_add(const mesh_turn *turn, edge_core *core, const
         edge_token_bucket_init(&a->logins, core->burst, turn->now.mono);
         edge_token_bucket_init(&a->searches, core->burst, turn->now.mono);
         edge_token_bucket_init(&a->events, core->burst, turn->now.mono);
+        edge_token_bucket_init(&a->watches, core->burst, turn->now.mono);
         mesh_table_put(core->user_rates, mesh_table_str(a->user), a);
         TAILQ_INSERT_TAIL(&core->idle_user_rates, a, idle);
     }
@@ -228,10 +230,11 @@ static bool is_work_exempt(const Mesh__Msg *msg)
     switch (msg->body_case) {
     case MESH__MSG__BODY_SEND: /* the work of a plain direct message depends only on its size, which is paid for */
         return mesh_id_is_direct(msg->key);
-    case MESH__MSG__BODY_ATTACH: /* these two are charged to the login bucket */
-    case MESH__MSG__BODY_STATE_READ:
-    case MESH__MSG__BODY_SEND_MANY: /* only the backend can import */
-    case MESH__MSG__BODY_REVOKE:    /* a debt must not prevent revoking or checking a token */
+    case MESH__MSG__BODY_ATTACH: /* a debt must not interrupt a running session */
+        return !msg->attach->fresh;
+    case MESH__MSG__BODY_STATE_READ: /* charged to the login bucket */
+    case MESH__MSG__BODY_SEND_MANY:  /* only the backend can import */
+    case MESH__MSG__BODY_REVOKE:     /* a debt must not prevent revoking or checking a token */
     case MESH__MSG__BODY_USER_ADD:
         return true;
     case MESH__MSG__BODY_BLOCKS:
@@ -244,12 +247,14 @@ static bool is_work_exempt(const Mesh__Msg *msg)
 Mesh__Payer *edge_rate_user_payer(const mesh_turn *turn, const edge_core *core, const edge_session *s,
                                   const Mesh__Msg *msg)
 {
-    if (s->user_rate == NULL || is_app(s) || is_work_exempt(msg)) {
+    bool login = msg->body_case == MESH__MSG__BODY_ATTACH;
+    if ((s->user_rate == NULL && !login) || is_app(s) || is_work_exempt(msg)) {
         return NULL;
     }
     Mesh__Payer *payer = mesh_arena_alloc(turn->arena, sizeof *payer);
     mesh__payer__init(payer);
-    payer->user = s->user_rate->user;
+    payer->user = login ? s->user : s->user_rate->user;
+    payer->login = login;
     payer->rate = (uint32_t)core->rate;
     payer->burst = (uint32_t)core->burst;
     return payer;
@@ -284,6 +289,18 @@ bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *
         is_app(s) ? EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_APP_EVENTS : EDGE_COST_EVENT * EDGE_TOKEN_BUCKET_REQUEST;
     return edge_token_bucket_take(&rate_of(turn, core, s)->events, core->rate, core->burst, cost, turn->now.mono,
                                   after_ms);
+}
+
+bool edge_rate_user_may_watch(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms)
+{
+    edge_rate_user *a = find_or_add(turn, core, s->user);
+    return edge_token_bucket_has(&a->watches, core->rate, core->burst, 0, turn->now.mono, after_ms);
+}
+
+void edge_rate_user_charge_watch(const mesh_turn *turn, edge_core *core, const edge_session *s, unsigned checks)
+{
+    edge_rate_user *a = find_or_add(turn, core, s->user);
+    edge_token_bucket_charge(&a->watches, core->burst, (int64_t)checks * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_USERS);
 }
 
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)

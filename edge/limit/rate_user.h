@@ -23,7 +23,7 @@
 
 /* Each of the next four constants is an amount of work that costs as much as sending one message. */
 #define EDGE_COST_BYTES 4096       /* this many request bytes, not counting the first 4096 */
-#define EDGE_COST_USERS 10         /* this many members added or removed, or users looked up */
+#define EDGE_COST_USERS 10         /* this many members added or removed, or users looked up or watched */
 #define EDGE_COST_IMPORTED 10      /* this many imported messages */
 #define EDGE_COST_READ_BYTES 16384 /* this many response bytes */
 /* Reading 50 rows costs as much as sending one message. So does each group of 50 recipients of a message, except that
@@ -54,6 +54,10 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms);
 /* Charges a custom event to the user's event bucket. Over the limit, sets *after_ms and returns false. */
 bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms);
+/* Returns false and sets *after_ms while the user's bucket for `watch` is negative. */
+bool edge_rate_user_may_watch(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
+/* Charges that bucket for the permission checks of a `watch`. */
+void edge_rate_user_charge_watch(const mesh_turn *turn, edge_core *core, const edge_session *s, unsigned checks);
 /* Charges the user's login bucket for the backlog of `rows` rows that the session must receive after login. */
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
 /* Deducts the cost of the request msg from the user's rate limit. Call this before sending msg to a router. If the user

@@ -160,7 +160,8 @@ static void keep(const edge_core *core, const edge_watch *old, edge_watch *watch
     }
 }
 
-static void replace(edge_core *core, edge_session *s, char *const *ids, size_t n)
+/* Returns the number of users whose permissions must be checked. */
+static unsigned replace(edge_core *core, edge_session *s, char *const *ids, size_t n)
 {
     edge_watch *old = s->watch;
     edge_watch *watch = mesh_alloc(sizeof *watch + n * sizeof *watch->subs);
@@ -179,15 +180,18 @@ static void replace(edge_core *core, edge_session *s, char *const *ids, size_t n
         }
     }
     keep(core, old, watch);
+    unsigned checks = 0;
     for (unsigned i = 0; i < watch->n; i++) {
         if (!edge_watch_has_permissions(core, &watch->subs[i])) {
             edge_watch_request_permissions(core, &watch->subs[i]);
+            checks++;
         }
     }
     s->watch = watch;
     if (old != NULL) {
         end(core, old);
     }
+    return checks;
 }
 
 /* Whether the client has reached the rate limit for `watch`. If so, *after_ms is the time until it resets. */
@@ -222,16 +226,15 @@ bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
     for (size_t i = 0; i < from->n_users; i++) {
         ids[i] = edge_upstream_qualify_user(ctx, from->users[i]);
     }
-    if (is_too_often(ctx, &after_ms)) {
+    if (is_too_often(ctx, &after_ms) || !edge_rate_user_may_watch(ctx->turn, ctx->core, s, &after_ms)) {
         edge_rate_user_refuse(ctx->turn, ctx->core, s, ctx->id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);
         return false;
     }
     if (!edge_watch_is_used(ctx->core)) {
         edge_hint_source_begin(ctx->core, ctx->turn->now);
     }
-    replace(ctx->core, s, ids, from->n_users);
-    /* A new session has a new limit for `watch`, so the permission checks count against the user's logins. */
-    edge_rate_user_backlog(ctx->turn, ctx->core, s, from->n_users);
+    unsigned checks = replace(ctx->core, s, ids, from->n_users);
+    edge_rate_user_charge_watch(ctx->turn, ctx->core, s, checks);
     s->watch->n_requests++;
     s->watch->period = s->watch->period != 0 ? s->watch->period : ctx->turn->now.mono;
     return true;

@@ -23,6 +23,15 @@
 
 #define CHATS_RESYNC 50
 
+static const void *unpack_own(mesh_arena *arena, const ProtobufCMessageDescriptor *type, const uint8_t *bytes,
+                              size_t size)
+{
+    ProtobufCMessage *message = NULL;
+    mesh_err err = mesh_wire_unpack(type, (mesh_slice){ bytes, size }, arena, &message);
+    assert(err == MESH_OK);
+    return message;
+}
+
 /* Requests the user's chats from the user's store, which is the first step in building a chat list. `msg` is a
  * UserChats message with the correlation ID, trace ID and timeout of the original request. */
 static router_request *request_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
@@ -65,6 +74,8 @@ void router_chats_for_session(const mesh_turn *turn, router_core *core, router_s
     rows.user = s->user->qid;
     rows.limit = CHATS_RESYNC;
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
+    const Mesh__Msg *origin = unpack_own(turn->arena, &mesh__msg__descriptor, attach->packed, attach->packed_size);
+    ask.payer = origin->payer;
     ask.corr = attach->from_corr;
     ask.trace = attach->trace;
     router_request *req = request_rows(turn, core, &ask, attach->from);
@@ -117,15 +128,6 @@ static void save_progress(router_request *list, const Mesh__Heads *open, const M
     free(list->context);
     list->context = held.data;
     list->context_size = held.size;
-}
-
-static const void *unpack_own(mesh_arena *arena, const ProtobufCMessageDescriptor *type, const uint8_t *bytes,
-                              size_t size)
-{
-    ProtobufCMessage *message = NULL;
-    mesh_err err = mesh_wire_unpack(type, (mesh_slice){ bytes, size }, arena, &message);
-    assert(err == MESH_OK);
-    return message;
 }
 
 /* Unpacks the progress saved by save_progress() into the arena. */

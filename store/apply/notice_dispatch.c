@@ -22,6 +22,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     fsm->entry.notice_work++;
     if (marks->purge_step > 0) {
         store_delete_chat_step(fsm, marks);
+    } else if (marks->work > 0) {
+        store_fsm_charge_step(fsm, marks->to, marks->work);
     } else if (marks->claim != NULL) {
         store_push_apply_claim(fsm, marks);
     } else if (marks->peers != NULL) {

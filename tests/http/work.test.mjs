@@ -208,13 +208,32 @@ test('a login pays for the long messages in its chat list', async () => {
   assert.equal((await transport('WebSocket').exchange(server, { token: f.token() }, [])).closed, 4103);
 });
 
-test('reconnecting does not renew the limit for watch at no cost', async () => {
+test('the store charges a login for its chat list and its scan for delivery receipts', async () => {
+  await server.restart({});
+  const login = () => measure(async () => (await connect(f.user)).stop());
+  await login();
+  const list = await login();
+  await post('send', { chat: chats.bans, body: 'x' });
+  const scan = await login();
+  assert.ok(scan.done - list.done > 100 * TOKEN);
+  for (const { done, charged } of [list, scan])
+    assert.ok(charged > 0.9 * done && charged < 1.5 * done, `${done} units of work, ${charged} charged`);
+});
+
+test('open and new sessions of a user share one limit for watch', async () => {
   await server.restart({ EDGE_RATE: 1, EDGE_BURST: BURST });
-  const client = await connect('watcher');
-  for (let i = 0; i < 20; i++) await client.request('watch', { users: range(200, (j) => `member${j}`) });
-  client.stop();
-  const token = f.token({ sub: 'watcher' });
-  assert.equal((await transport('WebSocket').exchange(server, { token }, [])).closed, 4103);
+  const users = (list) => range(200, (i) => `watched${list}-${i}`);
+  const open = await connect('watcher');
+  for (let i = 0; i < 5; i++) await open.request('watch', { users: users(i) });
+  const requests = range(10, (i) => ({ type: 'watch', id: i + 2, users: users(i + 5) }));
+  const accepted = async (sub) => {
+    const { frames } = await transport('WebSocket').exchange(server, { token: f.token({ sub }) }, requests);
+    return requests.length - frames.filter(({ name }) => name === 'rate_limited').length;
+  };
+  const whileOpen = await accepted('watcher');
+  open.stop();
+  assert.ok(whileOpen + (await accepted('watcher')) <= 2);
+  assert.ok((await accepted('another')) >= 5);
 });
 
 test('pipelined ordinary requests succeed in order with the default limits', async () => {

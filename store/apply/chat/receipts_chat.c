@@ -15,6 +15,7 @@
 #include "store/apply/common/invite_rows.h"
 
 #define NONE UINT64_MAX
+#define UNREPORTED_WORK_MAX (4 * STORE_WORK_NOTICE) /* not worth a report, which is itself a notice */
 
 /* ---- lowest positions ---- */
 
@@ -181,16 +182,17 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
                                                                          : NULL;
 }
 
-/* Returns false if it stops early because the messages are too long. */
-static bool notify_authors(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change, const rise *r)
+/* Returns false if it stops early because the messages are too long. Counts their text in *bytes. */
+static bool notify_authors(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change, const rise *r,
+                           size_t *bytes)
 {
     const store_member *notified[STORE_RECEIPTS_AUTHORS];
-    size_t n = 0, bytes = 0;
+    size_t n = 0;
     for (uint64_t seq = r->above + 1; seq <= r->upto && fsm->error == MESH_OK; seq++) {
-        if (bytes > STORE_RECEIPTS_BYTES && fsm->level >= STORE_GROUP_LEVEL_V1) {
+        if (*bytes > STORE_RECEIPTS_BYTES && fsm->level >= STORE_GROUP_LEVEL_V1) {
             return false;
         }
-        const store_member *author = author_of(fsm, chat, seq, &bytes);
+        const store_member *author = author_of(fsm, chat, seq, bytes);
         size_t i = 0;
         while (i < n && notified[i] != author) {
             i++;
@@ -219,8 +221,10 @@ void store_receipts_chat_begin(const store_fsm *fsm, store_chat *chat, const sto
     change->member_read = read_of(chat, member);
 }
 
-void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_receipts_change *change)
+/* Returns the bytes of text that it read. */
+static size_t end_change(store_fsm *fsm, store_chat *chat, const store_receipts_change *change)
 {
+    size_t bytes = 0;
     rise r = { .above = NONE };
     uint64_t delivered = delivered_of(chat, change->member), read = read_of(chat, change->member);
     chat->lowest_known = chat->lowest_known && lowest_move(&chat->delivered, change->member_delivered, delivered) &&
@@ -229,14 +233,20 @@ void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_recei
     find_rise(&r, &change->delivered, &chat->delivered, change->member_delivered, delivered);
     find_rise(&r, &change->read, &chat->read, change->member_read, read);
     if (r.upto <= r.above || chat->member_count < 2) {
-        return;
+        return 0;
     }
-    if (r.upto - r.above <= STORE_RECEIPTS_AUTHORS && notify_authors(fsm, chat, change, &r)) {
-        return;
+    if (r.upto - r.above <= STORE_RECEIPTS_AUTHORS && notify_authors(fsm, chat, change, &r, &bytes)) {
+        return bytes;
     }
     for (size_t i = 0; i < chat->n_members; i++) {
         notify_author(fsm, chat, change, chat->members[i]);
     }
+    return bytes;
+}
+
+void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_receipts_change *change)
+{
+    (void)end_change(fsm, chat, change);
 }
 
 /* Sends a new member the initial read position, so that earlier messages are not unread. A returning member also gets
@@ -343,6 +353,19 @@ static void apply_delivered(store_fsm *fsm, store_chat *chat, store_member *memb
     }
 }
 
+/* Asks the user's shard, which admits changes of `hide_read`, to charge for work on this shard. Danger: the notice is
+ * replicated, so `units` must not come from store_fsm_work. */
+static void report_work(store_fsm *fsm, const store_chat *chat, const store_member *member, uint64_t units)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_V1 && units > UNREPORTED_WORK_MAX && !store_fsm_owns_id(fsm, member->user)) {
+        Mesh__Marks marks = MESH__MARKS__INIT;
+        marks.to = (char *)(uintptr_t)member->user;
+        marks.chat = chat->id;
+        marks.work = (uint32_t)units;
+        store_notice_send(fsm, &marks);
+    }
+}
+
 static void apply_hide(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t hide)
 {
     store_receipts_change change;
@@ -350,7 +373,11 @@ static void apply_hide(store_fsm *fsm, store_chat *chat, store_member *member, u
         store_receipts_chat_begin(fsm, chat, member, &change);
         member->hide = hide;
         store_chat_save_member(chat, member, fsm->rows);
-        store_receipts_chat_end(fsm, chat, &change);
+        size_t steps = fsm->entry.notice_work, queued = fsm->entry.n_notices;
+        uint64_t units = end_change(fsm, chat, &change) / STORE_WORK_BYTES;
+        units += (fsm->entry.notice_work - steps) * STORE_WORK_LOOKUP;
+        units += (fsm->entry.n_notices - queued) * STORE_WORK_NOTICE;
+        report_work(fsm, chat, member, units);
     }
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -55,6 +56,17 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
     return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0 || marks->banned;
 }
 
+static uint64_t estimate_work(const store_user *user, const Mesh__Sweep *sweep)
+{
+    uint64_t chats = user->chats;
+    if (sweep->hide != 0 || sweep->named != 0 || sweep->read) {
+        return chats * STORE_WORK_NOTICE;
+    }
+    /* Each inbox entry causes at most one delivery receipt. */
+    return chats * (STORE_WORK_STEP + STORE_WORK_LOOKUP) +
+           mesh_min(chats, sweep->upto - sweep->from) * STORE_WORK_NOTICE;
+}
+
 static void queue_continuation(store_fsm *fsm, const store_user *user, const Mesh__Sweep *sweep, char *after)
 {
     Mesh__Sweep rest = *sweep;
@@ -64,7 +76,7 @@ static void queue_continuation(store_fsm *fsm, const store_user *user, const Mes
     marks.sweep = &rest;
     store_notice_enqueue(fsm, &marks);
     if (sweep->after[0] == '\0') { /* the request that starts the scan pays for all steps */
-        store_fsm_expect_work(fsm, (uint64_t)user->chats * STORE_WORK_NOTICE);
+        store_fsm_expect_work(fsm, estimate_work(user, sweep));
     }
 }
 

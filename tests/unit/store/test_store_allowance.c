@@ -34,6 +34,23 @@ TEST(debt_is_repaid_in_full)
     ASSERT_KIND(fixture_call(r, &ann), DONE);
 }
 
+TEST(login_debt_blocks_only_further_logins)
+{
+    harness *r = fixture_ready();
+    Mesh__Msg write = write_of(r, "ann");
+    Mesh__Payer payer = *write.payer;
+    Mesh__Attach attach = MESH__ATTACH__INIT;
+    Mesh__UserChats chats = MESH__USER_CHATS__INIT;
+    MESH_MSG(login, ATTACH, attach, &attach);
+    MESH_MSG(list, USER_CHATS, user_chats, &chats);
+    payer.login = true;
+    login.payer = list.payer = &payer;
+    store_allowance_charge(r->core->allowance, &login, 3 * RATE * STORE_WORK_TOKEN, r->core->now.mono);
+    assert_true(store_allowance_delay_ms(r->core->allowance, &login, r->core->now.mono) > 0);
+    assert_int_equal(store_allowance_delay_ms(r->core->allowance, &list, r->core->now.mono), 0);
+    ASSERT_KIND(fixture_call(r, &write), DONE);
+}
+
 TEST(payer_without_a_rate_is_rejected)
 {
     harness *r = fixture_ready();

@@ -115,6 +115,37 @@ TEST(read_all_resumes_after_a_restart)
     pair_destroy(c.p);
 }
 
+/* Changes bob's name, with a limit of one token. */
+static Mesh__Msg *paid_write(const cast *c)
+{
+    Mesh__Payer payer = MESH__PAYER__INIT;
+    Mesh__Profile profile = MESH__PROFILE__INIT;
+    MESH_MSG(msg, PROFILE, profile, &profile);
+    msg.key = payer.user = profile.user = profile.name = fixture_qualify(c->bobs, c->bob);
+    payer.rate = payer.burst = 1;
+    msg.payer = &payer;
+    return fixture_call(c->bobs, &msg);
+}
+
+TEST(hide_read_pays_for_its_work_on_other_shards)
+{
+    static char text[100000];
+    memset(text, 'x', sizeof text - 1);
+    cast c = cast_new();
+    for (int i = 0; i < 3; i++) {
+        fixture_send_direct(c.chats, c.ann, c.bob, text);
+    }
+    ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 3), DONE);
+    pair_settle(c.p);
+    ASSERT_KIND(fixture_settings(c.bobs, c.bob, true), DONE);
+    pair_settle(c.p);
+    ASSERT_KIND(paid_write(&c), DONE);
+    ASSERT_KIND(fixture_settings(c.bobs, c.bob, false), DONE);
+    pair_settle(c.p);
+    ASSERT_FAULT(paid_write(&c), FAULT_RATE_LIMITED);
+    pair_destroy(c.p);
+}
+
 TEST(hide_read_setting_reaches_chats_on_other_shards)
 {
     cast c = cast_new();
