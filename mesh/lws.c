@@ -4,11 +4,14 @@
 #include <libwebsockets.h>
 #include <pthread.h>
 #include <stdbool.h>
+#include <unistd.h>
 
 #define CLOSE_TURNS_MAX 1000
 /* True for libwebsockets before 4.2, which closes its event pipe twice when a context is destroyed. mesh_lws_close
  * works around that bug, and must not do so for later releases. */
 #define CLOSES_PIPE_TWICE (LWS_LIBRARY_VERSION_NUMBER < 4002000)
+/* Version 4.3.5 never closes that pipe. Other versions are not assumed to leak, because a second close is worse. */
+#define LEAKS_PIPE (LWS_LIBRARY_VERSION_NUMBER == 4003005)
 
 /* Creates the context. Only the first context that uses TLS runs the process-wide TLS initialization. Later contexts
  * still get TLS, because a vhost enables it through its own options. */
@@ -29,20 +32,26 @@ static struct lws_context *create_context(struct lws_context_creation_info info)
     return context;
 }
 
+typedef struct poll_handles {
+    size_t n, wanted;
+    const uv_handle_t *found;
+} poll_handles;
+
 static void note_poll_handle(uv_handle_t *handle, void *arg)
 {
-    if (handle->type == UV_POLL) {
-        *(uv_handle_t **)arg = handle;
+    poll_handles *handles = arg;
+    if (handle->type == UV_POLL && handles->n++ == handles->wanted) {
+        handles->found = handle;
     }
 }
 
-/* Returns the loop's most recently created poll handle, or NULL. Relies on uv_walk visiting handles in creation
+/* Counts the loop's poll handles, and finds the one with this index. Relies on uv_walk visiting handles in creation
  * order. */
-static uv_handle_t *newest_poll_handle(uv_loop_t *loop)
+static poll_handles find_poll_handle(uv_loop_t *loop, size_t index)
 {
-    uv_handle_t *newest = NULL;
-    uv_walk(loop, note_poll_handle, &newest);
-    return newest;
+    poll_handles handles = { .wanted = index };
+    uv_walk(loop, note_poll_handle, &handles);
+    return handles;
 }
 
 mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_creation_info *info)
@@ -51,16 +60,15 @@ mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_
     struct lws_context_creation_info full = *info;
     full.options |= LWS_SERVER_OPTION_LIBUV | LWS_SERVER_OPTION_EXPLICIT_VHOSTS;
     full.foreign_loops = loops;
-    const uv_handle_t *before = newest_poll_handle(loop);
+    size_t before = find_poll_handle(loop, 0).n;
     *lws = (mesh_lws){ .loop = loop, .context = create_context(full) };
     if (lws->context == NULL) {
         return MESH_IO;
     }
     lws->vhost = lws_create_vhost(lws->context, &full);
-    /* Find the context's internal event pipe, for mesh_lws_close. The context has no listener or connections yet, so a
-     * poll handle that it has just added must belong to that pipe. */
-    const uv_handle_t *added = newest_poll_handle(loop);
-    lws->event_pipe = added != before ? added->data : NULL;
+    /* Find the context's internal event pipe, for mesh_lws_close. It has the context's first poll handle. */
+    const uv_handle_t *added = find_poll_handle(loop, before).found;
+    lws->event_pipe = added != NULL ? added->data : NULL;
     if (lws->vhost == NULL) {
         mesh_lws_close(lws);
         return MESH_IO;
@@ -97,6 +105,7 @@ void mesh_lws_close(mesh_lws *lws)
     if (lws->context == NULL) {
         return;
     }
+    int leaked = LEAKS_PIPE && lws->event_pipe != NULL ? lws_get_socket_fd(lws->event_pipe) : -1;
     /* On a loop that libwebsockets does not own, lws_context_destroy must be called twice. The first call starts
      * closing the handles, and the second frees the context once the loop has closed them.
      *
@@ -113,5 +122,8 @@ void mesh_lws_close(mesh_lws *lws)
         uv_walk(lws->loop, note_closing, &closing);
     }
     lws_context_destroy(lws->context);
+    if (leaked >= 0) {
+        close(leaked);
+    }
     *lws = (mesh_lws){ 0 };
 }

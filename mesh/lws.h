@@ -2,7 +2,7 @@
  *
  * Use it instead of lws_create_context and lws_context_destroy. It works around two bugs of libwebsockets 4.1:
  * - Destroying a context closes the descriptor of its event pipe twice. The second close() hits any file that another
- *   thread has opened in between.
+ *   thread has opened in between. Version 4.3.5 leaks the descriptor instead.
  * - Each context with TLS allocates new OpenSSL ex_data indexes and stores them in global variables. They are never
  *   freed, and handshakes in progress in other contexts look up their connection under the wrong index.
  *
