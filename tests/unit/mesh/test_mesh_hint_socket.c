@@ -206,6 +206,8 @@ TEST(wildcard_subscriber_gets_only_its_own_topic)
     while (hints_stat(router, "parley_hints_refused_total{") == 0) { /* the store is rejected, as it is not an edge */
         assert_true(mesh_clock_now().mono < give_up);
         turn(router);
+        /* After a reconnect, a socket repeats its subscription only when it is used. */
+        assert_int_equal(zmq_recv(store, topic, sizeof topic, ZMQ_DONTWAIT), -1);
         poll(NULL, 0, 1);
     }
     for (uint64_t i = 0; i < 50; i++) {
