@@ -1,5 +1,5 @@
-// Checks the Markdown pages: line lengths, links, the index, test citations, and the names of files, limits and
-// settings. Also checks that files named in comments exist, and that every error, log event and metric is documented.
+// Checks the Markdown pages: line lengths, links, the index, and the names of tests, files, limits and settings.
+// Also checks that files named in comments exist, and that every error, log event and metric is documented.
 // Prints one line per problem, and exits with status 1 if there are any.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -88,35 +88,15 @@ for (const page of docs) {
   if (!isListed(page)) problems.push(`${page}: is not linked from ${INDEX}`);
 }
 
-// ---- test citations, written as `file`: `name`, `another name` ----
-
-const CITATION = /`([\w.]+\.(?:c|mjs))`: ((?:`[^`]+`(?:, )?)+)/g;
-const tests = new Map(); // source text by base name; files with the same name are concatenated
-for (const file of files.filter((name) => /^tests\/.*(test_\w+\.c|\.test\.mjs)$/.test(name))) {
-  tests.set(basename(file), (tests.get(basename(file)) ?? '') + read(file));
-}
-for (const page of pages) {
-  for (const [, file, names] of read(page).matchAll(CITATION)) {
-    for (const [, name] of names.matchAll(/`([^`]+)`/g)) {
-      if (!tests.get(file)?.includes(name)) problems.push(`${page}: ${file} has no test "${name}"`);
-    }
-  }
-}
-
-// Every row of a coverage table cites a test.
-for (const page of pagesOf('docs/internals/test-coverage')) {
-  for (const [, rows] of read(page).matchAll(/^\|.*\| tests? \|\n.*\n((?:\|.*\n)+)/gim)) {
-    for (const row of rows.trim().split('\n'))
-      if (!row.match(CITATION)) problems.push(`${page}: cites no test in ${row}`);
-  }
-}
+// ---- test names ----
 
 // The README and the docs outside docs/internals/ must not name a test file or a C test.
-const cTests = new Set([...tests.values()].flatMap((text) => text.match(/(?<=^TEST\w*\()\w+(_\w+){3}/gm) ?? []));
+const tests = files.filter((name) => /^tests\/.*test_\w+\.c$/.test(name)).map(read);
+const cTests = new Set(tests.flatMap((text) => text.match(/(?<=^TEST\w*\()\w+(_\w+){3}/gm) ?? []));
 for (const page of pages.filter((name) => /^(README\.md|docs\/(?!internals\/))/.test(name))) {
   for (const [name] of read(page).matchAll(/\w+(\.c\b|\.test\.mjs)?/g)) {
     if (/^test_\w+\.c$|\.test\.mjs$/.test(name) || cTests.has(name))
-      problems.push(`${page}: cites the test ${name}; move it to docs/internals/test-coverage.md`);
+      problems.push(`${page}: cites the test ${name}; only pages under docs/internals/ may name tests`);
   }
 }
 

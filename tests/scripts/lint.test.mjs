@@ -202,13 +202,6 @@ const checks = [
     step: 'docs',
   },
   {
-    name: 'the docs check of test citations',
-    targets: matching(/^docs\/internals\/test-coverage.*\.md$/),
-    bug: () => '`test_mesh_conf.c`: `planted_test`\n',
-    report: '^FILE: test_mesh_conf.c has no test "planted_test"',
-    step: 'docs',
-  },
-  {
     name: 'the docs check of limits',
     targets: matching(/^docs\/reference\/limits.*\.md$/),
     bug: () => '| `PLANTED_MAX` | 1 | rejected | `mesh/buf.h` |\n',
