@@ -42,7 +42,7 @@ long_packages=(
     firefox-esr webkit2gtk-driver xvfb locales # web app tests in Firefox and WebKit
 )
 peer_packages=(
-    ejabberd erlang-p1-pgsql # the server that docs/operations/comparison.md compares parley with
+    ejabberd erlang-p1-pgsql # the server that docs/operations/benchmarks.md compares parley with
 )
 # llhttp is the HTTP parser. Debian 12 ships it as source, and later releases as a library.
 if grep -q '^VERSION_ID="12"' /etc/os-release; then

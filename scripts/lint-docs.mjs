@@ -3,10 +3,11 @@
 // Prints one line per problem, and exits with status 1 if there are any.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { basename, dirname, join, normalize } from 'node:path';
+import { dirname, join, normalize } from 'node:path';
 
 const LINE_MAX = 120;
 const INDEX = 'docs/README.md';
+const LIMITS = 'docs/reference/limits.md';
 
 const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n').filter(Boolean);
 const read = (file) => readFileSync(file, 'utf8');
@@ -16,13 +17,6 @@ const sources = files.filter((file) => /\.[ch]$/.test(file) && !file.startsWith(
 const code = sources.map(read).join('\n');
 const identifiers = new Set(code.match(/\b[A-Z]\w+/g));
 const problems = [];
-
-// A long topic is split over several pages that share a prefix, such as metrics.md and metrics-edge.md.
-function pagesOf(prefix) {
-  const found = pages.filter((page) => page.startsWith(prefix));
-  if (found.length === 0) problems.push(`${prefix}.md is missing`);
-  return found;
-}
 
 // ---- line lengths, links and names ----
 
@@ -75,17 +69,10 @@ for (const page of pages) {
 // ---- the index ----
 
 const docs = pages.filter((page) => page.startsWith('docs/') && page !== INDEX);
-const index = pagesOf(INDEX.replace('.md', '')).map(read).join('\n');
-
-// The index may leave out the parts of a split topic, such as metrics-edge.md, if the topic's main page links to them.
-function isListed(page) {
-  if (index.includes(`](${page.replace('docs/', '')})`)) return true;
-  const main = docs.find((other) => page.startsWith(other.replace(/\.md$/, '-')));
-  return main !== undefined && read(main).includes(`](${basename(page)})`);
-}
+const index = read(INDEX);
 
 for (const page of docs) {
-  if (!isListed(page)) problems.push(`${page}: is not linked from ${INDEX}`);
+  if (!index.includes(`](${page.replace('docs/', '')})`)) problems.push(`${page}: is not linked from ${INDEX}`);
 }
 
 // ---- test names ----
@@ -102,15 +89,13 @@ for (const page of pages.filter((name) => /^(README\.md|docs\/(?!internals\/))/.
 
 // ---- limits: each row names the headers that define its constants ----
 
-for (const page of pagesOf('docs/reference/limits')) {
-  for (const [, limits, lastCell] of read(page).matchAll(/^\| (`[^|]*)\|[^|]*\|[^|]*\|([^|\n]*)\|$/gm)) {
-    const headers = [...lastCell.matchAll(/`([^`]+\.h)`/g)]
-      .filter(([, name]) => existsSync(name))
-      .map(([, name]) => read(name))
-      .join('\n');
-    for (const [, name] of limits.matchAll(/`([A-Z_]+)`/g)) {
-      if (!headers.includes(`#define ${name} `)) problems.push(`${page}: the row of ${name} does not name its header`);
-    }
+for (const [, limits, lastCell] of read(LIMITS).matchAll(/^\| (`[^|]*)\|[^|]*\|[^|]*\|([^|\n]*)\|$/gm)) {
+  const headers = [...lastCell.matchAll(/`([^`]+\.h)`/g)]
+    .filter(([, name]) => existsSync(name))
+    .map(([, name]) => read(name))
+    .join('\n');
+  for (const [, name] of limits.matchAll(/`([A-Z_]+)`/g)) {
+    if (!headers.includes(`#define ${name} `)) problems.push(`${LIMITS}: the row of ${name} does not name its header`);
   }
 }
 
@@ -134,13 +119,12 @@ for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makef
 
 // ---- errors, log events and metrics ----
 
-// Checks that the pages whose path starts with `prefix` mention each of `names`. Also reports a problem if there are
-// fewer than `minimum` names, because the regular expression that extracts the names has then probably stopped matching
-// the source.
-function checkDocumented(prefix, kind, names, minimum, format = (name) => `\`${name}\``) {
-  const text = pagesOf(prefix).map(read).join('\n');
+// Checks that `page` mentions each of `names`. Also reports a problem if there are fewer than `minimum` names, because
+// the regular expression that extracts the names has then probably stopped matching the source.
+function checkDocumented(page, kind, names, minimum, format = (name) => `\`${name}\``) {
+  const text = read(page);
   for (const name of names) {
-    if (!text.includes(format(name))) problems.push(`${prefix}.md: does not document the ${kind} ${name}`);
+    if (!text.includes(format(name))) problems.push(`${page}: does not document the ${kind} ${name}`);
   }
   if (names.size < minimum) problems.push(`scripts/lint-docs.mjs: found only ${names.size} ${kind}s in the source`);
 }
@@ -152,7 +136,7 @@ for (const [, name, number] of read('mesh/fault.h').matchAll(/^ *FAULT_([A-Z_]+)
     errors.set(name.toLowerCase(), number);
 }
 checkDocumented(
-  'docs/reference/errors',
+  'docs/reference/errors.md',
   'error',
   new Set(errors.keys()),
   15,
@@ -164,7 +148,7 @@ const events = new Set();
 for (const [, level, event] of code.matchAll(/\bmesh_log\(\s*([^,;]+),\s*([^,;]*"[^,;]+),/g)) {
   if (level !== 'MESH_DEBUG') for (const [, name] of event.matchAll(/"([a-z_]+)"/g)) events.add(name);
 }
-checkDocumented('docs/reference/log-events', 'log event', events, 50);
+checkDocumented('docs/reference/log-events.md', 'log event', events, 50);
 
 // A metric name appears in the source either as a whole "parley_..." literal, or as a suffix that a macro in the same
 // file appends to a "parley_..." prefix.
@@ -174,7 +158,7 @@ for (const text of sources.map(read)) {
   const prefix = text.match(/#define \w+\(\w+, \w+, \w+\).*"(parley_[a-z]+_)" \w/)?.[1];
   if (prefix) for (const [, name] of text.matchAll(/^\s+[A-Z]+\(\w+,\s*"([a-z_]+)",/gm)) metrics.add(prefix + name);
 }
-checkDocumented('docs/reference/metrics', 'metric', metrics, 120);
+checkDocumented('docs/reference/metrics.md', 'metric', metrics, 120);
 
 // ---- alerts and dashboards use only metrics that exist ----
 

@@ -1,4 +1,4 @@
-// Draws the plot of docs/operations/channel-performance.md from the results of the channel benchmark.
+// Draws the channel plot of docs/operations/performance.md from the results of the channel benchmark.
 //
 //   node scripts/plot-channel-cost.mjs [build/bench.json] > docs/operations/channel-cost.svg
 import { readFileSync } from 'node:fs';

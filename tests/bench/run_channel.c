@@ -1,4 +1,4 @@
-/* Benchmarks of one large channel (docs/operations/channel-performance.md). All parts use the same cluster. */
+/* Benchmarks of one large channel (docs/operations/performance.md). All parts use the same cluster. */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 // may fire until a node is down.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
@@ -156,8 +156,7 @@ function unconventional(text) {
 
 test('released metrics keep their names, and all others follow the Prometheus conventions', { skip }, async () => {
   // The reference also has the metrics of features that this cluster does not use.
-  const pages = readdirSync('docs/reference').filter((name) => name.startsWith('metrics'));
-  const names = pages.flatMap((page) => readFileSync(`docs/reference/${page}`, 'utf8').match(/parley_\w+/g));
+  const names = readFileSync('docs/reference/metrics.md', 'utf8').match(/parley_\w+/g);
   const texts = [[...new Set(names)].map((name) => `# HELP ${name} Help.\n${name} 0\n`).join('')];
   for (const { scrapeUrl } of (await get('targets')).activeTargets) texts.push(await (await fetch(scrapeUrl)).text());
   const found = texts.flatMap(unconventional).map((name) => name.replace(/_ms_(bucket|sum|count)$/, '_ms'));

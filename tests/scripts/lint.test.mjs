@@ -203,7 +203,7 @@ const checks = [
   },
   {
     name: 'the docs check of limits',
-    targets: matching(/^docs\/reference\/limits.*\.md$/),
+    targets: ['docs/reference/limits.md'],
     bug: () => '| `PLANTED_MAX` | 1 | rejected | `mesh/buf.h` |\n',
     report: '^FILE: the row of PLANTED_MAX',
     step: 'docs',

@@ -2,7 +2,7 @@
  *
  * By default a subscriber gets one notice for new posts, and no other until the subscriber's next `read`, or until
  * removed posts have cleared the unread badge. The cost of notices therefore depends on the number of reads and
- * removals, not on posts times subscribers. docs/internals/channel-notices.md describes the design.
+ * removals, not on posts times subscribers. docs/internals/channels.md describes the design.
  *
  * A request handler must check store_notice_budget_spent before it calls these functions, and fail with FAULT_BUSY if
  * the result is true. The functions read and rewrite subscriber rows, so the caller must not save an older copy of such
