@@ -12,6 +12,7 @@ import { Connection } from '../lib/connection.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const dir = tempDir('jwks');
+const LOCALHOST = '127.0.0.1 ::1'; // the filter must permit each address that libcurl tries
 const keys = {};
 let respond, provider, server;
 let fetches = 0;
@@ -91,7 +92,7 @@ test('a JWKS URL with a private address is not fetched unless it is allowed', as
 });
 
 test('the last valid keys stay in use when the provider returns an invalid response', async (t) => {
-  await start(t, { EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1' });
+  await start(t, { EDGE_TOKEN_JWKS_ALLOW: LOCALHOST });
   await server.until('the keys are loaded', async () => (await statusWithKey('one')) === 200);
   const bad = [
     [(_, response) => response.writeHead(302, { Location: '/elsewhere' }).end(), /status is 302/],
@@ -116,7 +117,7 @@ test('the last valid keys stay in use when the provider returns an invalid respo
 
 test('a token with an unknown kid causes one fetch, and further ones are rate limited', async (t) => {
   respond = serveKeys('one');
-  await start(t, { EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1' });
+  await start(t, { EDGE_TOKEN_JWKS_ALLOW: LOCALHOST });
   // logged once for the key files, and again for the fetched JWK Set
   await server.logged(/event=token_keys_read[^]*event=token_keys_read/);
   const before = fetches;
@@ -131,7 +132,7 @@ test('a token with an unknown kid causes one fetch, and further ones are rate li
 // Starts a server that has fetched the key `one`. The provider then publishes the key `two`.
 async function startBeforeRotation(t, settings) {
   respond = serveKeys('one');
-  await start(t, { EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1', ...settings });
+  await start(t, { EDGE_TOKEN_JWKS_ALLOW: LOCALHOST, ...settings });
   await server.logged(/event=token_keys_read[^]*event=token_keys_read/);
   respond = serveKeys('one', 'two');
 }
