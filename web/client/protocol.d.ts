@@ -367,6 +367,7 @@ export interface Resync {
   inboxSeq?: number;
   chats?: Summary[];
   hasMore?: boolean;
+  nextPageToken?: string;
 }
 export interface StateChanges {
   era: LongNumber;
