@@ -165,9 +165,17 @@ bool store_allowance_validate(const Mesh__Msg *msg)
     return payer == NULL || (payer->rate > 0 && payer->burst > 0 && strlen(payer->user) <= MESH_QID_MAX);
 }
 
+/* Returns true if the request need not be recorded. That includes a login of less than a token, which the edge's login
+ * bucket has paid for, by a user without an account. Otherwise every idle connection would keep an account. */
+static bool is_free(const store_allowance *allowance, const Mesh__Msg *msg, uint64_t units)
+{
+    return msg->payer == NULL || (msg->payer->login && units < STORE_WORK_TOKEN &&
+                                  mesh_table_get(allowance->accounts, mesh_table_str(msg->payer->user)) == NULL);
+}
+
 uint32_t store_allowance_delay_ms(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now)
 {
-    if (msg->payer == NULL) {
+    if (is_free(allowance, msg, 0)) {
         return 0;
     }
     const account *a = account_of(allowance, msg->payer, now);
@@ -188,7 +196,7 @@ static void deduct(store_allowance *allowance, account *a, category c, uint64_t 
 
 void store_allowance_charge(store_allowance *allowance, const Mesh__Msg *msg, uint64_t units, mesh_ms now)
 {
-    if (msg->payer != NULL && units > 0) {
+    if (units > 0 && !is_free(allowance, msg, units)) {
         deduct(allowance, account_of(allowance, msg->payer, now), category_of(msg), units);
     }
 }
@@ -206,7 +214,7 @@ void store_allowance_charge_step(store_allowance *allowance, const char *user, u
 
 void store_allowance_reserve(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now)
 {
-    if (msg->payer == NULL) {
+    if (is_free(allowance, msg, 0)) {
         return;
     }
     account *a = account_of(allowance, msg->payer, now);

@@ -45,6 +45,10 @@ TEST(login_debt_blocks_only_further_logins)
     MESH_MSG(list, USER_CHATS, user_chats, &chats);
     payer.login = true;
     login.payer = list.payer = &payer;
+    for (unsigned i = 0; i < 3 * RATE; i++) { /* cheap logins open no account */
+        store_allowance_charge(r->core->allowance, &login, STORE_WORK_TOKEN - 1, r->core->now.mono);
+        assert_int_equal(store_allowance_delay_ms(r->core->allowance, &login, r->core->now.mono), 0);
+    }
     store_allowance_charge(r->core->allowance, &login, 3 * RATE * STORE_WORK_TOKEN, r->core->now.mono);
     assert_true(store_allowance_delay_ms(r->core->allowance, &login, r->core->now.mono) > 0);
     assert_int_equal(store_allowance_delay_ms(r->core->allowance, &list, r->core->now.mono), 0);
