@@ -12,6 +12,7 @@
 #define PAIRS 100
 #define PER_S 500          /* messages per second while latency is measured */
 #define REQUESTS_PER_S 100 /* the default of edge.rate */
+#define ROUNDS 3
 #define CHATS 1000
 #define LONG_CHATS 100 /* the first chats end with a long message */
 #define SPAM 5000      /* messages of the banned user */
@@ -270,9 +271,17 @@ void figure_expensive(const bench_options *options)
     cluster c;
     cluster_start(&c, options, 1);
     fill(&h, &c);
-    double worst = 0;
+    /* The p99 of a single round also varies with the disk, so each kind reports its median. */
+    double ratios[sizeof kinds / sizeof *kinds][ROUNDS], worst = 0;
+    size_t rounds = options->quick ? 1 : ROUNDS;
+    for (size_t round = 0; round < rounds; round++) {
+        for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+            ratios[i][round] = compare(&c, &h, kinds[i].request, options->quick ? 3 : 11);
+            fprintf(stderr, "bench: round %zu: %s %.2f\n", round + 1, kinds[i].name, ratios[i][round]);
+        }
+    }
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        double ratio = compare(&c, &h, kinds[i].request, options->quick ? 3 : 20);
+        double ratio = result_median(ratios[i], rounds);
         result_put(kinds[i].name, ratio, "of the p99 without these requests");
         worst = ratio > worst ? ratio : worst;
     }
