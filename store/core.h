@@ -28,6 +28,7 @@
 #include "mesh/msg/out.h"
 #include "mesh/msg/peer_levels.h"
 #include "mesh/stats.h"
+#include "store/cold/job.h"
 #include "store/kv/kv.h"
 
 #define STORE_READS_MAX (4u * 1024 * 1024) /* maximum bytes of waiting reads; further reads get FAULT_BUSY */
@@ -48,6 +49,7 @@ typedef struct store_core_conf {
     /* The feature level (mesh/version.h) that each peer's release supports, or NULL if peers report none. Borrowed, so
      * that the levels survive when the core is destroyed and created again. */
     const mesh_peer_levels *peers;
+    store_cold_conf cold;
 } store_core_conf;
 
 /* What store/database_lifecycle.c must do with the database after store_core_turn returns. */
@@ -80,6 +82,10 @@ void store_core_nodes_added(store_core *core, mesh_time now, mesh_out *out);
 /* Call at the end of each event loop iteration. Submits the batched writes, applies committed entries, retries
  * deliveries and expires leases. Returns the next deadline. */
 mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out);
+/* Returns the next job for the cold store, or NULL. Call it after each turn until it returns NULL. */
+store_cold_job *store_core_cold_take(store_core *core);
+/* Hands back a finished job, which the next turn processes. A job of an earlier core or leadership is ignored. */
+void store_core_cold_done(store_core *core, store_cold_job **job_p);
 /* Returns true if this replica is the leader or knows which replica is. */
 bool store_core_follows(const store_core *core);
 store_verdict store_core_verdict(const store_core *core); /* check it after each turn */
