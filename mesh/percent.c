@@ -1,4 +1,4 @@
-/* Decodes percent-encoded text. */
+/* Encodes and decodes percent-encoded text. */
 #include "mesh/percent.h"
 
 #include <sodium.h>
@@ -23,4 +23,33 @@ bool mesh_percent_decode(mesh_slice from, mesh_percent_mode mode, char *to, size
     }
     to[n] = '\0';
     return true;
+}
+
+static bool is_plain(char c)
+{
+    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
+           (c != '\0' && strchr("-._~", c) != NULL);
+}
+
+void mesh_percent_encode(const char *text, mesh_buf *out)
+{
+    for (const char *p = text; *p != '\0'; p++) {
+        if (is_plain(*p)) {
+            mesh_buf_put(out, p, 1);
+        } else {
+            mesh_buf_printf(out, "%%%02X", (unsigned char)*p);
+        }
+    }
+}
+
+void mesh_percent_encode_path(const char *path, mesh_buf *out)
+{
+    for (; *path != '\0'; path++) {
+        const char one[] = { *path, '\0' };
+        if (*path == '/') {
+            mesh_buf_puts(out, one);
+        } else {
+            mesh_percent_encode(one, out);
+        }
+    }
 }

@@ -8,16 +8,16 @@
 #include <string.h>
 
 #include "edge/media/media_s3_gc.h"
-#include "edge/media/media_s3_presign.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
 #include "mesh/media_type.h"
-#include "mesh/text_file.h"
+#include "mesh/percent.h"
+#include "mesh/s3/s3_key_file.h"
+#include "mesh/s3/s3_presign.h"
 
 #define MIB (1024u * 1024)
 #define DAY_MS ((mesh_ms)24 * 3600 * 1000)
-#define KEY_FILE_MAX (EDGE_MEDIA_S3_TOKEN_MAX + 1024)
 #define KEY_CHECK_MS 1000 /* interval between checks of media.s3_key_file */
 #define REF_KEY_MIN 32
 
@@ -27,9 +27,9 @@ struct edge_media {
     bool in_bucket;
     bool write_once; /* media.s3_write_once is set and the backend is a bucket */
     edge_media_dir dir;
-    edge_media_s3 s3;
+    mesh_s3 s3;
     edge_media_s3_gc *bucket;
-    uint8_t key[EDGE_MEDIA_MAC];
+    uint8_t key[MESH_HMAC_SIZE];
     /* True if `key` was read from media.s3_ref_key_file instead of being derived from the S3 secret key. */
     bool has_ref_key;
     const char *key_file; /* media.s3_key_file; borrowed from the config */
@@ -49,13 +49,13 @@ static mesh_err refuse(const char *setting, const char *why)
 static void derive_key(edge_media *media, mesh_slice secret)
 {
     static const char purpose[] = "parley references";
-    edge_media_mac(secret, purpose, sizeof purpose - 1, media->key);
+    mesh_hmac(secret, purpose, sizeof purpose - 1, media->key);
 }
 
 static mesh_err read_ref_key(const char *path, edge_media *media)
 {
     mesh_buf text = { 0 };
-    if (mesh_file_read(path, KEY_FILE_MAX, &text) == MESH_OK && text.size > 0) {
+    if (mesh_file_read(path, MESH_S3_KEY_FILE_MAX, &text) == MESH_OK && text.size > 0) {
         size_t size = text.size;
         while (size > 0 && isspace(text.data[size - 1])) {
             size--;
@@ -72,21 +72,8 @@ static mesh_err read_ref_key(const char *path, edge_media *media)
 /* Loads media.s3_key_file. On failure, logs the reason and keeps the current credentials. */
 static mesh_err read_credentials(edge_media *media)
 {
-    mesh_buf text = { 0 };
-    edge_media_s3 s3 = media->s3;
-    mesh_err err = mesh_text_file_read(media->key_file, KEY_FILE_MAX, &text);
-    if (err == MESH_OK) {
-        err = edge_media_s3_read_key(mesh_buf_slice(&text), &s3);
-        sodium_memzero(text.data, text.size);
-    }
-    mesh_buf_fini(&text);
-    if (err == MESH_OK) {
-        media->s3 = s3;
-    }
-    sodium_memzero(&s3, sizeof s3);
-    if (err != MESH_OK) {
-        return refuse("media.s3_key_file",
-                      "must have the access key ID, the secret key and optionally a session token, one per line");
+    if (mesh_s3_key_file_load(media->key_file, &media->s3) != MESH_OK) {
+        return refuse("media.s3_key_file", MESH_S3_KEY_FILE_RULE);
     }
     if (!media->has_ref_key) {
         derive_key(media, (mesh_slice){ (uint8_t *)media->s3.secret, strlen(media->s3.secret) });
@@ -99,10 +86,10 @@ static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
     const char *ref_key_file = mesh_conf_str(conf, "media.s3_ref_key_file");
     const char *region = mesh_conf_str(conf, "media.s3_region");
     media->s3.url = mesh_conf_str(conf, "media.s3_url");
-    if (!edge_media_s3_url_valid(media->s3.url)) {
+    if (!mesh_s3_url_valid(media->s3.url)) {
         return refuse("media.s3_url", "must be a bucket URL without a trailing slash");
     }
-    if (strlen(region) > EDGE_MEDIA_S3_REGION_MAX || region[0] == '\0') {
+    if (strlen(region) > MESH_S3_REGION_MAX || region[0] == '\0') {
         return refuse("media.s3_region", "must have 1 to 32 characters");
     }
     snprintf(media->s3.region, sizeof media->s3.region, "%s", region);
@@ -315,7 +302,7 @@ void edge_media_put_disposition(const char *type, const char *name, mesh_buf *ou
         mesh_buf_put(out, plain ? p : "_", continues ? 0 : 1);
     }
     mesh_buf_puts(out, "\"; filename*=UTF-8''");
-    edge_media_put_escaped(shown, out);
+    mesh_percent_encode(shown, out);
     mesh_buf_fini(&clean);
 }
 
@@ -332,14 +319,14 @@ mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const cha
     mesh_ms begin = edge_media_signed_url_begin(wall);
     mesh_ms until = begin + 2 * EDGE_MEDIA_SIGNED_URL_MS;
     if (media->in_bucket) {
-        edge_media_s3_request request = { .method = "PUT",
-                                          .name = id,
-                                          .wall = begin,
-                                          .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
-                                          .type = type,
-                                          .size = size,
-                                          .write_once = media->write_once };
-        edge_media_s3_put_url(&media->s3, &request, url);
+        mesh_s3_request request = { .method = "PUT",
+                                    .name = id,
+                                    .wall = begin,
+                                    .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
+                                    .type = type,
+                                    .size = size,
+                                    .write_once = media->write_once };
+        mesh_s3_put_url(&media->s3, &request, url);
     } else {
         edge_media_signed_url link = { .upload = true, .until = until, .size = size };
         snprintf(link.id, sizeof link.id, "%s", id);
@@ -356,13 +343,13 @@ static void put_bucket_download(const edge_media *media, const char *id, const c
     mesh_buf disposition = { 0 };
     edge_media_put_disposition(type, name, &disposition);
     mesh_buf_put(&disposition, "", 1);
-    edge_media_s3_request request = { .method = "GET",
-                                      .name = id,
-                                      .wall = begin,
-                                      .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
-                                      .as_type = edge_media_served_type(type, served),
-                                      .as_disposition = (const char *)disposition.data };
-    edge_media_s3_put_url(&media->s3, &request, url);
+    mesh_s3_request request = { .method = "GET",
+                                .name = id,
+                                .wall = begin,
+                                .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
+                                .as_type = edge_media_served_type(type, served),
+                                .as_disposition = (const char *)disposition.data };
+    mesh_s3_put_url(&media->s3, &request, url);
     mesh_buf_fini(&disposition);
 }
 

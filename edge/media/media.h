@@ -1,6 +1,6 @@
 /* File storage for attachments. Clients upload and download through signed URLs that expire. There are two backends:
  * - Directory (`media.dir`): the URLs point to the edges (edge/http/http_media.h).
- * - S3-compatible bucket (`media.s3_url`): the URLs point to the bucket (edge/media/media_s3_presign.h), and file
+ * - S3-compatible bucket (`media.s3_url`): the URLs point to the bucket (mesh/s3/s3_presign.h), and file
  *   contents never pass through parley.
  *
  * edge/media_gc.h deletes unused files from both backends. When a client requests a URL, the edge's core calls the

@@ -56,9 +56,9 @@ bool edge_media_id_is_old(const char *id, mesh_ms keep_ms, mesh_ms wall)
 static void put_proof(mesh_slice key, const edge_media_file *file, const char *id, char proof[2 * PROOF_BYTES + 1])
 {
     mesh_buf text = { 0 };
-    uint8_t mac[EDGE_MEDIA_MAC];
+    uint8_t mac[MESH_HMAC_SIZE];
     mesh_buf_printf(&text, "ref\n%.32s\n%s\n%s\n%s\n%" PRIu64, id, file->user, file->chat, file->type, file->size);
-    edge_media_mac(key, text.data, text.size, mac);
+    mesh_hmac(key, text.data, text.size, mac);
     sodium_bin2hex(proof, 2 * PROOF_BYTES + 1, mac, PROOF_BYTES);
     mesh_buf_fini(&text);
 }

@@ -15,8 +15,8 @@
 #ifndef EDGE_MEDIA_REF_H
 #define EDGE_MEDIA_REF_H
 
-#include "edge/media/media_escape.h"
 #include "mesh/clock.h"
+#include "mesh/hmac.h"
 
 #define EDGE_MEDIA_ID 32
 #define EDGE_MEDIA_REF_SIZE 73 /* buffer size for a reference, including the NUL */

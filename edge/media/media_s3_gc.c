@@ -12,21 +12,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/media/media_s3_client.h"
 #include "edge/media/media_s3_list.h"
 #include "mesh/alloc.h"
-
-#define SIGNATURE_S 300 /* lifetime of a request signature in seconds, allowing for clock skew */
+#include "mesh/s3/s3_client.h"
 
 struct edge_media_s3_gc {
     pthread_mutex_t lock; /* protects s3 */
-    edge_media_s3 s3;
+    mesh_s3 s3;
     bool is_cleaned;
     mesh_ms keep_ms;
     atomic_bool give_up;
     /* Two HTTP clients, one for each thread. The client `marks` records which messages reference a file. The client
      * `sweeps` scans the bucket and deletes files. */
-    edge_media_s3_client *marks, *sweeps;
+    mesh_s3_client *marks, *sweeps;
     long status; /* HTTP status of the last failed request in this sweep, or 200 */
     /* IDs of the files in this sweep that have a ".gone" object, which marks them as unreferenced. Each ID ends in a
      * NUL. */
@@ -35,25 +33,25 @@ struct edge_media_s3_gc {
 
 /* ---- requests ---- */
 
-static void put_url(edge_media_s3_gc *b, edge_media_s3_request request, mesh_buf *url)
+static void put_url(edge_media_s3_gc *b, mesh_s3_request request, mesh_buf *url)
 {
     request.wall = mesh_clock_now().wall;
-    request.seconds = SIGNATURE_S;
+    request.seconds = MESH_S3_CLIENT_SIGNATURE_S;
     mesh_buf_clear(url);
     pthread_mutex_lock(&b->lock);
-    edge_media_s3_put_url(&b->s3, &request, url);
+    mesh_s3_put_url(&b->s3, &request, url);
     pthread_mutex_unlock(&b->lock);
     mesh_buf_put(url, "", 1);
 }
 
 /* Sends one request of a sweep and returns the HTTP status. `body` is NULL except for PUT. */
-static long send_request(edge_media_s3_gc *b, edge_media_call *call, const char *method, const char *name,
+static long send_request(edge_media_s3_gc *b, mesh_s3_call *call, const char *method, const char *name,
                          const char *body)
 {
     call->method = method;
-    call->body = body;
-    put_url(b, (edge_media_s3_request){ .method = method, .name = name }, &call->url);
-    edge_media_s3_client_run(b->sweeps, call, 1);
+    call->body = (mesh_slice){ (const uint8_t *)body, body != NULL ? strlen(body) : 0 };
+    put_url(b, (mesh_s3_request){ .method = method, .name = name }, &call->url);
+    mesh_s3_client_run(b->sweeps, call, 1);
     if (call->status / 100 != 2 && call->status != 404) {
         b->status = call->status;
     }
@@ -62,17 +60,17 @@ static long send_request(edge_media_s3_gc *b, edge_media_call *call, const char 
 
 static bool put(edge_media_s3_gc *b, const char *name, const char *body)
 {
-    edge_media_call call = { 0 };
+    mesh_s3_call call = { 0 };
     bool good = send_request(b, &call, "PUT", name, body) / 100 == 2;
-    edge_media_call_fini(&call);
+    mesh_s3_call_fini(&call);
     return good;
 }
 
 static bool drop(edge_media_s3_gc *b, const char *name)
 {
-    edge_media_call call = { 0 };
+    mesh_s3_call call = { 0 };
     long status = send_request(b, &call, "DELETE", name, NULL);
-    edge_media_call_fini(&call);
+    mesh_s3_call_fini(&call);
     return status / 100 == 2 || status == 404;
 }
 
@@ -83,18 +81,18 @@ static bool drop(edge_media_s3_gc *b, const char *name)
  * follow, so only the response field IsTruncated marks the end. */
 typedef struct listing {
     const char *prefix;
-    char name[EDGE_MEDIA_OBJECT_SIZE]; /* the current object; the listing continues after it */
-    bool failed;                       /* the listing ended early, so more objects may exist */
+    char name[MESH_S3_NAME_SIZE]; /* the current object; the listing continues after it */
+    bool failed;                  /* the listing ended early, so more objects may exist */
     bool is_last_page;
     int n_pages;
-    char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE];
-    edge_media_call call;
+    char token[MESH_S3_LIST_TOKEN_SIZE];
+    mesh_s3_call call;
     mesh_slice rest; /* unread part of the page */
 } listing;
 
 static bool fetch_page(edge_media_s3_gc *b, listing *l)
 {
-    const edge_media_s3_request request = {
+    const mesh_s3_request request = {
         .method = "GET", .name = "", .list = l->prefix, .list_after = l->name, .list_token = l->token
     };
     l->call.method = "GET";
@@ -102,23 +100,23 @@ static bool fetch_page(edge_media_s3_gc *b, listing *l)
     mesh_buf_clear(&l->call.response);
     if (l->n_pages++ < EDGE_MEDIA_S3_GC_PAGES) {
         put_url(b, request, &l->call.url);
-        edge_media_s3_client_run(b->sweeps, &l->call, 1);
+        mesh_s3_client_run(b->sweeps, &l->call, 1);
     }
     mesh_slice page = mesh_buf_slice(&l->call.response);
-    if (l->call.status != 200 || !edge_media_s3_list_is_complete(page)) {
+    if (l->call.status != 200 || !mesh_s3_list_is_complete(page)) {
         b->status = l->call.status == 200 ? 0 : l->call.status;
         return false;
     }
     l->rest = page;
-    l->is_last_page = !edge_media_s3_list_is_truncated(page);
-    edge_media_s3_list_token(page, l->token);
+    l->is_last_page = !mesh_s3_list_is_truncated(page);
+    mesh_s3_list_token(page, l->token);
     return true;
 }
 
 /* Advances l->name to the next object. Returns false at the end of the listing or on failure. */
 static bool next_object(edge_media_s3_gc *b, listing *l)
 {
-    while (!edge_media_s3_list_next(&l->rest, l->name)) {
+    while (!mesh_s3_list_next(&l->rest, l->name)) {
         if (l->is_last_page) {
             return false;
         }
@@ -134,18 +132,18 @@ static bool next_object(edge_media_s3_gc *b, listing *l)
 
 void edge_media_s3_gc_mark(edge_media_s3_gc *b, const edge_media_pending_use *named, size_t n, mesh_err *errs)
 {
-    edge_media_call *calls = mesh_alloc(n * sizeof *calls);
+    mesh_s3_call *calls = mesh_alloc(n * sizeof *calls);
     for (size_t i = 0; i < n; i++) {
-        char name[EDGE_MEDIA_OBJECT_SIZE];
+        char name[MESH_S3_NAME_SIZE];
         edge_media_s3_list_put_use(&named[i].use, name);
         calls[i].method = "PUT";
-        calls[i].body = "";
-        put_url(b, (edge_media_s3_request){ .method = "PUT", .name = name }, &calls[i].url);
+        calls[i].body = (mesh_slice){ (const uint8_t *)"", 0 };
+        put_url(b, (mesh_s3_request){ .method = "PUT", .name = name }, &calls[i].url);
     }
-    edge_media_s3_client_run(b->marks, calls, n);
+    mesh_s3_client_run(b->marks, calls, n);
     for (size_t i = 0; i < n; i++) {
         errs[i] = calls[i].status / 100 == 2 ? MESH_OK : MESH_IO;
-        edge_media_call_fini(&calls[i]);
+        mesh_s3_call_fini(&calls[i]);
     }
     free(calls);
 }
@@ -167,7 +165,7 @@ static bool read_file(edge_media_s3_gc *b, listing *l, edge_media_metadata *file
     while (file->n_uses < EDGE_MEDIA_USES && next_object(b, l)) {
         (void)edge_media_s3_list_add(file, l->name);
     }
-    edge_media_call_fini(&l->call);
+    mesh_s3_call_fini(&l->call);
     return !l->failed;
 }
 
@@ -192,7 +190,7 @@ static bool drop_all(edge_media_s3_gc *b, const char *id, const char *note)
             good = drop(b, l.name);
         }
     }
-    edge_media_call_fini(&l.call);
+    mesh_s3_call_fini(&l.call);
     return good && !l.failed;
 }
 
@@ -220,7 +218,7 @@ bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, 
         return false; /* the file is in use and has no ".gone" marker to remove */
     }
     edge_media_metadata file;
-    char name[EDGE_MEDIA_OBJECT_SIZE];
+    char name[MESH_S3_NAME_SIZE];
     bool deleted = false;
     /* Change nothing if the listing fails or the file is missing. A missing file means that another edge is deleting
      * it. */
@@ -246,13 +244,13 @@ typedef struct sweep {
     edge_media_use *uses;
     size_t n_uses, max;
     size_t deleted;
-    mesh_ms begun;                      /* start time of the current full scan */
-    char after[EDGE_MEDIA_OBJECT_SIZE]; /* the last object scanned; empty after a completed scan */
+    mesh_ms begun;                 /* start time of the current full scan */
+    char after[MESH_S3_NAME_SIZE]; /* the last object scanned; empty after a completed scan */
 } sweep;
 
 static bool read_cursor(sweep *s)
 {
-    edge_media_call call = { 0 };
+    mesh_s3_call call = { 0 };
     long status = send_request(s->b, &call, "GET", EDGE_MEDIA_S3_GC_CURSOR, NULL);
     mesh_buf_put(&call.response, "", 1);
     if (status == 200) {
@@ -260,13 +258,13 @@ static bool read_cursor(sweep *s)
         s->begun = (mesh_ms)strtoll((const char *)call.response.data, &rest, 10);
         snprintf(s->after, sizeof s->after, "%s", *rest == ' ' ? rest + 1 : "");
     }
-    edge_media_call_fini(&call);
+    mesh_s3_call_fini(&call);
     return status == 200 || status == 404;
 }
 
 static void save_cursor(const sweep *s)
 {
-    char text[EDGE_MEDIA_OBJECT_SIZE + 24];
+    char text[MESH_S3_NAME_SIZE + 24];
     snprintf(text, sizeof text, "%" PRId64 " %s", (int64_t)s->begun, s->after);
     (void)put(s->b, EDGE_MEDIA_S3_GC_CURSOR, text);
 }
@@ -300,7 +298,7 @@ static bool scan(sweep *s)
 {
     listing l = { .prefix = "" };
     edge_media_metadata file = { 0 };
-    char last[EDGE_MEDIA_OBJECT_SIZE];
+    char last[MESH_S3_NAME_SIZE];
     bool stopped = false;
     memcpy(l.name, s->after, sizeof l.name);
     memcpy(last, s->after, sizeof last);
@@ -327,7 +325,7 @@ static bool scan(sweep *s)
     if (!stopped && !l.failed && scan_file(s, &file)) {
         s->after[0] = '\0';
     }
-    edge_media_call_fini(&l.call);
+    mesh_s3_call_fini(&l.call);
     return !l.failed || s->after[0] != '\0';
 }
 
@@ -350,7 +348,7 @@ size_t edge_media_s3_gc_sweep(edge_media_s3_gc *b, mesh_ms wall, edge_media_use 
 
 /* ---- lifecycle ---- */
 
-edge_media_s3_gc *edge_media_s3_gc_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms)
+edge_media_s3_gc *edge_media_s3_gc_new(const mesh_s3 *s3, bool is_cleaned, mesh_ms keep_ms)
 {
     edge_media_s3_gc *b = mesh_alloc(sizeof *b);
     int rc = pthread_mutex_init(&b->lock, NULL);
@@ -358,12 +356,12 @@ edge_media_s3_gc *edge_media_s3_gc_new(const edge_media_s3 *s3, bool is_cleaned,
     b->s3 = *s3;
     b->is_cleaned = is_cleaned;
     b->keep_ms = keep_ms;
-    b->marks = edge_media_s3_client_new(&b->give_up);
-    b->sweeps = edge_media_s3_client_new(&b->give_up);
+    b->marks = mesh_s3_client_new(&b->give_up);
+    b->sweeps = mesh_s3_client_new(&b->give_up);
     return b;
 }
 
-void edge_media_s3_gc_set_credentials(edge_media_s3_gc *b, const edge_media_s3 *s3)
+void edge_media_s3_gc_set_credentials(edge_media_s3_gc *b, const mesh_s3 *s3)
 {
     pthread_mutex_lock(&b->lock);
     b->s3 = *s3;
@@ -384,8 +382,8 @@ void edge_media_s3_gc_destroy(edge_media_s3_gc **b_p)
 {
     edge_media_s3_gc *b = *b_p;
     if (b != NULL) {
-        edge_media_s3_client_destroy(&b->marks);
-        edge_media_s3_client_destroy(&b->sweeps);
+        mesh_s3_client_destroy(&b->marks);
+        mesh_s3_client_destroy(&b->sweeps);
         mesh_buf_fini(&b->gone);
         pthread_mutex_destroy(&b->lock);
         sodium_memzero(&b->s3, sizeof b->s3);

@@ -19,8 +19,8 @@
 #ifndef EDGE_MEDIA_S3_GC_H
 #define EDGE_MEDIA_S3_GC_H
 
-#include "edge/media/media_s3_presign.h"
 #include "edge/media/media_usage.h"
+#include "mesh/s3/s3_presign.h"
 
 #define EDGE_MEDIA_S3_GC_CURSOR "parley.sweep"
 /* Approximate maximum number of objects that one sweep lists. At one sweep per minute, that is 11 million objects a
@@ -33,10 +33,10 @@ typedef struct edge_media_s3_gc edge_media_s3_gc;
 
 /* Creates the garbage collector for a bucket. It copies s3. is_cleaned is the setting `media.s3_clean`. keep_ms
  * is the retention period, or 0 for unlimited. */
-edge_media_s3_gc *edge_media_s3_gc_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms);
+edge_media_s3_gc *edge_media_s3_gc_new(const mesh_s3 *s3, bool is_cleaned, mesh_ms keep_ms);
 void edge_media_s3_gc_destroy(edge_media_s3_gc **bucket_p);
 /* Replaces the credentials with a copy of s3. Safe to call while the other threads send requests. */
-void edge_media_s3_gc_set_credentials(edge_media_s3_gc *bucket, const edge_media_s3 *s3);
+void edge_media_s3_gc_set_credentials(edge_media_s3_gc *bucket, const mesh_s3 *s3);
 void edge_media_s3_gc_abort(edge_media_s3_gc *bucket); /* aborts current and future requests */
 bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 

@@ -1,5 +1,4 @@
-/* Parses ListObjectsV2 responses. Also encodes and decodes file metadata, which is stored in the names of empty
- * objects. */
+/* Encodes and decodes file metadata, which is stored in the names of empty objects. */
 #include "edge/media/media_s3_list.h"
 
 #include <inttypes.h>
@@ -10,100 +9,6 @@
 #include "mesh/num.h"
 #include "mesh/percent.h"
 
-/* ---- XML response ---- */
-
-static const char *find(mesh_slice xml, const char *word)
-{
-    return xml.size > 0 ? memmem(xml.data, xml.size, word, strlen(word)) : NULL;
-}
-
-/* Decodes the XML entity that follows "&" and writes it to *to as UTF-8. Returns the number of bytes consumed, or 0 if
- * the entity is invalid. */
-static size_t decode(const char *text, size_t size, char **to)
-{
-    static const struct {
-        const char *word;
-        char is;
-    } NAMED[] = { { "amp;", '&' }, { "lt;", '<' }, { "gt;", '>' }, { "quot;", '"' }, { "apos;", '\'' } };
-    for (size_t i = 0; i < sizeof NAMED / sizeof *NAMED; i++) {
-        size_t n = strlen(NAMED[i].word);
-        if (size >= n && memcmp(text, NAMED[i].word, n) == 0) {
-            *(*to)++ = NAMED[i].is;
-            return n;
-        }
-    }
-    static const uint8_t FIRST[] = { 0, 0xc0, 0xe0, 0xf0 }; /* UTF-8 lead byte, by number of continuation bytes */
-    char number[12];
-    char *end = number;
-    snprintf(number, sizeof number, "%.*s", (int)mesh_min(size, sizeof number - 1), text);
-    bool is_hex = strncmp(number, "#x", 2) == 0;
-    unsigned long c = number[0] == '#' ? strtoul(number + (is_hex ? 2 : 1), &end, is_hex ? 16 : 10) : 0;
-    if (*end != ';' || c == 0 || c > 0x10ffff) {
-        return 0;
-    }
-    int more = c < 0x80 ? 0 : c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
-    *(*to)++ = (char)(FIRST[more] | c >> 6 * more);
-    for (int i = more - 1; i >= 0; i--) {
-        *(*to)++ = (char)(0x80 | (c >> 6 * i & 0x3f));
-    }
-    return (size_t)(end + 1 - number);
-}
-
-/* Consumes the next XML element between the tags `begin` and `end`, and decodes its text. Text that does not fit is
- * truncated. */
-static bool read_element(mesh_slice *xml, const char *begin, const char *end, char *text, size_t size)
-{
-    const char *from = find(*xml, begin);
-    if (from == NULL) {
-        return false;
-    }
-    from += strlen(begin);
-    mesh_slice rest = { (const uint8_t *)from, xml->size - (size_t)(from - (const char *)xml->data) };
-    const char *to = find(rest, end);
-    if (to == NULL) {
-        return false;
-    }
-    char *put = text;
-    /* leave room for one more character, which has up to 4 bytes */
-    while (from < to && (size_t)(put - text) < size - 4) {
-        size_t n = *from == '&' ? decode(from + 1, (size_t)(to - from) - 1, &put) : 0;
-        if (n == 0) {
-            *put++ = *from;
-        }
-        from += 1 + n;
-    }
-    *put = '\0';
-    *xml = (mesh_slice){ (const uint8_t *)to, rest.size - (size_t)(to - (const char *)rest.data) };
-    return true;
-}
-
-/* The bucket may also contain objects of other applications, with any characters in their names. Their XML escapes must
- * be decoded correctly too, because any name can become the cursor from which the next listing continues. */
-bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
-{
-    return read_element(xml, "<Key>", "</Key>", name, EDGE_MEDIA_OBJECT_SIZE);
-}
-
-void edge_media_s3_list_token(mesh_slice xml, char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE])
-{
-    token[0] = '\0';
-    (void)read_element(&xml, "<NextContinuationToken>", "</NextContinuationToken>", token,
-                       EDGE_MEDIA_S3_LIST_TOKEN_SIZE);
-}
-
-bool edge_media_s3_list_is_complete(mesh_slice xml)
-{
-    /* this prefix matches the closing root tag: ListBucketResult, or ListBucketV2Result in some services */
-    return find(xml, "</ListBucket") != NULL;
-}
-
-bool edge_media_s3_list_is_truncated(mesh_slice xml)
-{
-    return find(xml, "<IsTruncated>true</IsTruncated>") != NULL;
-}
-
-/* ---- object names ---- */
-
 #define SEGMENT_MAX 255 /* maximum bytes between two slashes in an object name; MinIO and SeaweedFS reject more */
 /* Separator that splits a long object name into path segments. Earlier releases cannot parse metadata from a name that
  * contains this separator. That is safe, because they keep a file whose metadata they cannot parse. */
@@ -112,7 +17,7 @@ bool edge_media_s3_list_is_truncated(mesh_slice xml)
 
 /* Inserts FOLD into an object name wherever a path segment would exceed SEGMENT_MAX bytes. The result always fits:
  * the longest name has 1,002 bytes and needs 3 separators. */
-static void fold(char name[EDGE_MEDIA_OBJECT_SIZE])
+static void fold(char name[MESH_S3_NAME_SIZE])
 {
     for (char *segment = name; strlen(segment) > SEGMENT_MAX; segment += SEGMENT_MAX + 1) {
         char *at = segment + SEGMENT_MAX - 1;
@@ -150,13 +55,13 @@ static void escape_user(const char *qid, edge_media_escaping escaping, char out[
     *out = '\0';
 }
 
-void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE])
+void edge_media_s3_list_put_use(const edge_media_use *use, char name[MESH_S3_NAME_SIZE])
 {
-    int n = snprintf(name, EDGE_MEDIA_OBJECT_SIZE, "%s.named.%" PRIu64 ".%s", use->id, use->seq, use->chat.s);
+    int n = snprintf(name, MESH_S3_NAME_SIZE, "%s.named.%" PRIu64 ".%s", use->id, use->seq, use->chat.s);
     if (use->seq == 0) {
         char sender[3 * MESH_QID_MAX + 1];
         escape_user(use->sender.s, use->escaping, sender);
-        snprintf(name + n, EDGE_MEDIA_OBJECT_SIZE - (size_t)n, "~%s~%s", sender, use->client_msg_id);
+        snprintf(name + n, MESH_S3_NAME_SIZE - (size_t)n, "~%s~%s", sender, use->client_msg_id);
     }
     for (char *p = name; (p = strchr(p, '/')) != NULL;) {
         *p = '~'; /* replace each slash, because some services treat it as a folder separator */
@@ -164,9 +69,9 @@ void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_
     fold(name);
 }
 
-void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE])
+void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[MESH_S3_NAME_SIZE])
 {
-    snprintf(name, EDGE_MEDIA_OBJECT_SIZE, "%s.gone.%" PRId64, id, (int64_t)wall / 1000);
+    snprintf(name, MESH_S3_NAME_SIZE, "%s.gone.%" PRId64, id, (int64_t)wall / 1000);
 }
 
 /* Joins a tenant and an ID into a qualified ID. Returns false if the result is invalid. */
@@ -181,7 +86,7 @@ static bool read_id(char *const words[2], mesh_qid *id)
 /* Parses "<seq>.<chat>" or "0.<chat>~<sender>~<client_msg_id>". Returns false for anything else. */
 static bool read_use(const char *note, edge_media_use *use)
 {
-    char text[EDGE_MEDIA_OBJECT_SIZE], *words[6], *end = NULL, *rest = NULL;
+    char text[MESH_S3_NAME_SIZE], *words[6], *end = NULL, *rest = NULL;
     size_t n = 0;
     use->seq = strtoull(note, &end, 10);
     if (end == note || *end != '.') {
@@ -207,7 +112,7 @@ static bool read_use(const char *note, edge_media_use *use)
  * the name, which no longer identifies the message. For example, SeaweedFS replaces a backslash with a slash. */
 static bool find_escaping(edge_media_use *use, const char *name)
 {
-    char encoded[EDGE_MEDIA_OBJECT_SIZE];
+    char encoded[MESH_S3_NAME_SIZE];
     for (int i = EDGE_MEDIA_ESCAPE_UNSAFE; i <= EDGE_MEDIA_ESCAPE_SEPARATORS; i++) {
         use->escaping = (edge_media_escaping)i;
         edge_media_s3_list_put_use(use, encoded);

@@ -1,4 +1,4 @@
-/* Parses S3 object listings and encodes file metadata in object names. Does no I/O.
+/* Encodes file metadata in S3 object names. Does no I/O.
  *
  * S3 objects cannot be appended to, so metadata is stored in the names of empty marker objects. They share the file's
  * ID as a prefix, so one listing returns them together:
@@ -18,21 +18,10 @@
 #define EDGE_MEDIA_S3_LIST_H
 
 #include "edge/media/media_retention.h"
+#include "mesh/s3/s3_list.h"
 
-#define EDGE_MEDIA_OBJECT_SIZE 1025        /* buffer size for an object name, including the NUL */
-#define EDGE_MEDIA_S3_LIST_TOKEN_SIZE 4096 /* buffer size for a continuation token */
-
-/* Consumes the next object name from a ListObjectsV2 response. Returns false at the end. */
-bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE]);
-bool edge_media_s3_list_is_truncated(mesh_slice xml); /* true if more pages follow */
-/* Reads the continuation token for the next page, or an empty string if the response has none. */
-void edge_media_s3_list_token(mesh_slice xml, char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE]);
-/* Returns true if the response is a complete page of a listing. S3 can send status 200 with an error or with incomplete
- * XML. */
-bool edge_media_s3_list_is_complete(mesh_slice xml);
-
-void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE]);
-void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE]);
+void edge_media_s3_list_put_use(const edge_media_use *use, char name[MESH_S3_NAME_SIZE]);
+void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[MESH_S3_NAME_SIZE]);
 
 /* Decodes `name`, one object name from a bucket listing, and updates *file with the metadata that it encodes. Records
  * at most EDGE_MEDIA_USES messages that reference the file. Returns false, and changes nothing, if the object does not

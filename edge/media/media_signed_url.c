@@ -11,7 +11,7 @@
 
 static const char SIG[] = "&sig=";
 #define SIG_SIZE (sizeof SIG - 1)
-#define HEX_SIZE ((size_t)2 * EDGE_MEDIA_MAC)
+#define HEX_SIZE ((size_t)2 * MESH_HMAC_SIZE)
 #define NUMBER_MAX 20
 
 mesh_ms edge_media_signed_url_begin(mesh_ms wall)
@@ -23,10 +23,10 @@ mesh_ms edge_media_signed_url_begin(mesh_ms wall)
 static void sign(mesh_slice key, bool upload, mesh_slice target, char hex[HEX_SIZE + 1])
 {
     mesh_buf text = { 0 };
-    uint8_t mac[EDGE_MEDIA_MAC];
+    uint8_t mac[MESH_HMAC_SIZE];
     mesh_buf_puts(&text, upload ? "PUT " : "GET ");
     mesh_buf_put(&text, target.data, target.size);
-    edge_media_mac(key, text.data, text.size, mac);
+    mesh_hmac(key, text.data, text.size, mac);
     sodium_bin2hex(hex, HEX_SIZE + 1, mac, sizeof mac);
     mesh_buf_fini(&text);
 }
@@ -40,13 +40,13 @@ void edge_media_signed_url_put(mesh_slice key, const edge_media_signed_url *link
         mesh_buf_printf(out, "&size=%" PRIu64, link->size);
     } else {
         mesh_buf_puts(out, "&type=");
-        edge_media_put_escaped(link->type, out);
+        mesh_percent_encode(link->type, out);
         mesh_buf_puts(out, "&name=");
-        edge_media_put_escaped(link->name, out);
+        mesh_percent_encode(link->name, out);
     }
     if (link->user[0] != '\0') {
         mesh_buf_puts(out, "&user=");
-        edge_media_put_escaped(link->user, out);
+        mesh_percent_encode(link->user, out);
     }
     sign(key, link->upload, (mesh_slice){ out->data + start, out->size - start }, hex);
     mesh_buf_printf(out, "%s%s", SIG, hex);

@@ -23,7 +23,7 @@ static void decide(const edge_media_metadata *file)
      * S3 listing from it. */
     for (size_t i = 0; i < file->n_uses; i++) {
         const edge_media_use *use = &file->uses[i];
-        char name[EDGE_MEDIA_OBJECT_SIZE];
+        char name[MESH_S3_NAME_SIZE];
         assert(mesh_qid_valid(use->chat.s));
         assert(use->seq > 0 || (mesh_qid_valid(use->sender.s) && mesh_id_valid(use->client_msg_id)));
         edge_media_s3_list_put_use(use, name);
@@ -35,12 +35,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     mesh_slice xml = { data, size };
     edge_media_metadata file = { 0 };
-    char name[EDGE_MEDIA_OBJECT_SIZE];
-    char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE];
-    edge_media_s3_list_token(xml, token);
-    (void)edge_media_s3_list_is_complete(xml);
-    (void)edge_media_s3_list_is_truncated(xml);
-    for (size_t before = xml.size; edge_media_s3_list_next(&xml, name); before = xml.size) {
+    char name[MESH_S3_NAME_SIZE];
+    char token[MESH_S3_LIST_TOKEN_SIZE];
+    mesh_s3_list_token(xml, token);
+    (void)mesh_s3_list_is_complete(xml);
+    (void)mesh_s3_list_is_truncated(xml);
+    uint64_t object_size;
+    for (mesh_slice rest = xml; mesh_s3_list_next_sized(&rest, name, &object_size);) {
+        assert(rest.data + rest.size == data + size);
+    }
+    for (size_t before = xml.size; mesh_s3_list_next(&xml, name); before = xml.size) {
         assert(xml.size < before && xml.data + xml.size == data + size);
         if (!edge_media_s3_list_add(&file, name)) {
             decide(&file);

@@ -1,7 +1,7 @@
 /* Tests the parts of file storage that need no disk: references, signed URLs, ranges and S3 signatures. */
 #include "edge/http/http_media_response.h"
 #include "edge/media/media.h"
-#include "edge/media/media_s3_presign.h"
+#include "mesh/s3/s3_presign.h"
 #include "tests/fixtures/fixture.h"
 
 #define NOW INT64_C(1798059697108)
@@ -151,12 +151,10 @@ static const char *const AWS_KEY = "AKIAIOSFODNN7EXAMPLE\nwJalrXUtnFEMI/K7MDENG/
 TEST(presigned_url_matches_the_aws_example)
 {
     mesh_buf url = { 0 };
-    edge_media_s3 s3 = { .url = "https://examplebucket.s3.amazonaws.com", .region = "us-east-1" };
-    assert_int_equal(edge_media_s3_read_key(text(AWS_KEY), &s3), MESH_OK);
-    edge_media_s3_request request = {
-        .method = "GET", .name = "test.txt", .wall = INT64_C(1369353600000), .seconds = 86400
-    };
-    edge_media_s3_put_url(&s3, &request, &url);
+    mesh_s3 s3 = { .url = "https://examplebucket.s3.amazonaws.com", .region = "us-east-1" };
+    assert_int_equal(mesh_s3_read_key(text(AWS_KEY), &s3), MESH_OK);
+    mesh_s3_request request = { .method = "GET", .name = "test.txt", .wall = INT64_C(1369353600000), .seconds = 86400 };
+    mesh_s3_put_url(&s3, &request, &url);
     assert_string_equal(to_string(&url),
                         "https://examplebucket.s3.amazonaws.com/test.txt?X-Amz-Algorithm=AWS4-HMAC-SHA256"
                         "&X-Amz-Credential=AKIAIOSFODNN7EXAMPLE%2F20130524%2Fus-east-1%2Fs3%2Faws4_request"
@@ -171,11 +169,11 @@ TEST(host_is_signed_as_clients_send_it)
                                            { "http://[::1]:80", "http://[::1]" },
                                            { "http://s3.example:443", "http://s3.example:443" },
                                            { "https://s3.example:8443", "https://s3.example:8443" } };
-    const edge_media_s3_request request = { .method = "GET", .name = "a", .seconds = 1 };
+    const mesh_s3_request request = { .method = "GET", .name = "a", .seconds = 1 };
     for (size_t i = 0; i < sizeof urls / sizeof *urls; i++) {
         mesh_buf got = { 0 }, expected = { 0 };
-        edge_media_s3_put_url(&(edge_media_s3){ .url = urls[i][0] }, &request, &got);
-        edge_media_s3_put_url(&(edge_media_s3){ .url = urls[i][1] }, &request, &expected);
+        mesh_s3_put_url(&(mesh_s3){ .url = urls[i][0] }, &request, &got);
+        mesh_s3_put_url(&(mesh_s3){ .url = urls[i][1] }, &request, &expected);
         assert_memory_equal(got.data, urls[i][1], strlen(urls[i][1]));
         assert_string_equal(to_string(&got), to_string(&expected));
         mesh_buf_fini(&got);
@@ -185,20 +183,20 @@ TEST(host_is_signed_as_clients_send_it)
 
 TEST(bucket_settings_are_validated)
 {
-    edge_media_s3 s3;
+    mesh_s3 s3;
     static const char *const keys[] = { "", "id", "id secret token more", " \n", "id \x01" };
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        assert_int_equal(edge_media_s3_read_key(text(keys[i]), &s3), MESH_MALFORMED);
+        assert_int_equal(mesh_s3_read_key(text(keys[i]), &s3), MESH_MALFORMED);
     }
-    assert_int_equal(edge_media_s3_read_key(text("  id\r\nsecret\r\n\r\n"), &s3), MESH_OK);
+    assert_int_equal(mesh_s3_read_key(text("  id\r\nsecret\r\n\r\n"), &s3), MESH_OK);
     assert_string_equal(s3.id, "id");
     assert_string_equal(s3.secret, "secret");
-    assert_true(edge_media_s3_url_valid("http://127.0.0.1:8333/bucket"));
+    assert_true(mesh_s3_url_valid("http://127.0.0.1:8333/bucket"));
     static const char *const urls[] = {
         "", "bucket.s3.example", "ftp://x", "https://", "https:///", "https://s3.example/b/", "https://s3.example/?b"
     };
     for (size_t i = 0; i < sizeof urls / sizeof *urls; i++) {
-        assert_false(edge_media_s3_url_valid(urls[i]));
+        assert_false(mesh_s3_url_valid(urls[i]));
     }
 }
 

@@ -7,26 +7,26 @@
 
 TEST(object_names_are_extracted_from_a_listing)
 {
-    char name[EDGE_MEDIA_OBJECT_SIZE];
+    char name[MESH_S3_NAME_SIZE];
     mesh_slice xml =
         text("<?xml version=\"1.0\"?><ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>a.b</Key>"
              "<Size>1</Size></Contents><Contents><Key></Key></Contents><Contents><Key>half");
-    assert_true(edge_media_s3_list_is_truncated(xml));
-    assert_true(edge_media_s3_list_next(&xml, name));
+    assert_true(mesh_s3_list_is_truncated(xml));
+    assert_true(mesh_s3_list_next(&xml, name));
     assert_string_equal(name, "a.b");
-    assert_true(edge_media_s3_list_next(&xml, name));
+    assert_true(mesh_s3_list_next(&xml, name));
     assert_string_equal(name, "");
-    assert_false(edge_media_s3_list_next(&xml, name));
-    assert_false(edge_media_s3_list_is_truncated(text("")));
+    assert_false(mesh_s3_list_next(&xml, name));
+    assert_false(mesh_s3_list_is_truncated(text("")));
     mesh_buf far = { 0 };
     mesh_buf_puts(&far, "<Key>");
-    memset(mesh_buf_grow(&far, EDGE_MEDIA_OBJECT_SIZE), 'x', EDGE_MEDIA_OBJECT_SIZE);
+    memset(mesh_buf_grow(&far, MESH_S3_NAME_SIZE), 'x', MESH_S3_NAME_SIZE);
     mesh_buf_puts(&far, "</Key>");
     xml = mesh_buf_slice(&far);
     /* An overlong name that parley did not create is truncated. The prefix is enough to continue the listing. */
-    assert_true(edge_media_s3_list_next(&xml, name));
-    assert_true(strlen(name) > EDGE_MEDIA_OBJECT_SIZE - 8);
-    assert_false(edge_media_s3_list_next(&xml, name));
+    assert_true(mesh_s3_list_next(&xml, name));
+    assert_true(strlen(name) > MESH_S3_NAME_SIZE - 8);
+    assert_false(mesh_s3_list_next(&xml, name));
     mesh_buf_fini(&far);
 }
 
@@ -41,18 +41,18 @@ TEST(xml_entities_in_names_are_decoded)
         { "a&b;&amp&#;&#x;&#0;&#x110000;&", "a&b;&amp&#;&#x;&#0;&#x110000;&" },
     };
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        char xml[128], name[EDGE_MEDIA_OBJECT_SIZE];
+        char xml[128], name[MESH_S3_NAME_SIZE];
         snprintf(xml, sizeof xml, "<Key>%s</Key>", names[i][0]);
         mesh_slice rest = text(xml);
-        assert_true(edge_media_s3_list_next(&rest, name));
+        assert_true(mesh_s3_list_next(&rest, name));
         assert_string_equal(name, names[i][1]);
-        assert_false(edge_media_s3_list_next(&rest, name));
+        assert_false(mesh_s3_list_next(&rest, name));
     }
 }
 
 TEST(usage_record_round_trips_through_its_name)
 {
-    char name[EDGE_MEDIA_OBJECT_SIZE];
+    char name[MESH_S3_NAME_SIZE];
     edge_media_metadata file = { 0 };
     const edge_media_use uses[] = {
         { .id = ID, .chat = { "default/d:x.y_z" }, .sender = { "default/ann" }, .client_msg_id = "m.1" },
@@ -75,7 +75,7 @@ TEST(usage_record_round_trips_through_its_name)
 
 TEST(sender_with_separator_characters_survives_the_marker_name)
 {
-    char name[EDGE_MEDIA_OBJECT_SIZE];
+    char name[MESH_S3_NAME_SIZE];
     edge_media_metadata file = { 0 };
     const edge_media_use use = { .id = ID, .chat = { "t/c" }, .sender = { "t/~a/b%2F|+" }, .client_msg_id = "m" };
     edge_media_s3_list_put_use(&use, name);
@@ -91,7 +91,7 @@ TEST(marker_names_of_all_releases_round_trip)
     static const char *const names[] = { ID ".named.0.t~c~t~a%5Cb%40c~m", ID ".named.0.t~c~t~a%5Cb@c~m",
                                          ID ".named.0.t~c~t~a\\b@c~m" };
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        char name[EDGE_MEDIA_OBJECT_SIZE];
+        char name[MESH_S3_NAME_SIZE];
         edge_media_metadata file = { 0 };
         assert_true(edge_media_s3_list_add(&file, names[i]));
         assert_false(file.is_unreadable);
@@ -108,7 +108,7 @@ TEST(marker_name_has_no_path_segment_of_more_than_255_bytes)
     snprintf(use.client_msg_id, sizeof use.client_msg_id, "%064d", 0);
     snprintf(use.sender.s, sizeof use.sender.s, "%032d/", 0);
     for (size_t n = 0; n < MESH_USER_ID_MAX; n++) {
-        char name[EDGE_MEDIA_OBJECT_SIZE];
+        char name[MESH_S3_NAME_SIZE];
         edge_media_metadata file = { 0 };
         use.sender.s[33 + n] = '/';
         edge_media_s3_list_put_use(&use, name);
@@ -124,7 +124,7 @@ TEST(marker_name_has_no_path_segment_of_more_than_255_bytes)
 static edge_media_metadata read(const char *const *ends, size_t n)
 {
     edge_media_metadata file = { 0 };
-    char name[EDGE_MEDIA_OBJECT_SIZE];
+    char name[MESH_S3_NAME_SIZE];
     for (size_t i = 0; i < n; i++) {
         snprintf(name, sizeof name, "%s%s", ID, ends[i]);
         assert_true(edge_media_s3_list_add(&file, name));

@@ -1,5 +1,5 @@
 /* AWS Signature Version 4 for presigned S3 URLs. */
-#include "edge/media/media_s3_presign.h"
+#include "mesh/s3/s3_presign.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -8,9 +8,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "edge/media/media_escape.h"
+#include "mesh/hmac.h"
+#include "mesh/percent.h"
 
-#define SCOPE_MAX (8 + EDGE_MEDIA_S3_REGION_MAX + sizeof "//s3/aws4_request")
+#define SCOPE_MAX (8 + MESH_S3_REGION_MAX + sizeof "//s3/aws4_request")
 
 /* ---- settings ---- */
 
@@ -35,7 +36,7 @@ static bool next_word(mesh_slice *text, char *to, size_t size)
     return true;
 }
 
-mesh_err edge_media_s3_read_key(mesh_slice text, edge_media_s3 *s3)
+mesh_err mesh_s3_read_key(mesh_slice text, mesh_s3 *s3)
 {
     mesh_slice rest = text;
     if (!next_word(&rest, s3->id, sizeof s3->id) || !next_word(&rest, s3->secret, sizeof s3->secret)) {
@@ -57,7 +58,7 @@ static const char *host_of(const char *url)
     return n > 0 ? url + n : NULL;
 }
 
-bool edge_media_s3_url_valid(const char *url)
+bool mesh_s3_url_valid(const char *url)
 {
     const char *host = host_of(url);
     size_t n = strlen(url);
@@ -76,10 +77,10 @@ typedef struct signing { /* field names follow the AWS documentation */
 static void put_argument(mesh_buf *query, const char *name, const char *value)
 {
     mesh_buf_printf(query, "%s%s=", query->size > 0 ? "&" : "", name);
-    edge_media_put_escaped(value, query);
+    mesh_percent_encode(value, query);
 }
 
-static const char *signed_headers(const edge_media_s3_request *r)
+static const char *signed_headers(const mesh_s3_request *r)
 {
     if (r->type == NULL) {
         return "host";
@@ -88,9 +89,9 @@ static const char *signed_headers(const edge_media_s3_request *r)
 }
 
 /* Builds the query string to sign. Signature V4 requires the parameters to be sorted by name, in byte order. */
-static void put_query(const edge_media_s3 *s3, const edge_media_s3_request *r, signing *s)
+static void put_query(const mesh_s3 *s3, const mesh_s3_request *r, signing *s)
 {
-    char credential[EDGE_MEDIA_S3_ID_MAX + SCOPE_MAX + 2];
+    char credential[MESH_S3_ID_MAX + SCOPE_MAX + 2];
     char seconds[12];
     const bool continues = r->list_token != NULL && r->list_token[0] != '\0';
     snprintf(credential, sizeof credential, "%s/%s", s3->id, s->scope);
@@ -142,11 +143,10 @@ static const char *path_of(const char *url)
     return host + strcspn(host, "/");
 }
 
-static void put_canonical_request(const edge_media_s3 *s3, const edge_media_s3_request *r, const signing *s,
-                                  mesh_buf *out)
+static void put_canonical_request(const mesh_s3 *s3, const mesh_s3_request *r, const signing *s, mesh_buf *out)
 {
     mesh_buf_printf(out, "%s\n%s/", r->method, path_of(s3->url));
-    edge_media_put_escaped_path(r->name, out);
+    mesh_percent_encode_path(r->name, out);
     mesh_buf_puts(out, "\n");
     mesh_buf_put(out, s->query.data, s->query.size);
     mesh_buf_puts(out, "\n");
@@ -168,31 +168,31 @@ static void put_string_to_sign(const signing *s, const mesh_buf *canonical, mesh
     uint8_t hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256(hash, canonical->data, canonical->size);
     mesh_buf_printf(out, "AWS4-HMAC-SHA256\n%s\n%s\n", s->time, s->scope);
-    edge_media_put_hex(hash, sizeof hash, out);
+    mesh_hmac_put_hex(hash, sizeof hash, out);
 }
 
-static void sign(const edge_media_s3 *s3, const signing *s, const mesh_buf *text, uint8_t signature[EDGE_MEDIA_MAC])
+static void sign(const mesh_s3 *s3, const signing *s, const mesh_buf *text, uint8_t signature[MESH_HMAC_SIZE])
 {
-    char secret[EDGE_MEDIA_S3_SECRET_MAX + 5];
-    uint8_t key[EDGE_MEDIA_MAC];
+    char secret[MESH_S3_SECRET_MAX + 5];
+    uint8_t key[MESH_HMAC_SIZE];
     int n = snprintf(secret, sizeof secret, "AWS4%s", s3->secret);
     /* Derive the signing key, starting from the date, which is the first 8 characters of s->time. */
-    edge_media_mac((mesh_slice){ (uint8_t *)secret, (size_t)n }, s->time, 8, key);
+    mesh_hmac((mesh_slice){ (uint8_t *)secret, (size_t)n }, s->time, 8, key);
     const char *const steps[] = { s3->region, "s3", "aws4_request" };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-        edge_media_mac((mesh_slice){ key, sizeof key }, steps[i], strlen(steps[i]), key);
+        mesh_hmac((mesh_slice){ key, sizeof key }, steps[i], strlen(steps[i]), key);
     }
-    edge_media_mac((mesh_slice){ key, sizeof key }, text->data, text->size, signature);
+    mesh_hmac((mesh_slice){ key, sizeof key }, text->data, text->size, signature);
     sodium_memzero(secret, sizeof secret);
     sodium_memzero(key, sizeof key);
 }
 
-void edge_media_s3_put_url(const edge_media_s3 *s3, const edge_media_s3_request *r, mesh_buf *out)
+void mesh_s3_put_url(const mesh_s3 *s3, const mesh_s3_request *r, mesh_buf *out)
 {
     signing s = { .query = { 0 } };
     mesh_buf canonical = { 0 };
     mesh_buf text = { 0 };
-    uint8_t signature[EDGE_MEDIA_MAC];
+    uint8_t signature[MESH_HMAC_SIZE];
     time_t seconds = (time_t)(r->wall / 1000);
     struct tm day;
     gmtime_r(&seconds, &day);
@@ -205,11 +205,11 @@ void edge_media_s3_put_url(const edge_media_s3 *s3, const edge_media_s3_request 
     mesh_buf_put(out, s3->url, (size_t)(host_of(s3->url) - s3->url));
     put_host(s3->url, out);
     mesh_buf_printf(out, "%s/", path_of(s3->url));
-    edge_media_put_escaped_path(r->name, out);
+    mesh_percent_encode_path(r->name, out);
     mesh_buf_puts(out, "?");
     mesh_buf_put(out, s.query.data, s.query.size);
     mesh_buf_puts(out, "&X-Amz-Signature=");
-    edge_media_put_hex(signature, sizeof signature, out);
+    mesh_hmac_put_hex(signature, sizeof signature, out);
     mesh_buf_fini(&s.query);
     mesh_buf_fini(&canonical);
     mesh_buf_fini(&text);

@@ -1,8 +1,9 @@
 /* Sends batches of requests to S3-compatible storage with libcurl. */
-#include "edge/media/media_s3_client.h"
+#include "mesh/s3/s3_client.h"
 
 #include <assert.h>
 #include <curl/curl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
@@ -11,39 +12,45 @@
 
 #define ABORT_CHECK_MS 100 /* how often a running request checks the abort flag give_up */
 
-struct edge_media_s3_client {
+struct mesh_s3_client {
     CURLM *multi;
     const atomic_bool *give_up;
 };
 
-void edge_media_call_fini(edge_media_call *call)
+void mesh_s3_call_fini(mesh_s3_call *call)
 {
     mesh_buf_fini(&call->url);
     mesh_buf_fini(&call->response);
 }
 
-static CURL *begin(edge_media_call *call, mesh_curl_request *request, struct curl_slist *headers)
+static CURL *begin(mesh_s3_call *call, mesh_curl_request *request, struct curl_slist *headers)
 {
     *request = (mesh_curl_request){ .plain = true,
-                                    .connect_ms = EDGE_MEDIA_S3_CLIENT_CONNECT_MS,
-                                    .timeout_ms = EDGE_MEDIA_S3_CLIENT_ANSWER_MS,
+                                    .connect_ms = MESH_S3_CLIENT_CONNECT_MS,
+                                    .timeout_ms = call->timeout_ms > 0 ? call->timeout_ms : MESH_S3_CLIENT_ANSWER_MS,
                                     .body = &call->response,
-                                    .body_max = EDGE_MEDIA_S3_CLIENT_MAX };
+                                    .body_max = mesh_max(call->size, MESH_S3_CLIENT_MAX) };
     CURL *easy = mesh_curl_request_new(request, (const char *)call->url.data);
     curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, call->method);
-    if (call->body != NULL) {
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, call->body);
+    if (call->size > 0) {
+        char range[48];
+        snprintf(range, sizeof range, "%" PRIu64 "-%" PRIu64, call->offset, call->offset + call->size - 1);
+        curl_easy_setopt(easy, CURLOPT_RANGE, range);
+    }
+    if (call->body.data != NULL) {
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->body.size);
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, call->body.data);
         curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
     }
     curl_easy_setopt(easy, CURLOPT_PRIVATE, call);
     return easy;
 }
 
-static void collect(edge_media_s3_client *http)
+static void collect(mesh_s3_client *http)
 {
     int left;
     for (const CURLMsg *message; (message = curl_multi_info_read(http->multi, &left)) != NULL;) {
-        edge_media_call *call;
+        mesh_s3_call *call;
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&call);
         if (message->data.result == CURLE_OK) {
             curl_easy_getinfo(message->easy_handle, CURLINFO_RESPONSE_CODE, &call->status);
@@ -51,10 +58,10 @@ static void collect(edge_media_s3_client *http)
     }
 }
 
-static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t n)
+static void run_some(mesh_s3_client *http, mesh_s3_call *calls, size_t n)
 {
-    mesh_curl_request requests[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
-    CURL *easy[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
+    mesh_curl_request requests[MESH_S3_CLIENT_AT_ONCE];
+    CURL *easy[MESH_S3_CLIENT_AT_ONCE];
     /* An empty Content-Type header stops libcurl from adding its default, which is the type of an HTML form. */
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type:");
     int running = 1;
@@ -75,25 +82,25 @@ static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t 
     curl_slist_free_all(headers);
 }
 
-void edge_media_s3_client_run(edge_media_s3_client *http, edge_media_call *calls, size_t n)
+void mesh_s3_client_run(mesh_s3_client *http, mesh_s3_call *calls, size_t n)
 {
-    for (size_t i = 0; i < n; i += EDGE_MEDIA_S3_CLIENT_AT_ONCE) {
-        run_some(http, calls + i, mesh_min(n - i, EDGE_MEDIA_S3_CLIENT_AT_ONCE));
+    for (size_t i = 0; i < n; i += MESH_S3_CLIENT_AT_ONCE) {
+        run_some(http, calls + i, mesh_min(n - i, MESH_S3_CLIENT_AT_ONCE));
     }
 }
 
-edge_media_s3_client *edge_media_s3_client_new(const atomic_bool *give_up)
+mesh_s3_client *mesh_s3_client_new(const atomic_bool *give_up)
 {
-    edge_media_s3_client *http = mesh_alloc(sizeof *http);
+    mesh_s3_client *http = mesh_alloc(sizeof *http);
     http->give_up = give_up;
     http->multi = curl_multi_init();
     assert(http->multi);
     return http;
 }
 
-void edge_media_s3_client_destroy(edge_media_s3_client **http_p)
+void mesh_s3_client_destroy(mesh_s3_client **http_p)
 {
-    edge_media_s3_client *http = *http_p;
+    mesh_s3_client *http = *http_p;
     if (http != NULL) {
         curl_multi_cleanup(http->multi);
         free(http);

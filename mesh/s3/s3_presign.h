@@ -1,9 +1,9 @@
-/* Creates presigned URLs for S3-compatible storage, both for clients and for the edge's own requests. Does no I/O.
+/* Creates presigned URLs for S3-compatible storage, both for clients and for a node's own requests. Does no I/O.
  *
  * Reference: "Authenticating Requests: Using Query Parameters (AWS Signature Version 4)" in the Amazon S3 API
  * Reference. */
-#ifndef EDGE_MEDIA_S3_PRESIGN_H
-#define EDGE_MEDIA_S3_PRESIGN_H
+#ifndef MESH_S3_PRESIGN_H
+#define MESH_S3_PRESIGN_H
 
 #include <stdbool.h>
 
@@ -11,20 +11,20 @@
 #include "mesh/clock.h"
 #include "mesh/err.h"
 
-#define EDGE_MEDIA_S3_ID_MAX 128
-#define EDGE_MEDIA_S3_SECRET_MAX 128
-#define EDGE_MEDIA_S3_TOKEN_MAX 8192
-#define EDGE_MEDIA_S3_REGION_MAX 32
+#define MESH_S3_ID_MAX 128
+#define MESH_S3_SECRET_MAX 128
+#define MESH_S3_TOKEN_MAX 8192
+#define MESH_S3_REGION_MAX 32
 
-typedef struct edge_media_s3 {
+typedef struct mesh_s3 {
     const char *url; /* bucket URL: https://bucket.s3.example or http://10.0.0.9:8333/bucket */
-    char region[EDGE_MEDIA_S3_REGION_MAX + 1];
-    char id[EDGE_MEDIA_S3_ID_MAX + 1]; /* access key ID */
-    char secret[EDGE_MEDIA_S3_SECRET_MAX + 1];
-    char token[EDGE_MEDIA_S3_TOKEN_MAX + 1]; /* session token of temporary credentials; otherwise empty */
-} edge_media_s3;
+    char region[MESH_S3_REGION_MAX + 1];
+    char id[MESH_S3_ID_MAX + 1]; /* access key ID */
+    char secret[MESH_S3_SECRET_MAX + 1];
+    char token[MESH_S3_TOKEN_MAX + 1]; /* session token of temporary credentials; otherwise empty */
+} mesh_s3;
 
-typedef struct edge_media_s3_request {
+typedef struct mesh_s3_request {
     const char *method;
     const char *name; /* object name; empty for the bucket itself */
     mesh_ms wall;     /* time from which the URL is valid */
@@ -39,12 +39,12 @@ typedef struct edge_media_s3_request {
     const char *list;       /* GET on the bucket: prefix to list; NULL for other requests */
     const char *list_after; /* list only the names after this one */
     const char *list_token; /* continuation token, which replaces list_after; NULL or empty for none */
-} edge_media_s3_request;
+} mesh_s3_request;
 
 /* Parses an access key ID, a secret key and an optional session token, separated by spaces or a newline. Errors:
  * MESH_MALFORMED. */
-MESH_MUST mesh_err edge_media_s3_read_key(mesh_slice text, edge_media_s3 *s3);
-bool edge_media_s3_url_valid(const char *url);
-void edge_media_s3_put_url(const edge_media_s3 *s3, const edge_media_s3_request *request, mesh_buf *out);
+MESH_MUST mesh_err mesh_s3_read_key(mesh_slice text, mesh_s3 *s3);
+bool mesh_s3_url_valid(const char *url);
+void mesh_s3_put_url(const mesh_s3 *s3, const mesh_s3_request *request, mesh_buf *out);
 
 #endif

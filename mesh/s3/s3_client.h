@@ -1,0 +1,38 @@
+/* Blocking HTTP client for a node's own requests to S3-compatible storage. Wraps libcurl. Requests are authenticated
+ * by presigned URLs (mesh/s3/s3_presign.h).
+ *
+ * It never follows redirects, uses a proxy or accepts an invalid certificate. A call waits for all responses, so never
+ * run it on an event loop. */
+#ifndef MESH_S3_CLIENT_H
+#define MESH_S3_CLIENT_H
+
+#include <stdatomic.h>
+
+#include "mesh/buf.h"
+#include "mesh/clock.h"
+
+#define MESH_S3_CLIENT_SIGNATURE_S 300 /* lifetime of a request signature, allowing for clock skew */
+#define MESH_S3_CLIENT_AT_ONCE 16
+#define MESH_S3_CLIENT_CONNECT_MS 5000
+#define MESH_S3_CLIENT_ANSWER_MS 10000
+#define MESH_S3_CLIENT_MAX (2u * 1024 * 1024) /* a response that exceeds both this and its range fails */
+
+typedef struct mesh_s3_call {
+    const char *method;    /* GET, PUT or DELETE */
+    mesh_slice body;       /* request body of a PUT; otherwise its data is NULL */
+    uint64_t offset, size; /* the byte range of a GET; a size of 0 requests the whole object */
+    mesh_ms timeout_ms;    /* 0 selects MESH_S3_CLIENT_ANSWER_MS */
+    mesh_buf url;          /* NUL-terminated */
+    long status;           /* HTTP status; 0 if no complete response arrived */
+    mesh_buf response;
+} mesh_s3_call;
+void mesh_s3_call_fini(mesh_s3_call *call);
+
+typedef struct mesh_s3_client mesh_s3_client; /* keeps a connection pool; use it from one thread at a time */
+
+/* Creates a client. Setting *give_up to true aborts its requests. */
+mesh_s3_client *mesh_s3_client_new(const atomic_bool *give_up);
+void mesh_s3_client_destroy(mesh_s3_client **http_p);
+void mesh_s3_client_run(mesh_s3_client *http, mesh_s3_call *calls, size_t n);
+
+#endif

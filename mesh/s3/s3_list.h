@@ -1,0 +1,23 @@
+/* Parses the object listings of S3-compatible storage. Does no I/O. */
+#ifndef MESH_S3_LIST_H
+#define MESH_S3_LIST_H
+
+#include <stdbool.h>
+
+#include "mesh/buf.h"
+
+#define MESH_S3_NAME_SIZE 1025       /* buffer size for an object name, including the NUL */
+#define MESH_S3_LIST_TOKEN_SIZE 4096 /* buffer size for a continuation token */
+
+/* Consumes the next object name from a ListObjectsV2 response. Returns false at the end. */
+bool mesh_s3_list_next(mesh_slice *xml, char name[MESH_S3_NAME_SIZE]);
+/* The same, but also reads the object's size in bytes. A missing name is empty, and a missing size is 0. */
+bool mesh_s3_list_next_sized(mesh_slice *xml, char name[MESH_S3_NAME_SIZE], uint64_t *size);
+bool mesh_s3_list_is_truncated(mesh_slice xml); /* true if more pages follow */
+/* Reads the continuation token for the next page, or an empty string if the response has none. */
+void mesh_s3_list_token(mesh_slice xml, char token[MESH_S3_LIST_TOKEN_SIZE]);
+/* Returns true if the response is a complete page of a listing. S3 can send status 200 with an error or with incomplete
+ * XML. */
+bool mesh_s3_list_is_complete(mesh_slice xml);
+
+#endif
