@@ -34,6 +34,7 @@ static const mesh_fault_info faults[] = {
     { FAULT_NOT_OWNER, "not_owner", MESH_RETRY_SAME, 500, "The request was routed with an outdated ring epoch." },
     { FAULT_NOT_LEADER, "not_leader", MESH_RETRY_SAME, 500, "This replica is not the leader." },
     { FAULT_ASK_ROOM, "ask_room", MESH_RETRY_SAME, 250, "Chat limits on other shards must be checked first." },
+    { FAULT_COLD, "cold", MESH_RETRY_SAME, 20, "Old messages are being fetched from cold storage." },
 };
 #define FAULTS (sizeof faults / sizeof *faults)
 

@@ -50,7 +50,8 @@ typedef enum mesh_fault {
     FAULT_NOT_LEADER = 501,
     /* The request adds users to a chat, and some of them are stored on other shards. The store did not apply it,
      * because the router must first check that those users are below their per-user chat limit. */
-    FAULT_ASK_ROOM = 502
+    FAULT_ASK_ROOM = 502,
+    FAULT_COLD = 503 /* the request needs a block from cold storage, which the leader is fetching */
 } mesh_fault;
 
 /* Values of a Fault's `detail` field, which narrows down the cause of an error. The comment on each value begins with

@@ -423,6 +423,33 @@ void store_key_pass(store_key *key, mesh_slot slot, const char *chat)
     one(key, STORE_TABLE_PASS, slot, chat);
 }
 
+void store_key_cold_block(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq)
+{
+    numbered(key, STORE_TABLE_COLD_BLOCK, slot, chat, first_seq);
+}
+
+void store_key_cold_ids(store_key *key, mesh_slot slot, const char *chat, uint64_t bucket)
+{
+    numbered(key, STORE_TABLE_COLD_IDS, slot, chat, bucket);
+}
+
+void store_key_cold_job(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq, uint64_t job)
+{
+    numbered(key, STORE_TABLE_COLD_JOB, slot, chat, first_seq);
+    put_number(key, job);
+}
+
+void store_key_cold_trash(store_key *key, mesh_slot slot, const char *segment)
+{
+    store_key_cold_eras(key, slot);
+    put_id(key, segment);
+}
+
+void store_key_cold_eras(store_key *key, mesh_slot slot)
+{
+    store_key_slot_rows(key, STORE_TABLE_COLD_SWEEP, slot);
+}
+
 void store_key_outbox(store_key *key, uint64_t index)
 {
     start(key, STORE_TABLE_OUTBOX);

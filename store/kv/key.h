@@ -106,6 +106,12 @@ void store_key_person(store_key *key, mesh_slot slot, const char *user);
 /* Builds the key of an element of a channel's notice queue. The row with number 0 describes the queue. */
 void store_key_waiting(store_key *key, mesh_slot slot, const char *chat, uint64_t number);
 void store_key_pass(store_key *key, mesh_slot slot, const char *chat);
+/* Keys for cold storage (store/apply/cold/). */
+void store_key_cold_block(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq);
+void store_key_cold_ids(store_key *key, mesh_slot slot, const char *chat, uint64_t bucket);
+void store_key_cold_job(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq, uint64_t job);
+void store_key_cold_trash(store_key *key, mesh_slot slot, const char *segment);
+void store_key_cold_eras(store_key *key, mesh_slot slot); /* also the prefix of the slot's trash rows */
 void store_key_outbox(store_key *key, uint64_t index);
 
 /* Returns the number stored in the last 8 bytes of a key. */

@@ -28,7 +28,10 @@
 #define STORE_TABLES(X)                                         \
     /* name           letter slot     text     chat filtered */ \
     X(BAN,            'B',   MOVES,   NO_TEXT, 9,   false)      \
+    X(COLD_BLOCK,     'C',   MOVES,   TEXT,    12,  false)      \
+    X(COLD_IDS,       'D',   MOVES,   NO_TEXT, 13,  false)      \
     X(ERASE_NAME,     'E',   STAYS,   NO_TEXT, 0,   false)      \
+    X(COLD_JOB,       'F',   MOVES,   NO_TEXT, 0,   false)      \
     X(WEBHOOKS,       'G',   STAYS,   NO_TEXT, 0,   false)      \
     X(WEBHOOK_QUEUE,  'H',   MOVES,   TEXT,    0,   false)      \
     X(INVITES,        'I',   MOVES,   NO_TEXT, 0,   false)      \
@@ -44,6 +47,7 @@
     X(WAITING,        'W',   MOVES,   NO_TEXT, 7,   false)      \
     X(COPY,           'X',   STAYS,   COPIED,  0,   true)       \
     X(COPY_LONG,      'Y',   STAYS,   COPIED,  0,   false)      \
+    X(COLD_SWEEP,     'Z',   MOVES,   NO_TEXT, 0,   false)      \
     X(TOKEN,          'a',   MOVES,   NO_TEXT, 0,   false)      \
     X(BLOCKER,        'b',   MOVES,   NO_TEXT, 0,   false)      \
     X(CHAT,           'c',   MOVES,   TEXT,    0,   false)      \

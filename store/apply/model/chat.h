@@ -99,6 +99,8 @@ typedef struct store_chat {
      * they missed (store/apply/chat/redelivery.h). True if that scan is finished or not needed. */
     bool redelivered;
     uint64_t redelivery_seq; /* the seq at which the redelivery scan continues */
+    /* Cold storage; see ChatRow in proto/store.proto. */
+    uint64_t cold_seq, cold_ids, cold_buckets;
     /* Channels; see ChatRow in proto/store.proto. */
     bool channel;
     uint32_t subscribers;

@@ -118,6 +118,13 @@ typedef struct store_charge {
     uint64_t units;
 } store_charge;
 
+/* The cold block that a request needs; see store/apply/cold/cold_miss.h. */
+typedef struct store_cold_miss {
+    uint64_t first_seq; /* 0 if there is none */
+    char chat[MESH_QID_MAX + 1];
+    bool handled; /* the response is valid without the block, but the next request will need it */
+} store_cold_miss;
+
 /* The state that store_fsm_apply resets before each log entry. It stays valid until the next entry. */
 typedef struct store_fsm_entry {
     size_t n_pending, n_notices, n_moved; /* lengths of the arrays in store_fsm, which are reused */
@@ -134,6 +141,8 @@ typedef struct store_fsm_entry {
     struct store_presence_update *presence_updates; /* presence visibility changes; store/apply/user/presence.h */
     struct store_erase_job *erasing;                /* pending erasure steps; store/apply/user/erase.h */
     struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
+    struct store_cold_op *cold_ops;                 /* offloads and recalls; store/apply/cold/apply_cold.h */
+    bool cold_job_added;                            /* a job has started to wait for a recall */
     /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
     size_t notice_work, notice_bytes;
     size_t totals_budget;  /* number of chats that this log entry may still add to stored unread totals */
@@ -182,6 +191,10 @@ typedef struct store_fsm {
      * copies are skipped. */
     bool has_copies;
     store_sweep sweep;
+    struct store_cold_cache *cold_cache;
+    bool cold_readable; /* true only during a read that may use cold_cache */
+    store_cold_miss cold_miss;
+    uint64_t cold_unhandled; /* number of misses that the code ignored; each one is a bug */
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
     store_fsm_entry entry;
     mesh_arena *arena;

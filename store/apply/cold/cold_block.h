@@ -1,0 +1,31 @@
+/* The format of a cold block, which holds consecutive entries of one chat.
+ *
+ * The plaintext is a version byte and a packed ColdBlock (proto/store.proto). The sealed form is the plaintext,
+ * compressed with zlib and encrypted with crypto_secretbox. Each block has its own key, so destroying that key destroys
+ * the block, wherever copies of it are. These functions have no state and may run on any thread. */
+#ifndef STORE_COLD_BLOCK_H
+#define STORE_COLD_BLOCK_H
+
+#include "mesh/wire.h"
+#include "store.pb-c.h"
+
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_COLD_BLOCK_ENTRIES 128
+#define STORE_COLD_BLOCK_BYTES (512u * 1024) /* maximum sum of the sizes of a block's entry rows */
+#define STORE_COLD_PLAIN_MAX (STORE_COLD_BLOCK_BYTES + 16 * STORE_COLD_BLOCK_ENTRIES)
+#define STORE_COLD_SEALED_MAX (STORE_COLD_PLAIN_MAX + 1024)
+#define STORE_COLD_KEY_SIZE 32
+#define STORE_COLD_HASH_SIZE 32
+
+/* Replaces the contents of `plain` with the block's plaintext. */
+void store_cold_block_pack(const Store__ColdBlock *block, mesh_buf *plain);
+/* Returns the block, allocated from arena, or NULL if the plaintext is malformed. Does not decode the entries. */
+Store__ColdBlock *store_cold_block_unpack(mesh_slice plain, mesh_arena *arena);
+void store_cold_block_hash(mesh_slice plain, uint8_t hash[STORE_COLD_HASH_SIZE]);
+
+/* Appends the sealed block to `segment`. Danger: the nonce is constant, so a key must never seal a second block. */
+void store_cold_block_seal(mesh_slice plain, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *segment);
+/* Replaces the contents of `plain` with the plaintext. Returns false if the block is damaged or the key is wrong. */
+MESH_MUST bool store_cold_block_open(mesh_slice sealed, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *plain);
+
+#endif
