@@ -6,6 +6,8 @@
 #ifndef STORE_COLD_JOB_H
 #define STORE_COLD_JOB_H
 
+#include <stdbool.h>
+
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
