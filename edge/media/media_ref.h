@@ -15,6 +15,8 @@
 #ifndef EDGE_MEDIA_REF_H
 #define EDGE_MEDIA_REF_H
 
+#include <stdbool.h>
+
 #include "mesh/clock.h"
 #include "mesh/hmac.h"
 
