@@ -6,7 +6,7 @@
 
 #include "mesh/alloc.h"
 
-store_cold_job *store_cold_job_new(store_cold_op op, const char *name)
+store_cold_job *store_cold_job_new(store_cold_job_op op, const char *name)
 {
     store_cold_job *job = mesh_alloc(sizeof *job);
     job->op = op;

@@ -29,13 +29,13 @@ typedef struct store_cold_conf {
     void (*random)(void *bytes, size_t size);
 } store_cold_conf;
 
-typedef enum store_cold_op {
+typedef enum store_cold_job_op {
     STORE_COLD_GET,    /* appends `size` bytes from `offset` to `data`; fewer or none if the object is too short */
     STORE_COLD_PUT,    /* stores `data` atomically and durably */
     STORE_COLD_LIST,   /* reports every object whose name starts with `name` ("SLOT/"), in any order */
     STORE_COLD_DELETE, /* succeeds also if the object does not exist */
     STORE_COLD_OPS
-} store_cold_op;
+} store_cold_job_op;
 
 typedef struct store_cold_object {
     char name[STORE_COLD_NAME_MAX + 1]; /* including "SLOT/" */
@@ -45,7 +45,7 @@ typedef struct store_cold_object {
 typedef struct store_cold_job {
     struct store_cold_job *next; /* for the queue of the job's current owner */
     uint64_t id;
-    store_cold_op op;
+    store_cold_job_op op;
     bool urgent; /* a GET that a client waits for; it must not queue behind the other jobs */
     char name[STORE_COLD_NAME_MAX + 1];
     uint64_t offset;
@@ -56,7 +56,7 @@ typedef struct store_cold_job {
     char why[160]; /* explains an error to the operator; may be empty */
 } store_cold_job;
 
-store_cold_job *store_cold_job_new(store_cold_op op, const char *name);
+store_cold_job *store_cold_job_new(store_cold_job_op op, const char *name);
 void store_cold_job_destroy(store_cold_job **job_p);
 /* Adds an object to the result of a LIST. Ignores a name that is too long for a segment. At STORE_COLD_LIST_MAX, sets
  * job->err instead. */
