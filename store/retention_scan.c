@@ -11,6 +11,7 @@
 #include "store/apply/channel/notices.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/redelivery.h"
+#include "store/apply/cold/cold_index.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
@@ -25,9 +26,10 @@ static const char tables[] = { STORE_TABLE_CHAT, STORE_TABLE_USER, STORE_TABLE_L
 
 struct store_retention_scan {
     store_fsm *fsm;
-    uint32_t keep_days; /* the setting store.keep_days */
-    uint32_t level;     /* the shard's feature level when the last scan started */
-    size_t table;       /* index into `tables` of the table being scanned; past the end between scans */
+    uint32_t keep_days;     /* the setting store.keep_days */
+    uint32_t level;         /* the shard's feature level when the last scan started */
+    uint64_t cold_expiries; /* likewise, the number of cold blocks that had been recalled for expiry */
+    size_t table;           /* index into `tables` of the table being scanned; past the end between scans */
     /* when the next scan starts; uses the wall clock, which keeps running while the host is suspended */
     mesh_ms due;
     mesh_ms look;     /* time of the next scan step */
@@ -45,6 +47,7 @@ struct store_retention_scan {
 static void begin_table(store_retention_scan *e, size_t table)
 {
     e->level = table == 0 ? e->fsm->level : e->level;
+    e->cold_expiries = table == 0 ? e->fsm->cold_expiries : e->cold_expiries;
     e->table = table;
     e->cursor.size = 0;
     e->again = false;
@@ -112,6 +115,18 @@ static bool is_expired(found *f, const store_key *from, uint64_t before)
     return old;
 }
 
+/* Returns true if the chat's oldest cold block starts with an expired entry. */
+static bool block_is_expired(found *f, mesh_slot slot, const Store__ChatRow *chat, uint64_t before)
+{
+    Store__ColdBlockRow *block;
+    if (chat->cold_seq <= chat->expired_seq) {
+        return false;
+    }
+    mesh_err err = store_cold_index_seek(f->e->fsm->kv, f->arena, slot, f->id, chat->expired_seq + 1, true, &block);
+    f->e->fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? f->e->fsm->error : MESH_CORRUPT;
+    return err == MESH_OK && block->stored_ms < before;
+}
+
 static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
 {
     store_key key;
@@ -132,7 +147,7 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     uint32_t days = store_retention_rules_period(row->keep_days, row->previous_keep_days, row->keep_from_ms, f->now_ms);
     uint64_t before = store_retention_rules_cutoff(f->now_ms, f->e->keep_days, days);
     store_key_entry(&key, slot, f->id, row->expired_seq + 1);
-    if (before > 0 && is_expired(f, &key, before)) {
+    if (before > 0 && (is_expired(f, &key, before) || block_is_expired(f, slot, row, before))) {
         return true;
     }
     /* No chat entry has expired. But an Expire message also runs the chat's next cleanup step, so return true if a step
@@ -243,7 +258,8 @@ static mesh_ms next_deadline(store_retention_scan *e, mesh_time now)
     /* Cap the deadlines at one scan interval from now, because the wall clock may have been set back. */
     mesh_ms latest = now.wall + STORE_RETENTION_SCAN_EVERY_MS;
     e->tick_due = mesh_earlier(e->tick_due, latest);
-    if (tables[e->table] != '\0' || e->level != e->fsm->level) { /* a new level may have chats to repair */
+    /* A new level may have chats to repair, and a recalled block has entries to delete. */
+    if (tables[e->table] != '\0' || e->level != e->fsm->level || e->cold_expiries != e->fsm->cold_expiries) {
         return e->look;
     }
     e->due = mesh_earlier(e->due, latest);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/fsm_state.h"
@@ -297,6 +298,7 @@ static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
         Mesh__Entry *entry;
         mesh_err err =
             store_entry_read(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, item->chat), item->chat, item->seq, &entry);
+        store_cold_miss_clear(fsm); /* the outbox uses only local entries */
         if (err == MESH_NOT_FOUND) {
             store_entry_log_missing(fsm, item->chat, item->seq);
             continue;

@@ -20,6 +20,8 @@
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/cold/apply_cold.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/message_types.h"
@@ -95,6 +97,17 @@ static void mark_channel(store_fsm *fsm, Mesh__Msg *answer)
     }
 }
 
+/* Reports a pending cold miss, and adds the leader's fetch or recall to the cost of the request. */
+static void report_cold_miss(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *answer)
+{
+    if (fsm->cold_miss.first_seq != 0) {
+        store_fsm_expect_work(fsm, STORE_WORK_COLD_MISS);
+    }
+    if (store_cold_miss_is_pending(fsm) && fsm->error == MESH_OK) {
+        store_entry_respond_fault(arena, answer, FAULT_COLD);
+    }
+}
+
 /* Applies one message and fills in its response. A leader never logs a message with invalid fields. If the log contains
  * one anyway, the message is skipped. Treating it as corruption would take down every replica, because they all have
  * the same log. */
@@ -167,14 +180,37 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_respo
         more += store_message_type_extra_count(msg);
         uint64_t work = store_fsm_work(fsm);
         apply_message(fsm, msg, type, &answer);
+        if (answer.body_case == MESH__MSG__BODY_FAULT) {
+            report_cold_miss(fsm, fsm->arena, &answer);
+        } else {
+            store_cold_miss_expect_none(fsm);
+        }
         fsm->entry.message_work = store_fsm_work(fsm) - work;
         if (fsm->error != MESH_OK) {
             return fsm->error;
         }
         mesh_stats_add(fsm->stats, STORE_M_OPS, 1);
         answered(arg, at, msg, &answer);
+        store_cold_miss_clear(fsm);
     }
     return err == MESH_AGAIN ? MESH_OK : MESH_CORRUPT;
+}
+
+/* Runs the work that the messages of a log entry have deferred. */
+static void settle(store_fsm *fsm)
+{
+    store_erase_chat_settle(fsm);
+    store_apply_inboxes(fsm);
+    store_notice_dispatch_settle(fsm);
+    store_message_retention_settle(fsm); /* may queue notices, so notices are dispatched again below */
+    store_notice_dispatch_settle(fsm);
+    store_state_feed_save(fsm);
+    store_push_settle(fsm);
+    store_cold_miss_expect_none(fsm);
+    if (fsm->entry.cold_ops != NULL) {
+        store_apply_cold_settle(fsm);
+        store_notice_dispatch_settle(fsm); /* a recall resumes erasures */
+    }
 }
 
 mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
@@ -195,15 +231,10 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     mesh_slice frame = { payload.data + STORE_STAMP_SIZE, payload.size - STORE_STAMP_SIZE };
     uint64_t work = store_kv_work(fsm->kv)->done;
     store_inbox_sweep_step(fsm);
+    store_cold_miss_clear(fsm);
     mesh_err err = fsm->error == MESH_OK ? apply_frame(fsm, frame, answered, arg) : fsm->error;
     if (err == MESH_OK) {
-        store_erase_chat_settle(fsm);
-        store_apply_inboxes(fsm);
-        store_notice_dispatch_settle(fsm);
-        store_message_retention_settle(fsm); /* may queue notices, so notices are dispatched again below */
-        store_notice_dispatch_settle(fsm);
-        store_state_feed_save(fsm);
-        store_push_settle(fsm);
+        settle(fsm);
         err = fsm->error;
     }
     for (size_t i = 0; i < fsm->entry.n_pending; i++) {
@@ -241,10 +272,14 @@ void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uin
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
     fsm->read_ms = now_ms;
+    store_cold_miss_clear(fsm);
     if (store_fsm_owns(fsm, fsm->slot)) {
         store_admin_begin(fsm, msg);
         uint64_t work = store_kv_work(fsm->kv)->done;
+        fsm->cold_readable = true;
         store_message_type_of(msg)->read(fsm, arena, msg, answer);
+        fsm->cold_readable = false;
+        report_cold_miss(fsm, arena, answer);
         mesh_stats_add(fsm->stats, STORE_M_WORK, store_kv_work(fsm->kv)->done - work);
         fsm->api_key = NULL;
     } else {

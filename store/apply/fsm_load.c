@@ -7,6 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/version.h"
+#include "store/apply/cold/cold_cache.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
 #include "store/apply/notice_dispatch.h"
@@ -113,6 +114,8 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->row_arena = mesh_arena_new();
     fsm->ban_arena = mesh_arena_new();
     fsm->copy_arena = mesh_arena_new();
+    fsm->cold_arena = mesh_arena_new();
+    fsm->cold_cache = store_cold_cache_new(fsm->hash_key);
     fsm->pending = mesh_alloc((STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS) * sizeof *fsm->pending);
 
     snprintf(why, why_size, "a row of the shard does not read back");
@@ -158,6 +161,8 @@ void store_fsm_destroy(store_fsm **fsm_p)
     mesh_arena_destroy(&fsm->row_arena);
     mesh_arena_destroy(&fsm->ban_arena);
     mesh_arena_destroy(&fsm->copy_arena);
+    mesh_arena_destroy(&fsm->cold_arena);
+    store_cold_cache_destroy(&fsm->cold_cache);
     mesh_buf_fini(&fsm->journal);
     mesh_buf_fini(&fsm->scratch);
     for (size_t i = 0; i < MESH_SLOTS; i++) {

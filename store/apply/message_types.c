@@ -23,6 +23,7 @@
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/chat/webhook_undelivered.h"
+#include "store/apply/cold/apply_cold.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/read/read.h"
@@ -365,6 +366,12 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_CHANNEL_PASS] = {
         .apply = store_notices_apply_pass, .keyed = true, .validate = store_validate_channel_pass,
         .level = STORE_GROUP_LEVEL_CHANNELS },
+    [MESH__MSG__BODY_COLD_OFFLOAD] = {
+        .apply = store_apply_cold_block, .validate = store_apply_cold_validate_offload, .level = STORE_GROUP_LEVEL_V1 },
+    [MESH__MSG__BODY_COLD_RECALL] = {
+        .apply = store_apply_cold_block, .validate = store_apply_cold_validate_recall, .level = STORE_GROUP_LEVEL_V1 },
+    [MESH__MSG__BODY_COLD_SWEEP] = {
+        .apply = store_apply_cold_sweep, .validate = store_apply_cold_validate_sweep, .level = STORE_GROUP_LEVEL_V1 },
     [MESH__MSG__BODY_EXPIRE] = {
         .apply = store_apply_expire, .validate = store_validate_expire, .level = STORE_GROUP_LEVEL_CONVERSATION },
     [MESH__MSG__BODY_TICK] = { .apply = store_apply_tick, .validate = always, .level = STORE_GROUP_LEVEL_CONVERSATION },

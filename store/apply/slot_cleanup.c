@@ -3,6 +3,7 @@
 #include "store/apply/slot_cleanup.h"
 
 #include "mesh/version.h"
+#include "store/apply/cold/cold_index.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/names.h"
 #include "store/apply/model/metrics.h"
@@ -43,6 +44,22 @@ static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
     return true;
 }
 
+/* Like keep_entry, for a cold block, whose entries cannot be copied. Returns the number of entries. */
+static size_t keep_block(store_fsm *fsm, const store_key *key, mesh_slice value)
+{
+    const char *chat = store_key_numbered_id(key);
+    mesh_arena_reset(fsm->row_arena);
+    const Store__ColdBlockRow *block = store_cold_index_unpack(value, fsm->row_arena);
+    if (block == NULL || chat == NULL) {
+        fsm->error = MESH_CORRUPT;
+        return 0;
+    }
+    for (uint64_t seq = block->first_seq; seq <= block->last_seq; seq++) {
+        store_copy_mark_cold(fsm, chat, seq);
+    }
+    return block->last_seq - block->first_seq + 1;
+}
+
 /* Positions the iterator at its first key above `after`. */
 static void seek_after(store_scan *scan, const store_key *prefix, const mesh_buf *after)
 {
@@ -70,6 +87,8 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
         if (table == STORE_TABLE_ENTRY && fsm->slots[slot].state == STORE_SLOT_LEAVING &&
             keep_entry(fsm, &key, value)) {
             g->copied += value.size;
+        } else if (table == STORE_TABLE_COLD_BLOCK && fsm->slots[slot].state == STORE_SLOT_LEAVING) {
+            g->rows += keep_block(fsm, &key, value);
         } else if (table == STORE_TABLE_INBOX) {
             store_inbox_row_release(fsm, &key);
         }

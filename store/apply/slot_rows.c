@@ -232,6 +232,10 @@ static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *
 {
     bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;
     mesh_err err = store_inbox_row_expand(fsm, arena, entry_p);
+    if (err != MESH_CORRUPT && (*entry_p)->offloaded) {
+        store_retention_rules_tombstone(*entry_p); /* the new shard stores such a row unchanged, with the flag */
+        return MESH_OK;
+    }
     if (err == MESH_NOT_FOUND) { /* the referenced entry is missing, so send the inbox row without a body */
         (*entry_p)->body_elsewhere = (*entry_p)->body_elsewhere && !legacy;
         if (store_retention_rules_reference_expired(fsm, *entry_p)) {

@@ -428,6 +428,11 @@ void store_key_cold_block(store_key *key, mesh_slot slot, const char *chat, uint
     numbered(key, STORE_TABLE_COLD_BLOCK, slot, chat, first_seq);
 }
 
+void store_key_cold_blocks(store_key *key, mesh_slot slot, const char *chat)
+{
+    prefix(key, STORE_TABLE_COLD_BLOCK, slot, chat);
+}
+
 void store_key_cold_ids(store_key *key, mesh_slot slot, const char *chat, uint64_t bucket)
 {
     numbered(key, STORE_TABLE_COLD_IDS, slot, chat, bucket);

@@ -108,6 +108,7 @@ void store_key_waiting(store_key *key, mesh_slot slot, const char *chat, uint64_
 void store_key_pass(store_key *key, mesh_slot slot, const char *chat);
 /* Keys for cold storage (store/apply/cold/). */
 void store_key_cold_block(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq);
+void store_key_cold_blocks(store_key *key, mesh_slot slot, const char *chat);
 void store_key_cold_ids(store_key *key, mesh_slot slot, const char *chat, uint64_t bucket);
 void store_key_cold_job(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq, uint64_t job);
 void store_key_cold_trash(store_key *key, mesh_slot slot, const char *segment);

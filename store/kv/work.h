@@ -18,8 +18,9 @@
 #define STORE_WORK_LOOKUP 2 /* finding a row by its key */
 #define STORE_WORK_WRITE 2
 /* Estimates for work that happens in later log entries or on other shards. */
-#define STORE_WORK_RECIPIENT 2 /* delivering a chat entry to one member */
-#define STORE_WORK_NOTICE 16   /* delivering and applying a notice, or deleting a message */
+#define STORE_WORK_RECIPIENT 2   /* delivering a chat entry to one member */
+#define STORE_WORK_NOTICE 16     /* delivering and applying a notice, or deleting a message */
+#define STORE_WORK_COLD_MISS 128 /* fetching and decoding a cold block */
 
 typedef struct store_work {
     uint64_t done;   /* units so far */

@@ -43,7 +43,8 @@ static size_t find_lagging(const store_share *share, const store_chat *chat, con
         Mesh__Recipient *recipient = recipient_of(share, gap->user);
         if (recipient != NULL) {
             const store_member *member = store_chat_member(chat, gap->user);
-            uint64_t after = mesh_max(gap->expected, chat->expired_seq); /* skip entries deleted by retention */
+            /* Skip the entries that have expired or were offloaded. */
+            uint64_t after = mesh_max(gap->expected, mesh_max(chat->expired_seq, chat->cold_seq));
             who[n++] = (lagging){ member, recipient, gap->expected, next_of(member, after) };
         }
     }

@@ -6,6 +6,7 @@
 #include "store/apply/admission/invites.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/reports.h"
+#include "store/apply/cold/cold_ids.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_rules.h"
@@ -54,7 +55,8 @@ static bool is_retry(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, 
     }
     store_key_dedupe(&key, chat->slot, chat->id, r.user, r.client_msg_id);
     const Store__DedupeRow *row = store_row_load(fsm, &key, &store__dedupe_row__descriptor, arena);
-    return row != NULL && !store_retention_rules_is_expired(fsm, chat->id, row->seq);
+    return row != NULL ? !store_retention_rules_is_expired(fsm, chat->id, row->seq)
+                       : store_cold_ids_find(fsm, chat->id, r.user, r.client_msg_id).seq != 0;
 }
 
 bool store_restrictions_allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms,

@@ -13,6 +13,7 @@
 #include "mesh/version.h"
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -64,12 +65,10 @@ static uint64_t known_count(channel *c, const Store__SubscriberRow *row)
         return 0;
     }
     if (row->known != c->cached_seq) {
-        Mesh__Entry *entry;
         mesh_arena_reset(c->fsm->row_arena);
-        mesh_err err = store_entry_read_row(c->fsm, c->fsm->row_arena, c->chat->id, row->known, &entry);
+        mesh_err err = store_entry_read_count(c->fsm, c->fsm->row_arena, c->chat, row->known, &c->cached_count);
         c->fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? c->fsm->error : MESH_CORRUPT;
         c->cached_seq = row->known;
-        c->cached_count = err == MESH_OK ? entry->count : 0;
     }
     return c->cached_count;
 }
@@ -353,6 +352,7 @@ static const char *quoted_author(store_fsm *fsm, const store_chat *chat, const M
         return "";
     }
     mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, post->quote->seq, &quoted);
+    store_cold_miss_clear(fsm); /* a request has recalled the post, and a background deletion must not wait for it */
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     return err == MESH_OK ? quoted->sender : "";
 }
@@ -396,14 +396,14 @@ void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__
 
 static void advance(store_fsm *fsm, const store_chat *chat, Store__SubscriberRow *row, uint64_t seq)
 {
-    Mesh__Entry *entry;
+    uint64_t count;
     if (seq <= row->read_seq) {
         return;
     }
     row->read_seq = seq;
-    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, chat->id, seq, &entry);
+    mesh_err err = store_entry_read_count(fsm, fsm->arena, chat, seq, &count);
     if (err == MESH_OK) {
-        row->read_count = mesh_max(row->read_count, entry->count);
+        row->read_count = mesh_max(row->read_count, count);
     } else if (err == MESH_NOT_FOUND) {
         store_entry_log_missing(fsm, chat->id, seq);
     } else {

@@ -13,6 +13,8 @@
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/reply.h"
+#include "store/apply/cold/cold_miss.h"
+#include "store/apply/cold/cold_select.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
@@ -257,6 +259,14 @@ static mesh_fault find(store_fsm *fsm, change *c)
     return picture ? FAULT_NONE : FAULT_NOT_FOUND;
 }
 
+/* In a channel, editing or deleting a reply needs the author of the quoted post (store_notices_changing). */
+static bool misses_quoted(store_fsm *fsm, const change *c)
+{
+    bool rewrites = c->request->op == MESH__CHANGE_OP__CHANGE_EDIT || c->request->op == MESH__CHANGE_OP__CHANGE_DELETE;
+    return rewrites && c->chat->channel && c->message->quote != NULL &&
+           store_cold_miss_require(fsm, c->chat->id, c->message->quote->seq);
+}
+
 /* Applies the change if the message still exists. Deleting a deleted message succeeds without effect. */
 static mesh_fault change_message(store_fsm *fsm, change *c)
 {
@@ -266,7 +276,13 @@ static mesh_fault change_message(store_fsm *fsm, change *c)
     }
     mesh_fault fault = check(fsm, c);
     c->changed = true;
-    return fault == FAULT_NONE ? perform(fsm, c) : fault;
+    if (fault == FAULT_NONE) {
+        fault = misses_quoted(fsm, c) ? FAULT_UNAVAILABLE : perform(fsm, c);
+    }
+    if (fault == FAULT_NONE) {
+        store_cold_select_touch(fsm, c->chat, c->message);
+    }
+    return fault;
 }
 
 /* Returns true if the change was denied because the author's time limit has passed, and not because of the role. */

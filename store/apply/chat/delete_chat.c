@@ -180,6 +180,9 @@ static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
         if (key.data[0] == STORE_TABLE_SUBSCRIBER) {
             notify_subscriber(s, store_key_rest(store_key_slice(&key), prefix));
         }
+        if (key.data[0] == STORE_TABLE_COLD_BLOCK) {
+            fsm->entry.needs_purge = true; /* the row holds the block's key */
+        }
         size_t size = key.size + scan.value.size;
         store_rows_remove(fsm->rows, &key);
         store_kv_deleted(fsm->kv, store_key_slice(&key), size);

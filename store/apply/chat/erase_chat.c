@@ -10,6 +10,9 @@
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/cold/cold_index.h"
+#include "store/apply/cold/cold_jobs.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
@@ -112,7 +115,8 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     mesh_arena_reset(fsm->row_arena);
     mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, &entry);
     left->rows--;
-    if (err != MESH_OK) { /* a missing entry has no text to delete */
+    if (err != MESH_OK) { /* a missing entry has no text to delete, and a cold one is left to finish_cold */
+        store_cold_miss_clear(fsm);
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }
@@ -212,18 +216,11 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
     queue_continuation(fsm, &marks, at);
 }
 
-/* Deletes the message whose seq is in `value`, if the user sent it. `value` is the dedupe row that detects retries of
- * one of the user's requests. If the user is being erased, also removes the user's name from the entry. A deletion by a
- * moderator keeps the name. */
-static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, mesh_slice value, budget *left)
+/* Deletes the message if the user sent it. If the user is being erased, also removes the user's name from the entry. A
+ * deletion by a moderator keeps the name. */
+static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, uint64_t seq, budget *left)
 {
     Mesh__Entry *entry;
-    const Store__DedupeRow *row = store_row_unpack(value, &store__dedupe_row__descriptor, fsm->arena);
-    if (row == NULL) {
-        fsm->error = MESH_CORRUPT;
-        return;
-    }
-    uint64_t seq = row->seq;
     bool in_range = seq > chat->expired_seq && seq <= marks->erasing->upto;
     if (in_range && marks->erasing->by[0] == '\0') {
         erase_entry(fsm, chat, marks->user, seq, left);
@@ -232,6 +229,7 @@ static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *
     left->rows--;
     mesh_err err = in_range ? store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry) : MESH_NOT_FOUND;
     if (err != MESH_OK) {
+        store_cold_miss_clear(fsm); /* left to finish_cold */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }
@@ -241,6 +239,37 @@ static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *
         left->copies = subtract(left->copies, store_apply_change_erase(fsm, chat, by, false, entry));
         left->texts--;
     }
+}
+
+/* The last phase of every deletion. The earlier phases see only local entries, so that an outage of the cold store
+ * does not delay them. This phase walks in order through all seqs that have ever been offloaded, and waits for the
+ * recall of each block that may name the user. A concurrent offload or recall cannot hide an entry from such a walk.
+ * Returns true if it is complete, and otherwise schedules the next step. */
+static bool finish_cold(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, Mesh__Erasing *at, budget *left)
+{
+    uint64_t end = mesh_min(chat->cold_seq, at->upto);
+    if (end <= chat->expired_seq) {
+        return true;
+    }
+    Mesh__Marks step = *marks;
+    step.erasing = at;
+    at->cold_from = mesh_max(at->cold_from, chat->expired_seq + 1);
+    while (at->cold_from <= end && may_continue(fsm, left)) {
+        const Store__ColdBlockRow *block = store_cold_index_find(fsm, chat->id, at->cold_from);
+        if (block == NULL) {
+            delete_message(fsm, chat, &step, at->cold_from++, left);
+        } else if (store_cold_index_may_name(fsm, block, marks->user)) {
+            store_cold_jobs_add(fsm, chat, block->first_seq, &step);
+            return false;
+        } else {
+            at->cold_from = block->last_seq + 1;
+            left->rows--;
+        }
+    }
+    if (at->cold_from <= end) {
+        queue_continuation(fsm, marks, *at);
+    }
+    return at->cold_from > end;
 }
 
 /* Deletes one batch of the user's messages, starting at the position `at`. Returns true if the work is complete, and
@@ -253,20 +282,24 @@ static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
     store_key_dedupe(&prefix, chat->slot, chat->id, marks->user, "");
     store_key_dedupe(&key, chat->slot, chat->id, marks->user, at.after);
     fsm->slot = chat->slot;
+    if (at.cold_from > 0) {
+        return finish_cold(fsm, chat, marks, &at, left);
+    }
     store_scan scan = store_scan_prefix(fsm->kv, &prefix);
     store_scan_from(&scan, store_key_slice(&key));
     while (store_scan_next(&scan) && may_continue(fsm, left)) {
         mesh_slice id = store_key_rest(scan.key, &prefix);
         (void)snprintf(after, sizeof after, "%.*s", (int)id.size, (const char *)id.data);
-        if (strcmp(after, marks->erasing->after) != 0) {
-            delete_message(fsm, chat, marks, scan.value, left);
+        const Store__DedupeRow *row = store_scan_unpack(&scan, &store__dedupe_row__descriptor, fsm->arena);
+        if (row != NULL && strcmp(after, marks->erasing->after) != 0) {
+            delete_message(fsm, chat, marks, row->seq, left);
         }
         at.after = after;
     }
     if (scan.valid) {
         queue_continuation(fsm, marks, at);
     }
-    return store_fsm_close_scan(fsm, &scan);
+    return store_fsm_close_scan(fsm, &scan) && finish_cold(fsm, chat, marks, &at, left);
 }
 
 static void delete_for_moderator(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
@@ -277,6 +310,32 @@ static void delete_for_moderator(store_fsm *fsm, store_chat *chat, const Mesh__M
 }
 
 /* ---- steps ---- */
+
+/* Runs one step of the scan over all entries of the chat. */
+static void scan_entries(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, Mesh__Erasing at, budget *left)
+{
+    /* Skip the chat entries that have expired. If at.from is 0, keep it so: it means that the user must still be
+     * removed from the chat before the scan starts. */
+    at.from = at.from > 0 ? mesh_max(at.from, chat->expired_seq + 1) : 0;
+    while (at.from > 0 && at.from <= at.upto && may_continue(fsm, left)) {
+        const Store__ColdBlockRow *block = store_cold_index_find(fsm, chat->id, at.from);
+        if (block != NULL) {
+            at.from = block->last_seq + 1;
+            left->rows--;
+        } else {
+            erase_entry(fsm, chat, marks->user, at.from++, left);
+        }
+    }
+    bool scanned = at.from > 0 && at.from > at.upto;
+    if (scanned && !finish_cold(fsm, chat, marks, &at, left)) {
+        return;
+    }
+    if (scanned && announce(fsm, chat, marks->user, left)) {
+        report_done(fsm, marks);
+    } else {
+        queue_continuation(fsm, marks, at);
+    }
+}
 
 static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
 {
@@ -325,17 +384,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         queue_continuation(fsm, marks, at);
         return;
     }
-    /* Skip the chat entries that have expired. If at.from is 0, keep it so: it means that the user must still be
-     * removed from the chat before the scan starts. */
-    at.from = at.from > 0 ? mesh_max(at.from, chat->expired_seq + 1) : 0;
-    while (at.from > 0 && at.from <= at.upto && may_continue(fsm, left)) {
-        erase_entry(fsm, chat, marks->user, at.from++, left);
-    }
-    if (at.from == 0 || at.from <= at.upto || !announce(fsm, chat, marks->user, left)) {
-        queue_continuation(fsm, marks, at);
-    } else {
-        report_done(fsm, marks);
-    }
+    scan_entries(fsm, chat, marks, at, left);
 }
 
 void store_erase_chat_settle(store_fsm *fsm)

@@ -9,6 +9,8 @@
 #include "store/apply/channel/notices.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/redelivery.h"
+#include "store/apply/cold/cold_index.h"
+#include "store/apply/cold/cold_jobs.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -145,6 +147,21 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     chat->preview_seq = chat->head_seq;
 }
 
+/* Requests the recall of the chat's oldest cold blocks, as far as they start with an expired entry. Returns the first
+ * cold seq, at which expiry must stop, or UINT64_MAX. */
+static uint64_t recall_expired(store_fsm *fsm, const store_chat *chat, uint64_t before)
+{
+    const Store__ColdBlockRow *block = store_cold_index_nearest(fsm, chat, chat->expired_seq + 1, true);
+    uint64_t first = block != NULL ? block->first_seq : UINT64_MAX;
+    /* Limit the distance, so that recalled entries cannot pile up faster than they are deleted. */
+    uint64_t end = chat->expired_seq + STORE_MESSAGE_RETENTION_RECALL;
+    while (block != NULL && block->stored_ms < before && (block->first_seq == first || block->first_seq <= end)) {
+        store_cold_jobs_add(fsm, chat, block->first_seq, NULL);
+        block = store_cold_index_nearest(fsm, chat, block->last_seq + 1, true);
+    }
+    return first;
+}
+
 /* Deletes one batch of expired entries, oldest first. Returns false if nothing changed. The iterators do not see chat
  * entries that the current log entry has created, which is harmless because such entries are too new to have expired.
  * The iterators start after chat->expired_seq, because LevelDB would otherwise have to skip every previously deleted
@@ -154,6 +171,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
     store_key first;
     size_t rows = 0, bytes = 0, noted = 0;
     bool changed = false;
+    uint64_t first_cold = recall_expired(fsm, chat, before);
     store_key_note(&first, chat->slot, chat->id, chat->expired_seq + 1);
     notes all = notes_from(fsm, &first);
     store_key_own_notes(&first, chat->slot, chat->id, chat->expired_seq + 1);
@@ -165,7 +183,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
         uint64_t seq = store_key_number(scan.key);
         mesh_arena_reset(fsm->row_arena);
         Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, fsm->row_arena);
-        if (entry == NULL) {
+        if (entry == NULL || seq > first_cold) {
             break;
         }
         entry->seq = seq;

@@ -30,6 +30,8 @@
  * the copy's shard, which removes the text from the copy (store/apply/chat/redelivery.h). Copies in the older format
  * (store/apply/user/inbox_legacy.h) expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
  *
+ * Expiry stops at a cold block, and continues once the leader has recalled it (store/apply/cold/cold_jobs.h).
+ *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
 #ifndef STORE_MESSAGE_RETENTION_H
 #define STORE_MESSAGE_RETENTION_H
@@ -47,7 +49,8 @@
  * together, even if that exceeds the limit. In a channel, the rows over the limit are left for a background cleanup
  * (store/apply/channel/cleanup.h). */
 #define STORE_MESSAGE_RETENTION_REACTIONS 20000
-#define STORE_MESSAGE_RETENTION_INBOX 2000 /* inbox rows deleted per log entry */
+#define STORE_MESSAGE_RETENTION_INBOX 2000   /* inbox rows deleted per log entry */
+#define STORE_MESSAGE_RETENTION_RECALL 32768 /* how many entries ahead of expiry cold blocks are recalled */
 
 /* Sets the chat's retention period. A period shorter than the current one takes effect only after a grace period. The
  * caller saves the chat. */

@@ -10,6 +10,7 @@
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/invite_rows.h"
@@ -182,7 +183,7 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
                                                                          : NULL;
 }
 
-/* Returns false if it stops early because the messages are too long. Counts their text in *bytes. */
+/* Returns false if it stops early because the messages are too long or cold. Counts their text in *bytes. */
 static bool notify_authors(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change, const rise *r,
                            size_t *bytes)
 {
@@ -193,6 +194,9 @@ static bool notify_authors(store_fsm *fsm, const store_chat *chat, const store_r
             return false;
         }
         const store_member *author = author_of(fsm, chat, seq, bytes);
+        if (store_cold_miss_clear(fsm)) {
+            return false;
+        }
         size_t i = 0;
         while (i < n && notified[i] != author) {
             i++;
@@ -313,9 +317,9 @@ void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat)
 mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq,
                                   bool notify_authors)
 {
-    Mesh__Entry *entry;
+    uint64_t count;
     store_receipts_change change;
-    mesh_err err = store_entry_read_unresolved(fsm, fsm->arena, chat->slot, chat->id, seq, &entry);
+    mesh_err err = store_entry_read_count(fsm, fsm->arena, chat, seq, &count);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         return err;
     }
@@ -325,8 +329,8 @@ mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member
     member->read_seq = seq;
     if (err == MESH_NOT_FOUND) { /* the entry is missing, so read_count cannot be derived from it */
         store_entry_log_missing(fsm, chat->id, seq);
-    } else if (entry->count > member->read_count) {
-        member->read_count = entry->count;
+    } else if (count > member->read_count) {
+        member->read_count = count;
     }
     store_chat_save_member(chat, member, fsm->rows);
     if (notify_authors && member->hide % 2 == 0) {

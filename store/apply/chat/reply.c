@@ -5,8 +5,11 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/cold/cold_miss.h"
+#include "store/apply/cold/cold_select.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
 
 mesh_fault store_reply_entry(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
@@ -63,6 +66,9 @@ static mesh_fault set_reply_target(store_fsm *fsm, const store_chat *chat, const
 {
     Mesh__Entry *to;
     mesh_fault fault = find_message(fsm, chat, by, seq, &to);
+    if (fault == FAULT_NONE && to->thread != 0 && store_cold_miss_require(fsm, chat->id, to->thread)) {
+        return FAULT_UNAVAILABLE; /* store_reply_count changes the thread's first message */
+    }
     if (fault == FAULT_NONE) {
         entry->quote = store_entry_resolve_quote(fsm->arena, to, store_reply_closed(chat, seq));
         entry->thread = to->thread != 0 ? to->thread : to->seq;
@@ -89,6 +95,17 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
     return send->reply_to != 0 ? set_reply_target(fsm, chat, by, send->reply_to, entry) : FAULT_NONE;
 }
 
+/* Keeps the quoted message local for as long as inboxes hold the reply. */
+static void touch_quoted(store_fsm *fsm, const store_chat *chat, uint64_t seq)
+{
+    Mesh__Entry *quoted;
+    if (store_entry_read_row(fsm, fsm->arena, chat->id, seq, &quoted) == MESH_OK) {
+        store_cold_select_touch(fsm, chat, quoted);
+    } else {
+        fsm->error = MESH_CORRUPT; /* store_reply_prepare has just read it */
+    }
+}
+
 void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
     Store__ThreadRow row = STORE__THREAD_ROW__INIT;
@@ -102,7 +119,12 @@ void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
     mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, entry->thread, &first);
     if (err == MESH_OK) {
         (void)store_reactions_reply(fsm, (store_message_ref){ chat, first }); /* a failure is recorded in fsm->error */
+        store_cold_select_touch(fsm, chat, first);
     } else if (err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
+    }
+    bool recent = err == MESH_OK && store_cold_select_is_recent(fsm, store_retention_rules_stored_ms(first));
+    if (!recent && entry->quote->seq != entry->thread) {
+        touch_quoted(fsm, chat, entry->quote->seq);
     }
 }

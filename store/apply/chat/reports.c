@@ -7,6 +7,7 @@
 #include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/webhook_queue.h"
@@ -236,6 +237,10 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     }
     if (err == MESH_OK) {
         err = store_entry_read(fsm, fsm->arena, chat->slot, report->chat, report->seq, &entry);
+        if (store_cold_miss_is_pending(fsm)) {
+            store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
+            return;
+        }
         if (err == MESH_NOT_FOUND) {
             store_entry_respond_missing(fsm, err, report->chat, report->seq, answer);
             return;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
@@ -32,6 +33,7 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
         Mesh__Entry *entry;
         mesh_arena_reset(fsm->row_arena);
         mesh_err err = store_entry_read(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
+        store_cold_miss_clear(fsm); /* webhooks omit cold messages */
         if (err == MESH_NOT_FOUND) {
             continue;
         }

@@ -17,6 +17,17 @@
 #define STORE_COLD_KEY_SIZE 32
 #define STORE_COLD_HASH_SIZE 32
 
+static inline bool store_cold_block_range_is_valid(uint64_t first_seq, uint64_t last_seq)
+{
+    return first_seq > 0 && first_seq <= last_seq && last_seq - first_seq < STORE_COLD_BLOCK_ENTRIES;
+}
+
+/* Returns the row of the block's i-th entry. */
+static inline mesh_slice store_cold_block_entry(const Store__ColdBlock *block, size_t i)
+{
+    return (mesh_slice){ block->entries[i].data, block->entries[i].len };
+}
+
 /* Replaces the contents of `plain` with the block's plaintext. */
 void store_cold_block_pack(const Store__ColdBlock *block, mesh_buf *plain);
 /* Returns the block, allocated from arena, or NULL if the plaintext is malformed. Does not decode the entries. */
@@ -27,5 +38,7 @@ void store_cold_block_hash(mesh_slice plain, uint8_t hash[STORE_COLD_HASH_SIZE])
 void store_cold_block_seal(mesh_slice plain, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *segment);
 /* Replaces the contents of `plain` with the plaintext. Returns false if the block is damaged or the key is wrong. */
 MESH_MUST bool store_cold_block_open(mesh_slice sealed, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *plain);
+/* Opens and unpacks the block that `row` describes. Returns NULL if it is damaged. */
+Store__ColdBlock *store_cold_block_decode(const Store__ColdBlockRow *row, mesh_slice sealed, mesh_arena *arena);
 
 #endif

@@ -18,6 +18,8 @@ MESH_MUST mesh_err store_cold_index_get(store_kv *kv, mesh_arena *arena, mesh_sl
 /* Returns the block that contains the entry, or NULL if the entry is not cold. The result is valid until the next
  * lookup of a cold entry. An unreadable row sets fsm->error. */
 const Store__ColdBlockRow *store_cold_index_find(store_fsm *fsm, const char *chat, uint64_t seq);
+/* Like store_cold_index_find, but selects the block as store_cold_index_seek does. */
+const Store__ColdBlockRow *store_cold_index_nearest(store_fsm *fsm, const store_chat *chat, uint64_t seq, bool up);
 
 /* Sets the fields of `row` that summarize the block's entries. Allocates from fsm->arena. */
 void store_cold_index_summarize(store_fsm *fsm, Store__ColdBlockRow *row, Mesh__Entry *const *entries, size_t n);

@@ -5,8 +5,14 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* The entries that chat lists and `chat.create` read, and that must therefore stay local: entry 1, the head, the pins,
- * the avatar, each former member's last entry, the chat list previews, and the messages that these entries refer to. */
+#define STORE_COLD_DAY_MS UINT64_C(86400000)
+
+/* Returns false while the chat is deleted or moving, or while a conversion of old data still needs its rows. */
+bool store_cold_select_allows(const store_fsm *fsm, const store_chat *chat);
+
+/* The entries that must stay local, so that chat lists, `chat.create` and the list of reports never wait: entry 1, the
+ * pins, the avatar, the last entry and preview of the chat and of each former member, and the messages that previews
+ * and reported messages quote. */
 typedef struct store_cold_kept {
     uint64_t *seqs; /* ascending */
     size_t n;
@@ -19,6 +25,12 @@ bool store_cold_select_keeps(store_cold_kept kept, uint64_t first, uint64_t last
 
 /* Returns the time since which the entry has not been used, or UINT64_MAX if it must never be offloaded. */
 uint64_t store_cold_select_idle_since(const Mesh__Entry *entry);
+/* Returns true if the time is less than a day before the current log entry. */
+bool store_cold_select_is_recent(const store_fsm *fsm, uint64_t time_ms);
+/* Records a use of the stored entry, unless it was stored or used recently. */
+void store_cold_select_touch(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry);
+/* Returns true if an entry above `after` quotes or changes one in `range`, or if there are too many to check. */
+bool store_cold_select_is_referenced(store_fsm *fsm, const store_chat *chat, uint64_t after, store_span range);
 
 /* Replaces the contents of `plain` with the plaintext block of the entries from `first` to `last`. Returns false if one
  * of them is not local, or if they exceed the limits of a block. Resets fsm->row_arena. An unreadable row sets

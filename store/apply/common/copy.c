@@ -2,6 +2,7 @@
 #include "store/apply/common/copy.h"
 
 #include "mesh/num.h"
+#include "store/apply/cold/cold_index.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
@@ -95,7 +96,7 @@ static void set_entry(copy *c, const Mesh__Entry *entry)
     Mesh__Entry stored = *entry;
     stored.chat = none; /* the key contains the chat ID */
     stored.shared = stored.noted = false;
-    stored.plain = stored.before = 0;
+    stored.plain = stored.before = stored.used_ms = 0;
     size_t size = mesh_wire_size(&stored);
     if (size > INLINE_BYTES) {
         store_key key;
@@ -140,6 +141,11 @@ static bool originals_are_current(const copy *c)
     return store_fsm_owns(c->fsm, c->slot) || (s->state == STORE_SLOT_ARRIVING && !s->stale_copies);
 }
 
+static bool original_is_cold(const copy *c)
+{
+    return store_fsm_owns(c->fsm, c->slot) && store_cold_index_find(c->fsm, c->chat, c->seq) != NULL;
+}
+
 static bool has_original(const copy *c)
 {
     store_key key;
@@ -149,7 +155,7 @@ static bool has_original(const copy *c)
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         c->fsm->error = MESH_CORRUPT; /* treating an unreadable row as missing would make replicas diverge */
     }
-    return err == MESH_OK;
+    return err == MESH_OK || original_is_cold(c);
 }
 
 bool store_copy_is_needed(store_fsm *fsm, const char *chat, uint64_t seq)
@@ -227,6 +233,15 @@ void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq)
     }
 }
 
+void store_copy_mark_cold(store_fsm *fsm, const char *chat, uint64_t seq)
+{
+    copy c = locate(fsm, fsm->copy_arena, chat, seq);
+    if (load_for_write(&c) && c.exists) {
+        c.row.cold = true;
+        save(&c);
+    }
+}
+
 /* Returns false if the copy has no entry. If the copy cannot be read, it also sets fsm->error. */
 static bool load_entry_for_write(store_fsm *fsm, copy *c, Mesh__Entry **entry_p)
 {
@@ -289,6 +304,16 @@ size_t store_copy_expire(store_fsm *fsm, const char *chat, uint64_t seq)
 
 /* ---- reading ---- */
 
+bool store_copy_is_cold(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq)
+{
+    copy c = locate(fsm, arena, chat, seq);
+    if (store_cold_index_find(fsm, chat, seq) != NULL) {
+        return true;
+    }
+    fsm->error = load(&c) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    return c.row.cold;
+}
+
 mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p)
 {
     Mesh__Entry *original = NULL;
@@ -302,7 +327,7 @@ mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, ui
         err = get(&c, &key, &mesh__entry__descriptor, &original);
     }
     bool stale = current && fsm->slots[c.slot].stale_copies;
-    if ((err == MESH_NOT_FOUND && !stale) || (err == MESH_OK && !current)) {
+    if ((err == MESH_NOT_FOUND && !stale && !original_is_cold(&c)) || (err == MESH_OK && !current)) {
         err = load(&c);
         err = err == MESH_OK ? load_entry(&c, &copied) : err;
     }

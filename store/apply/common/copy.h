@@ -32,6 +32,11 @@ void store_copy_release(store_fsm *fsm, const char *chat, uint64_t seq, uint64_t
  * moved to this shard, because inboxes can then read the original entry. */
 void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq);
 
+/* Records that the entry was cold when its chat moved away, if inboxes on this shard reference it. */
+void store_copy_mark_cold(store_fsm *fsm, const char *chat, uint64_t seq);
+/* Call for an entry that store_copy_read did not find. Returns true if cold storage is the reason. */
+bool store_copy_is_cold(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq);
+
 /* Removes the user's display name, and any mentions of the user, from this shard's copy of a chat entry. If `user` is
  * empty, removes all of the copy's content. Returns the number of bytes read, as a measure of the work done. */
 size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, const char *user);

@@ -8,6 +8,9 @@
 #include "mesh/log.h"
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
+#include "store/apply/cold/cold_ids.h"
+#include "store/apply/cold/cold_index.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
@@ -60,6 +63,18 @@ uint64_t store_entry_dedupe_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const
     return mesh_dedupe_hash_all(fsm->hash_key, kind, request, &fsm->scratch);
 }
 
+/* Returns true, and fails the request, if its dedupe row is in a cold block. */
+static bool dedupe_is_cold(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
+                           Mesh__Msg *answer)
+{
+    uint64_t seq = store_cold_ids_find(fsm, chat, user, client_msg_id).seq;
+    if (seq == 0 || !store_cold_miss_require(fsm, chat, seq)) {
+        return false;
+    }
+    store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
+    return true;
+}
+
 bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
                               uint64_t hash, Mesh__Msg *answer)
 {
@@ -68,7 +83,7 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
     store_key_dedupe(&key, fsm->slot, chat, user, client_msg_id);
     mesh_err err = store_rows_read(fsm->rows, &key, &store__dedupe_row__descriptor, fsm->arena, &old);
     if (err == MESH_NOT_FOUND) {
-        return false;
+        return dedupe_is_cold(fsm, chat, user, client_msg_id, answer);
     }
     if (err != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
@@ -85,6 +100,7 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
     }
     err = store_entry_read(fsm, fsm->arena, fsm->slot, chat, old->seq, &entry);
     if (err == MESH_OK) {
+        store_cold_miss_clear(fsm); /* the ack does not need the quoted or edited message */
         store_entry_respond_sent(fsm, entry, client_msg_id, true, answer);
         /* After an edit, a short retry can read a long text, and a plain direct message has no payer. */
         answer->sent->bytes = entry->edited_ms != 0 && mesh_id_is_direct(chat) ? (uint32_t)entry->body.len : 0;
@@ -133,7 +149,7 @@ mesh_err store_entry_confirm_absent(store_fsm *fsm, const char *chat, uint64_t s
 
 void store_entry_log_missing(store_fsm *fsm, const char *chat, uint64_t seq)
 {
-    if (store_retention_rules_is_expired(fsm, chat, seq)) {
+    if (store_retention_rules_is_expired(fsm, chat, seq) || store_cold_index_find(fsm, chat, seq) != NULL) {
         return;
     }
     mesh_stats_add(fsm->stats, STORE_M_ABSENT, 1);
@@ -163,6 +179,11 @@ static mesh_err find_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, co
     store_key_entry(&key, slot, chat, seq);
     Mesh__Entry *entry;
     mesh_err err = store_rows_read(fsm->rows, &key, &mesh__entry__descriptor, arena, &entry);
+    mesh_slice cached;
+    if (err == MESH_NOT_FOUND && store_cold_miss_lookup(fsm, chat, seq, &cached)) {
+        entry = store_row_unpack(cached, &mesh__entry__descriptor, arena);
+        err = entry != NULL ? MESH_OK : MESH_CORRUPT;
+    }
     if (err == MESH_OK) {
         entry->chat = mesh_arena_strdup(arena, chat);
         *entry_p = entry;
@@ -174,7 +195,7 @@ mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slo
                                      Mesh__Entry **entry_p)
 {
     mesh_err err = find_entry(fsm, arena, slot, chat, seq, entry_p);
-    if (err == MESH_NOT_FOUND) {
+    if (err == MESH_NOT_FOUND && store_cold_index_find(fsm, chat, seq) == NULL) {
         store_key key;
         store_key_entry(&key, slot, chat, seq);
         err = confirm_absent(fsm, &key);
@@ -187,6 +208,20 @@ mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
 {
     mesh_err err = store_entry_read_unresolved(fsm, arena, slot, chat, seq, entry_p);
     return err == MESH_OK ? store_entry_resolve_fill(fsm, arena, *entry_p) : err;
+}
+
+mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t seq,
+                                uint64_t *count_p)
+{
+    Mesh__Entry *entry;
+    const Store__ColdBlockRow *block = seq <= chat->cold_seq ? store_cold_index_find(fsm, chat->id, seq) : NULL;
+    if (block != NULL) {
+        *count_p = store_cold_index_count(block, seq);
+        return MESH_OK;
+    }
+    mesh_err err = store_entry_read_unresolved(fsm, arena, chat->slot, chat->id, seq, &entry);
+    *count_p = err == MESH_OK ? entry->count : 0;
+    return err;
 }
 
 /* Reads this shard's legacy copy (store/apply/user/inbox_legacy.h) of an entry whose chat is on another shard. Such a

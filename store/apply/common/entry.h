@@ -18,7 +18,7 @@ void store_entry_respond_corrupt(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *a
 void store_entry_respond_done(mesh_arena *arena, Mesh__Msg *answer);
 
 /* Records that a row references a missing entry (MESH_NOT_FOUND from store_entry_read). Counts every occurrence and
- * logs the first. Does nothing if the entry has expired (store/apply/chat/message_retention.h). */
+ * logs the first. Does nothing if the entry is cold or has expired (store/apply/chat/message_retention.h). */
 void store_entry_log_missing(store_fsm *fsm, const char *chat, uint64_t seq);
 
 /* Turns an error from store_entry_read into a response. For MESH_NOT_FOUND it calls store_entry_log_missing and
@@ -54,12 +54,16 @@ void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user,
 
 /* Reads a chat entry into arena, and fills in its chat ID and its references to other messages
  * (store/apply/common/entry_resolve.h). Errors: MESH_NOT_FOUND if the entry does not exist; MESH_CORRUPT if it is
- * unreadable, or if a database file that may contain it is missing. */
+ * unreadable, or if a database file that may contain it is missing. If the entry or the message that it refers to is
+ * cold, the caller must handle the miss (store/apply/cold/cold_miss.h). */
 MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                                     Mesh__Entry **entry_p);
 /* Like store_entry_read, but does not read the other rows that hold the quote, edited text and user names. */
 MESH_MUST mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat,
                                                uint64_t seq, Mesh__Entry **entry_p);
+/* Reads only Entry.count, which is also known for a cold entry. Outputs 0 on error. Errors: as store_entry_read. */
+MESH_MUST mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t seq,
+                                          uint64_t *count_p);
 
 /* Like store_entry_read, but also looks among the copies that this shard keeps for old-format inbox rows
  * (store/apply/user/inbox_legacy.h). Such a row may omit the entry's body, and the entry's chat may be on another

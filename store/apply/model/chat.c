@@ -222,6 +222,9 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.purge_steps = chat->purge_steps;
     row.redelivered = chat->redelivered;
     row.redelivery_seq = chat->redelivery_seq;
+    row.cold_seq = chat->cold_seq;
+    row.cold_ids = chat->cold_ids;
+    row.cold_buckets = chat->cold_buckets;
     row.expired_seq = chat->expired_seq;
     row.expired_count = chat->expired_count;
     row.picture_seq = chat->picture_seq;
@@ -263,6 +266,9 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->purge_steps = row->purge_steps;
     chat->redelivered = row->redelivered;
     chat->redelivery_seq = row->redelivery_seq;
+    chat->cold_seq = row->cold_seq;
+    chat->cold_ids = row->cold_ids;
+    chat->cold_buckets = row->cold_buckets;
     chat->expired_seq = row->expired_seq;
     chat->expired_count = row->expired_count;
     load_channel(chat, row);

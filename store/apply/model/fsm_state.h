@@ -195,6 +195,7 @@ typedef struct store_fsm {
     bool cold_readable; /* true only during a read that may use cold_cache */
     store_cold_miss cold_miss;
     uint64_t cold_unhandled; /* number of misses that the code ignored; each one is a bug */
+    uint64_t cold_expiries;  /* number of blocks recalled for retention, which must then scan again */
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
     store_fsm_entry entry;
     mesh_arena *arena;
@@ -224,6 +225,7 @@ typedef struct store_fsm {
     mesh_arena *row_arena;  /* scratch space for one row at a time */
     mesh_arena *ban_arena;  /* scratch space of store/apply/common/bans.c */
     mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */
+    mesh_arena *cold_arena; /* scratch space of store/apply/cold/cold_index.c */
     uint64_t ticket;        /* identifies the last applied entry's write batch (store_kv_write) */
     mesh_err error;
     mesh_buf scratch;

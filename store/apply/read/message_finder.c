@@ -7,37 +7,32 @@
 
 void store_message_finder_init(store_message_finder *finder, store_fsm *fsm, const store_chat *chat)
 {
-    store_key prefix;
-    store_key_entries(&prefix, chat->slot, chat->id);
-    *finder = (store_message_finder){ fsm, chat, store_scan_prefix(fsm->kv, &prefix), MESH_OK };
+    *finder = (store_message_finder){ fsm, chat, store_entry_cursor_open(fsm, chat), MESH_OK };
 }
 
 void store_message_finder_fini(store_message_finder *finder)
 {
-    (void)!store_scan_close(&finder->scan, MESH_OK);
+    (void)!store_entry_cursor_close(&finder->cursor, MESH_OK);
 }
 
 uint64_t store_message_finder_upto(store_message_finder *finder, uint64_t seq)
 {
     store_fsm *fsm = finder->fsm;
-    store_key key;
     if (finder->error != MESH_OK) {
         return 0;
     }
-    store_key_entry(&key, finder->chat->slot, finder->chat->id, seq);
-    store_scan_seek_back(&finder->scan, store_key_slice(&key));
+    uint64_t at = store_entry_cursor_seek(&finder->cursor, seq, false);
     mesh_stats_add(fsm->stats, STORE_M_SEARCH_ROWS, 1);
-    if (!finder->scan.valid) {
-        finder->error = store_scan_status(&finder->scan);
-        return 0;
+    if (at == 0 || finder->cursor.uncached) {
+        finder->error = store_entry_cursor_status(&finder->cursor);
+        return at;
     }
     mesh_arena_reset(fsm->row_arena);
-    const Mesh__Entry *row = store_row_unpack(finder->scan.value, &mesh__entry__descriptor, fsm->row_arena);
+    const Mesh__Entry *row = store_row_unpack(finder->cursor.value, &mesh__entry__descriptor, fsm->row_arena);
     if (row == NULL) {
         finder->error = MESH_CORRUPT;
         return 0;
     }
-    uint64_t at = store_key_number(finder->scan.key);
     /* If the row at seq `at` is a message, it is the result. Otherwise the row's `plain` field gives the seq of the
      * previous message. The cap ensures that a search moves backward even if that field is damaged. */
     return row->kind < MESH__ENTRY_KIND__ENTRY_EDITED ? at : mesh_min(row->plain, at - 1);

@@ -5,16 +5,18 @@
  * The row of each change records the seq of the last message before it (Entry.plain). Finding the previous message
  * therefore takes one read. Entry.plain never decreases along the log, so a binary search finds the next message: each
  * probe checks whether its previous message is at or after the starting seq. No index is needed, and every stored chat
- * can be searched. */
+ * can be searched.
+ *
+ * An entry in an uncached cold block counts as a message, so the caller fetches the block when it gets there. */
 #ifndef STORE_MESSAGE_FINDER_H
 #define STORE_MESSAGE_FINDER_H
 
-#include "store/apply/model/fsm_state.h"
+#include "store/apply/read/entry_cursor.h"
 
 typedef struct store_message_finder {
     store_fsm *fsm;
     const store_chat *chat;
-    store_scan scan;
+    store_entry_cursor cursor;
     mesh_err error; /* MESH_CORRUPT after an unreadable row; searches then return 0 */
 } store_message_finder;
 

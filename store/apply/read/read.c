@@ -250,6 +250,11 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
         if (err != MESH_OK) {
             break;
         }
+        if (entry->offloaded) {
+            /* Deliver the earlier rows first. The device's next attach then starts at this row, and resyncs. */
+            page->trimmed = page->n_entries == 0;
+            break;
+        }
         mesh_content_repair(entry, arena);
         bytes += mesh_wire_size(entry);
         elements += store_read_elements(entry);

@@ -5,6 +5,7 @@
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/cold/cold_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read.h"
 
@@ -68,6 +69,11 @@ static mesh_err fill_reactions(store_fsm *fsm, mesh_arena *arena, const store_ch
     page->reactions = mesh_arena_alloc(arena, COUNTED_POSTS * sizeof *page->reactions);
     for (uint64_t seq = chat->head_seq; seq > above && page->n_reactions < COUNTED_POSTS; seq--) {
         Mesh__Entry *entry;
+        const Store__ColdBlockRow *block = store_cold_index_find(fsm, chat->id, seq);
+        if (block != NULL) {
+            seq = block->first_seq; /* a new reaction would have recalled the block */
+            continue;
+        }
         mesh_arena_reset(fsm->row_arena);
         mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, &entry);
         if (err == MESH_NOT_FOUND || (err == MESH_OK && entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT)) {

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "store/apply/cold/cold_ids.h"
+#include "store/apply/cold/cold_index.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 
 /* Finds the seq of the message with this sender and client_msg_id. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
@@ -30,6 +33,17 @@ static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t 
     return err;
 }
 
+/* Finds the message among the cold entries. They are not fetched, so one that may have attachments keeps the file. */
+static store_cold_id find_cold(store_fsm *fsm, const Mesh__Msg *msg)
+{
+    const Mesh__FileAsk *ask = msg->file_ask;
+    if (msg->body_case == MESH__MSG__BODY_FILE_ASK_SENT) {
+        return store_cold_ids_find(fsm, ask->chat, ask->sender, ask->client_msg_id);
+    }
+    bool cold = store_cold_index_find(fsm, ask->chat, ask->seq) != NULL;
+    return (store_cold_id){ cold ? ask->seq : 0, cold };
+}
+
 /* Responds with whether the message references the file. A deleted or missing message references no files. A message
  * may be missing only because the cluster lost data. The edge therefore waits for days before it deletes the file,
  * which leaves time to restore a backup (edge/media/media_retention.h). */
@@ -43,15 +57,18 @@ void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Me
         err = find_sent(fsm, arena, ask, &seq);
         err = err == MESH_NOT_FOUND ? find_picture(fsm, ask, &seq) : err;
     }
-    err = err == MESH_OK ? store_entry_read(fsm, arena, fsm->slot, ask->chat, seq, &entry) : err;
-    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+    err = err == MESH_OK ? store_entry_read_unresolved(fsm, arena, fsm->slot, ask->chat, seq, &entry) : err;
+    store_cold_miss_clear(fsm);
+    store_cold_id cold = err == MESH_NOT_FOUND ? find_cold(fsm, msg) : (store_cold_id){ 0 };
+    if ((err != MESH_OK && err != MESH_NOT_FOUND) || fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     Mesh__FileNamed *named = mesh_arena_alloc(arena, sizeof *named);
     mesh__file_named__init(named);
     named->chat = ask->chat;
-    named->seq = seq;
+    named->seq = cold.seq != 0 ? cold.seq : seq;
+    named->named = cold.has_attachments;
     named->file = ask->file;
     for (size_t i = 0; err == MESH_OK && i < entry->n_attachments; i++) {
         named->named = named->named || strstr(entry->attachments[i]->ref, ask->file) != NULL;

@@ -6,7 +6,10 @@
  *
  * A limit of UINT32_MAX marks an export (edge/api/export.h). An export page has as many entries as fit. In an export,
  * another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only the seq
- * and author of the changed message. */
+ * and author of the changed message.
+ *
+ * A page ends before the first entry that needs an uncached cold block. If the page would be empty, the request fails
+ * with FAULT_COLD instead, because clients take an empty page for the end of the history. */
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
@@ -15,6 +18,7 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
@@ -41,6 +45,7 @@ typedef struct view { /* the part of a chat that one user may see */
      * that message's seq and author. */
     bool names;
     bool hides_subscribers;
+    bool skips_cold; /* History.skip_cold */
     uint64_t thread; /* seq of the first message of the only thread to show; 0 to show all entries */
     /* Used to skip edits, reactions and other changes. NULL unless the request sets messages_only. */
     store_message_finder *messages;
@@ -152,19 +157,19 @@ static uint64_t visible_upto(const view *v, uint64_t seq)
     return 0;
 }
 
-/* Skips a missing entry. Entries are missing only if the data is damaged. Returns the next visible seq that exists, or
- * 0 if there is none. */
-static uint64_t skip_missing(const view *v, store_scan *scan, uint64_t seq, bool up)
+/* Moves the cursor to the visible entry `seq`, or past it if it is missing, which happens only if the data is damaged.
+ * Returns the seq of the entry that it found, or 0 if there is none. */
+static uint64_t seek_visible(const view *v, store_entry_cursor *cursor, uint64_t seq, bool up)
 {
-    store_key key;
-    store_entry_log_missing(v->fsm, v->chat->id, seq);
-    store_key_entry(&key, v->chat->slot, v->chat->id, seq);
-    /* The row for seq is missing, so this lands on the neighbouring entry. */
-    if (!(up ? store_scan_seek : store_scan_seek_back)(scan, store_key_slice(&key))) {
-        return 0;
+    while (seq != 0) {
+        uint64_t at = store_entry_cursor_seek(cursor, seq, up);
+        if (at == seq || store_entry_cursor_status(cursor) != MESH_OK) {
+            return at == seq ? seq : 0;
+        }
+        store_entry_log_missing(v->fsm, v->chat->id, seq);
+        seq = at == 0 ? 0 : up ? visible_from(v, at) : visible_upto(v, at);
     }
-    uint64_t number = store_key_number(scan->key);
-    return up ? visible_from(v, number) : visible_upto(v, number);
+    return 0;
 }
 
 /* For exports: if another user changed or reacted to a message by v->user, records which message that was. entry->quote
@@ -239,34 +244,20 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
                              uint64_t *next_p)
 {
     size_t n = 0;
-    store_key key;
-    store_key_entries(&key, v->chat->slot, v->chat->id);
-    store_scan scan = store_scan_prefix(v->fsm->kv, &key);
-    uint64_t at = 0; /* the iterator's current seq */
+    store_entry_cursor cursor = store_entry_cursor_open(v->fsm, v->chat);
     mesh_err err = MESH_OK;
-    while (seq != 0 && n < limit) {
-        if (at != 0 && seq == (up ? at + 1 : at - 1)) {
-            up ? store_scan_next(&scan) : store_scan_prev(&scan);
-        } else {
-            store_key_entry(&key, v->chat->slot, v->chat->id, seq);
-            store_scan_seek(&scan, store_key_slice(&key));
+    while (n < limit && (seq = seek_visible(v, &cursor, seq, up)) != 0) {
+        if (cursor.uncached) {
+            store_cold_miss_record(v->fsm, v->chat->id, cursor.block.from);
+            break;
         }
         Mesh__Entry *entry;
-        if (!scan.valid || store_key_number(scan.key) != seq) {
-            if (store_scan_status(&scan) != MESH_OK) {
-                err = MESH_CORRUPT;
-                break;
-            }
-            seq = skip_missing(v, &scan, seq, up);
-            at = 0;
-            continue;
-        }
-        mesh_slice value = scan.value;
+        mesh_slice value = cursor.value;
         if (v->bytes > 0 && (v->bytes + value.size > STORE_PAGE_BYTES || v->quoted_bytes >= STORE_QUOTED_BYTES)) {
             break;
         }
         err = unpack(v, seq, value, &entry);
-        if (err != MESH_OK) {
+        if (err != MESH_OK || store_cold_miss_is_pending(v->fsm)) {
             break;
         }
         /* Check the page limits again with the entry's full size. It may exceed the size of the row, because edited
@@ -276,16 +267,15 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
         if (v->bytes > 0 && (v->bytes + size > STORE_PAGE_BYTES || v->elements + elements > STORE_PAGE_ELEMENTS)) {
             break;
         }
-        at = seq;
         v->bytes += size;
         v->elements += elements;
         to[n++] = entry;
         seq = up ? visible_from(v, seq + 1) : visible_upto(v, seq - 1);
     }
-    (void)!store_scan_close(&scan, MESH_OK);
+    v->fsm->cold_miss.handled = v->bytes > 0;
     *n_p = n;
     *next_p = seq;
-    return err;
+    return store_entry_cursor_close(&cursor, err);
 }
 
 static void reverse(Mesh__Entry **list, size_t n)
@@ -373,6 +363,12 @@ static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mes
         return MESH_OK;
     }
     mesh_err err = unpack(v, seq, value, &entry);
+    if (store_cold_miss_is_pending(v->fsm)) {
+        if (!v->skips_cold) {
+            return err;
+        }
+        page->incomplete = store_cold_miss_clear(v->fsm); /* the match is returned without its quote */
+    }
     /* The user sees either the whole text or none of it. */
     bool same = err == MESH_OK && entry->body.len == row->body.len && row->n_attachments == 0;
     if (err == MESH_OK && (same || is_match(v, search, entry))) {
@@ -387,30 +383,30 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
 {
     size_t limit = history->limit == 0 ? DEFAULT_ROWS : mesh_min(history->limit, STORE_SEARCH_ENTRIES);
     page->entries = mesh_arena_alloc(v->arena, limit * sizeof *page->entries);
-    store_key key;
-    store_key_entries(&key, v->chat->slot, v->chat->id);
-    store_scan scan = store_scan_prefix(v->fsm->kv, &key);
+    store_entry_cursor cursor = store_entry_cursor_open(v->fsm, v->chat);
     uint64_t seq = shown_upto(v, history->before > 0 ? history->before - 1 : UINT64_MAX);
-    uint64_t at = 0; /* the iterator's current seq */
     mesh_err err = MESH_OK;
     for (size_t n = 0; err == MESH_OK && seq != 0 && page->n_entries < limit && n < STORE_SEARCH_ENTRIES &&
                        v->bytes < STORE_SEARCH_BYTES && v->quoted_bytes < STORE_QUOTED_BYTES;
          n++) {
-        if (seq + 1 == at) {
-            store_scan_prev(&scan);
-        } else {
-            store_key_entry(&key, v->chat->slot, v->chat->id, seq);
-            store_scan_seek_back(&scan, store_key_slice(&key));
+        uint64_t at = store_entry_cursor_seek(&cursor, seq, false);
+        if (at == seq && !cursor.uncached) {
+            err = search_row(v, search, seq, cursor.value, page);
+        } else if (at == seq && v->skips_cold) {
+            page->incomplete = true;
+            at = seq = cursor.block.from;
+        } else if (at == seq) {
+            store_cold_miss_record(v->fsm, v->chat->id, cursor.block.from);
         }
-        at = scan.valid ? store_key_number(scan.key) : 0;
-        if (at == seq) {
-            err = search_row(v, search, seq, scan.value, page);
+        if (store_cold_miss_is_pending(v->fsm)) {
+            v->fsm->cold_miss.handled = n > 0;
+            break;
         }
         /* Continue with the entry before seq. If the data is damaged and the entry with this seq is missing, the
          * iterator has found an earlier entry, so continue with that one. */
         seq = shown_upto(v, at == seq ? seq - 1 : at);
     }
-    err = store_scan_close(&scan, err);
+    err = store_entry_cursor_close(&cursor, err);
     page->next_before = seq != 0 ? seq + 1 : 0;
     return err;
 }
@@ -463,6 +459,7 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     }
     view v = { .fsm = fsm, .arena = arena, .chat = chat, .user = history->user, .thread = history->thread };
     v.names = history->limit == UINT32_MAX;
+    v.skips_cold = history->skip_cold;
     if (exports_all) {
         add_range(&v, 1, chat->head_seq);
     } else {

@@ -17,6 +17,7 @@
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/early_state.h"
+#include "store/apply/user/inbox_row.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -187,7 +188,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     uint64_t had = acked_by_one(user), state_head;
     bool hides;
     bool resync = !attach->has_cursor || attach->era != store_fsm_era(fsm, user->slot) || attach->after > user->head ||
-                  attach->after < user->trimmed;
+                  attach->after < user->trimmed || store_inbox_row_is_offloaded(fsm, user, attach->after + 1);
     /* Determine the inbox position that the device has stored. A new session reports it in `after`. For a running
      * session that reattaches, `after` is the last entry sent, which the device may not have stored yet, so use
      * `acked` instead. */

@@ -139,6 +139,7 @@ static mesh_err resolve(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     if (err == MESH_OK) {
         store_erase_names_hide_expired(fsm, arena, target);
     }
+    entry->offloaded = err == MESH_NOT_FOUND && store_copy_is_cold(fsm, arena, entry->chat, seq);
     /* If the quoted or edited message has expired, treat it as missing. The chat's own shard does the same. */
     store_entry_resolve_target(entry, err == MESH_OK && !target->expired ? target : NULL);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -175,6 +176,7 @@ mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *
     }
     if (row->reference) {
         err = read_entry(fsm, arena, row, &entry);
+        row->offloaded = err == MESH_NOT_FOUND && store_copy_is_cold(fsm, arena, row->chat, row->seq);
         err = err == MESH_OK ? resolve(fsm, arena, entry) : err;
     } else {
         err = row->body_elsewhere ? store_entry_read_referenced(fsm, arena, row->chat, row->seq, &entry) : MESH_OK;
@@ -189,6 +191,21 @@ mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *
     return err;
 }
 
+bool store_inbox_row_is_offloaded(store_fsm *fsm, const store_user *user, uint64_t inbox_seq)
+{
+    store_key key;
+    if (fsm->level < STORE_GROUP_LEVEL_V1 || inbox_seq > user->head) {
+        return false;
+    }
+    store_key_inbox(&key, user->slot, user->id, inbox_seq);
+    mesh_arena_reset(fsm->row_arena);
+    Mesh__Entry *row = store_row_load(fsm, &key, &mesh__entry__descriptor, fsm->row_arena);
+    if (row != NULL && row->reference && store_inbox_row_expand(fsm, fsm->row_arena, &row) == MESH_CORRUPT) {
+        fsm->error = MESH_CORRUPT;
+    }
+    return row != NULL && row->offloaded;
+}
+
 mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
 {
     mesh_err err = store_inbox_row_expand(fsm, arena, entry_p);
@@ -198,7 +215,7 @@ mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *use
         return err == MESH_OK ? store_entry_resolve_inbox(fsm, arena, user, entry) : err;
     }
     bool expired = store_retention_rules_reference_expired(fsm, entry);
-    if (!expired) {
+    if (!expired && !entry->offloaded) {
         store_entry_log_missing(fsm, entry->chat, entry->seq);
     }
     entry->ref_seq = entry->reference && !store_copy_merge_is_change(entry) ? 0 : entry->ref_seq;

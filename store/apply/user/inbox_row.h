@@ -50,4 +50,8 @@ MESH_MUST mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, Mes
  * user's inbox is withheld. A missing entry is returned without content. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p);
 
+/* Returns true if the row needs a cold entry. Catching up never waits for the cold store, so a device that needs the
+ * row must resync. The functions above report the same in Entry.offloaded. Resets fsm->row_arena. */
+bool store_inbox_row_is_offloaded(store_fsm *fsm, const store_user *user, uint64_t inbox_seq);
+
 #endif
