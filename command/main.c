@@ -42,6 +42,7 @@
     ROW("probe", cmd_probe_run, "send echo messages through every edge and shard, and export the results")             \
     ROW("wait", cmd_wait_run, "wait until the cluster delivers a test message")                                        \
     ROW("hooks", cmd_hooks_run, "show webhook delivery status and backlog")                                            \
+    ROW("cold", cmd_cold_run, "show and verify cold storage, or move old messages there now")                          \
     GROUP("Back up")                                                                                                   \
     ROW("backup", cmd_backup_run, "back up a running cluster, or verify a backup")                                     \
     ROW("restore", cmd_restore_run, "restore a backup into a new cluster")                                             \

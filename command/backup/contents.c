@@ -31,8 +31,13 @@ const char *cmd_contents_dir_of(const mesh_setting *setting)
     static const struct {
         const char *setting, *dir;
     } exceptions[] = {
-        { "edge.web_dir", NULL },     { "store.path", NULL },      { "media.dir", NULL },
-        { "edge.tls_cert", "files" }, { "push.ca_file", "files" }, { "edge.token_jwks_ca_file", "files" },
+        { "edge.web_dir", NULL },
+        { "store.path", NULL },
+        { "media.dir", NULL },
+        { "cold.dir", NULL },
+        { "edge.tls_cert", "files" },
+        { "push.ca_file", "files" },
+        { "edge.token_jwks_ca_file", "files" },
     };
     for (size_t i = 0; i < sizeof exceptions / sizeof *exceptions; i++) {
         if (strcmp(setting->name, exceptions[i].setting) == 0) {

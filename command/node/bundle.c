@@ -84,6 +84,8 @@ static bool file_at(const mesh_conf *conf, unsigned i, named_file *file)
         file->readers = 1u << MESH_EDGE;
     } else if (strncmp(setting->name, "push.", 5) == 0) {
         file->readers = 1u << MESH_PUSH;
+    } else if (strncmp(setting->name, "cold.", 5) == 0) {
+        file->readers = 1u << MESH_STORE;
     }
     /* Besides push nodes, edges read push.ca_file, because they call the moderation webhook. */
     file->readers |= strcmp(setting->name, "push.ca_file") == 0 ? 1u << MESH_EDGE : 0;

@@ -63,8 +63,8 @@ static void print_new_setting(void *arg, const char *name)
     printf("note: remove %s before a downgrade to " MESH_VERSION_PREVIOUS ", which rejects it\n", name);
 }
 
-/* Checks a file that the edges need. Returns 1 if it does not exist, and otherwise 0. A file that is merely unreadable
- * is accepted, because the edges may run as another user. */
+/* Checks a file that nodes need. Returns 1 if it does not exist, and otherwise 0. A file that is merely unreadable
+ * is accepted, because the nodes may run as another user. */
 static size_t check_file(const char *conf_path, const char *setting, const char *path)
 {
     bool gone = path[0] != '\0' && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
@@ -134,6 +134,7 @@ static int check(const mesh_conf *conf, const char *path)
     n += check_file(path, "edge.token_jwks_file", mesh_conf_str(conf, "edge.token_jwks_file"));
     n += check_file(path, "edge.tls_cert", mesh_conf_str(conf, "edge.tls_cert"));
     n += check_file(path, "edge.tls_key", mesh_conf_str(conf, "edge.tls_key"));
+    n += check_file(path, "cold.s3_key_file", mesh_conf_str(conf, "cold.s3_key_file"));
     n += check_certificate(conf, path);
     n += check_ca_file(conf, path, "edge.token_jwks_ca_file");
     n += check_ca_file(conf, path, "push.ca_file");

@@ -154,28 +154,41 @@ static bool check_same_cluster(const installation *in)
     return same;
 }
 
-static const char *data_setting(mesh_role role)
+/* A setting that names a directory to which a role writes. */
+typedef struct data_setting {
+    const char *name;
+    mesh_role role;
+    const char *drop_in; /* the systemd drop-in file that permits the writes */
+} data_setting;
+
+static const data_setting data_settings[] = {
+    { "media.dir", MESH_EDGE, "data.conf" },
+    { "store.path", MESH_STORE, "data.conf" },
+    { "cold.dir", MESH_STORE, "cold.conf" },
+};
+
+/* Visits the directories that the config sets for this host's roles, until `visit` returns false. */
+static bool each_data_dir(const installation *in, bool (*visit)(const installation *, const data_setting *))
 {
-    return role == MESH_EDGE ? "media.dir" : role == MESH_STORE ? "store.path" : NULL;
+    for (size_t i = 0; i < sizeof data_settings / sizeof *data_settings; i++) {
+        const data_setting *setting = &data_settings[i];
+        bool here = (in->bundle.roles & 1u << setting->role) != 0;
+        if (here && mesh_conf_str(in->bundle.conf, setting->name)[0] != '\0' && !visit(in, setting)) {
+            return false;
+        }
+    }
+    return true;
 }
 
-/* Returns the directory that a role writes to, if the config sets one. Otherwise returns "". */
-static const char *data_dir(const installation *in, mesh_role role)
+static bool check_data_dir(const installation *in, const data_setting *setting)
 {
-    bool here = (in->bundle.roles & 1u << role) != 0 && data_setting(role) != NULL;
-    return here ? mesh_conf_str(in->bundle.conf, data_setting(role)) : "";
-}
-
-static bool check_data_dir(const installation *in, mesh_role role)
-{
-    const char *dir = data_dir(in, role);
+    const char *dir = mesh_conf_str(in->bundle.conf, setting->name);
     size_t n = strlen(STATE);
-    if (dir[0] != '\0' && (dir[0] != '/' || strpbrk(dir, CMD_BUNDLE_UNIT_SPECIALS) != NULL)) {
-        cmd_args_fail("%s must be an absolute path without spaces, quotes, \\ or %%, not '%s'", data_setting(role),
-                      dir);
+    if (dir[0] != '/' || strpbrk(dir, CMD_BUNDLE_UNIT_SPECIALS) != NULL) {
+        cmd_args_fail("%s must be an absolute path without spaces, quotes, \\ or %%, not '%s'", setting->name, dir);
         return false;
     }
-    if (role == MESH_EDGE && strncmp(dir, STATE, n) == 0 && (dir[n] == '/' || dir[n] == '\0')) {
+    if (setting->role == MESH_EDGE && strncmp(dir, STATE, n) == 0 && (dir[n] == '/' || dir[n] == '\0')) {
         cmd_args_fail("media.dir must be outside " STATE ", which edges cannot access");
         return false;
     }
@@ -336,13 +349,11 @@ static bool take_over(const installation *in, mesh_role role, char *path, uid_t 
 }
 
 /* Creates a role's data directory, and a systemd drop-in file that lets the role's units write there. */
-static bool put_data_dir(const installation *in, mesh_role role)
+static bool put_data_dir(const installation *in, const data_setting *setting)
 {
     char path[MESH_FILE_PATH], text[3 * MESH_SETTING_MAX];
-    const char *dir = data_dir(in, role);
-    if (dir[0] == '\0') {
-        return true;
-    }
+    const char *dir = mesh_conf_str(in->bundle.conf, setting->name);
+    const mesh_role role = setting->role;
     cmd_bundle_path(path, "%s%s", in->root, dir);
     if (!make_parents(path) || (mkdir(path, 0700) != 0 && errno != EEXIST && !fail_at(path))) {
         return false;
@@ -350,13 +361,14 @@ static bool put_data_dir(const installation *in, mesh_role role)
     struct stat st;
     if (stat(path, &st) != 0 || (st.st_uid != in->users[role] && !take_over(in, role, path, st.st_uid))) {
         cmd_args_fail("%s (%s) must belong to the user %s: change its owner, or use an empty directory", path,
-                      data_setting(role), user_names[role]);
+                      setting->name, user_names[role]);
         return false;
     }
     snprintf(text, sizeof text,
              "# Written by `parley install` for %s.\n[Unit]\nRequiresMountsFor=%s\n[Service]\nReadWritePaths=%s\n",
-             data_setting(role), dir, dir);
-    cmd_bundle_path(path, "%s/etc/systemd/system/parley-%s@.service.d/data.conf", in->root, mesh_role_name(role));
+             setting->name, dir, dir);
+    cmd_bundle_path(path, "%s/etc/systemd/system/parley-%s@.service.d/%s", in->root, mesh_role_name(role),
+                    setting->drop_in);
     return make_parents(path) &&
            ((mesh_file_write(path, 0644, (mesh_slice){ (const uint8_t *)text, strlen(text) }) == MESH_OK &&
              chmod(path, 0644) == 0) ||
@@ -387,7 +399,7 @@ static bool run_units(const installation *in, const char *verb)
 static bool install(installation *in, bool start)
 {
     if (!check_nodes(in) || !cmd_bundle_files(&in->bundle, check_named_file, &in->bundle) ||
-        !check_data_dir(in, MESH_EDGE) || !check_data_dir(in, MESH_STORE)) {
+        !each_data_dir(in, check_data_dir)) {
         return false;
     }
     if (geteuid() != 0) {
@@ -395,8 +407,8 @@ static bool install(installation *in, bool start)
         return false;
     }
     /* `systemctl enable` also reloads the units, so the new drop-in files take effect. */
-    if (!check_same_cluster(in) || !create_users(in) || !put_data_dir(in, MESH_EDGE) || !put_data_dir(in, MESH_STORE) ||
-        !put_files(in) || !run_units(in, "enable") || (start && !run_units(in, "start"))) {
+    if (!check_same_cluster(in) || !create_users(in) || !each_data_dir(in, put_data_dir) || !put_files(in) ||
+        !run_units(in, "enable") || (start && !run_units(in, "start"))) {
         return false;
     }
     printf("%s", start ? "installed and started:" : "installed, but not started:");

@@ -170,6 +170,9 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
             char quote = strchr(web, '"') ? '\'' : '"';
             mesh_buf_printf(&text, "    web_dir = %c%s%c\n", quote, web, quote);
         }
+        if (plan->one_process && !plan->restored) {
+            mesh_buf_puts(&text, "cold\n    dir = \"cold\"\n");
+        }
         if (plan->media != NULL) {
             mesh_buf_printf(&text, "media\n    dir = \"%s\"\n", plan->media);
         }

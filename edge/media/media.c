@@ -86,7 +86,7 @@ static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
     const char *ref_key_file = mesh_conf_str(conf, "media.s3_ref_key_file");
     const char *region = mesh_conf_str(conf, "media.s3_region");
     media->s3.url = mesh_conf_str(conf, "media.s3_url");
-    if (!mesh_s3_url_valid(media->s3.url)) {
+    if (!mesh_conf_is_bucket_url(media->s3.url)) {
         return refuse("media.s3_url", "must be a bucket URL without a trailing slash");
     }
     if (strlen(region) > MESH_S3_REGION_MAX || region[0] == '\0') {

@@ -87,6 +87,8 @@ typedef enum mesh_setting_type {
 } mesh_setting_type;
 
 #define MESH_SETTING_MAX 512
+#define MESH_S3_REGION_MAX 32
+#define MESH_COLD_AFTER_DAYS_MIN 35 /* an entry must stay local for longer than an inbox refers to it */
 
 /* Maximum number of webhooks. Danger: stores use this limit when they apply Raft log entries, so replicas with
  * different values would diverge. To raise it, see proto/README.md, rule 6. */
@@ -182,6 +184,10 @@ typedef void mesh_conf_problem(void *arg, const char *what);
  * gaps. Each shard must have 1, 3 or 5 stores and, if replicated, survive the loss of a zone. With TCP links, every
  * node needs a public key. Reads no files. Returns the number of problems. */
 size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
+/* The part of mesh_conf_check that covers the cold.* settings. */
+size_t mesh_conf_check_cold(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
+bool mesh_conf_is_bucket_url(const char *url);  /* true if valid as media.s3_url or cold.s3_url */
+bool mesh_conf_has_cold(const mesh_conf *conf); /* true if cold.dir or cold.s3_url is set */
 /* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.
  */
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);

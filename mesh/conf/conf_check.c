@@ -274,6 +274,74 @@ static void check_edges(check *c)
     }
 }
 
+/* Returns the host of a node's endpoint. The name is empty for this process and for loopback addresses. */
+static mesh_host host_of(const mesh_node_conf *node)
+{
+    mesh_host host;
+    if (!is_tcp(node) || mesh_host_split(node->endpoint + 6, &host) != MESH_OK || strncmp(host.name, "127.", 4) == 0 ||
+        strcmp(host.name, "::1") == 0 || strcmp(host.name, "localhost") == 0) {
+        return (mesh_host){ 0 };
+    }
+    return host;
+}
+
+/* Any store can come to lead any slot, so all of them must see the same directory. */
+static void check_cold_dir(check *c)
+{
+    const mesh_node_conf *first = first_store(c, 0);
+    for (size_t i = 0; first != NULL && i < mesh_conf_nodes(c->conf); i++) {
+        const mesh_node_conf *node = mesh_conf_node(c->conf, (mesh_peer)i);
+        const mesh_host a = host_of(first), b = host_of(node);
+        if (node->role == MESH_STORE && strcmp(a.name, b.name) != 0) {
+            report(c, "cold.dir: %s and %s are on different hosts; use cold.s3_url instead", first->name, node->name);
+            return;
+        }
+    }
+}
+
+bool mesh_conf_is_bucket_url(const char *url)
+{
+    size_t host = strncmp(url, "https://", 8) == 0 ? 8 : strncmp(url, "http://", 7) == 0 ? 7 : 0;
+    return host > 0 && url[host] != '/' && url[strlen(url) - 1] != '/' &&
+           url[strspn(url, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~:/[]")] == '\0';
+}
+
+static void check_cold_bucket(check *c)
+{
+    if (is_set(c, "cold.dir")) {
+        report(c, "cold.dir: cold.s3_url is also set; set only one of them");
+    }
+    if (!mesh_conf_is_bucket_url(mesh_conf_str(c->conf, "cold.s3_url"))) {
+        report(c, "cold.s3_url: must be a bucket URL such as https://bucket.s3.example, without a trailing slash");
+    }
+    if (!is_set(c, "cold.s3_region") || strlen(mesh_conf_str(c->conf, "cold.s3_region")) > MESH_S3_REGION_MAX) {
+        report(c, "cold.s3_region: must have 1 to %d characters", MESH_S3_REGION_MAX);
+    }
+    if (!is_set(c, "cold.s3_key_file")) {
+        report(c, "cold.s3_key_file: not set; stores need it to access cold.s3_url");
+    }
+}
+
+bool mesh_conf_has_cold(const mesh_conf *conf)
+{
+    return mesh_conf_str(conf, "cold.dir")[0] != '\0' || mesh_conf_str(conf, "cold.s3_url")[0] != '\0';
+}
+
+size_t mesh_conf_check_cold(const mesh_conf *conf, mesh_conf_problem *problem, void *arg)
+{
+    check c = { .conf = conf, .problem = problem, .arg = arg };
+    int days = (int)mesh_conf_int(conf, "cold.after_days");
+    if (days > 0 && days < MESH_COLD_AFTER_DAYS_MIN) {
+        report(&c, "cold.after_days: is %d; use at least %d, or 0 to stop offloading", days, MESH_COLD_AFTER_DAYS_MIN);
+    }
+    if (is_set(&c, "cold.s3_url")) {
+        check_cold_bucket(&c);
+    } else if (is_set(&c, "cold.dir")) {
+        check_cold_dir(&c);
+    }
+    return c.found;
+}
+
 size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *arg)
 {
     check c = { .conf = conf, .problem = problem, .arg = arg };
@@ -296,7 +364,7 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
     if (count(&c, MESH_EDGE) > 0) {
         check_edges(&c);
     }
-    return c.found;
+    return c.found + mesh_conf_check_cold(conf, problem, arg);
 }
 
 /* ---- checksum (FNV-1a) ---- */

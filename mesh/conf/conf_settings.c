@@ -231,6 +231,30 @@ const mesh_setting mesh_conf_settings[] = {
     INT("store.lease_ms", STORE, 0, "2500", 500, 60000,
         "Duration of a router's lease in milliseconds. A router that does not renew it within this time is removed "
         "from the ring."),
+    PATH("cold.dir", 0, 0, "",
+         "Directory to which stores move old messages. All stores must be on one host. If this and cold.s3_url are "
+         "empty, all history stays in the stores. A new `parley serve` sets it to cold."),
+    TEXT("cold.s3_url", STORE, 0, "",
+         "URL of an S3-compatible bucket (https://bucket.s3.example) to which stores move old messages, instead of "
+         "cold.dir."),
+    TEXT("cold.s3_region", STORE, 0, "us-east-1", "Region of the S3 bucket in cold.s3_url."),
+    PATH("cold.s3_key_file", STORE, LOCAL, "",
+         "File with the credentials for cold.s3_url, one per line: the access key ID, the secret key and, for "
+         "temporary credentials, the session token. Changes apply at once."),
+    INT("cold.after_days", STORE, 0, "35", 0, 36500,
+        "Age in days at which messages move to cold storage; at least 35. 0 stops moving them."),
+    INT("cold.trash_days", STORE, 0, "35", 1, 36500,
+        "Days for which cold storage keeps a segment that is no longer used. With a bucket, it must exceed the age of "
+        "your oldest backup."),
+    INT("cold.rewrite_days", STORE, 0, "0", 0, 36500,
+        "Age in days at which a segment with any unused data is rewritten. With 0, a segment is rewritten only when "
+        "more than half of it is unused."),
+    INT("cold.recall_all", STORE, 0, "0", 0, 1, "1 moves all messages from cold storage back into the stores."),
+    INT("cold.segment_min_kib", STORE, 0, "256", 0, 8192,
+        "Minimum size of a segment in cold storage, in KiB. Old messages stay in the store until their slot has this "
+        "much."),
+    INT("cold.cache_mib", STORE, LOCAL, "64", 1, 65536,
+        "Size of a store's cache of messages from cold storage, in MiB."),
     PATH("push.apns_key_file", PUSH, 0, "",
          "APNs authentication key from Apple, a .p8 file. Empty disables push notifications through APNs."),
     TEXT("push.apns_key_id", PUSH, 0, "", "ID of the APNs key in push.apns_key_file (10 letters and digits)."),
@@ -303,7 +327,10 @@ const mesh_setting mesh_conf_settings[] = {
 };
 const size_t mesh_conf_settings_count = sizeof mesh_conf_settings / sizeof *mesh_conf_settings;
 
-const char *const mesh_conf_new_settings[] = { "cluster.list_subscribers", NULL };
+const char *const mesh_conf_new_settings[] = { "cluster.list_subscribers", "cold.dir",          "cold.s3_url",
+                                               "cold.s3_region",           "cold.s3_key_file",  "cold.after_days",
+                                               "cold.trash_days",          "cold.rewrite_days", "cold.recall_all",
+                                               "cold.segment_min_kib",     "cold.cache_mib",    NULL };
 
 const mesh_setting *mesh_conf_setting(unsigned i)
 {

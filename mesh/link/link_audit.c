@@ -36,11 +36,27 @@ static audit_action of_command(const Mesh__Operate *command)
     return (audit_action){ NULL, "", 0 };
 }
 
+static audit_action of_cold_command(const Mesh__ColdCommand *command)
+{
+    switch (command->op) {
+    case MESH__COLD_OP__COLD_OFFLOAD:
+        return (audit_action){ "cold-offload", "", 0 };
+    case MESH__COLD_OP__COLD_ADOPT:
+        return (audit_action){ "cold-adopt", "", 0 };
+    case MESH__COLD_OP__COLD_DROP:
+        return (audit_action){ "cold-drop", command->segment, 0 };
+    default:
+        return (audit_action){ NULL, "", 0 };
+    }
+}
+
 static audit_action action_of(const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
     case MESH__MSG__BODY_OPERATE:
         return of_command(msg->operate);
+    case MESH__MSG__BODY_COLD_COMMAND:
+        return of_cold_command(msg->cold_command);
     case MESH__MSG__BODY_SLOT_MOVE:
         return (audit_action){ "move-slot", "", msg->slot_move->slot };
     case MESH__MSG__BODY_REVOKE:
@@ -93,6 +109,15 @@ void mesh_link_audit_asked(mesh_link_peer *peer, const Mesh__Msg *msg)
     }
 }
 
+static const char *result_of(const Mesh__Msg *response)
+{
+    if (response->body_case == MESH__MSG__BODY_COLD_REPORT) {
+        const Mesh__ColdReport *report = response->cold_report;
+        return !report->done ? "asked" : report->error[0] != '\0' ? "failed" : "done";
+    }
+    return response->body_case == MESH__MSG__BODY_FAULT ? mesh_fault_get(response->fault->code)->name : "done";
+}
+
 void mesh_link_audit_answered(mesh_link *link, mesh_link_peer *peer, mesh_slice frame)
 {
     mesh_frame_reader reader;
@@ -103,8 +128,7 @@ void mesh_link_audit_answered(mesh_link *link, mesh_link_peer *peer, mesh_slice 
     mesh_arena_reset(link->arena);
     while (peer->audit.corr != 0 && mesh_frame_next(&reader, link->arena, &msg, NULL) == MESH_OK) {
         if (msg->corr == peer->audit.corr) {
-            bool refused = msg->body_case == MESH__MSG__BODY_FAULT;
-            const char *result = refused ? mesh_fault_get(msg->fault->code)->name : "done";
+            const char *result = result_of(msg);
             peer->audit.corr = 0;
             if (strcmp(result, peer->audit.result) != 0) {
                 write_entry(&peer->audit, result);

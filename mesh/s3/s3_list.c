@@ -112,3 +112,12 @@ bool mesh_s3_list_is_truncated(mesh_slice xml)
 {
     return find(xml, "<IsTruncated>true</IsTruncated>") != NULL;
 }
+
+const char *mesh_s3_list_error(mesh_slice xml, char code[MESH_S3_LIST_ERROR_SIZE])
+{
+    code[0] = '\0';
+    (void)read_element(&xml, "<Code>", "</Code>", code, MESH_S3_LIST_ERROR_SIZE);
+    /* The code ends up in logs and on terminals. */
+    code[strspn(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789")] = '\0';
+    return code;
+}

@@ -1,4 +1,4 @@
-/* Parses the object listings of S3-compatible storage. Does no I/O. */
+/* Parses the object listings and errors of S3-compatible storage. Does no I/O. */
 #ifndef MESH_S3_LIST_H
 #define MESH_S3_LIST_H
 
@@ -7,6 +7,7 @@
 #include "mesh/buf.h"
 
 #define MESH_S3_NAME_SIZE 1025       /* buffer size for an object name, including the NUL */
+#define MESH_S3_LIST_ERROR_SIZE 64   /* buffer size for an error code */
 #define MESH_S3_LIST_TOKEN_SIZE 4096 /* buffer size for a continuation token */
 
 /* Consumes the next object name from a ListObjectsV2 response. Returns false at the end. */
@@ -19,5 +20,7 @@ void mesh_s3_list_token(mesh_slice xml, char token[MESH_S3_LIST_TOKEN_SIZE]);
 /* Returns true if the response is a complete page of a listing. S3 can send status 200 with an error or with incomplete
  * XML. */
 bool mesh_s3_list_is_complete(mesh_slice xml);
+/* Reads the code of an error response, such as AccessDenied, or an empty string if there is none. Returns `code`. */
+const char *mesh_s3_list_error(mesh_slice xml, char code[MESH_S3_LIST_ERROR_SIZE]);
 
 #endif

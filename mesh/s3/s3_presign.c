@@ -58,14 +58,6 @@ static const char *host_of(const char *url)
     return n > 0 ? url + n : NULL;
 }
 
-bool mesh_s3_url_valid(const char *url)
-{
-    const char *host = host_of(url);
-    size_t n = strlen(url);
-    return host != NULL && host[0] != '\0' && host[0] != '/' && url[n - 1] != '/' &&
-           url[strspn(url, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~:/[]")] == '\0';
-}
-
 /* ---- signing ---- */
 
 typedef struct signing { /* field names follow the AWS documentation */

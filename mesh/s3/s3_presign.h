@@ -9,12 +9,12 @@
 
 #include "mesh/buf.h"
 #include "mesh/clock.h"
+#include "mesh/conf/conf.h"
 #include "mesh/err.h"
 
 #define MESH_S3_ID_MAX 128
 #define MESH_S3_SECRET_MAX 128
 #define MESH_S3_TOKEN_MAX 8192
-#define MESH_S3_REGION_MAX 32
 
 typedef struct mesh_s3 {
     const char *url; /* bucket URL: https://bucket.s3.example or http://10.0.0.9:8333/bucket */
@@ -44,7 +44,6 @@ typedef struct mesh_s3_request {
 /* Parses an access key ID, a secret key and an optional session token, separated by spaces or a newline. Errors:
  * MESH_MALFORMED. */
 MESH_MUST mesh_err mesh_s3_read_key(mesh_slice text, mesh_s3 *s3);
-bool mesh_s3_url_valid(const char *url);
 void mesh_s3_put_url(const mesh_s3 *s3, const mesh_s3_request *request, mesh_buf *out);
 
 #endif

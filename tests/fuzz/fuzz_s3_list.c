@@ -40,6 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_s3_list_token(xml, token);
     (void)mesh_s3_list_is_complete(xml);
     (void)mesh_s3_list_is_truncated(xml);
+    (void)mesh_s3_list_error(xml, name);
     uint64_t object_size;
     for (mesh_slice rest = xml; mesh_s3_list_next_sized(&rest, name, &object_size);) {
         assert(rest.data + rest.size == data + size);

@@ -2,15 +2,34 @@
 #include <stdio.h>
 
 #include "command/node/args.h"
+#include "command/operator/cold_request.h"
 #include "command/operator/doctor/diagnosis.h"
+#include "command/operator/view.h"
 #include "mesh/conf/facts.h"
 #include "mesh/loop.h"
+#include "mesh/version.h"
 
 /* An edge tests its media directory in the background, and reports the result in the next poll. At least two polls are
  * needed, because the first may return a stale result from an earlier run of `parley doctor`. */
 #define POLLS_MIN 2
 #define POLLS_MAX 5
 #define FIRST_PAUSE_MS 100 /* doubles after each poll */
+
+/* Reads the leaders' last known figures of cold storage. Returns false if there are none. */
+static bool read_cold(cmd_operator *op, const char *const *metrics, Mesh__ColdReport *total)
+{
+    cmd_view *view = cmd_view_new(cmd_operator_conf(op), metrics);
+    bool ok = mesh_conf_has_cold(cmd_operator_conf(op)) && cmd_view_level(view) >= STORE_GROUP_LEVEL_V1;
+    cmd_view_destroy(&view);
+    if (ok) {
+        Mesh__ColdCommand command = MESH__COLD_COMMAND__INIT;
+        cmd_cold_result result = cmd_cold_request(op, &command);
+        *total = result.total;
+        ok = result.errors.size == 0;
+        cmd_cold_result_fini(&result);
+    }
+    return ok;
+}
 
 static cmd_severity diagnose(cmd_operator *op, bool json)
 {
@@ -24,6 +43,8 @@ static cmd_severity diagnose(cmd_operator *op, bool json)
         cmd_operator_sleep(op, FIRST_PAUSE_MS << (polls - 1));
         in.metrics = cmd_operator_poll(op);
     }
+    Mesh__ColdReport cold;
+    in.cold = read_cold(op, in.metrics, &cold) ? &cold : NULL;
     cmd_severity worst = CMD_PROBLEM;
     if (!mesh_loop_stopping()) {
         worst = cmd_diagnosis_run(&in, json, &report);
@@ -45,9 +66,10 @@ int cmd_doctor_run(int argc, char **argv)
     };
     const cmd_args args = {
         .usage = "parley doctor [options]",
-        .about = "Checks every running node for differing settings and keys, unreadable key files, an unshared media\n"
-                 "directory, low file limits, slow disks, clock skew and expiring certificates.\n"
-                 "Exits with status 1 if it finds a problem.",
+        .about =
+            "Checks every running node for differing settings and keys, unreadable key files, an unshared media\n"
+            "directory, cold storage failures, low file limits, slow disks, clock skew and expiring certificates.\n"
+            "Exits with status 1 if it finds a problem.",
         .options = options,
     };
     int code;

@@ -112,6 +112,27 @@ static void check_cluster(cmd_diagnosis *d)
     cmd_view_destroy(&view);
 }
 
+static void check_cold(cmd_diagnosis *d)
+{
+    const Mesh__ColdReport *cold = d->in->cold;
+    if (cold == NULL) {
+        return;
+    }
+    if (cold->down) {
+        cmd_diagnosis_add(d, CMD_PROBLEM,
+                          "The cold store is down, so old messages are unavailable. `parley cold status` shows why.");
+    } else if (cold->missing_segments > 0) {
+        cmd_diagnosis_add(d, CMD_PROBLEM, "Segments are missing or damaged. `parley cold check` names them.");
+    } else {
+        cmd_diagnosis_add(d, CMD_OK, "the shard leaders know of no outage or missing segment");
+    }
+    if (cold->slots_to_adopt > 0) {
+        cmd_diagnosis_add(d, CMD_WARNING,
+                          "Segments from before a restore are never deleted. Run `parley cold adopt` once the original "
+                          "cluster is gone for good.");
+    }
+}
+
 static const struct {
     const char *name;
     void (*run)(cmd_diagnosis *d);
@@ -122,6 +143,7 @@ static const struct {
     { "settings", cmd_check_settings, "the nodes agree on their settings" },
     { "keys", cmd_check_keys, "the key files are readable and equal on all nodes that use them" },
     { "media", cmd_check_media, NULL },
+    { "cold storage", check_cold, NULL },
     { "file limits", cmd_check_file_limits, "every node can open enough files" },
     { "fsync", cmd_check_fsync, NULL },
     { "clocks", cmd_check_clocks, NULL },

@@ -191,12 +191,12 @@ TEST(bucket_settings_are_validated)
     assert_int_equal(mesh_s3_read_key(text("  id\r\nsecret\r\n\r\n"), &s3), MESH_OK);
     assert_string_equal(s3.id, "id");
     assert_string_equal(s3.secret, "secret");
-    assert_true(mesh_s3_url_valid("http://127.0.0.1:8333/bucket"));
+    assert_true(mesh_conf_is_bucket_url("http://127.0.0.1:8333/bucket"));
     static const char *const urls[] = {
         "", "bucket.s3.example", "ftp://x", "https://", "https:///", "https://s3.example/b/", "https://s3.example/?b"
     };
     for (size_t i = 0; i < sizeof urls / sizeof *urls; i++) {
-        assert_false(mesh_s3_url_valid(urls[i]));
+        assert_false(mesh_conf_is_bucket_url(urls[i]));
     }
 }
 

@@ -1,0 +1,155 @@
+/* `parley cold`: inspects and maintains cold storage. The shard leaders do the work, so the command needs no access to
+ * the directory or bucket. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "command/node/args.h"
+#include "command/operator/cold_request.h"
+#include "command/operator/view.h"
+#include "mesh/loop.h"
+#include "mesh/rand.h"
+#include "mesh/version.h"
+
+#define AGE_MAX_S (36500LL * 24 * 3600)
+
+static void print_status(const Mesh__ColdReport *r)
+{
+    printf("cold store        %s\n", r->down ? "down" : "up");
+    printf("entries           %" PRIu64 "\n", r->cold_entries);
+    printf("segments          %" PRIu64 "\n", r->segments);
+    printf("missing segments  %" PRIu64 "\n", r->missing_segments);
+    printf("live bytes        %" PRIu64 "\n", r->live_bytes);
+    printf("dead bytes        %" PRIu64 "\n", r->dead_bytes);
+    printf("trash bytes       %" PRIu64 "\n", r->trash_bytes);
+    printf("foreign bytes     %" PRIu64 "\n", r->foreign_bytes);
+    printf("waiting jobs      %" PRIu64 "\n", r->waiting_jobs);
+    printf("slots to adopt    %" PRIu32 "\n", r->slots_to_adopt);
+    printf("pass age seconds  %" PRIu64 "\n", r->pass_age_ms / 1000);
+}
+
+static const struct {
+    const char *name, *past;
+} actions[] = {
+    [MESH__COLD_OP__COLD_STATUS] = { "status", NULL },    [MESH__COLD_OP__COLD_OFFLOAD] = { "offload", "offloaded" },
+    [MESH__COLD_OP__COLD_CHECK] = { "check", "checked" }, [MESH__COLD_OP__COLD_ADOPT] = { "adopt", "adopted" },
+    [MESH__COLD_OP__COLD_DROP] = { "drop", "dropped" },
+};
+#define N_ACTIONS (sizeof actions / sizeof *actions)
+
+static void print_total(Mesh__ColdOp op, const Mesh__ColdReport *r)
+{
+    if (op == MESH__COLD_OP__COLD_STATUS) {
+        print_status(r);
+    } else if (op == MESH__COLD_OP__COLD_ADOPT) {
+        printf("%s %" PRIu32 " slots\n", actions[op].past, r->slots_adopted);
+    } else {
+        printf("%s %" PRIu64 " entries in %" PRIu64 " blocks, %" PRIu64 " bytes\n", actions[op].past, r->entries,
+               r->blocks, r->bytes);
+    }
+}
+
+static void print_each(FILE *to, const char *label, const mesh_buf *texts)
+{
+    for (size_t at = 0; at < texts->size; at += strlen((const char *)texts->data + at) + 1) {
+        fprintf(to, "%s: %s\n", label, (const char *)texts->data + at);
+    }
+}
+
+/* Returns false after printing an error. A store of the previous release would not even respond to the command. */
+static bool is_finalized(cmd_operator *op)
+{
+    cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_poll(op));
+    uint64_t level = cmd_view_level(view);
+    cmd_view_destroy(&view);
+    if (level == 0) {
+        cmd_args_fail("no store responds; see `parley cluster status`");
+    } else if (level < STORE_GROUP_LEVEL_V1) {
+        cmd_args_fail("cold storage waits for `parley cluster finalize`; nothing has been offloaded");
+    }
+    return level >= STORE_GROUP_LEVEL_V1;
+}
+
+static bool run(cmd_operator *op, Mesh__ColdCommand *command)
+{
+    cmd_cold_result result = cmd_cold_request(op, command);
+    bool ok = result.errors.size == 0;
+    if (ok && command->op == MESH__COLD_OP__COLD_DROP && result.total.blocks == 0) {
+        cmd_args_fail("no message is stored in segment %s; use a name that `parley cold check` prints",
+                      command->segment);
+        ok = false;
+    } else if (ok || result.total.blocks > 0) {
+        print_total(command->op, &result.total);
+    }
+    print_each(stdout, "missing or damaged", &result.damaged);
+    print_each(stderr, "parley", &result.errors);
+    ok = ok && (result.damaged.size == 0 || command->op == MESH__COLD_OP__COLD_DROP);
+    cmd_cold_result_fini(&result);
+    return ok;
+}
+
+/* `segment` and `age` may be NULL. Returns 0, or an exit status after printing an error. */
+static int parse_command(const char *action, const char *segment, const char *age, Mesh__ColdCommand *command)
+{
+    size_t op = 0;
+    int64_t seconds;
+    while (op < N_ACTIONS && strcmp(actions[op].name, action) != 0) {
+        op++;
+    }
+    if (op == N_ACTIONS) {
+        return cmd_args_fail("unknown action '%s'; use status, offload, check, adopt or drop", action);
+    }
+    if ((segment != NULL) != (op == MESH__COLD_OP__COLD_DROP)) {
+        return cmd_args_fail("`parley cold %s` %s SEGMENT", action, segment != NULL ? "takes no" : "needs a");
+    }
+    if ((age != NULL) != (op == MESH__COLD_OP__COLD_OFFLOAD)) {
+        return cmd_args_fail("`parley cold %s` %s --older-than SECONDS", action, age != NULL ? "takes no" : "needs");
+    }
+    if (!cmd_args_int("older-than", age, 0, 0, AGE_MAX_S, &seconds)) {
+        return CMD_EXIT_USAGE;
+    }
+    command->op = (Mesh__ColdOp)op;
+    command->run = mesh_rand_seed() | 1;
+    command->older_than_ms = (uint64_t)seconds * 1000;
+    command->segment = (char *)(uintptr_t)(segment != NULL ? segment : "");
+    return 0;
+}
+
+int cmd_cold_run(int argc, char **argv)
+{
+    const char *dir = "data", *age = NULL, *words[2] = { 0 };
+    const cmd_option options[] = {
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "older-than", "SECONDS", "offload: minimum age of the messages (required)", &age },
+        { 0 },
+    };
+    const cmd_args args = {
+        .usage = "parley cold status|offload|check|adopt|drop [SEGMENT] [options]",
+        .about =
+            "Manages cold storage, the directory or bucket that holds old messages.\n"
+            "  status        count its entries, segments and bytes\n"
+            "  offload       move old messages there now, instead of after cold.after_days\n"
+            "  check         read and decrypt every block, and name the missing or damaged segments\n"
+            "  adopt         let a restored cluster delete the unused segments of the original, which must be gone\n"
+            "  drop SEGMENT  give up the messages of a lost segment for good\n"
+            "Exits with status 1 if a shard fails, or if a segment is missing or damaged.",
+        .options = options,
+        .words = words,
+        .words_min = 1,
+        .words_max = 2,
+    };
+    int code;
+    if (cmd_args_parse(&args, argc, argv, &code) < 0) {
+        return code;
+    }
+    Mesh__ColdCommand command = MESH__COLD_COMMAND__INIT;
+    code = parse_command(words[0], words[1], age, &command);
+    if (code != 0) {
+        return code;
+    }
+    mesh_loop_signals();
+    cmd_operator *op = cmd_operator_open(dir);
+    code = op != NULL && is_finalized(op) && run(op, &command) ? 0 : 1;
+    cmd_operator_close(&op);
+    return code;
+}

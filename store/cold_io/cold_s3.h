@@ -1,0 +1,19 @@
+/* Cold storage in an S3-compatible bucket. */
+#ifndef STORE_COLD_S3_H
+#define STORE_COLD_S3_H
+
+#include "mesh/conf/conf.h"
+#include "mesh/s3/s3_client.h"
+#include "mesh/s3/s3_presign.h"
+#include "store/cold/job.h"
+
+typedef struct store_cold_s3 { /* the settings cold.s3_* */
+    char url[MESH_SETTING_MAX + 1];
+    char region[MESH_S3_REGION_MAX + 1];
+    char key_file[MESH_SETTING_MAX + 1];
+} store_cold_s3;
+
+/* Runs a job and stores the result in it. Blocks. Reads the key file each time, so new credentials apply at once. */
+void store_cold_s3_run(const store_cold_s3 *bucket, mesh_s3_client *client, store_cold_job *job);
+
+#endif
