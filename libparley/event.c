@@ -73,6 +73,7 @@ static void fill_message(parley_event *e, const Client__Message *m, const char *
     e->channel = m->channel;
     e->people = join(m->users, m->n_users, arena);
     e->ref = m->ref_seq;
+    e->expires_ms = m->expires_ms;
     e->text = m->body;
     if (e->type == PARLEY_MESSAGE) {
         e->ref = m->quote ? m->quote->seq : 0;

@@ -120,6 +120,8 @@ typedef struct parley_event {
     uint32_t members;  /* PARLEY_CHAT, PARLEY_NOTICE: number of members, including subscribers */
     uint32_t after_ms; /* PARLEY_REFUSED: time to wait before a retry, for example in slow mode */
     const char *invite_id; /* the response to parley_invite: identifies the link for parley_uninvite */
+    /* PARLEY_MESSAGE, PARLEY_EDITED: when the message disappears, or 0. Discard your copies at that time. */
+    uint64_t expires_ms;
 } parley_event;
 
 /* ---- open and close ---- */
@@ -229,6 +231,8 @@ uint64_t parley_unban(parley *p, const char *chat, const char *user);
  * messages by up to a minute, the library retries it. For a longer delay, the library reports PARLEY_REFUSED with
  * `after_ms`. */
 uint64_t parley_slow_mode(parley *p, const char *chat, unsigned seconds);
+/* Makes the chat's later messages disappear after 5 to 2,419,200 seconds (4 weeks); 0 turns the timer off. */
+uint64_t parley_disappear(parley *p, const char *chat, unsigned seconds);
 
 /* Shows a typing indicator in the chat for 5 s, and subscribes to the typing indicators of its other members. It has no
  * response and is discarded while offline. */

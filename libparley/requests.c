@@ -369,18 +369,31 @@ uint64_t parley_unban(parley *p, const char *chat, const char *user)
     return submit_ban(p, chat, user, ban);
 }
 
-uint64_t parley_slow_mode(parley *p, const char *chat, unsigned seconds)
+static uint64_t set_rules(parley *p, const char *chat, Client__ChatRules rules)
 {
     if (!is_chat(p, chat)) {
         return 0;
     }
     char msg_id[33];
-    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.chat = (char *)chat;
     rules.client_msg_id = new_msg_id(p, msg_id);
+    return submit(p, CLIENT_FRAME_REQUEST(CHAT_RULES, chat_rules, &rules));
+}
+
+uint64_t parley_slow_mode(parley *p, const char *chat, unsigned seconds)
+{
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.slow_s = seconds;
     rules.no_slow = seconds == 0;
-    return submit(p, CLIENT_FRAME_REQUEST(CHAT_RULES, chat_rules, &rules));
+    return set_rules(p, chat, rules);
+}
+
+uint64_t parley_disappear(parley *p, const char *chat, unsigned seconds)
+{
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+    rules.disappear_s = seconds;
+    rules.no_disappear = seconds == 0;
+    return set_rules(p, chat, rules);
 }
 
 /* ---- raw requests and hints ---- */

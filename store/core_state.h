@@ -11,6 +11,7 @@
 #include "store/channel_passes.h"
 #include "store/consensus/consensus.h"
 #include "store/core.h"
+#include "store/due_schedule.h"
 #include "store/leases.h"
 #include "store/outbox/outbox.h"
 #include "store/purge.h"
@@ -105,6 +106,7 @@ struct store_core {
     store_webhooks *hooks;
     store_retention_scan *expiry;
     store_channel_passes passes;
+    store_due_schedule due;
     const mesh_peer_levels *peers;
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;

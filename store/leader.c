@@ -84,6 +84,7 @@ static void reset(store_core *core)
     core->ring_logged = 0;
     core->hooks_logged = false;
     core->done_since = MESH_NEVER;
+    core->due = (store_due_schedule){ 0 };
     core->passes = (store_channel_passes){ 0 };
     mesh_stats_set(core->stats, STORE_M_PASSES_DUE, 0);
     store_outbox_destroy(&core->outbox);
@@ -202,6 +203,9 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     if (msg->body_case == MESH__MSG__BODY_CHANNEL_PASS) {
         store_channel_passes_applied(&core->passes);
     }
+    if (msg->body_case == MESH__MSG__BODY_DUE) {
+        store_due_schedule_applied(&core->due);
+    }
     if (msg->body_case == MESH__MSG__BODY_PUSH_FATES) {
         store_pusher_applied(core->pusher, msg->push_fates, core->now);
     }
@@ -234,6 +238,7 @@ static void applied_own(store_core *core, uint64_t index)
     for (const store_charge *charge = core->fsm->entry.charges; charge != NULL; charge = charge->next) {
         store_allowance_charge_step(core->allowance, charge->user, charge->units, core->now.mono);
     }
+    store_due_schedule_update(&core->due, &core->fsm->entry);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
     if (core->fsm->entry.slots_changed) {
@@ -341,6 +346,23 @@ static mesh_ms log_passes(store_core *core)
     return store_channel_passes_deadline(&core->passes);
 }
 
+/* Logs the chat entries whose time has come. Each causes a delivery, so leave half of the outbox to requests. */
+static mesh_ms log_due(store_core *core)
+{
+    Mesh__Due due[STORE_DUE_STEP_ROWS];
+    if (store_kv_full(core->kv) || store_outbox_items(core->outbox) >= STORE_OUTBOX_BACKLOG_MAX / 2) {
+        return MESH_NEVER;
+    }
+    mesh_arena_reset(core->arena);
+    size_t n = store_due_schedule_turn(&core->due, core->fsm, core->now, core->arena, due);
+    for (size_t i = 0; i < n; i++) {
+        MESH_MSG(msg, DUE, due, &due[i]);
+        msg.key = due[i].chat;
+        store_leader_log(core, &msg);
+    }
+    return store_due_schedule_deadline(&core->due, core->now);
+}
+
 /* Appends no-op entries to the Raft log while background work on inboxes remains (store/apply/user/inbox_sweep.h). That
  * work advances only when a Raft log entry is applied, so it would otherwise never finish on an idle shard. Returns the
  * next deadline. */
@@ -439,6 +461,7 @@ mesh_ms store_leader_turn(store_core *core)
         next = mesh_earlier(next, store_core_webhooks_turn(core));
         next = mesh_earlier(next, log_expired(core));
         next = mesh_earlier(next, log_sweep(core));
+        next = mesh_earlier(next, log_due(core));
         next = mesh_earlier(next, log_passes(core));
         if (core->done_since != MESH_NEVER) {
             next = mesh_earlier(next, core->done_since + DONE_WAIT_MS);

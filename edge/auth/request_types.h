@@ -106,7 +106,7 @@ typedef enum edge_request_flag {
     X(CHAT_ROLE, chat_role, edge_handle_chat_role, MANAGE, WRITE, 0, "ack", "chat client_msg_id user role",            \
       "Change the role of a member. Assigning the owner role transfers ownership of the group.")                       \
     X(CHAT_RULES, chat_rules, edge_handle_chat_rules, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                   \
-      "Set the permissions of each role in a group, and the retention period of its messages.")                        \
+      "Set the permissions of each role in a group, the retention period, and the timer of disappearing messages.")    \
     X(CHAT_ANSWER, chat_answer, edge_handle_chat_answer, MANAGE, WRITE, 0, "done", "chat verdict",                     \
       "Accept or decline a message request from a non-contact.")                                                       \
     /* ---- Channels ---- */                                                                                           \

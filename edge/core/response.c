@@ -197,6 +197,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
           "This direct chat was deleted, and its two users cannot have another one. Create a group instead." },
         { FAULT_DETAIL_BLOCKED, "You have blocked this user." },
         { FAULT_DETAIL_LATE, "The time limit for changing this message has passed." },
+        { FAULT_DETAIL_TIMER, "A disappearing message cannot be forwarded." },
         { FAULT_DETAIL_REACTIONS,
           "reaction: the limit is 3 reactions per member and 20 different reactions per message" },
         { FAULT_DETAIL_PINS, "seq: the chat has 50 pinned messages, which is the limit" },

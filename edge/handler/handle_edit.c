@@ -17,6 +17,7 @@
 #include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
 
 /* ---- messages ---- */
 
@@ -132,6 +133,26 @@ void edge_handle_chat_role(const edge_ctx *ctx, const Client__ChatRole *role)
     edge_handle_chat_edit(ctx, role->chat, role->client_msg_id, &to);
 }
 
+/* Copies the timer for disappearing messages. Responds with an error and returns false if it cannot be set. */
+static bool put_timer(const edge_ctx *ctx, const Client__ChatRules *rules, Mesh__Rules *to)
+{
+    if (rules->disappear_s == 0 && !rules->no_disappear) {
+        return true;
+    }
+    if (rules->disappear_s != 0 && rules->no_disappear) {
+        edge_upstream_invalid(ctx, "disappear_s, no_disappear: at most one may be set");
+        return false;
+    }
+    if (!mesh_content_timer_valid(rules->disappear_s)) {
+        edge_upstream_invalid(ctx, "disappear_s: must be from 5 to 2,419,200 seconds (4 weeks)");
+        return false;
+    }
+    to->disappear_s = rules->disappear_s;
+    to->no_disappear = rules->no_disappear;
+    return (rules->no_disappear || edge_policy_allows_timer(ctx)) &&
+           edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1, rules->no_disappear ? "no_disappear" : "disappear_s");
+}
+
 void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
@@ -141,7 +162,7 @@ void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
     all.pin = (Mesh__Role)rules->pin;
     all.post = (Mesh__Role)rules->post;
     all.keep_days = rules->keep_days;
-    if (!edge_handle_channel_rules(ctx, rules, &all)) {
+    if (!edge_handle_channel_rules(ctx, rules, &all) || !put_timer(ctx, rules, &all)) {
         return;
     }
     to.op = MESH__EDIT_OP__EDIT_RULES;

@@ -57,3 +57,12 @@ bool edge_policy_allows_event(const edge_ctx *ctx)
     }
     return true;
 }
+
+bool edge_policy_allows_timer(const edge_ctx *ctx)
+{
+    if (is_restricted(ctx->session, MESH_TENANT_DISAPPEARING, 0)) {
+        edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may turn on disappearing messages.");
+        return false;
+    }
+    return true;
+}

@@ -18,5 +18,6 @@ void edge_policy_limit_direct(const edge_ctx *ctx, Mesh__Msg *msg);
 bool edge_policy_allows_rename(const edge_ctx *ctx);
 bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction);
 bool edge_policy_allows_event(const edge_ctx *ctx);
+bool edge_policy_allows_timer(const edge_ctx *ctx);
 
 #endif

@@ -79,6 +79,7 @@ static const struct {
     { &client__chats__descriptor, "limit", EDGE_CHATS_MAX },
     { &client__heads__descriptor, "chats", EDGE_CHATS_MAX },
     { &client__chat_rules__descriptor, "slow_s", EDGE_SLOW_S_MAX },
+    { &client__chat_rules__descriptor, "disappear_s", MESH_DISAPPEAR_S_MAX },
     { &client__chat_tag__descriptor, "tags", MESH_CHAT_TAGS_MAX },
     { &client__user_list__descriptor, "limit", EDGE_CHATS_MAX },
     { &client__user_search__descriptor, "limit", EDGE_CHATS_MAX },

@@ -86,6 +86,7 @@ static Client__Quote *quote(mesh_arena *arena, const Mesh__Quote *from)
     to->sender_name = from->sender_name;
     to->body = text(arena, from->body);
     to->deleted = from->deleted;
+    to->expires_ms = from->expires_ms;
     return to;
 }
 
@@ -121,6 +122,7 @@ static Client__ChatRules *rules(mesh_arena *arena, const Mesh__Rules *from)
     to->pin = (Client__Role)from->pin;
     to->post = (Client__Role)from->post;
     to->keep_days = from->keep_days;
+    to->disappear_s = from->disappear_s;
     to->join = (Client__Access)from->join;
     to->read = (Client__Access)from->read;
     to->grow = (Client__Switch)from->grow;
@@ -147,6 +149,7 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->edited_ms = entry->edited_ms;
     out->deleted = entry->deleted;
     out->erased = entry->erased;
+    out->disappeared = entry->disappeared;
     out->n_reactions = entry->n_reactions;
     out->reactions = edge_client_event_reactions(arena, entry->reactions, entry->n_reactions);
     out->replies = entry->replies;
@@ -281,6 +284,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->seq = entry->seq;
     out->message_id = entry->id;
     out->ts_ms = entry->ts_ms;
+    out->expires_ms = entry->expires_ms;
     out->kind = (Client__EntryKind)entry->kind;
     out->sender = edge_client_event_bare(entry->sender);
     out->sender_name = entry->sender_name;

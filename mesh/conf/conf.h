@@ -142,6 +142,7 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_CHANGE_NAME,      /* users may change their display name */
     MESH_TENANT_EMOJI_ONLY,       /* a reaction must be an emoji */
     MESH_TENANT_CUSTOM_EVENTS,    /* users may send custom events */
+    MESH_TENANT_DISAPPEARING,     /* users may turn on disappearing messages */
     MESH_TENANT_GROUP_PRESENCE,   /* the members of a small group see each other's presence */
     MESH_TENANT_LIST_SUBSCRIBERS, /* a channel's subscribers may list each other */
     MESH_TENANT_USER_SEARCH,      /* 1 if users may search for each other */

@@ -89,6 +89,8 @@ const mesh_setting mesh_conf_settings[] = {
       "What users may react with. any: any short text. emoji: exactly one emoji." },
     { "edge.custom_events", EDGE, RELOADED, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether users may send custom events: on or off. Your backend can always send them." },
+    { "edge.disappearing_messages", EDGE, RELOADED, MESH_SETTING_SWITCH, "on", 0, 0,
+      "Whether users may turn on disappearing messages in a chat: on or off. Your backend always can." },
     INT("edge.receipts", EDGE, 0, "1", 0, 1,
         "1 enables delivery and read receipts; 0 disables them. A user's own devices always share read positions."),
     { "edge.origins", EDGE, 0, MESH_SETTING_ORIGINS, "", 0, 0,
@@ -327,10 +329,19 @@ const mesh_setting mesh_conf_settings[] = {
 };
 const size_t mesh_conf_settings_count = sizeof mesh_conf_settings / sizeof *mesh_conf_settings;
 
-const char *const mesh_conf_new_settings[] = { "cluster.list_subscribers", "cold.dir",          "cold.s3_url",
-                                               "cold.s3_region",           "cold.s3_key_file",  "cold.after_days",
-                                               "cold.trash_days",          "cold.rewrite_days", "cold.recall_all",
-                                               "cold.segment_min_kib",     "cold.cache_mib",    NULL };
+const char *const mesh_conf_new_settings[] = { "cluster.list_subscribers",
+                                               "edge.disappearing_messages",
+                                               "cold.dir",
+                                               "cold.s3_url",
+                                               "cold.s3_region",
+                                               "cold.s3_key_file",
+                                               "cold.after_days",
+                                               "cold.trash_days",
+                                               "cold.rewrite_days",
+                                               "cold.recall_all",
+                                               "cold.segment_min_kib",
+                                               "cold.cache_mib",
+                                               NULL };
 
 const mesh_setting *mesh_conf_setting(unsigned i)
 {

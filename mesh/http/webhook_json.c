@@ -119,6 +119,7 @@ static void put_rules(json_t *to, const Mesh__Rules *from)
     put_role(rules, "pin", from->pin);
     put_role(rules, "post", from->post);
     put_number(rules, "keep_days", from->keep_days);
+    put_number(rules, "disappear_s", from->disappear_s);
     put_choice(rules, "join", from->join, "members", "anyone");
     put_choice(rules, "read", from->read, "members", "anyone");
     put_choice(rules, "grow", from->grow, "on", "off");
@@ -223,6 +224,8 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_reactions(event, entry->reactions, entry->n_reactions);
     put_true(event, "off", entry->off);
     put_number(event, "edited_ms", entry->edited_ms);
+    put_number(event, "expires_ms", entry->expires_ms);
+    put_true(event, "disappeared", entry->disappeared);
     put_true(event, "deleted", entry->deleted);
     put_true(event, "system", entry->system);
     put_true(event, "chat_deleted", entry->chat_deleted);

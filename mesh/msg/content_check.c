@@ -115,3 +115,8 @@ void mesh_content_repair(Mesh__Entry *entry, mesh_arena *arena)
     }
     drop_invalid_attachments(entry, arena);
 }
+
+bool mesh_content_timer_valid(uint32_t disappear_s)
+{
+    return disappear_s == 0 || (disappear_s >= MESH_DISAPPEAR_S_MIN && disappear_s <= MESH_DISAPPEAR_S_MAX);
+}

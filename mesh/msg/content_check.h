@@ -70,4 +70,9 @@ void mesh_content_repair(Mesh__Entry *entry, mesh_arena *arena);
  * application. */
 #define MESH_CONTENT_REF "parley:"
 
+/* The range of a chat's timer for disappearing messages. Danger: these values affect how log entries are applied. */
+#define MESH_DISAPPEAR_S_MIN 5
+#define MESH_DISAPPEAR_S_MAX (28 * 86400)
+bool mesh_content_timer_valid(uint32_t disappear_s); /* 0, which sets no timer, is valid */
+
 #endif

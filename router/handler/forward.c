@@ -58,6 +58,17 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
     return is_message && !entry->deleted && !entry->withheld ? entry : NULL;
 }
 
+/* A disappearing message cannot be forwarded, because the copy would outlive it. */
+static void reject_disappearing(const mesh_turn *turn, router_core *core, const router_request *req)
+{
+    static char timer[] = FAULT_DETAIL_TIMER;
+    Mesh__Fault fault = MESH__FAULT__INIT;
+    fault.code = FAULT_DENIED;
+    fault.detail = timer;
+    MESH_MSG(response, FAULT, fault, &fault);
+    router_upstream_respond(turn, core, req, &response);
+}
+
 /* Handles the result of reading the message to forward, and sends the client's request to the destination chat's store.
  * If the message is unreadable, the request is sent anyway, with no original author: it may be a retry of a forward
  * that succeeded, which the store must still acknowledge. If it is not a retry, the store rejects it for the missing
@@ -74,6 +85,10 @@ void router_forward_read(const mesh_turn *turn, router_core *core, const router_
     }
     Mesh__Msg *msg = (Mesh__Msg *)message;
     const Mesh__Entry *entry = readable(response, msg->send_more->forwarded->seq);
+    if (entry && entry->expires_ms != 0) {
+        reject_disappearing(turn, core, req);
+        return;
+    }
     if (entry) {
         fill(entry, msg->send_more);
     }

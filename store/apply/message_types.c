@@ -20,10 +20,12 @@
 #include "store/apply/chat/apply_send.h"
 #include "store/apply/chat/convert.h"
 #include "store/apply/chat/delete_chat.h"
+#include "store/apply/chat/disappear.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/chat/webhook_undelivered.h"
 #include "store/apply/cold/apply_cold.h"
+#include "store/apply/common/due_index.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/read/read.h"
@@ -122,7 +124,8 @@ static uint32_t chat_create_level(const Mesh__Msg *msg)
 static uint32_t chat_edit_level(const Mesh__Msg *msg)
 {
     const Mesh__Rules *rules = msg->chat_edit->rules;
-    if (rules != NULL && rules->list_subscribers != MESH__SWITCH__SWITCH_NONE) {
+    if (rules != NULL &&
+        (rules->list_subscribers != MESH__SWITCH__SWITCH_NONE || rules->disappear_s != 0 || rules->no_disappear)) {
         return STORE_GROUP_LEVEL_V1;
     }
     bool is_new = rules != NULL && (rules->join != 0 || rules->read != 0 || rules->grow != 0 || rules->slow_s != 0 ||
@@ -363,6 +366,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_HOOK_MISSED] = {
         .apply = store_apply_webhook_missed, .keyed = true, .validate = store_validate_hook_missed,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_DUE] = {
+        .apply = store_disappear_apply_due, .keyed = true, .validate = store_due_index_validate,
+        .level = STORE_GROUP_LEVEL_V1 },
     [MESH__MSG__BODY_CHANNEL_PASS] = {
         .apply = store_notices_apply_pass, .keyed = true, .validate = store_validate_channel_pass,
         .level = STORE_GROUP_LEVEL_CHANNELS },

@@ -418,6 +418,15 @@ void store_key_waiting(store_key *key, mesh_slot slot, const char *chat, uint64_
     numbered(key, STORE_TABLE_WAITING, slot, chat, number);
 }
 
+void store_key_due(store_key *key, mesh_slot slot, uint64_t due_ms, const char *chat, uint64_t seq)
+{
+    start(key, STORE_TABLE_DUE);
+    put_slot(key, slot);
+    put_number(key, due_ms);
+    put_id_end(key, chat);
+    put_number(key, seq);
+}
+
 void store_key_pass(store_key *key, mesh_slot slot, const char *chat)
 {
     one(key, STORE_TABLE_PASS, slot, chat);

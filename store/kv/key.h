@@ -106,6 +106,7 @@ void store_key_person(store_key *key, mesh_slot slot, const char *user);
 /* Builds the key of an element of a channel's notice queue. The row with number 0 describes the queue. */
 void store_key_waiting(store_key *key, mesh_slot slot, const char *chat, uint64_t number);
 void store_key_pass(store_key *key, mesh_slot slot, const char *chat);
+void store_key_due(store_key *key, mesh_slot slot, uint64_t due_ms, const char *chat, uint64_t seq);
 /* Keys for cold storage (store/apply/cold/). */
 void store_key_cold_block(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq);
 void store_key_cold_blocks(store_key *key, mesh_slot slot, const char *chat);

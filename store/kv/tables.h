@@ -27,6 +27,7 @@
 /* clang-format off */
 #define STORE_TABLES(X)                                         \
     /* name           letter slot     text     chat filtered */ \
+    X(DUE,            'A',   MOVES,   NO_TEXT, 0,   false)      \
     X(BAN,            'B',   MOVES,   NO_TEXT, 9,   false)      \
     X(COLD_BLOCK,     'C',   MOVES,   TEXT,    12,  false)      \
     X(COLD_IDS,       'D',   MOVES,   NO_TEXT, 13,  false)      \

@@ -129,6 +129,14 @@ static int channel(char **words)
     expect_done(owner, parley_convert(owner, chat, false));
     expect_done(sue, parley_leave(sue, chat));
     expect_done(owner, parley_slow_mode(owner, chat, 3600));
+    expect_done(owner, parley_disappear(owner, chat, 60));
+    assert(parley_send(owner, chat, "brief") != 0);
+    const parley_event *brief;
+    do {
+        brief = parley_next(owner, 20000);
+        assert(brief);
+    } while (brief->type != PARLEY_MESSAGE || strcmp(brief->text, "brief") != 0);
+    assert(brief->expires_ms == brief->time_ms + 60000);
     parley_close(sue);
     parley_close(owner);
     puts("done");

@@ -95,3 +95,25 @@ TEST(corrected_clock_jump_deletes_nothing)
     assert_int_equal(texts(s, bob, g), 0);
     sim_destroy(&s);
 }
+
+/* The leader fails before, while and after it logs the deletions. */
+TEST(disappearing_messages_are_deleted_once_across_a_failover)
+{
+    const mesh_ms delays[] = { 1000, 4980, 4990, 5000, 5010 };
+    for (size_t i = 0; i < sizeof delays / sizeof *delays; i++) {
+        sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 903 + i });
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        const char *g = old_group(s, ann, 0);
+        Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+        rules.disappear_s = 5;
+        uint64_t seq = scenario_acked(s, sim_rules(ann, g, rules), 1000)->seq;
+        for (int n = 0; n < TEXTS; n++) {
+            scenario_acked(s, sim_post(ann, g, "the code of the door"), 1000);
+        }
+        sim_run(s, delays[i]);
+        force_failover(s);
+        assert_int_equal(texts(s, ann, g), TEXTS);
+        assert_int_equal(scenario_acked(s, sim_post(ann, g, "next"), 1000)->seq, seq + 2 * TEXTS + 1);
+        sim_destroy(&s);
+    }
+}

@@ -378,6 +378,8 @@ static const struct {
     { "unban", talk_chat_do_unban, "/unban @u              lift a ban or mute", true },
     { "bans", talk_chat_do_bans, "/bans [@u]             list bans and mutes, starting after @u", true },
     { "slow", talk_chat_do_slow, "/slow SECONDS|off      set slow mode in the open chat", true },
+    { "disappear", talk_chat_do_disappear,
+      "/disappear 30s|8h|off  delete later messages of the open chat after this time", true },
 };
 #define COMMANDS (sizeof commands / sizeof *commands)
 

@@ -1,8 +1,9 @@
-/* Commands of `parley chat` for invite links, bans and slow mode, in groups and channels. */
+/* Commands of `parley chat` for invite links, bans, slow mode and disappearing messages. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
+#include "mesh/msg/content_check.h"
 
 /* Returns the number in `text` if it has 1 to 9 digits and nothing else, and otherwise 0. */
 static uint32_t parse_count(const char *text)
@@ -131,6 +132,18 @@ bool talk_chat_do_bans(talk_chat *chat, char *rest)
     return true;
 }
 
+static void request_rules(talk_chat *chat, const char *command, Client__ChatRules rules)
+{
+    if (talk_chat_need_open(chat)) {
+        char msg_id[33];
+        client_session_msg_id(chat->session, msg_id);
+        rules.chat = chat->open;
+        rules.client_msg_id = msg_id;
+        talk_chat_request(chat, CLIENT_FRAME_REQUEST(CHAT_RULES, chat_rules, &rules), TALK_PENDING_EDIT, command,
+                          msg_id);
+    }
+}
+
 bool talk_chat_do_slow(talk_chat *chat, char *rest)
 {
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
@@ -138,13 +151,22 @@ bool talk_chat_do_slow(talk_chat *chat, char *rest)
     rules.no_slow = strcmp(rest, "off") == 0;
     if (rules.slow_s == 0 && !rules.no_slow) {
         talk_chat_fail(chat, "usage: /slow SECONDS|off");
-    } else if (talk_chat_need_open(chat)) {
-        char msg_id[33];
-        client_session_msg_id(chat->session, msg_id);
-        rules.chat = chat->open;
-        rules.client_msg_id = msg_id;
-        talk_chat_request(chat, CLIENT_FRAME_REQUEST(CHAT_RULES, chat_rules, &rules), TALK_PENDING_EDIT, "/slow",
-                          msg_id);
+    } else {
+        request_rules(chat, "/slow", rules);
+    }
+    return true;
+}
+
+bool talk_chat_do_disappear(talk_chat *chat, char *rest)
+{
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+    rules.no_disappear = strcmp(rest, "off") == 0;
+    uint64_t seconds = talk_chat_parse_duration(&rest) / 1000;
+    if (rules.no_disappear || (rest[0] == '\0' && seconds >= MESH_DISAPPEAR_S_MIN && seconds <= MESH_DISAPPEAR_S_MAX)) {
+        rules.disappear_s = (uint32_t)seconds;
+        request_rules(chat, "/disappear", rules);
+    } else {
+        talk_chat_fail(chat, "usage: /disappear 30s|5m|8h|7d|4w|off, from 5 seconds to 4 weeks");
     }
     return true;
 }

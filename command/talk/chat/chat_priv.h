@@ -245,8 +245,9 @@ void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list);
 /* chat_status.c */
 void talk_status_update(talk_chat *chat, const Client__StateChanges *changes);
 bool talk_status_put(const talk_chat *chat, mesh_buf *out); /* returns false if no status is set */
-/* Consumes a leading duration such as "90m", "2h" or "3d" and returns it in ms, or 0 if there is none. */
+/* Consumes a leading duration such as "30s", "90m", "2h", "3d" or "1w" and returns it in ms, or 0 if there is none. */
 uint64_t talk_chat_parse_duration(char **rest);
+void talk_chat_put_duration(mesh_buf *line, uint64_t ms); /* appends a duration in the same format */
 bool talk_chat_do_status(talk_chat *chat, char *rest);
 bool talk_chat_do_visible(talk_chat *chat, char *rest);
 
@@ -291,6 +292,7 @@ bool talk_chat_do_ban(talk_chat *chat, char *rest);
 bool talk_chat_do_unban(talk_chat *chat, char *rest);
 bool talk_chat_do_bans(talk_chat *chat, char *rest);
 bool talk_chat_do_slow(talk_chat *chat, char *rest);
+bool talk_chat_do_disappear(talk_chat *chat, char *rest);
 /* Prints the response to /invite, /invites or /bans. Ignores other events. */
 void talk_moderation_show(talk_chat *chat, const Client__Event *event);
 

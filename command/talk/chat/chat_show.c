@@ -48,7 +48,7 @@ static void put_role(mesh_buf *line, const Client__Message *m)
     mesh_buf_puts(line, owner ? " the owner" : m->role == CLIENT__ROLE__ROLE_ADMIN ? " an admin" : " a regular member");
 }
 
-/* Appends a description of the chat's retention period. Retention is the only chat rule that direct chats support. */
+/* Appends a description of the chat's retention period. */
 static void put_keep(mesh_buf *line, uint32_t days)
 {
     if (days > 0) {
@@ -95,6 +95,10 @@ static void put_rules(mesh_buf *line, const Client__ChatRules *rules)
 
 void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
 {
+    if (m->disappeared) {
+        mesh_buf_printf(line, "#%llu disappeared", (unsigned long long)m->ref_seq);
+        return;
+    }
     talk_term_sanitize(author(m), NULL, line);
     switch ((int)m->kind) {
     case CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED:
@@ -122,6 +126,10 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_RULES:
         put_rules(line, m->rules);
+        if (m->rules != NULL && m->rules->disappear_s > 0) {
+            mesh_buf_puts(line, ", new messages disappear after ");
+            talk_chat_put_duration(line, m->rules->disappear_s * (uint64_t)1000);
+        }
         mesh_buf_puts(line, m->channel ? " (this chat is a channel)" : "");
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED:
@@ -168,8 +176,13 @@ static void put_text(const talk_chat *chat, mesh_buf *line, const Client__Messag
     talk_term_sanitize(author(m), NULL, line);
     put_context(chat, line, m);
     mesh_buf_puts(line, action ? " " : ": ");
-    talk_term_sanitize(m->deleted ? "(deleted)" : m->body, "      ", line);
+    talk_term_sanitize(!m->deleted ? m->body : m->expires_ms ? "(disappeared)" : "(deleted)", "      ", line);
     mesh_buf_puts(line, chat->conf.tty && m->edited_ms ? " (edited)" : "");
+    if (chat->conf.tty && !m->deleted && m->expires_ms > m->ts_ms) {
+        mesh_buf_puts(line, " (disappears after ");
+        talk_chat_put_duration(line, m->expires_ms - m->ts_ms);
+        mesh_buf_puts(line, ")");
+    }
     for (size_t i = 0; i < m->n_attachments; i++) {
         if (m->attachments[i]->preview) {
             continue; /* This attachment is only a thumbnail of the previous one. */

@@ -75,10 +75,20 @@ bool talk_status_put(const talk_chat *chat, mesh_buf *out)
     return true;
 }
 
+static const char units[] = "smhdw";
+static const uint64_t unit_ms[] = { 1000, 60000, 3600000, 86400000, 604800000 };
+
+void talk_chat_put_duration(mesh_buf *line, uint64_t ms)
+{
+    size_t i = strlen(units) - 1;
+    while (i > 0 && ms % unit_ms[i] != 0) {
+        i--;
+    }
+    mesh_buf_printf(line, "%llu%c", (unsigned long long)(ms / unit_ms[i]), units[i]);
+}
+
 uint64_t talk_chat_parse_duration(char **rest)
 {
-    static const char units[] = "mhd";
-    static const uint64_t unit_ms[] = { 60000, 3600000, 86400000 };
     char *end;
     unsigned long n = (*rest)[0] >= '1' && (*rest)[0] <= '9' ? strtoul(*rest, &end, 10) : 0;
     const char *unit = n > 0 && n < 10000 && *end ? strchr(units, *end) : NULL;

@@ -17,6 +17,7 @@
 #include "store/apply/cold/cold_select.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/deleted_index.h"
+#include "store/apply/common/due_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/fsm_state.h"
@@ -115,6 +116,7 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     c->entry->body = request->body;
     c->entry->metadata = mesh_content_metadata_after(c->message->metadata, request->metadata);
     c->entry->mention_all = request->mention_all;
+    c->entry->expires_ms = c->message->expires_ms;
     /* Other shards keep copies of this message, and apply its edits in the order of edited_ms
      * (store/apply/common/copy_merge.h). An edit must therefore not get an earlier time than the previous edit, even if
      * the clock was set back. */
@@ -132,6 +134,9 @@ static mesh_fault erase(store_fsm *fsm, change *c)
 {
     put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
+    if (c->message->expires_ms != 0) {
+        store_due_index_remove(fsm, c->chat->id, c->message->seq, c->message->expires_ms);
+    }
     if (c->message->noted) {
         store_cleanup_schedule(fsm, c->chat);
     }
@@ -213,18 +218,32 @@ static mesh_fault perform(store_fsm *fsm, change *c)
     }
 }
 
-size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *user, bool erased, Mesh__Entry *message)
+/* Deletes a message without a client's request, and appends `deletion`. Returns the number of inbox rows read. */
+static size_t erase_with(store_fsm *fsm, store_chat *chat, Mesh__Entry *message, Mesh__Entry *deletion)
 {
     Mesh__Change request = MESH__CHANGE__INIT;
-    change c = { .request = &request, .chat = chat, .message = message };
+    change c = { .request = &request, .chat = chat, .message = message, .entry = deletion };
     request.seq = message->seq;
-    c.entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_DELETED, user, empty, empty);
     c.entry->ref_seq = message->seq;
     c.entry->chat = chat->id;
-    c.entry->erased = erased;
     (void)erase(fsm, &c); /* erase() never returns an error */
     store_entry_append(fsm, chat, c.entry);
     return c.copies;
+}
+
+size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *user, bool erased, Mesh__Entry *message)
+{
+    Mesh__Entry *deletion = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_DELETED, user, empty, empty);
+    deletion->erased = erased;
+    return erase_with(fsm, chat, message, deletion);
+}
+
+void store_apply_change_disappear(store_fsm *fsm, store_chat *chat, Mesh__Entry *message)
+{
+    Mesh__Entry *deletion = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_DELETED, message->sender, empty, empty);
+    deletion->by_admin = message->by_admin;
+    deletion->disappeared = true;
+    (void)erase_with(fsm, chat, message, deletion);
 }
 
 /* ---- the request ---- */

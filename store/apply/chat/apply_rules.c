@@ -1,9 +1,10 @@
 /* Checks and applies changes to member roles, to the roles required for each action, and to a chat's retention
- * period. */
+ * period and message timer. */
 #include "store/apply/chat/apply_rules.h"
 
 #include <string.h>
 
+#include "mesh/msg/content_check.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/message_retention.h"
@@ -71,6 +72,16 @@ static uint32_t wanted_slow_s(const store_chat *chat, const Mesh__Rules *rules)
     return rules->no_slow ? 0 : rules->slow_s != 0 ? rules->slow_s : chat->slow_s;
 }
 
+static uint32_t wanted_disappear_s(const store_chat *chat, const Mesh__Rules *rules)
+{
+    return rules->no_disappear ? 0 : rules->disappear_s != 0 ? rules->disappear_s : chat->disappear_s;
+}
+
+static bool changes_timer(const store_chat *chat, const Mesh__Rules *rules)
+{
+    return wanted_disappear_s(chat, rules) != chat->disappear_s;
+}
+
 /* Returns true if the request changes who can get into the chat, or see its subscribers. */
 static bool changes_access(const store_chat *chat, const Mesh__Rules *rules)
 {
@@ -108,7 +119,7 @@ static void change_access_and_pace(store_fsm *fsm, store_chat *chat, const Mesh_
     chat->slow_s = wanted_slow_s(chat, rules);
 }
 
-/* Checks a rule change in a direct chat. Either user may set the retention period, and no other rule can be set. */
+/* Checks a rule change in a direct chat. Either user may set the retention period and the timer, but no other rule. */
 static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (edit->rules == NULL) {
@@ -122,7 +133,7 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
     if (changes_access(chat, edit->rules) || changes_pace(chat, edit->rules)) {
         return FAULT_DENIED;
     }
-    *changes = wanted_days(chat, edit->rules) != chat->keep_days;
+    *changes = wanted_days(chat, edit->rules) != chat->keep_days || changes_timer(chat, edit->rules);
     return FAULT_NONE;
 }
 
@@ -136,7 +147,7 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
     if (edit->rules == NULL || !are_valid(chat, edit->rules)) {
         return FAULT_INVALID;
     }
-    *changes = changes_pace(chat, edit->rules);
+    *changes = changes_pace(chat, edit->rules) || changes_timer(chat, edit->rules);
     for (store_action a = 0; a < STORE_ACTIONS; a++) {
         Mesh__Role now = store_permissions_role(chat, a);
         Mesh__Role next = wanted(edit->rules, a);
@@ -159,6 +170,9 @@ mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const
                                    const Mesh__ChatEdit *edit, bool *changes)
 {
     *changes = false;
+    if (edit->rules != NULL && !mesh_content_timer_valid(edit->rules->disappear_s)) {
+        return FAULT_INVALID;
+    }
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         return edit->op == MESH__EDIT_OP__EDIT_RULES ? check_direct(chat, edit, changes) : FAULT_DENIED;
     }
@@ -203,6 +217,7 @@ void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__Chat
         chat->required_role[a] = next != MESH__ROLE__ROLE_NONE ? next : chat->required_role[a];
     }
     change_access_and_pace(fsm, chat, edit->rules);
+    chat->disappear_s = wanted_disappear_s(chat, edit->rules);
     if (wanted_days(chat, edit->rules) != chat->keep_days) {
         store_message_retention_set_rule(fsm, chat, wanted_days(chat, edit->rules));
     }

@@ -11,6 +11,7 @@
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/disappear.h"
 #include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/read_count.h"
 #include "store/apply/chat/receipts_chat.h"
@@ -219,6 +220,7 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         (admin == NULL || store_chat_member(chat, send->user) != NULL)) {
         store_direct_chat_on_write(fsm, chat, send->user);
     }
+    entry->expires_ms = past ? 0 : store_disappear_start(fsm, chat, chat->head_seq + 1);
     store_entry_append(fsm, chat, entry);
     store_subscriber_on_post(fsm, chat, entry);
     if (!past && admin == NULL) {

@@ -26,6 +26,7 @@ Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry)
     part.seq = store_copy_merge_target_seq(entry);
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED) {
         store_entry_resolve_copy_text(&part, entry);
+        part.expires_ms = entry->expires_ms;
     } else if (entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED) {
         part.deleted = true;
     } else if (entry->quote != NULL) {
@@ -34,6 +35,7 @@ Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry)
         part.body = entry->quote->body;
         part.deleted = entry->quote->deleted;
         part.edited_seq = entry->quote->edited_seq;
+        part.expires_ms = entry->quote->expires_ms;
     }
     return part;
 }

@@ -29,6 +29,7 @@ static void fill_quote(Mesh__Quote *quote, const Mesh__Entry *of)
     quote->deleted = of->deleted;
     quote->body = truncate_quote(of->body);
     quote->edited_seq = of->edited_seq;
+    quote->expires_ms = of->expires_ms;
 }
 
 Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed)

@@ -172,6 +172,7 @@ static void save_channel(const store_chat *chat, Store__ChatRow *row, Store__Cha
     rules->grow = (uint32_t)chat->grow;
     rules->list_subscribers = (uint32_t)chat->list_subscribers;
     rules->slow_s = chat->slow_s;
+    rules->disappear_s = chat->disappear_s;
     rules->notify = (uint32_t)chat->notify;
     row->rules = mesh_wire_size(rules) > 0 ? rules : NULL;
 }
@@ -192,6 +193,7 @@ static void load_channel(store_chat *chat, const Store__ChatRow *row)
         chat->grow = (Mesh__Switch)row->rules->grow;
         chat->list_subscribers = (Mesh__Switch)row->rules->list_subscribers;
         chat->slow_s = row->rules->slow_s;
+        chat->disappear_s = row->rules->disappear_s;
         chat->notify = (Mesh__Notify)row->rules->notify;
     }
 }

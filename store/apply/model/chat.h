@@ -109,6 +109,7 @@ typedef struct store_chat {
     Mesh__Access join_access, read_access;
     Mesh__Switch grow, list_subscribers;
     uint32_t slow_s;
+    uint32_t disappear_s; /* lifetime of new messages; 0 if they do not disappear */
     Mesh__Notify notify;
     uint32_t n_bans;                /* number of stored bans and mutes; see store/apply/common/bans.h */
     uint64_t bans_current_until_ms; /* no stored ban ends before this time; 0 if unknown. Only cached, not stored. */

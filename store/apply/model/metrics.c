@@ -32,6 +32,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_MARKS_OWED, "marks_owed_total", "Notices, such as receipts, queued for the outbox"),
     COUNTER(STORE_M_CHANNEL_NOTICES, "channel_notices_total", "Notices sent to channel subscribers"),
     GAUGE(STORE_M_PASSES_DUE, "channel_passes_due", "Channels whose notification pass is running or waiting to start"),
+    COUNTER(STORE_M_DISAPPEARED, "disappeared_messages_total", "Disappearing messages deleted by their timer"),
     COUNTER(STORE_M_PUSH_JOBS, "push_jobs_total", "Jobs assigned to push nodes"),
     COUNTER(STORE_M_PUSH_SENT, "push_sent_total", "Notifications accepted by a push provider"),
     COUNTER(STORE_M_PUSH_HELD, "push_held_total", "Notifications deferred for more than a minute"),

@@ -151,7 +151,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
         for (size_t i = 0; i < chat->n_pinned; i++) {
             summary->pinned[i] = chat->pinned[i];
         }
-        summary->rules = direct && chat->keep_days == 0 ? NULL : store_permissions_list(chat, arena);
+        bool has_rules = !direct || chat->keep_days > 0 || chat->disappear_s > 0;
+        summary->rules = has_rules ? store_permissions_list(chat, arena) : NULL;
         summary->picture = chat->picture_seq > 0 ? picture_of(chat, arena) : NULL;
     } else { /* a former member must not see a later name or the member count */
         summary->name = summary->last->name;

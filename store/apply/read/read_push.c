@@ -238,10 +238,12 @@ static void count_messages(builder *m, sums *all)
     }
 }
 
-/* Only plain text is previewed, never encrypted or other content types. */
+/* Only plain text is previewed, never encrypted or other content types. A disappearing message is not previewed
+ * either, because the notification would outlive it. */
 static bool may_preview(const builder *m, const Mesh__Entry *entry)
 {
-    return m->previews && (entry->content_type[0] == '\0' || mesh_media_type_is(entry->content_type, "text/plain"));
+    return m->previews && entry->expires_ms == 0 &&
+           (entry->content_type[0] == '\0' || mesh_media_type_is(entry->content_type, "text/plain"));
 }
 
 /* Reduces the chat's last message to what a notification needs. Text leaves the store only if both the server and the

@@ -195,7 +195,7 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
     if ((entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT && own) ||
         (entry->kind == MESH__ENTRY_KIND__ENTRY_REMOVED && names(entry, user->id))) {
         answer(fsm, user, entry->chat, position, STORE_STANDING_LEFT);
-    } else if (own) {
+    } else if (own && !entry->disappeared) { /* a timer does not accept a message request for the author */
         answer(fsm, user, entry->chat, position, STORE_STANDING_ANSWERED);
     } else if (is_new_member(position) || (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {
         mesh_qid direct;

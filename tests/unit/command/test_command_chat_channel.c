@@ -67,6 +67,14 @@ TEST_WITH(moderation_commands_build_their_requests, terminal_setup_tty, terminal
     r = terminal_type(d, "/slow off");
     assert_true(r->chat_rules->no_slow);
     terminal_done(d, r->id);
+    r = terminal_type(d, "/disappear 4w");
+    assert_int_equal(r->chat_rules->disappear_s, 28 * 86400);
+    terminal_done(d, r->id);
+    assert_null(terminal_type(d, "/disappear 4s"));
+    assert_null(terminal_type(d, "/disappear 29d"));
+    r = terminal_type(d, "/disappear off");
+    assert_true(r->chat_rules->no_disappear);
+    terminal_done(d, r->id);
     r = terminal_type(d, "/rules grow on");
     assert_int_equal(r->chat_rules->grow, CLIENT__SWITCH__SWITCH_ON);
     terminal_done(d, r->id);

@@ -267,6 +267,18 @@ TEST(previews_work_for_messages_stored_by_reference)
     fixture_destroy(r);
 }
 
+TEST(disappearing_message_notifies_without_a_preview)
+{
+    harness *r = fixture_with_phone();
+    wants_previews(r, "bob");
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.disappear_s = 3600;
+    ASSERT_KIND(change_rules(r, "bob", fixture_send_direct(r, "bob", "ann", "hello")->chat, rules), SENT);
+    fixture_send_direct(r, "ann", "bob", "secret");
+    assert_int_equal(fixture_wait_job(r, SOON, NULL)->push_job->chats[0]->last->body.len, 0);
+    fixture_destroy(r);
+}
+
 /* Users open their devices many times a day, so an ack from an active device is written to the Raft log only if it
  * changes which notifications are sent. */
 TEST(active_ack_is_logged_only_if_it_affects_push)
