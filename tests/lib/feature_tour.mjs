@@ -60,5 +60,8 @@ export async function tourFeatures(cluster, phase) {
     await post(owner, { mention_all: true });
     await call(owner, 'chat.convert', { chat, channel: !channel });
     await post(owner);
+    // Before finalize, the timer is rejected or ignored. It is long, so that no row changes during a comparison.
+    await attempt(owner, 'chat.rules', { chat, disappear_s: 86400 });
+    await call(owner, 'message.delete', { chat, seq: await post(owner, { reply_to: await post(owner) }) });
   }
 }

@@ -2,6 +2,7 @@
 // cannot post, a bar with the reason replaces it (see people.js).
 import { newId } from '../client/id.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
+import { timerNote } from './disappearing.js';
 import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './media/files.js';
 import { icon } from './icons.js';
 import { html, live, nothing } from './lit.js';
@@ -291,7 +292,7 @@ export function composer(chat) {
     submit(chat);
   };
   const files = model.edits.has(chat.id) ? nothing : chosenFiles({ chat: chat.id });
-  return html`${slowModeNote(chat)}${banner(chat)}${files}${suggestionList()}
+  return html`${timerNote(chat)}${slowModeNote(chat)}${banner(chat)}${files}${suggestionList()}
     <form id="composer" class="composer" @submit=${send} @mousedown=${keepFocus}>
       ${attachButton(chat.id)}
       <textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId() ?? nothing} dir="auto"

@@ -96,6 +96,7 @@ function pinned({ id, pinnedMessages }) {
 
 const MISSING = html`<p class="event">${t.olderLater}</p>`;
 const END_MISSING = html`<p class="event">${t.newerLater}</p>`;
+const EARLIER = html`<button class="plain" type="button" @click=${() => model.loadOlder()}>${t.earlierMessages}</button>`;
 
 // ---- view ----
 
@@ -103,7 +104,7 @@ function scrolled() {
   if (model.isMoving) return;
   const box = $('messages');
   const near = NEAR_WINDOWS * box.clientHeight;
-  if (box.scrollTop < near) model.loadOlder();
+  if (box.scrollTop < near && !model.timeline.isPaused) model.loadOlder();
   if (box.scrollHeight - box.scrollTop - box.clientHeight < near) model.loadNewer();
 }
 
@@ -132,7 +133,7 @@ export function conversation() {
   }
   return html`<main id="conversation" class="conversation" data-drop=${t.dropHere} @click=${onClick}>
     ${head(chat)}${pinned(chat)}
-    <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${canRead(chat) ? messageList(chat) : nothing}${model.isEndMissing ? END_MISSING : nothing}</div>
+    <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${timeline.isPaused ? EARLIER : nothing}${canRead(chat) ? messageList(chat) : nothing}${model.isEndMissing ? END_MISSING : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
     ${composerBar(chat) ?? html`${unknownPeerWarning(chat)}${composer(chat)}`}
   </main>`;

@@ -95,6 +95,7 @@ function describeRules(rules = {}) {
       .map(([, what]) => what);
   const roles = /** @type {const} */ (['member', 'admin', 'owner']).filter((role) => doing(role).length > 0);
   const lines = roles.map((role) => t.may(t.allowed[role], doing(role)));
+  if (rules.disappearS) lines.push(t.timerRule(formatDuration(rules.disappearS)));
   if (rules.slowS) lines.push(t.slowRule(formatDuration(rules.slowS)));
   if (rules.join === 'anyone') lines.push(t.anyoneJoins);
   if (rules.read === 'anyone') lines.push(t.anyoneReads);
@@ -121,8 +122,9 @@ export function formatSize(bytes) {
   }).format(value);
 }
 
-/** @param {Pick<Message, 'body' | 'deleted' | 'attachments'>} message */
-export function textOf({ deleted, body, attachments = [] }) {
+/** @param {Pick<Message, 'body' | 'deleted' | 'expiresMs' | 'attachments'>} message */
+export function textOf({ deleted, expiresMs, body, attachments = [] }) {
+  if (deleted && expiresMs) return t.disappeared;
   return deleted
     ? t.deleted
     : plainText(body ?? '') ||

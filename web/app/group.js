@@ -4,6 +4,7 @@ import { bansSection, invitesSection } from './channels/moderation.js';
 import { notifySection, settingsSection } from './channels/settings.js';
 import { uploadsEnabled } from './media/files.js';
 import { openSearch } from './threads/search.js';
+import { timerSection } from './disappearing.js';
 import { retentionSection } from './retention.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { muteItems } from './menus.js';
@@ -217,7 +218,7 @@ function scrolled(e, id) {
 export function groupInfo(chat) {
   if (chat.role === 'none')
     return html`<div class="inside">${head(chat)}<p class="note">${chat.channel ? t.notInChannel : t.notInGroup}</p></div>`;
-  const settings = html`${rules(chat)}${settingsSection(chat)}${invitesSection(chat)}${bansSection(chat)}${retentionSection(chat)}
+  const settings = html`${rules(chat)}${settingsSection(chat)}${invitesSection(chat)}${bansSection(chat)}${timerSection(chat)}${retentionSection(chat)}
     <button id="leave" class="plain wide danger" type="button" @click=${() => confirmLeave(chat)}>${chat.channel ? t.leaveChannel : t.leaveThis}</button>`;
   // In a channel, put the member list last. It loads more members as the user scrolls, so a section below it would
   // be hard to reach.

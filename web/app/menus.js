@@ -3,6 +3,7 @@ import { truncate } from '../client/text.js';
 import { edit, reply } from './composer.js';
 import { openSearch } from './threads/search.js';
 import { openThread } from './threads/thread.js';
+import { canSetTimer, openTimerMenu } from './disappearing.js';
 import { canSetRetention, openRetentionMenu } from './retention.js';
 import { model } from './model.js';
 import { urlOf } from './navigation/address.js';
@@ -197,7 +198,7 @@ export function openMessageMenu(at, seq, how = {}) {
         icon: isPinned ? 'pin-off' : 'pin',
         run: () => client.pin(chat.id, seq, !isPinned).catch(showError),
       },
-      { label: t.forward, icon: 'forward', run: () => forward(message, at) },
+      !message.expiresMs && { label: t.forward, icon: 'forward', run: () => forward(message, at) },
       !model.thread.find(seq) &&
         (hasThread || canReply(chat)) && {
           label: hasThread ? t.allReplies : t.replyInThread,
@@ -263,7 +264,9 @@ export function openChatMenu(chat, at, how = {}) {
     },
     ...muteItems(chat),
     chat.kind === 'direct' &&
-      canSetRetention(chat) && { label: t.keepAsk, icon: 'timer', run: () => openRetentionMenu(chat, at) },
+      canSetRetention(chat) && { label: t.keepAsk, icon: 'history', run: () => openRetentionMenu(chat, at) },
+    chat.kind === 'direct' &&
+      canSetTimer(chat) && { label: `${t.disappearing}…`, icon: 'timer', run: () => openTimerMenu(chat, at) },
     {
       label: archived ? t.unarchive : t.archive,
       icon: 'archive',

@@ -15,7 +15,17 @@ import { richText } from './text/rich_text.js';
 import { openRootOf, threadLink } from './threads/thread.js';
 import { restoreToThread } from './threads/thread_composer.js';
 import { t } from './texts.js';
-import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize, textOf } from './format.js';
+import { hasVanished } from './timeline.js';
+import {
+  senderLabel,
+  formatTime,
+  formatDay,
+  formatDeadline,
+  describe,
+  errorMessage,
+  formatSize,
+  textOf,
+} from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
@@ -60,8 +70,8 @@ function markOf({ othersReadSeq, othersDeliveredSeq, channel }, seq) {
  * names are available only if the quoted message is loaded, because a quote does not include attachments.
  * @param {import('../client/index.js').Quote} quote
  */
-const quotedText = ({ seq = 0, body, deleted }) =>
-  textOf({ body, deleted, ...(!body && !deleted && model.find(seq)) }) || '…';
+const quotedText = ({ seq = 0, body, deleted, expiresMs }) =>
+  textOf({ body, deleted, expiresMs, ...(!body && !deleted && model.find(seq)) }) || '…';
 
 /** @param {import('../client/index.js').Quote} quote */
 const quoted = ({
@@ -69,8 +79,9 @@ const quoted = ({
   sender,
   body,
   deleted,
-}) => html`<button class="quote" type="button" data-go=${seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
-  class="quoted" dir="auto">${quotedText({ seq, body, deleted })}</span></button>`;
+  expiresMs,
+}) => html`<button class="quote" type="button" data-go=${deleted && expiresMs ? nothing : seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
+  class="quoted" dir="auto">${quotedText({ seq, body, deleted, expiresMs })}</span></button>`;
 
 // Matches right-to-left scripts. Each paragraph of a message has its own text direction, so a right-to-left last
 // paragraph could overlap the timestamp. A message that has several paragraphs and matches this pattern therefore
@@ -104,6 +115,12 @@ const tick = (mark) =>
     ? html` <span class="mark ${mark}" role="img" aria-label=${t.marks[mark]} title=${t.marks[mark]}>${MARKS[mark]}</span>`
     : nothing;
 
+/** @param {number} expiresMs */
+function timerMark(expiresMs) {
+  const label = t.disappearsAt(formatDeadline(expiresMs));
+  return html`<span class="expires" role="img" aria-label=${label} title=${label}>${icon('timer')}</span> `;
+}
+
 // ---- messages ----
 
 /**
@@ -122,11 +139,12 @@ const bubble = ({
   reactions: below,
   link,
   time,
+  expiresMs,
   mark = '',
   after,
 }) => html`<div
   class="bubble ${classes.filter(Boolean).join(' ')}" data-seq=${seq ?? nothing}>${sender}${forwarded}${quote}${text}${attachments}${below}${link}<div
-  class="meta">${time}${tick(mark)}</div>${after}</div>`;
+  class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
  * @param {Chat} chat
@@ -136,14 +154,14 @@ const bubble = ({
  */
 function stored(chat, message, isNext, root) {
   const { me, names } = model;
-  const { seq, sender, deleted, forwarded, quote, editedMs, tsMs = 0 } = message;
+  const { seq, sender, deleted, forwarded, quote, editedMs, expiresMs, tsMs = 0 } = message;
   const isMine = sender === me;
   const isAction = message.contentType === 'text/x-irc-action';
   const isForMe = !isMine && (message.mentionAll || message.mentions?.includes(me));
   const classes = [isMine && 'mine', isForMe && 'for-me', isAction && 'action', deleted && 'deleted', isNext && 'next'];
   const time = editedMs ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine ? markOf(chat, seq) : '';
-  const withMark = mark ? `${time}${MARK_SPACE}` : time;
+  const withMark = `${expiresMs ? MARK_SPACE : ''}${time}${mark ? MARK_SPACE : ''}`;
   const link = !root && message.replies ? threadLink(message) : undefined;
   const isTextLast = !message.attachments?.length && !message.reactions?.length && !link;
   const from =
@@ -167,6 +185,7 @@ function stored(chat, message, isNext, root) {
     time,
     mark,
     sender: from || undefined,
+    expiresMs,
     forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(call(forwarded.sender ?? ''))}</div>`,
     quote: quote && quote.seq !== root ? quoted(quote) : undefined,
     text: body(idOf(message), message.body ?? '', {
@@ -310,7 +329,7 @@ export function messageList(chat) {
   const pending = [...model.pending, ...uploading()];
   const hasRead = chat.kind === 'group' && !chat.channel && readBy.seq === chat.last?.seq;
   const all = linesOf({
-    messages: timeline.lines,
+    messages: timeline.lines.filter((message) => !hasVanished(message)),
     atStart: timeline.atStart,
     atEnd: timeline.atEnd,
     pending,

@@ -126,7 +126,8 @@ async function notifyLocally(message) {
   const chat = client.chat(message.chat);
   const isMuted = chat && chat.mutedUntilMs > Date.now() && !message.mentions?.includes(me);
   if (!chat || chat.request || chat.readSeq >= message.seq || isMuted || isQuietHours(client.me.settings.push)) return;
-  const words = describe(message, names, me);
+  // A notification would outlive a disappearing message, so it must not show the text.
+  const words = message.expiresMs ? t.disappearingMessage : describe(message, names, me);
   const body = chat.kind === 'direct' ? words : `${senderLabel(names, me, message.sender)}: ${words}`;
   const worker = await navigator.serviceWorker.ready;
   worker.active?.postMessage({ title: model.titleOf(chat), body, chat: await hashOf(PAGE, chat.id) });

@@ -5,6 +5,13 @@
 
 export const PAGE = 50; // messages per history request
 export const WINDOW_MAX = 300; // size of the window, in messages
+const EMPTY_PAGES_MAX = 10; // consecutive pages of vanished messages that are loaded without a click
+
+/**
+ * Returns true for a message that has disappeared and gets no row. The first message of a thread keeps its row.
+ * @param {Message} [message]
+ */
+export const hasVanished = (message) => Boolean(message?.deleted && message.expiresMs && !message.replies);
 
 export class Timeline {
   /** @type {Message[]} Replaced on every change, never mutated. */
@@ -16,7 +23,12 @@ export class Timeline {
   #updates = new Map();
   #end = 0;
   isLoading = false;
+  #emptyPages = 0;
 
+  /** True if older pages load only on request. Otherwise, filling the screen could read a chat's whole history. */
+  get isPaused() {
+    return !this.atStart && this.#emptyPages >= EMPTY_PAGES_MAX;
+  }
   get first() {
     return this.lines[0]?.seq ?? 0;
   }
@@ -44,6 +56,7 @@ export class Timeline {
    * @param {boolean} hasOlder
    */
   replace(page, hasOlder) {
+    this.#emptyPages = 0;
     this.#put(page, page.at(-1)?.seq ?? (hasOlder ? 0 : Infinity));
     this.atStart = !hasOlder;
   }
@@ -53,6 +66,7 @@ export class Timeline {
    */
   prependPage(page, hasOlder) {
     const { first, last } = this;
+    this.#emptyPages = page.length > 0 && page.every(hasVanished) ? (this.#emptyPages % EMPTY_PAGES_MAX) + 1 : 0;
     this.#put([...page.filter(({ seq }) => seq < first), ...this.lines], last);
     this.atStart = !hasOlder;
     if (this.lines.length <= WINDOW_MAX) return;
@@ -80,7 +94,10 @@ export class Timeline {
     this.isLoaded = true;
     this.isLoading = false;
     this.atEnd = last >= this.#end;
-    this.lines = lines.map((line) => this.#updates.get(line.seq) ?? line);
+    // Vanished messages would fill the window but not the screen. Keep only the ends of each run, for pagination.
+    this.lines = lines
+      .map((line) => this.#updates.get(line.seq) ?? line)
+      .filter((line, i, all) => ![all[i - 1], line, all[i + 1]].every(hasVanished));
     const end = Math.max(this.#end, this.last);
     if (this.atEnd) this.lines.push(...[...this.#updates.values()].filter(({ seq }) => seq > end));
   }

@@ -62,6 +62,7 @@ export interface LinesInput {
 export interface BubbleParts {
   classes: (string | false | undefined)[];
   text: Content;
+  expiresMs?: number;
   time: string;
   seq?: number;
   sender?: Content;

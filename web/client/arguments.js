@@ -104,6 +104,10 @@ const rules = {
   pin: rule,
   post: rule,
   keepDays: count,
+  disappearS: is(
+    '0, or an integer from 5 to 2419200',
+    (value) => value === 0 || (Number.isInteger(value) && value >= 5 && value <= 2419200),
+  ),
   join: access,
   read: access,
   grow: oneOf('on', 'off'),

@@ -9,6 +9,7 @@ import { ChatCache, newMe } from './chat_cache.js';
 import { isDisplayed } from './chats.js';
 import { OptimisticUpdates } from './optimistic.js';
 import { ParleyError, report } from './errors.js';
+import { deadlineOf, ExpiryTimer, withoutExpired } from './expiry.js';
 import { History } from './history.js';
 import { Hints } from './hints.js';
 import { ConnectionDriver } from './connection.js';
@@ -34,6 +35,7 @@ const LISTENER_MS = 500;
 // Any other error would recur with either transport.
 const TRANSPORT_ERRORS = new Set(['closed', 'no_answer']);
 const INBOX_BATCH = 256; // inbox entries persisted per write
+const SKEW_MS = 1000; // a smaller change of the difference to the server's clock may be network delay, and is ignored
 
 export class Engine {
   /** @type {import('./index.js').Connection} The state last reported to the application. */
@@ -43,6 +45,7 @@ export class Engine {
   #device = '';
   #cache = new ChatCache();
   #messages;
+  #expiry;
   #listing;
   #history;
   #optimistic = new OptimisticUpdates();
@@ -75,7 +78,10 @@ export class Engine {
   /** @param {import('./internal.js').EngineOptions} options */
   constructor(options) {
     this.#options = options;
-    this.#messages = new Messages(options.rows, this.#cache, options.user, options.keep);
+    this.#expiry = new ExpiryTimer(options.clock, () => this.#expire().catch((error) => this.#break(error)));
+    this.#messages = new Messages(options.rows, this.#cache, options.user, options.keep, (ms) =>
+      this.#expiry.schedule(ms),
+    );
     this.#history = new History(this.#messages, this.#cache, (fields) => this.#fetchPage(fields));
     const shared = { update: this.#update.bind(this), ask: this.ask.bind(this), show: this.#emitUpdates.bind(this) };
     this.#listing = new Listing({ ...options, ...shared, cache: this.#cache });
@@ -114,20 +120,29 @@ export class Engine {
   /** Loads the persisted state and starts connecting. */
   async start() {
     const { rows, user, name, random, clock, newId } = this.#options;
-    const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = ''] = await rows.get(
-      ['device', 'attempt', 'cursor', 'me', 'failed'].map((key) => `k/${key}`),
+    const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = '', skewMs = 0] = await rows.get(
+      ['device', 'attempt', 'cursor', 'me', 'failed', 'skew'].map((key) => `k/${key}`),
     );
     await rows.write({ put: [['k/device', device]] });
     this.#device = device;
     this.#cursor = cursor;
     this.#failedAt = failedAt;
     this.#cache.load(await rows.range('c/', 'c0'), me);
+    this.#expiry.skewMs = skewMs;
+    await this.#messages.expire(this.#expiry.now);
     await this.#listing.load();
     this.#mutations.load(await rows.range('o/', 'o0'));
     const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
     this.#update((session, now) => session.connect(now));
     this.#buildIndex();
+  }
+
+  async #expire() {
+    const changed = await this.#messages.expire(this.#expiry.now);
+    if (this.#isClosed) return;
+    this.#emitUpdates();
+    this.#emitChanged(changed);
   }
 
   // Builds the search index in idle time, so that the first search does not have to wait for it.
@@ -225,6 +240,7 @@ export class Engine {
     this.#driver?.close();
     this.#mutations.close();
     this.#listing.close();
+    this.#expiry.close();
     this.#channels.close();
     for (const answer of this.#callbacks.values())
       answer({ type: 'error', name: 'closed', message: 'the client was closed' });
@@ -343,6 +359,10 @@ export class Engine {
 
   /** @param {Frame} frame */
   #welcome({ type: _, id: __, ...server }) {
+    if (Math.abs(server.serverTimeMs - this.#expiry.now) > SKEW_MS) {
+      this.#expiry.skewMs = server.serverTimeMs - this.#options.clock.wall();
+      this.#persist({ put: [['k/skew', this.#expiry.skewMs]] });
+    }
     this.#connection = { ...this.#connection, server: /** @type {any} */ (server) };
     this.#emitConnection();
     this.#channels.begin();
@@ -444,7 +464,8 @@ export class Engine {
     for (const entry of entries) {
       if (this.#isDeliveryStopped || this.#isClosed) return false;
       const { era, inboxSeq } = entry;
-      const waits = !entry.notice && isDisplayed(entry) ? this.#options.emit('message', entry) : undefined;
+      const current = withoutExpired(entry, this.#expiry.now); // a slow listener may have delayed it
+      const waits = !entry.notice && isDisplayed(entry) ? this.#options.emit('message', current) : undefined;
       if (waits) {
         this.#hasAsyncListener = true;
         this.#listening = Promise.resolve(waits);
@@ -553,6 +574,7 @@ export class Engine {
   /** Emits events for changed chats and settings. */
   #emitUpdates() {
     const { chats, me } = this.#cache.takeUpdates(this.#mutations.items);
+    for (const { last } of chats) this.#expiry.schedule(deadlineOf(last));
     if (me) this.#options.emit('me', me);
     if (chats.length > 0) this.#options.emit('chats', chats);
   }

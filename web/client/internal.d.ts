@@ -76,6 +76,8 @@ export type Put = [key: string, value: unknown]; // an undefined value deletes t
 export interface Batch {
   clear?: [from: string, to: string][];
   put?: Put[];
+  /** The values that this or an earlier batch replaced must also leave the disk soon. */
+  purge?: boolean;
 }
 /** An ordered key-value store. Values are never modified in place. */
 export interface Rows {

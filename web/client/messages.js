@@ -4,6 +4,8 @@
 // from `chat.from` to `chat.head` have no gaps, so that range can be read without the server. Rows outside that
 // range come from older pages that the user viewed; edits and deletions are applied to them too. A message's `asOf`
 // is the seq of the last entry that has been applied to it.
+//
+// The rows `x/` list the disappearing messages by time (expiry.js). Such a row may outlive its message.
 import {
   addsUser,
   applyEntry,
@@ -14,6 +16,7 @@ import {
   toPublicMessage,
   withoutErased,
 } from './chats.js';
+import { deadlineOf, withoutExpired } from './expiry.js';
 import { Search } from './search.js';
 
 /**
@@ -33,6 +36,8 @@ export const padded = (n) => String(n).padStart(16, '0');
 const rowOf = (chat, seq) => `m/${chat}/${padded(seq)}`;
 /** @param {string} chat @param {number} quoted @param {number} reply */
 const quoteOf = (chat, quoted, reply) => `q/${chat}/${padded(quoted)}/${padded(reply)}`;
+/** @param {{ms: number, chat: string, seq: number}} timer */
+const timerOf = ({ ms, chat, seq }) => `x/${padded(ms)}/${chat}/${seq}`;
 
 // A batch of writes that is not stored yet. Its read methods return the stored rows with these writes applied.
 class Changes {
@@ -40,6 +45,7 @@ class Changes {
   put = new Map();
   /** @type {[string, string][]} */
   clear = [];
+  purge = false; // see Batch.purge
   /** @type {Map<string, StoredMessage>} The latest version of each changed message. */
   changed = new Map();
   /** @type {Set<string>} Chats of which this device has missed some entries. */
@@ -93,6 +99,7 @@ export class Messages {
   #cache;
   #me;
   #keep;
+  #schedule;
   #lastErased = ''; // the last erased user whose name #erase() removed from all chats
   /**
    * The search index. It covers the rows before the key `next`, or all rows if `next` is ''.
@@ -107,8 +114,10 @@ export class Messages {
    * @param {import('./chat_cache.js').ChatCache} cache
    * @param {string} me
    * @param {number} keep The number of entries to keep per chat.
+   * @param {(ms: number) => void} schedule Requests a call of expire() at this time.
    */
-  constructor(rows, cache, me, keep) {
+  constructor(rows, cache, me, keep, schedule) {
+    this.#schedule = schedule;
     this.#keep = keep;
     this.#rows = rows;
     this.#cache = cache;
@@ -246,6 +255,50 @@ export class Messages {
   }
 
   /**
+   * Removes the content that has disappeared by `now` from messages, edits, quotes and the chat list.
+   * @param {number} now
+   * @returns {Promise<Message[]>} The messages that changed.
+   */
+  expire(now) {
+    return this.serialize(async () => {
+      const changes = new Changes(this.#rows);
+      const later = `x/${padded(Math.floor(now) + 1)}`;
+      const timers = await this.#rows.range('x/', later);
+      for (const timer of timers) changes.put.set(timerOf(timer), undefined);
+      for (const row of await this.#rows.get(timers.map(({ chat, seq }) => rowOf(chat, seq))))
+        if (row) changes.replace(row, withoutExpired(row, now));
+      for (const { chat, seq, deleted } of changes.changed.values()) if (deleted) this.#unpin(chat, seq);
+      changes.purge = this.#expirePreviews(now) || timers.length > 0;
+      if (changes.purge) await this.#write(changes);
+      for (const { ms } of await this.#rows.range(later, 'x0', 1)) this.#schedule(ms);
+      return [...changes.changed.values()].filter(isDisplayed).map(toPublicMessage);
+    });
+  }
+
+  /** @param {string} chat @param {number} seq */
+  #unpin(chat, seq) {
+    const pins = this.#cache.get(chat)?.pinnedMessages;
+    if (pins?.includes(seq)) this.#cache.edit(chat).pinnedMessages = pins.filter((one) => one !== seq);
+  }
+
+  /**
+   * Expires each chat's last message, which has no row if it came with the chat list. Returns true if any changed.
+   * @param {number} now
+   */
+  #expirePreviews(now) {
+    let isChanged = false;
+    for (const id of this.#cache.ids) {
+      const last = this.#cache.get(id)?.last;
+      if (last && deadlineOf(last) <= now) {
+        this.#cache.edit(id).last = withoutExpired(last, now);
+        isChanged = true;
+      }
+      this.#schedule(deadlineOf(this.#cache.get(id)?.last));
+    }
+    return isChanged;
+  }
+
+  /**
    * Handles an entry that reports the erasure of a user: removes the user's name from the messages of the entry's
    * chat. The first such entry for a user removes the name from all chats, because the server sends no entry for a
    * chat that the erased user had left without writing in it.
@@ -280,8 +333,14 @@ export class Messages {
   }
 
   /** @param {Changes} changes */
-  async #write({ put, clear }) {
-    await this.#rows.write({ clear, put: [...put, ...this.#cache.takeDirtyRows()] });
+  async #write({ put, clear, purge }) {
+    for (const [key, row] of put) {
+      if (!key.startsWith('m/') || deadlineOf(row) === Infinity) continue;
+      const timer = { ms: deadlineOf(row), chat: row.chat, seq: row.seq };
+      put.set(timerOf(timer), timer);
+      this.#schedule(timer.ms);
+    }
+    await this.#rows.write({ clear, put: [...put, ...this.#cache.takeDirtyRows()], purge });
     if (!this.#index) return;
     const { texts, next } = this.#index;
     if (clear.length > 0)

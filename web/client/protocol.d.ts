@@ -31,6 +31,8 @@ export interface Quote {
   senderName?: string;
   body?: string;
   deleted?: boolean;
+  /** When the quoted message disappears. */
+  expiresMs?: number;
 }
 export interface Forwarded {
   sender?: string;
@@ -88,6 +90,10 @@ export interface Message {
   reaction?: string;
   off?: boolean;
   editedMs?: number;
+  /** When the message disappears. The client then marks it as `deleted`, even while offline. */
+  expiresMs?: number;
+  /** Kind `deleted`: the message's timer caused the deletion. */
+  disappeared?: boolean;
   /** A system message from the backend. */
   system?: boolean;
   /** The sender is the backend, which is not a member of this chat. */
@@ -113,6 +119,8 @@ export interface ChatRules {
   pin?: Role;
   post?: Role;
   keepDays?: number;
+  /** Later messages disappear after this many seconds, from 5 to 2,419,200. In an update, 0 turns the timer off. */
+  disappearS?: number;
   /** Who can join without an invite link. `anyone` means any user of the tenant. */
   join?: Access;
   /** Channels: who can read the history and receive live posts. */

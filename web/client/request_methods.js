@@ -123,7 +123,8 @@ export class RequestMethods extends ChannelMethods {
   }
   /** @param {string} chat @param {import('./protocol.js').ChatRules} rules @returns {Promise<Sent>} */
   setRules(chat, rules) {
-    return this.#client.write('chat.rules', { ...rules, noSlow: rules.slowS === 0 || undefined, chat });
+    const off = { noSlow: rules.slowS === 0 || undefined, noDisappear: rules.disappearS === 0 || undefined };
+    return this.#client.write('chat.rules', { ...rules, ...off, chat });
   }
   /** @param {string} chat @param {boolean} accept */
   answer(chat, accept) {

@@ -170,6 +170,7 @@ export const rows = [
   row('chat.add', 'ack', (f) => ({ chat: f.chat, members: [f.guest] }), MANAGE, MEMBERS, STAFF, UNMUTED),
   row('chat.role', 'ack', (f) => ({ chat: f.chat, user: f.member, role: 'admin' }), MANAGE, MEMBERS, STAFF),
   row('chat.rules', 'ack', inChat({ pin: 'member' }), MANAGE, MEMBERS, STAFF),
+  row('chat.rules with a timer', 'ack', inChat({ disappear_s: 86400 }), MANAGE, MEMBERS, STAFF),
   row('chat.invite', 'invite', inChat(), MANAGE, MEMBERS, STAFF, UNMUTED, { stores: false }), // links are not part of the snapshot
   row('chat.invites', 'invites', inChat(), READ, MEMBERS, STAFF),
   row('chat.uninvite', 'done', inChat({ invite_id: '0123456789abcdef' }), MANAGE, MEMBERS, STAFF, { stores: false }),

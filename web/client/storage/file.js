@@ -12,6 +12,7 @@ import { claim } from './pid_file.js';
 // The file is compacted when its size exceeds 2 * (size after the last compaction) + WASTE_BYTES.
 const WASTE_BYTES = 4 * 1024 * 1024;
 const PIECE_ROWS = 1000;
+const PURGE_MS = 60000; // the file is also compacted this long after a write with `purge`, or when it is closed
 
 export class FileRows extends MemoryRows {
   #path;
@@ -19,10 +20,12 @@ export class FileRows extends MemoryRows {
   #file = null;
   #bytes = 0; // current file size
   #compactedBytes = 0; // file size after the last compaction
-  /** @type {{line: string, done: Callback, fail: (error: unknown) => void}[]} */
+  /** @type {{line: string, compacts?: boolean, done: Callback, fail: (error: unknown) => void}[]} */
   #queue = [];
   /** @type {Promise<void> | null} */
   #writing = null;
+  /** @type {NodeJS.Timeout | undefined} */
+  #purgeTimer;
   /** @type {import('../internal.js').Release} Releases the file lock. */
   #release;
 
@@ -65,12 +68,22 @@ export class FileRows extends MemoryRows {
   /** @param {Batch} batch */
   write(batch) {
     this.apply(batch);
+    if (batch.purge) this.#purgeTimer ??= setTimeout(() => this.#purge(), PURGE_MS).unref();
     const put = batch.put?.map(([key, value]) => (value === undefined ? [key] : [key, value]));
     const line = `${JSON.stringify({ clear: batch.clear, put })}\n`;
     return new Promise((/** @type {import('../internal.js').Resolve} */ done, fail) => {
       this.#queue.push({ line, done, fail });
       this.#writing ??= this.#drain();
     });
+  }
+
+  #purge() {
+    clearTimeout(this.#purgeTimer);
+    this.#purgeTimer = undefined;
+    if (!this.#file) return;
+    // After a failure, the next purge or start compacts the file.
+    this.#queue.push({ line: '', compacts: true, done() {}, fail() {} });
+    this.#writing ??= this.#drain();
   }
 
   // Group commit: all writes queued during the previous sync are written together.
@@ -83,7 +96,8 @@ export class FileRows extends MemoryRows {
         await this.#file?.datasync();
         this.#bytes += bytes.length;
         for (const { done } of all) done();
-        if (this.#bytes > 2 * this.#compactedBytes + WASTE_BYTES) await this.#compact();
+        if (all.some(({ compacts }) => compacts) || this.#bytes > 2 * this.#compactedBytes + WASTE_BYTES)
+          await this.#compact();
       } catch (error) {
         // Remove any partly written line, which would corrupt the next one.
         await this.#file?.truncate(this.#bytes).catch(() => {});
@@ -119,6 +133,7 @@ export class FileRows extends MemoryRows {
     const release = this.#release;
     this.#release = async () => {}; // release only once; another process may take the lock afterwards
     try {
+      if (this.#purgeTimer) this.#purge();
       await this.#writing;
       await this.#file?.close();
       this.#file = null;
