@@ -6,8 +6,9 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { sleep, tempDir, until } from '../lib/cluster.mjs';
+import { parley, sleep, tempDir, until } from '../lib/cluster.mjs';
 import { post } from '../lib/old_data.mjs';
+import { startServer } from '../lib/server.mjs';
 import { Real } from './lib/real.mjs';
 
 const SECRET = 'XQZJVKWY';
@@ -124,4 +125,18 @@ test('a device whose clock is ahead keeps the message', async (t) => {
   await until('it arrives', () => ann.told.includes(SECRET));
   await sleep(50);
   assert.ok(hasSecret(await ann.history(chat)));
+});
+
+test('a restored backup keeps its timers', async (t) => {
+  const real = await Real.up();
+  t.after(() => real.stop());
+  const [backup, data] = ['backup', 'data'].map((name) => join(tempDir(name), name));
+  const { chat } = await request(real, 'pat', 'chat.create', {});
+  await request(real, 'pat', 'chat.rules', { chat, disappear_s: 5 });
+  await request(real, 'pat', 'send', { chat, body: 'brief' });
+  real.command('backup', '--to', backup);
+  assert.equal(spawnSync(parley, ['restore', backup, '--data', data]).status, 0);
+  const restored = await startServer({ data });
+  t.after(() => restored.stop());
+  await until('it disappears', async () => (await request(restored, 'pat', 'chat.get', { chat })).last?.deleted);
 });

@@ -96,3 +96,23 @@ test('the SDK of the previous release continues from the storage of this one', {
   assert.deepEqual(previous.told, ['meanwhile']);
   assert.equal(previous.chats[0].unread, 2);
 });
+
+test('an SDK without timers that was offline deletes a disappeared message', { skip }, async (t) => {
+  const real = await Real.up();
+  const [file, Old] = [`${tempDir('old-timer')}/rows`, await oldSdk()];
+  const ann = await real.enter('ann');
+  let bob = real.client('bob', { file }, Old);
+  t.after(() => Promise.all([ann.close(), bob.close()]).then(() => real.stop()));
+  await bob.connect();
+  await bob.live();
+  const { chat } = await ann.createGroup('brief', ['bob']);
+  await ann.setRules(chat, { disappearS: 5 });
+  await ann.send({ chat, body: 'secret' });
+  await until('bob has it', () => bob.told.includes('secret'));
+  await bob.close();
+  await until('it disappears', () => ann.chat(chat).last.deleted);
+  bob = real.client('bob', { file }, Old);
+  await bob.connect();
+  await until('bob deletes it', () => bob.chat(chat)?.last.deleted);
+  assert.doesNotMatch(JSON.stringify(await bob.history(chat)), /secret/);
+});

@@ -11,6 +11,9 @@ test('a message shows its timer, and then leaves the conversation and the chat l
   await chooseForChat(bob, 'Disappearing messages…');
   await pick(bob, '1 hour');
   await bob.locator('.event', { hasText: 'new messages disappear after 1 hour' }).waitFor();
+  await chooseForChat(bob, 'Disappearing messages…');
+  await pick(bob, 'Off');
+  await bob.locator('.event', { hasText: 'new messages no longer disappear' }).waitFor();
 
   await startChat(ann, 'bob cat');
   await ann.click('#about-group');
@@ -21,7 +24,6 @@ test('a message shows its timer, and then leaves the conversation and the chat l
   await bob.locator('#conversation textarea').fill('The door code is 4711');
   await bob.keyboard.press('Enter');
   await Promise.all([ann, bob].map((page) => page.locator('.bubble .expires').waitFor()));
-  await ann.screenshot({ path: '/tmp/timers/a.png' }); // SHOT
   for (const page of [ann, bob]) {
     await page.locator('.bubble').waitFor({ state: 'detached' });
     await page.getByText('This message has disappeared').waitFor();

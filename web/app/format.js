@@ -88,7 +88,7 @@ export function formatLastSeen(ms, now = Date.now()) {
 // ---- messages ----
 
 /** @param {import('../client/index.js').ChatRules} rules */
-function describeRules(rules = {}) {
+function describeRules(rules = {}, endsTimer = false) {
   const doing = (/** @type {string} */ role) =>
     Object.entries(t.doing)
       .filter(([rule]) => rules[/** @type {keyof typeof t.doing} */ (rule)] === role)
@@ -96,6 +96,7 @@ function describeRules(rules = {}) {
   const roles = /** @type {const} */ (['member', 'admin', 'owner']).filter((role) => doing(role).length > 0);
   const lines = roles.map((role) => t.may(t.allowed[role], doing(role)));
   if (rules.disappearS) lines.push(t.timerRule(formatDuration(rules.disappearS)));
+  if (endsTimer) lines.push(t.timerOff);
   if (rules.slowS) lines.push(t.slowRule(formatDuration(rules.slowS)));
   if (rules.join === 'anyone') lines.push(t.anyoneJoins);
   if (rules.read === 'anyone') lines.push(t.anyoneReads);
@@ -173,7 +174,7 @@ export function describe(message, names, me, isChannel = false) {
       // A `rules` entry lists users only if it converts a group to a channel. The listed users are the channel's owner,
       // admins and bots.
       if (message.channel && users.length > 0) return t.madeChannel(who);
-      return t.changedRules(who, describeRules(message.rules));
+      return t.changedRules(who, describeRules(message.rules, message.off));
     default:
       return '';
   }

@@ -130,6 +130,7 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
             mesh_buf_puts(line, ", new messages disappear after ");
             talk_chat_put_duration(line, m->rules->disappear_s * (uint64_t)1000);
         }
+        mesh_buf_puts(line, m->off ? ", new messages no longer disappear" : "");
         mesh_buf_puts(line, m->channel ? " (this chat is a channel)" : "");
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED:

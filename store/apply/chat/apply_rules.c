@@ -217,6 +217,7 @@ void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__Chat
         chat->required_role[a] = next != MESH__ROLE__ROLE_NONE ? next : chat->required_role[a];
     }
     change_access_and_pace(fsm, chat, edit->rules);
+    entry->off = edit->rules->no_disappear && chat->disappear_s > 0;
     chat->disappear_s = wanted_disappear_s(chat, edit->rules);
     if (wanted_days(chat, edit->rules) != chat->keep_days) {
         store_message_retention_set_rule(fsm, chat, wanted_days(chat, edit->rules));

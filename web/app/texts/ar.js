@@ -395,6 +395,7 @@ export default {
   earlierMessages: 'عرض الرسائل السابقة',
   timerTitle: 'تختفي الرسائل الجديدة بعد',
   timerRule: (time) => `تختفي الرسائل الجديدة بعد ${time}`,
+  timerOff: 'لم تعد الرسائل الجديدة تختفي',
   timerNote: (time) => `تختفي الرسائل الجديدة بعد ${time}`,
   slowMode: 'الوضع البطيء',
   off: 'متوقف',

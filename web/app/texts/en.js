@@ -379,6 +379,7 @@ export default {
   earlierMessages: 'Show earlier messages',
   timerTitle: 'New messages disappear after',
   timerRule: (/** @type {string} */ time) => `new messages disappear after ${time}`,
+  timerOff: 'new messages no longer disappear',
   timerNote: (/** @type {string} */ time) => `New messages disappear after ${time}`,
   slowMode: 'Slow mode',
   off: 'Off',

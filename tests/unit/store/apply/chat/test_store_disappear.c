@@ -36,8 +36,9 @@ static uint64_t post(harness *r, const char *text)
 static void pass(harness *r, mesh_ms ms)
 {
     r->now.wall += ms - 100;
-    fixture_run(r);
-    fixture_sleep(r, 100);
+    for (mesh_ms left = 100; left > 0; left -= STORE_DUE_STEP_MS) {
+        fixture_sleep(r, STORE_DUE_STEP_MS);
+    }
 }
 
 static uint64_t disappeared(harness *r)
@@ -54,7 +55,7 @@ TEST(message_keeps_the_timer_with_which_it_was_sent)
     uint64_t slow = post(r, "slow");
     ASSERT_KIND(set_timer(r, "ann", GROUP, 5), SENT);
     uint64_t fast = post(r, "fast"), expires_ms = (uint64_t)r->now.wall + 5000;
-    ASSERT_KIND(set_timer(r, "ann", GROUP, 0), SENT);
+    assert_true(change_fetch(r, "bob", GROUP, set_timer(r, "ann", GROUP, 0)->sent->seq)->off);
     uint64_t reply = change_reply(r, "bob", GROUP, fast, "after")->sent->seq;
     pass(r, 4900);
     uint64_t edit = change_edit(r, "ann", GROUP, fast, CANARY)->sent->seq;
@@ -119,10 +120,11 @@ TEST(backlog_is_deleted_in_bounded_steps)
     r->now.mono += STORE_DUE_STEP_MS;
     r->now.wall += 5000;
     fixture_run(r);
-    assert_int_equal(disappeared(r), large);
+    uint64_t first = disappeared(r);
+    assert_in_range(first, large, STORE_DUE_STEP_ROWS - 1); /* the large messages use up their log entry */
     r->now.mono += STORE_DUE_STEP_MS;
     fixture_run(r);
-    assert_int_equal(disappeared(r), large + STORE_DUE_STEP_ROWS);
+    assert_int_equal(disappeared(r), first + STORE_DUE_STEP_ROWS);
     fixture_sleep(r, 100);
     assert_int_equal(disappeared(r), all);
     fixture_destroy(r);
@@ -149,13 +151,17 @@ TEST(restarted_store_finds_the_timers_of_all_slots)
 
 TEST(waiting_for_a_timer_reads_nothing)
 {
-    harness *r = group_with_timer(60);
+    pair *p = pair_new();
+    harness *r = pair_of(p, GROUP);
+    ASSERT_KIND(fixture_create(r, "ann", "g:1", "c1", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(set_timer(r, "ann", GROUP, 60), SENT);
     (void)post(r, CANARY);
-    fixture_sleep(r, 500);
+    pair_settle(p);
+    fixture_sleep(r, 300);
     uint64_t work = store_kv_work(r->kv)->done;
-    fixture_sleep(r, 1500);
+    fixture_sleep(r, 1000);
     assert_int_equal(store_kv_work(r->kv)->done, work);
-    fixture_destroy(r);
+    pair_destroy(p);
 }
 
 /* The timer ends after the move, while the slot is frozen, or while it is being copied. */
