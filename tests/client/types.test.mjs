@@ -24,7 +24,7 @@ test('protocol.d.ts has every field that the server sends', () => {
       [...body.matchAll(/(\w+)\??:/g)].map(([, field]) => field),
     ]),
   );
-  const ofRequest = { ChatRules: ['chat', 'clientMsgId', 'noSlow'] }; // message fields that are used only in requests
+  const ofRequest = { ChatRules: ['chat', 'clientMsgId', 'noSlow', 'noDisappear'] }; // fields used only in requests
   let n = 0;
   for (const [, name, body] of plain(read('proto/client.proto')).matchAll(/^message (\w+) \{([^}]*)\}/gm)) {
     const fields = types.get(name);

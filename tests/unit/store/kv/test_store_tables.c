@@ -16,18 +16,18 @@ static void assert_tables(store_tables_set set, const char *expected)
 
 TEST(slot_moves_and_deletes_its_tables_in_key_order)
 {
-    assert_tables(STORE_TABLES_MOVED, "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz");
-    assert_tables(STORE_TABLES_SLOT_DELETED, "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz~");
+    assert_tables(STORE_TABLES_MOVED, "ABCDFHIJKNPRSTUWZabcdhijklmnpqrtuvwyz");
+    assert_tables(STORE_TABLES_SLOT_DELETED, "ABCDFHIJKNPRSTUWZabcdhijklmnpqrtuvwyz~");
 }
 
 TEST(chat_deletion_keeps_its_order)
 {
-    assert_tables(STORE_TABLES_CHAT_DELETED, "SmdnrtWRBPU");
+    assert_tables(STORE_TABLES_CHAT_DELETED, "SmdnrtWRBPUCD");
 }
 
 TEST(purge_covers_the_tables_with_text)
 {
-    assert_tables(STORE_TABLES_TEXT, "HJSXYchikmnopqrxz");
+    assert_tables(STORE_TABLES_TEXT, "CHJSXYchikmnopqrxz");
     assert_tables(STORE_TABLES_COPIED, "XY");
 }
 
