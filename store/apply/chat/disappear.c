@@ -2,6 +2,7 @@
 #include "store/apply/chat/disappear.h"
 
 #include "store/apply/chat/apply_change.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/due_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -28,6 +29,7 @@ static mesh_err find_message(store_fsm *fsm, const Mesh__Due *due, store_chat **
         return MESH_NOT_FOUND;
     }
     err = store_entry_read_unresolved(fsm, fsm->arena, fsm->slot, due->chat, due->seq, message_p);
+    store_cold_miss_clear(fsm); /* a message with a running timer is never cold */
     /* After a salvage, the seq may belong to another message. */
     return err == MESH_OK && ((*message_p)->deleted || (*message_p)->expires_ms != due->due_ms) ? MESH_NOT_FOUND : err;
 }
