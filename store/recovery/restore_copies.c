@@ -3,6 +3,7 @@
 
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/cold/cold_index.h"
 #include "store/kv/scan.h"
 
 typedef struct repairer {
@@ -58,6 +59,9 @@ static mesh_err repair_copy(repairer *m, const store_key *key, const char *chat,
     if (err != MESH_OK || is_same_version(copy, original)) {
         return err;
     }
+    Store__ColdBlockRow *block;
+    store_kv *home = m->shards[mesh_ring_shard(m->ring, slot)].kv;
+    row->cold = original == NULL && store_cold_index_get(home, m->arena, slot, chat, seq, &block) == MESH_OK;
     row->entry = (ProtobufCBinaryData){ 0 };
     /* Replace this shard's copy of the chat entry with the original from the chat's shard. If there is no original,
      * empty the copy. Long copies are stored in a separate row. Always use that row here, because it fits an entry of

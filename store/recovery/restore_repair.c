@@ -13,6 +13,8 @@
 #include "mesh/version.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/cold/cold_index.h"
+#include "store/apply/common/deleted_index.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/unread.h"
 #include "store/kv/key.h"
@@ -84,6 +86,15 @@ static mesh_err last_entry(repairer *m, const restore_shard *shard, const char *
     return err == MESH_OK && entry == NULL ? MESH_NOT_FOUND : err;
 }
 
+/* Returns the chat's last cold block that starts at or before seq, or NULL. */
+static const Store__ColdBlockRow *block_upto(repairer *m, const char *chat, uint64_t seq)
+{
+    Store__ColdBlockRow *block;
+    store_kv *kv = m->shards[mesh_ring_shard_of(m->ring, chat)].kv;
+    (void)!store_cold_index_seek(kv, m->arena, mesh_ring_slot(m->ring, chat), chat, seq, false, &block);
+    return block;
+}
+
 /* Returns the last seq, up to head, that the member may read, or 0 if there is none. */
 static uint64_t end_of(const Store__MemberRow *member, uint64_t head)
 {
@@ -129,6 +140,10 @@ static mesh_err limit_position(repairer *m, const char *chat, const char *user, 
     store_key_chat(&key, slot, chat);
     err = get_row(m, shard, &key, &store__chat_row__descriptor, &row);
     uint64_t limit = mesh_max(member->read_count, err == MESH_OK ? row->expired_count : 0);
+    const Store__ColdBlockRow *block = block_upto(m, chat, state->read_seq);
+    if (block != NULL) {
+        limit = mesh_max(limit, store_cold_index_count(block, mesh_min(state->read_seq, block->last_seq)));
+    }
     store_key_entry(&key, slot, chat, end);
     store_scan scan = store_scan_numbered(shard->kv, &key);
     mesh_arena *arena = mesh_arena_new();
@@ -236,15 +251,42 @@ static uint32_t mentions_up_to(const Store__UserChatRow *row, uint64_t end)
     return (uint32_t)n;
 }
 
+/* Counts the unread messages in one tree of the chat's index of deletions: the user's own, or the shared one (""). */
+static mesh_err recount_indexed(repairer *m, const char *tree, const char *chat, Store__UserChatRow *row)
+{
+    store_key key;
+    store_key_deleted(&key, mesh_ring_slot(m->ring, chat), chat, tree, 0);
+    store_scan scan = store_scan_numbered(m->shards[mesh_ring_shard_of(m->ring, chat)].kv, &key);
+    while (store_scan_next(&scan)) {
+        uint64_t first;
+        if (!store_deleted_index_is_leaf(store_key_number(scan.key), &first)) {
+            continue;
+        }
+        const Store__DeletedRow *leaf = store_scan_unpack(&scan, &store__deleted_row__descriptor, m->arena);
+        for (size_t i = 0; leaf != NULL && i < leaf->n_sums; i++) {
+            if (leaf->sums[i] > 0) {
+                store_unread_delete(m->arena, row, NULL, first + i);
+            }
+        }
+    }
+    return store_scan_close(&scan, MESH_OK);
+}
+
 /* The user's row for a chat lists the unread messages that were deleted. Rebuilds that list from the restored chat,
  * because the chat's backup may predate some of the deletions. */
 static mesh_err recount_deleted(repairer *m, const char *user, const char *chat, Store__UserChatRow *row)
 {
+    row->deleted_unread = row->n_deleted_counts = 0;
+    const Store__ColdBlockRow *block = block_upto(m, chat, row->last_seq);
+    if (block != NULL && store_cold_index_count(block, block->last_seq) > store_unread_position(row, NULL)) {
+        /* The scan below would miss the deletions that are cold. */
+        mesh_err err = recount_indexed(m, "", chat, row);
+        return err == MESH_OK ? recount_indexed(m, user, chat, row) : err;
+    }
     store_key key;
     store_key_entry(&key, mesh_ring_slot(m->ring, chat), chat, row->last_seq);
     store_scan scan = store_scan_numbered(m->shards[mesh_ring_shard_of(m->ring, chat)].kv, &key);
     mesh_arena *arena = mesh_arena_new();
-    row->deleted_unread = row->n_deleted_counts = 0;
     for (store_scan_next(&scan); scan.valid; store_scan_prev(&scan)) {
         mesh_arena_reset(arena);
         const Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, arena);

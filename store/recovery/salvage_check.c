@@ -18,6 +18,7 @@
 #include "mesh/table.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/cold/cold_index.h"
 #include "store/apply/model/slot_move_state.h"
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
@@ -68,6 +69,19 @@ static uint64_t number_upto(checker *c, const store_key *key)
     return number;
 }
 
+/* Returns the highest seq up to `seq` that is local or in a cold block, or 0. */
+static uint64_t present_upto(checker *c, mesh_slot slot, const char *chat, uint64_t seq)
+{
+    store_key key;
+    Store__ColdBlockRow *block;
+    store_key_entry(&key, slot, chat, seq);
+    if (has_key(c, &key)) {
+        return seq;
+    }
+    bool cold = store_cold_index_seek(c->kv, c->arena, slot, chat, seq, false, &block) == MESH_OK;
+    return mesh_max(number_upto(c, &key), cold ? mesh_min(block->last_seq, seq) : 0);
+}
+
 static void missing(checker *c, const char *what, const char *id, const char *unit, uint64_t number)
 {
     char *line = zsys_sprintf("missing %s=%s %s=%" PRIu64, what, id, unit, number);
@@ -93,15 +107,11 @@ static void missing_range(checker *c, const char *what, const char *id, const ch
 
 static void need_entry(checker *c, const char *chat, uint64_t seq)
 {
-    store_key key;
     const noted *n = mesh_table_get(c->chats, mesh_table_str(chat));
     if (n != NULL && seq <= n->gone) {
         return;
     }
-    if (n != NULL) {
-        store_key_entry(&key, n->slot, chat, seq);
-    }
-    if (n == NULL || !has_key(c, &key)) {
+    if (n == NULL || present_upto(c, n->slot, chat, seq) != seq) {
         missing(c, "chat", chat, "seq", seq);
     }
 }
@@ -180,7 +190,7 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
     return err;
 }
 
-/* Reports the entries that are missing directly before this chat entry. Entries are numbered consecutively from 1,
+/* Reports the entries that are missing directly before this entry or block. Entries are numbered consecutively from 1,
  * so every entry except the oldest retained one must have a predecessor. */
 static mesh_err check_entry(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
@@ -188,11 +198,9 @@ static mesh_err check_entry(checker *c, const row_key *at, const ProtobufCMessag
     const char *chat = at->id;
     uint64_t seq = at->number;
     uint64_t gone = ((const noted *)mesh_table_get(c->chats, mesh_table_str(chat)))->gone;
-    store_key key;
-    store_key_entry(&key, at->slot, chat, seq - 1);
-    if (seq > gone + 1 && !has_key(c, &key)) {
-        uint64_t before = number_upto(c, &key);
-        missing_range(c, "chat", chat, "seq", mesh_max(before, gone) + 1, seq - 1);
+    uint64_t before = seq > gone + 1 ? mesh_max(present_upto(c, at->slot, chat, seq - 1), gone) : gone;
+    if (before + 1 < seq) {
+        missing_range(c, "chat", chat, "seq", before + 1, seq - 1);
     }
     return MESH_OK;
 }
@@ -404,6 +412,8 @@ mesh_err store_salvage_check(store_kv *kv, FILE *acks, FILE *report, salvage_tot
         { STORE_TABLE_SLOT, &store__slot_row__descriptor, note_slot },
         { STORE_TABLE_CHAT, &store__chat_row__descriptor, note_chat },
         { STORE_TABLE_ENTRY, NULL, note_chat },
+        { STORE_TABLE_COLD_BLOCK, NULL, note_chat },
+        { STORE_TABLE_COLD_BLOCK, &store__cold_block_row__descriptor, check_entry },
         { STORE_TABLE_ENTRY, NULL, check_entry },
         { STORE_TABLE_DEDUPE, &store__dedupe_row__descriptor, check_dedupe },
         { STORE_TABLE_INBOX, &mesh__entry__descriptor, check_inbox },

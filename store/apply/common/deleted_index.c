@@ -38,6 +38,12 @@ static node load(const tree *t, uint64_t count, unsigned level)
     return n;
 }
 
+bool store_deleted_index_is_leaf(uint64_t number, uint64_t *first_p)
+{
+    *first_p = number / LEVELS << BITS;
+    return number % LEVELS == 0;
+}
+
 static uint64_t sum_at(const node *n, uint64_t at)
 {
     return at < n->row.n_sums ? n->row.sums[at] : 0;

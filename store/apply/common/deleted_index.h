@@ -22,6 +22,8 @@ void store_deleted_index_add(store_fsm *fsm, const store_chat *chat, Mesh__Entry
 /* Call for each entry that expires. If it is a deletion, removes its message from the index. */
 void store_deleted_index_expire(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
+/* Returns true if the row with this number has one counter per message. *first_p is the `count` of its first one. */
+bool store_deleted_index_is_leaf(uint64_t number, uint64_t *first_p);
 /* Returns the number of messages after position `count` that were deleted for everyone or only for `user`. */
 uint64_t store_deleted_index_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user,
                                    uint64_t count);

@@ -1,0 +1,43 @@
+/* Fuzzes the decoders of a cold block and of its index row. */
+#include <assert.h>
+
+#include "store/apply/cold/cold_cache.h"
+#include "store/apply/cold/cold_index.h"
+#include "tests/fuzz/fuzz.h"
+
+static uint8_t key[STORE_COLD_KEY_SIZE];
+
+/* The fuzzer cannot guess a valid MAC, so this seals the input to reach the code behind the decryption. */
+static void check_plaintext(mesh_slice plain, mesh_arena *arena)
+{
+    mesh_buf sealed = { 0 };
+    const Store__ColdBlock *block = store_cold_block_unpack(plain, arena);
+    Store__ColdBlockRow row = STORE__COLD_BLOCK_ROW__INIT;
+    row.key = (ProtobufCBinaryData){ sizeof key, key };
+    row.first_seq = 1;
+    row.last_seq = block != NULL ? block->n_entries : 1;
+    store_cold_block_seal(plain, key, &sealed);
+    store_cold_cache *cache = store_cold_cache_new(&(mesh_hash_key){ 0 });
+    bool cached = store_cold_cache_put(cache, &row, mesh_buf_slice(&sealed), 0);
+    assert(cached == (block != NULL));
+    for (size_t i = 0; block != NULL && i < block->n_entries; i++) {
+        mesh_slice entry = store_cold_block_entry(store_cold_cache_get(cache, &row), i);
+        assert(entry.size == block->entries[i].len);
+        assert(entry.size == 0 || memcmp(entry.data, block->entries[i].data, entry.size) == 0);
+    }
+    (void)store_cold_block_decode(&row, plain, arena);
+    store_cold_cache_destroy(&cache);
+    mesh_buf_fini(&sealed);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    mesh_arena *arena = mesh_arena_new();
+    check_plaintext((mesh_slice){ data, size }, arena);
+    const Store__ColdBlockRow *row = store_cold_index_unpack((mesh_slice){ data, size }, arena);
+    if (row != NULL) {
+        assert(store_cold_index_count(row, row->last_seq) - row->count < STORE_COLD_BLOCK_ENTRIES);
+    }
+    mesh_arena_destroy(&arena);
+    return 0;
+}
