@@ -66,6 +66,16 @@ static mesh_ms merge(store_core *core)
     return f->merging ? f->merge_at : MESH_NEVER;
 }
 
+/* A replica can cut its log only at an applied entry that follows the last membership change. Raft's own entries are
+ * never applied, so an idle log must not end with one. The leader cannot tell whether a follower is still purging. */
+static void end_log_with_command(store_core *core)
+{
+    if (core->leads && core->ready && core->fsm->purge_index != 0 && store_batch_empty(core->batch) &&
+        core->fsm->applied < store_consensus_done(core->cons)) {
+        store_leader_log_noop(core);
+    }
+}
+
 mesh_ms store_purge_turn(store_core *core)
 {
     store_purge_state *f = &core->purge;
@@ -74,6 +84,7 @@ mesh_ms store_purge_turn(store_core *core)
     f->log_clean_at = f->pending && log ? f->log_clean_at : now;
     f->tables_clean_at = f->pending && tables ? f->tables_clean_at : now;
     f->pending = log || tables;
+    end_log_with_command(core);
     if (step == 0 || !f->pending) {
         *f = (store_purge_state){ .pending = f->pending,
                                   .due = MESH_NEVER,

@@ -219,7 +219,7 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
      * grows. libraft requires a higher snapshot index each time, so leave the last index unused.
      *
      * If the last entry is a membership change, the snapshot must include it, so `applied` is used unchanged. The
-     * next compaction then has to wait for a new entry. Even an idle leader logs a Tick once an hour. */
+     * next compaction then has to wait for a new entry, which the leader appends (store/purge.c). */
     uint64_t spared = first < cons->log.last ? spare(cons, 1, applied) : applied;
     applied = may_cut(cons, spared) ? spared : applied;
     if (first > applied || !may_cut(cons, applied)) {
