@@ -58,6 +58,8 @@ typedef enum mesh_fault {
  * the error codes that the value accompanies. */
 /* not_leader: the store has closed its database because its disk is full */
 #define FAULT_DETAIL_DISK_FULL "disk_full"
+/* cold, unavailable: the cold store is down, or the block that the request needs cannot be read */
+#define FAULT_DETAIL_COLD "cold"
 /* denied: the chat already has regular messages, so history cannot be imported */
 #define FAULT_DETAIL_BEGUN "begun"
 /* conflict, not_found: the chat ID belongs to a deleted direct chat */

@@ -220,6 +220,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_REASONS, "20 users have already reported this message, which is the limit." },
         { FAULT_DETAIL_VIEWER, "report: is available to non-members once the operator completes the upgrade with "
                                "`parley cluster finalize`" },
+        { FAULT_DETAIL_COLD, "Older messages are in cold storage, which cannot be read now. Retry the same request." },
         { FAULT_DETAIL_SLOW, "This chat is in slow mode. Wait before you send another message." },
         { FAULT_DETAIL_POSTS, "This channel is receiving too many posts. Try again shortly." },
         { FAULT_DETAIL_BANS, "user: the chat has 10,000 bans and mutes, which is the limit" },

@@ -42,6 +42,7 @@ static void respond(const edge_ctx *ctx, const Mesh__SearchState *state)
     }
     Client__SearchResults results = CLIENT__SEARCH_RESULTS__INIT;
     results.next = next;
+    results.incomplete = state->incomplete;
     results.n_messages = state->n_found;
     results.messages = mesh_arena_alloc(ctx->turn->arena, (state->n_found + 1) * sizeof *results.messages);
     for (size_t i = 0; i < state->n_found; i++) {
@@ -76,6 +77,7 @@ static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
         key = history.chat = state->chats[0]->chat;
         history.before = state->before;
         history.query = state->query;
+        history.skip_cold = state->skip_cold;
         history.limit = state->limit - (uint32_t)state->n_found;
         msg.body_case = MESH__MSG__BODY_HISTORY;
         msg.history = &history;
@@ -109,6 +111,7 @@ static void leave_chat(Mesh__SearchState *state)
     state->inbox_seq = state->chats[0]->inbox_seq;
     state->chats++;
     state->n_chats--;
+    state->skip_cold = false;
     state->before = 0;
 }
 
@@ -120,6 +123,7 @@ static void take_page(const edge_ctx *ctx, Mesh__SearchState *state, const Mesh_
     }
     state->found = found;
     state->advanced = true;
+    state->incomplete = state->incomplete || page->incomplete;
     state->n_found += page->n_entries;
     state->before = page->next_before;
     if (page->next_before == 0) {
@@ -153,6 +157,11 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
         return true;
     } else if (response->fault->code == FAULT_RATE_LIMITED) {
         state->advanced ? respond(ctx, state) : reject_over_limit(ctx, response->fault->after_ms);
+        return true;
+    } else if (state->all_chats && !state->skip_cold && strcmp(response->fault->detail, FAULT_DETAIL_COLD) == 0) {
+        state->skip_cold = true; /* one chat's old messages must not hide the recent ones of the other chats */
+    } else if (response->fault->code == FAULT_UNAVAILABLE && state->advanced) {
+        respond(ctx, state);
         return true;
     } else if (is_skipped(state, response->fault)) {
         leave_chat(state);

@@ -137,6 +137,18 @@ void router_response_fail(const mesh_turn *turn, router_core *core, router_reque
     finish(turn, core, req, &msg);
 }
 
+static void wait_for_cold(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
+{
+    if (!router_retry_cold(turn, core, req, response->fault)) {
+        Mesh__Fault fault = *response->fault;
+        Mesh__Msg unavailable = *response;
+        fault.code = FAULT_UNAVAILABLE;
+        fault.after_ms = mesh_fault_get(FAULT_UNAVAILABLE)->after_ms;
+        unavailable.fault = &fault;
+        finish(turn, core, req, &unavailable);
+    }
+}
+
 void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Leading *leading)
 {
     if (leading->shard != mesh_conf_node(core->conf, from)->shard) {
@@ -181,6 +193,7 @@ void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer 
              * not prove that the store is the leader. */
             router_upstream_replied(core, from, turn->now);
         }
-        finish(turn, core, req, msg);
+        bool cold = msg->body_case == MESH__MSG__BODY_FAULT && msg->fault->code == FAULT_COLD;
+        cold ? wait_for_cold(turn, core, req, msg) : finish(turn, core, req, msg);
     }
 }

@@ -52,6 +52,7 @@ typedef struct router_request {
     uint64_t from_corr;
     uint64_t trace;
     mesh_ms deadline;
+    mesh_ms cold_until; /* when the wait for a cold block ends; 0 if the request has not waited */
     uint64_t session;   /* session served by an attach, ack, inbox read or resync; otherwise 0 */
     bool has_more;      /* for a chat list: the user has more chats than this page holds */
     uint64_t next_page; /* for a filtered chat list: the position of the next page */

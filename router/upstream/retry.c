@@ -3,6 +3,7 @@
  * A request is retried, with its remaining TTL, when
  * - the store rejects it with NOT_LEADER (retried after the shard's backoff, see router/state/leaders.h) or with
  *   UNAVAILABLE (retried after the delay that the store specifies);
+ * - the store is fetching a cold block for it (for at most ROUTER_COLD_WAIT_MS);
  * - the link to the store goes down;
  * - another store becomes leader;
  * - the same store becomes leader again in a later term, which means that it has lost its pending requests;
@@ -134,6 +135,20 @@ void router_retry_refused(const mesh_turn *turn, router_core *core, mesh_peer st
     }
     mesh_ms after = mesh_later(mesh_earlier(fault->after_ms, ROUTER_TRY_MS), ROUTER_BACKOFF_MIN_MS);
     router_requests_move(core->requests, req, ROUTER_PAUSED, turn->now.mono + after);
+}
+
+bool router_retry_cold(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Fault *fault)
+{
+    mesh_ms now = turn->now.mono;
+    req->cold_until = req->cold_until != 0 ? req->cold_until : now + ROUTER_COLD_WAIT_MS;
+    /* The delay doubles, because a directory responds much sooner than a remote bucket. */
+    mesh_ms waited = now + ROUTER_COLD_WAIT_MS - req->cold_until;
+    mesh_ms due = now + mesh_later(mesh_earlier(waited, ROUTER_COLD_RETRY_MAX_MS), ROUTER_COLD_RETRY_MIN_MS);
+    if (due > req->cold_until || strcmp(fault->detail, FAULT_DETAIL_COLD) == 0) {
+        return false;
+    }
+    router_requests_move(core->requests, req, ROUTER_PAUSED, due);
+    return true;
 }
 
 void router_retry_ring(const mesh_turn *turn, router_core *core)
