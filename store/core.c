@@ -280,6 +280,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->name = mesh_conf_node(conf->conf, conf->self)->name;
     core->path = conf->path != NULL ? mesh_strdup(conf->path) : NULL;
     core->options = conf->options;
+    core->cold_conf = conf->cold;
     core->kv = kv;
     core->now = now;
     core->rand.state = conf->seed;
@@ -318,6 +319,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         core->pusher = store_pusher_new(core->fsm, seed);
         core->hooks = store_webhooks_new(core->fsm, ~seed);
         core->expiry = store_retention_scan_new(core->fsm, now);
+        store_core_cold_reset(core, seed + 1);
         core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring, core->peers) : NULL;
         store_snapshot_tail_open(core);
         err = begin_or_wait(core, why, why_size);
@@ -364,6 +366,7 @@ void store_core_destroy(store_core **core_p)
     store_pusher_destroy(&core->pusher);
     store_webhooks_destroy(&core->hooks);
     store_retention_scan_destroy(&core->expiry);
+    store_cold_destroy(&core->cold);
     store_leases_destroy(&core->leases);
     store_fsm_destroy(&core->fsm);
     store_allowance_destroy(&core->allowance);
@@ -460,6 +463,7 @@ static void count(store_core *core)
     store_metrics_kv(core->stats, core->kv);
     store_pusher_count(core->pusher, core->now);
     store_webhooks_count(core->hooks, core->now);
+    store_cold_count(core->cold);
     store_snapshot_count(core);
 }
 

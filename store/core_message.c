@@ -400,6 +400,9 @@ void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
         on_hooks_read(core, from, msg);
     } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && msg->body_case == MESH__MSG__BODY_PUSH_ASK) {
         on_push_ask(core, from, msg);
+    } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR &&
+               msg->body_case == MESH__MSG__BODY_COLD_COMMAND) {
+        store_core_cold_command(core, from, msg);
     } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && msg->body_case == MESH__MSG__BODY_OPERATE) {
         store_core_command(core, from, msg);
         store_leader_check(core);

@@ -9,6 +9,7 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/batch.h"
 #include "store/channel_passes.h"
+#include "store/cold/cold.h"
 #include "store/consensus/consensus.h"
 #include "store/core.h"
 #include "store/due_schedule.h"
@@ -40,6 +41,7 @@ struct store_core {
     const char *name;         /* this node's name */
     char *path;               /* database directory; NULL if this replica cannot fetch snapshots */
     store_kv_options options; /* options for the temporary database that receives a snapshot */
+    store_cold_conf cold_conf;
     store_kv *kv;
     mesh_stats *stats;
     bool own_stats;
@@ -105,6 +107,7 @@ struct store_core {
     store_pusher *pusher;
     store_webhooks *hooks;
     store_retention_scan *expiry;
+    store_cold *cold;
     store_channel_passes passes;
     store_due_schedule due;
     const mesh_peer_levels *peers;
@@ -147,6 +150,10 @@ void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 
 /* ---- command.c ---- */
 void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from an operator */
+
+/* ---- core_cold.c ---- */
+void store_core_cold_reset(store_core *core, uint64_t seed); /* creates or replaces core->cold */
+void store_core_cold_command(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from an operator */
 
 /* ---- core_push.c: call only on a leader that is ready ---- */
 void store_core_push_results(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from a push node */

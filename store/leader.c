@@ -98,6 +98,7 @@ static void reset(store_core *core)
     core->hooks = store_webhooks_new(core->fsm, ~seed);
     store_retention_scan_destroy(&core->expiry);
     core->expiry = store_retention_scan_new(core->fsm, core->now);
+    store_core_cold_reset(core, seed + 1);
     if (core->leases != NULL) {
         store_leases_destroy(&core->leases);
         core->leases = store_leases_new(core->conf, core->fsm->ring, core->peers);
@@ -184,6 +185,7 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     if (core->applying == NULL) {
         return;
     }
+    store_cold_after_write(core->cold, core->now, msg, answer);
     if (at < core->applying->n) {
         store_waiter w = core->applying->waiters[at];
         store_allowance_charge(core->allowance, msg, core->fsm->entry.message_work, core->now.mono);
@@ -241,6 +243,7 @@ static void applied_own(store_core *core, uint64_t index)
     store_due_schedule_update(&core->due, &core->fsm->entry);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
+    store_cold_after_entry(core->cold);
     if (core->fsm->entry.slots_changed) {
         store_pusher_scan(core->pusher);
         store_webhooks_scan(core->hooks);
@@ -463,6 +466,7 @@ mesh_ms store_leader_turn(store_core *core)
         next = mesh_earlier(next, log_sweep(core));
         next = mesh_earlier(next, log_due(core));
         next = mesh_earlier(next, log_passes(core));
+        next = mesh_earlier(next, store_cold_turn(core->cold, core->now, core->enough_space));
         if (core->done_since != MESH_NEVER) {
             next = mesh_earlier(next, core->done_since + DONE_WAIT_MS);
         }

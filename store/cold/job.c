@@ -1,3 +1,4 @@
+/* Allocates jobs and builds their results. */
 #include "store/cold/job.h"
 
 #include <stdio.h>

@@ -8,6 +8,18 @@
                  .help = "Requests that failed, by error code group",                                                  \
                  .type = MESH_COUNTER,                                                                                 \
                  .labels = "group=\"" g "\"" }
+#define COLD(metric, t, n, l, h) [metric] = { .name = "parley_store_cold_" n, .help = h, .type = t, .labels = l }
+#define COLD_BYTES(metric, state)                                                                                      \
+    COLD(metric, MESH_GAUGE, "bytes", "state=\"" state "\"", "Bytes in the cold store at the last pass")
+#define COLD_REQUESTS(metric, op, result)                                                                              \
+    COLD(metric, MESH_COUNTER, "requests_total", "op=\"" op "\",result=\"" result "\"", "Requests to the cold store")
+#define COLD_FETCH(metric, part, l)                                                                                    \
+    COLD(metric, MESH_HISTOGRAM, "fetch_seconds_" part, l, "Time to fetch a block from the cold store")
+#define COLD_OFFLOADS(metric, result)                                                                                  \
+    COLD(metric, MESH_COUNTER, "offloads_total", "result=\"" result "\"",                                              \
+         "Blocks offloaded, or rejected because their chat changed during the upload")
+#define COLD_RECALLS(metric, reason)                                                                                   \
+    COLD(metric, MESH_COUNTER, "recalls_total", "reason=\"" reason "\"", "Blocks recalled from the cold store")
 
 static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_MESSAGES, "messages_total", "Chat entries stored"),
@@ -113,6 +125,36 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_HOLDS_DROPPED, "log_holds_dropped_total",
             "Times the log was trimmed although a replica needed it, because of its size or low disk space"),
     COUNTER(STORE_M_ABSENT, "absent_rows_total", "Lookups of entries that are referenced by a row but missing"),
+    COLD_BYTES(STORE_M_COLD_LIVE, "live"),
+    COLD_BYTES(STORE_M_COLD_DEAD, "dead"),
+    COLD_BYTES(STORE_M_COLD_TRASH, "trash"),
+    COLD_BYTES(STORE_M_COLD_FOREIGN, "foreign"),
+    COLD_REQUESTS(STORE_M_COLD_GETS, "get", "ok"),
+    COLD_REQUESTS(STORE_M_COLD_PUTS, "put", "ok"),
+    COLD_REQUESTS(STORE_M_COLD_LISTS, "list", "ok"),
+    COLD_REQUESTS(STORE_M_COLD_DELETES, "delete", "ok"),
+    COLD_REQUESTS(STORE_M_COLD_GET_ERRORS, "get", "error"),
+    COLD_REQUESTS(STORE_M_COLD_PUT_ERRORS, "put", "error"),
+    COLD_REQUESTS(STORE_M_COLD_LIST_ERRORS, "list", "error"),
+    COLD_REQUESTS(STORE_M_COLD_DELETE_ERRORS, "delete", "error"),
+    COLD_FETCH(STORE_M_COLD_FETCH_25_MS, "bucket", "le=\"0.025\""),
+    COLD_FETCH(STORE_M_COLD_FETCH_200_MS, "bucket", "le=\"0.2\""),
+    COLD_FETCH(STORE_M_COLD_FETCH_1000_MS, "bucket", "le=\"1\""),
+    COLD_FETCH(STORE_M_COLD_FETCH_ANY, "bucket", "le=\"+Inf\""),
+    COLD_FETCH(STORE_M_COLD_FETCH_SUM, "sum", NULL),
+    COLD_FETCH(STORE_M_COLD_FETCH_COUNT, "count", NULL),
+    COUNTER(STORE_M_COLD_CACHE_HITS, "cold_cache_hits_total", "Lookups that found a cold block in the cache"),
+    COLD_OFFLOADS(STORE_M_COLD_OFFLOADS, "ok"),
+    COLD_OFFLOADS(STORE_M_COLD_OFFLOADS_REJECTED, "rejected"),
+    COLD_RECALLS(STORE_M_COLD_RECALLS_WRITE, "write"),
+    COLD_RECALLS(STORE_M_COLD_RECALLS_JOB, "job"),
+    COLD_RECALLS(STORE_M_COLD_RECALLS_REWRITE, "rewrite"),
+    COLD_RECALLS(STORE_M_COLD_RECALLS_ALL, "all"),
+    COUNTER(STORE_M_COLD_DAMAGED, "cold_damaged_total", "Times a read or a pass found a segment missing or damaged"),
+    GAUGE(STORE_M_COLD_MISSING, "cold_missing_segments", "Segments that the last pass found missing or damaged"),
+    GAUGE(STORE_M_COLD_WAITING, "cold_waiting_jobs", "Erasure and retention steps that wait for the recall of a block"),
+    GAUGE(STORE_M_COLD_DOWN, "cold_down", "1 while the leader cannot read from the cold store"),
+    GAUGE(STORE_M_COLD_PASS_AGE, "cold_pass_age_seconds", "Time for which this leader has not completed a daily pass"),
     COUNTER(STORE_M_KV_ROWS, "kv_rows_total", "Rows written"),
     COUNTER(STORE_M_KV_BYTES, "kv_bytes_total", "Bytes of rows written"),
     COUNTER(STORE_M_KV_SYNCS, "kv_syncs_total", "Synced writes"),

@@ -1,0 +1,263 @@
+/* The table of fetches, and the circuit breaker. */
+#include "store/cold/fetch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "mesh/alloc.h"
+#include "mesh/log.h"
+#include "mesh/num.h"
+#include "store/apply/cold/cold_cache.h"
+#include "store/apply/model/metrics.h"
+
+/* The probe reads an object that does not exist, so that one unreadable segment cannot keep the breaker open. */
+#define PROBE_NAME "0000/0-0"
+
+typedef enum fetch_state {
+    UNUSED,
+    FAILED,
+    READING,
+    VERIFIED, /* waits for its turn to be recalled */
+    LOGGED
+} fetch_state;
+
+typedef struct fetch {
+    fetch_state state;
+    store_cold_need need; /* the most pressing one */
+    mesh_ms since;        /* when it started or failed */
+    char chat[MESH_QID_MAX + 1];
+    uint64_t first_seq;
+    char segment[STORE_COLD_NAME_MAX + 1];
+    uint32_t offset;
+    store_cold_request request;
+    mesh_buf sealed;
+} fetch;
+
+struct store_cold_fetcher {
+    store_cold_context *cx;
+    fetch fetches[STORE_COLD_FETCHES_MAX];
+    size_t n; /* the fetches from this index on are unused */
+    unsigned failures;
+    store_cold_request probe;
+    mesh_ms probe_at;
+    mesh_ms uncounted_ms; /* the fraction of a second that the metric's sum does not include yet */
+};
+
+store_cold_fetcher *store_cold_fetch_new(store_cold_context *cx)
+{
+    store_cold_fetcher *fetcher = mesh_alloc(sizeof *fetcher);
+    fetcher->cx = cx;
+    return fetcher;
+}
+
+void store_cold_fetch_destroy(store_cold_fetcher **fetcher_p)
+{
+    for (size_t i = 0; i < (*fetcher_p)->n; i++) {
+        mesh_buf_fini(&(*fetcher_p)->fetches[i].sealed);
+    }
+    free(*fetcher_p);
+    *fetcher_p = NULL;
+}
+
+/* ---- the circuit breaker ---- */
+
+bool store_cold_fetch_is_down(const store_cold_fetcher *fetcher)
+{
+    return fetcher->failures == STORE_COLD_FAILURES_MAX;
+}
+
+static void update_breaker(store_cold_fetcher *fetcher, const store_cold_job *job)
+{
+    uint32_t shard = fetcher->cx->fsm->shard;
+    bool was_down = store_cold_fetch_is_down(fetcher);
+    fetcher->probe_at = fetcher->cx->now.mono + STORE_COLD_RETRY_MS;
+    if (store_cold_context_reached(job)) {
+        fetcher->failures = 0;
+        if (was_down) {
+            mesh_log(MESH_INFO, "cold_store_up", "shard=%u", shard);
+        }
+    } else if (!was_down && ++fetcher->failures == STORE_COLD_FAILURES_MAX) {
+        mesh_log(MESH_ERROR, "cold_store_down", "shard=%u reason=%s", shard, job->why);
+    }
+}
+
+/* Probes from the first failure on, so that the breaker follows the cold store even if clients stop asking. */
+static mesh_ms probe(store_cold_fetcher *fetcher)
+{
+    store_cold_job *job = store_cold_context_poll(fetcher->cx, &fetcher->probe);
+    if (job != NULL) {
+        update_breaker(fetcher, job);
+        store_cold_job_destroy(&job);
+    }
+    if (fetcher->failures == 0) {
+        return MESH_NEVER;
+    }
+    if (fetcher->probe.id == 0 && fetcher->cx->now.mono >= fetcher->probe_at) {
+        job = store_cold_job_new(STORE_COLD_GET, PROBE_NAME);
+        job->urgent = true;
+        job->size = 1;
+        fetcher->probe = store_cold_context_start(fetcher->cx, &job);
+    }
+    return fetcher->probe.id != 0 ? fetcher->probe.deadline : fetcher->probe_at;
+}
+
+/* ---- starting a fetch ---- */
+
+static fetch *find(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq)
+{
+    for (fetch *f = fetcher->fetches; f < fetcher->fetches + fetcher->n; f++) {
+        if (f->state != UNUSED && f->first_seq == first_seq && strcmp(f->chat, chat) == 0) {
+            return f;
+        }
+    }
+    return NULL;
+}
+
+/* Returns an unused fetch, or else a failed one. Returns NULL if `limit` fetches are active. */
+static fetch *allocate(store_cold_fetcher *fetcher, size_t limit)
+{
+    size_t active = 0, best = 0;
+    for (size_t i = 0; i < STORE_COLD_FETCHES_MAX; i++) {
+        active += fetcher->fetches[i].state >= READING ? 1 : 0;
+        best = fetcher->fetches[i].state < fetcher->fetches[best].state ? i : best;
+    }
+    fetcher->n = mesh_max(fetcher->n, best + 1);
+    return active < limit ? &fetcher->fetches[best] : NULL;
+}
+
+static bool is_deleted(const store_cold_context *cx, const char *id)
+{
+    store_chat *chat;
+    return store_chats_get(cx->fsm->chats, id, &chat) == MESH_OK && chat->deleted;
+}
+
+static void start(store_cold_context *cx, fetch *f)
+{
+    mesh_arena_reset(cx->arena);
+    const Store__ColdBlockRow *block = store_cold_context_block(cx, f->chat, f->first_seq);
+    if (f->need == STORE_COLD_WAITING_JOB && (block == NULL || is_deleted(cx, f->chat))) {
+        f->state = VERIFIED; /* an empty recall resumes the job */
+    } else if (block != NULL) {
+        store_cold_job *job = store_cold_context_read_job(block);
+        job->urgent = true;
+        memcpy(f->segment, job->name, sizeof f->segment);
+        f->offset = block->offset;
+        f->request = store_cold_context_start(cx, &job);
+        f->state = READING;
+    }
+}
+
+bool store_cold_fetch_want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need)
+{
+    if (store_cold_fetch_is_down(fetcher)) {
+        return false;
+    }
+    fetch *f = find(fetcher, chat, first_seq);
+    if (f != NULL) {
+        f->need = need > f->need ? need : f->need;
+        return f->state != FAILED;
+    }
+    f = allocate(fetcher, need == STORE_COLD_WAITING_JOB ? STORE_COLD_JOB_FETCHES : STORE_COLD_FETCHES_MAX);
+    if (f != NULL) {
+        *f = (fetch){ .need = need, .since = fetcher->cx->now.mono, .first_seq = first_seq };
+        snprintf(f->chat, sizeof f->chat, "%s", chat);
+        start(fetcher->cx, f);
+    }
+    return true;
+}
+
+/* ---- finishing a fetch ---- */
+
+static void count_duration(store_cold_fetcher *fetcher, mesh_ms took)
+{
+    static const mesh_ms buckets[] = { 25, 200, 1000, MESH_NEVER };
+    mesh_stats *stats = fetcher->cx->fsm->stats;
+    for (unsigned i = 0; i < sizeof buckets / sizeof *buckets; i++) {
+        mesh_stats_add(stats, STORE_M_COLD_FETCH_25_MS + i, took <= buckets[i] ? 1 : 0);
+    }
+    fetcher->uncounted_ms += took;
+    mesh_stats_add(stats, STORE_M_COLD_FETCH_SUM, (uint64_t)fetcher->uncounted_ms / 1000);
+    fetcher->uncounted_ms %= 1000;
+    mesh_stats_add(stats, STORE_M_COLD_FETCH_COUNT, 1);
+}
+
+/* Verifies and caches the block that the job has read, and returns the next state of the fetch. */
+static fetch_state receive(store_cold_context *cx, fetch *f, const store_cold_job *job)
+{
+    mesh_arena_reset(cx->arena);
+    const Store__ColdBlockRow *block = store_cold_context_block(cx, f->chat, f->first_seq);
+    if (block == NULL || block->offset != f->offset || strcmp(block->segment, f->segment) != 0) {
+        return UNUSED; /* the block was recalled in the meantime */
+    }
+    if (job->err != MESH_OK ||
+        !store_cold_cache_put(cx->fsm->cold_cache, block, mesh_buf_slice(&job->data), cx->conf->cache_bytes)) {
+        store_cold_context_damaged(cx, f->segment);
+        return FAILED;
+    }
+    if (f->need == STORE_COLD_READ) {
+        return UNUSED;
+    }
+    mesh_buf_put(&f->sealed, job->data.data, job->data.size);
+    return VERIFIED;
+}
+
+static mesh_ms advance(store_cold_fetcher *fetcher, fetch *f)
+{
+    store_cold_context *cx = fetcher->cx;
+    store_cold_job *job = store_cold_context_poll(cx, &f->request);
+    if (job != NULL) {
+        update_breaker(fetcher, job);
+        count_duration(fetcher, cx->now.mono - f->since);
+        f->state = store_cold_context_reached(job) ? receive(cx, f, job) : FAILED;
+        f->since = cx->now.mono;
+        store_cold_job_destroy(&job);
+    }
+    if (f->state == FAILED && cx->now.mono >= f->since + STORE_COLD_RETRY_MS) {
+        f->state = UNUSED;
+    }
+    return f->state == READING ? f->request.deadline : f->state == FAILED ? f->since + STORE_COLD_RETRY_MS : MESH_NEVER;
+}
+
+static void recall(store_cold_context *cx, fetch *f)
+{
+    Store__ColdBlockRow block = STORE__COLD_BLOCK_ROW__INIT;
+    block.first_seq = f->first_seq;
+    block.segment = f->segment;
+    block.offset = f->offset;
+    store_cold_context_recall(cx, f->chat, &block, &f->sealed);
+    mesh_stats_add(cx->fsm->stats, f->need == STORE_COLD_WRITE ? STORE_M_COLD_RECALLS_WRITE : STORE_M_COLD_RECALLS_JOB,
+                   1);
+    mesh_buf_fini(&f->sealed);
+    f->state = LOGGED;
+}
+
+void store_cold_fetch_recalled(store_cold_fetcher *fetcher, const Mesh__ColdRecall *applied)
+{
+    fetch *f = find(fetcher, applied->chat, applied->first_seq);
+    if (f != NULL && f->state == LOGGED) {
+        f->state = UNUSED;
+    }
+}
+
+static bool precedes(const fetch *a, const fetch *b)
+{
+    return a->need != b->need ? a->need > b->need : a->since < b->since;
+}
+
+mesh_ms store_cold_fetch_turn(store_cold_fetcher *fetcher)
+{
+    store_cold_context *cx = fetcher->cx;
+    mesh_ms next = MESH_NEVER;
+    fetch *first = NULL;
+    for (fetch *f = fetcher->fetches; f < fetcher->fetches + fetcher->n; f++) {
+        next = mesh_earlier(next, advance(fetcher, f));
+        first = f->state == VERIFIED && (first == NULL || precedes(f, first)) ? f : first;
+    }
+    if (first != NULL && !store_kv_full(cx->fsm->kv)) {
+        if (cx->now.mono >= cx->recall_at) {
+            recall(cx, first);
+        }
+        next = mesh_earlier(next, cx->recall_at);
+    }
+    return mesh_earlier(next, probe(fetcher));
+}

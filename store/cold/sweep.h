@@ -1,0 +1,27 @@
+/* Compares a slot's objects with its index, and deletes the segments that have long been unreferenced. Nothing else
+ * deletes objects: a failed offload does not clean up, because its log entry may have committed.
+ *
+ * - A backup may still refer to such a segment. The sweep therefore counts the calendar days on which it found the
+ *   segment unreferenced, and waits for more than `cold.trash_days` + 1 of them. A clock jump gains only one day.
+ * - Another cluster may share the bucket. The sweep therefore touches only the segments of the slot's current era, and
+ *   those of its earlier eras once an operator has adopted them. A restore starts a new era. */
+#ifndef STORE_COLD_SWEEP_H
+#define STORE_COLD_SWEEP_H
+
+#include "store/cold/visit.h"
+
+typedef struct store_cold_usage { /* see ColdReport in proto/mesh.proto */
+    uint64_t entries, segments, live_bytes, dead_bytes, trash_bytes, foreign_bytes, missing_segments, slots_to_adopt;
+} store_cold_usage;
+
+/* These three stages build v->segments, in this order. */
+store_cold_stage store_cold_sweep_list, store_cold_sweep_read_index, store_cold_sweep_read_trash;
+store_cold_stage store_cold_sweep_collect; /* counts and deletes the unreferenced segments */
+store_cold_stage store_cold_sweep_adopt;
+
+bool store_cold_sweep_is_intact(store_cold_visit *v); /* no referenced segment is missing or too short */
+/* Sums up v->segments, and reports the missing ones. */
+store_cold_usage store_cold_sweep_usage(store_cold_visit *v);
+void store_cold_sweep_clear(store_cold_visit *v); /* frees v->segments */
+
+#endif

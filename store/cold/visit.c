@@ -1,0 +1,67 @@
+/* Helpers for the stages of a visit. */
+#include "store/cold/visit.h"
+
+#include <stdio.h>
+
+#include "mesh/log.h"
+#include "store/apply/cold/cold_index.h"
+
+store_scan store_cold_visit_scan(store_cold_visit *v, char table)
+{
+    store_key prefix;
+    store_key_slot_rows(&prefix, table, v->slot);
+    store_scan scan = store_scan_prefix(v->cx->fsm->kv, &prefix);
+    store_scan_from(&scan, store_key_slice(&v->cursor));
+    return scan;
+}
+
+bool store_cold_visit_next(store_cold_visit *v, store_scan *scan)
+{
+    return store_scan_next(scan) && v->rows-- > 0;
+}
+
+bool store_cold_visit_close(store_cold_visit *v, store_scan *scan)
+{
+    store_key_from(&v->cursor, scan->key);
+    return store_fsm_close_scan(v->cx->fsm, scan);
+}
+
+Store__ColdBlockRow *store_cold_visit_block(store_cold_visit *v, const store_scan *scan)
+{
+    Store__ColdBlockRow *block = store_cold_index_unpack(scan->value, v->cx->arena);
+    if (block == NULL) {
+        v->cx->fsm->error = MESH_CORRUPT;
+    }
+    return block;
+}
+
+void store_cold_visit_start(store_cold_visit *v, store_cold_job **job_p)
+{
+    v->request = store_cold_context_start(v->cx, job_p);
+}
+
+void store_cold_visit_fail(store_cold_visit *v, const char *why)
+{
+    v->failed = true;
+    if (v->task->error[0] == '\0') {
+        snprintf(v->task->error, sizeof v->task->error, "slot %u: %s", (unsigned)v->slot, why);
+        mesh_log(MESH_WARN, "cold_pass_failed", "shard=%u slot=%u reason=%s", v->cx->fsm->shard, (unsigned)v->slot,
+                 why);
+    }
+}
+
+void store_cold_visit_damaged(store_cold_visit *v, store_cold_segment *segment)
+{
+    if (!segment->damaged && v->task->n_damaged < STORE_COLD_DAMAGED_MAX) {
+        memcpy(v->task->damaged[v->task->n_damaged++], segment->name, sizeof segment->name);
+        store_cold_context_damaged(v->cx, segment->name);
+    }
+    segment->damaged = true;
+}
+
+void store_cold_visit_count(store_cold_visit *v, uint64_t entries, uint64_t bytes)
+{
+    v->task->blocks++;
+    v->task->entries += entries;
+    v->task->bytes += bytes;
+}
