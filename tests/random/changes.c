@@ -297,6 +297,7 @@ void plan_changes(plan *p)
     for (unsigned steps = plan_pick(p, 10) ? 30 + plan_pick(p, 90) : 300, gap_ms = 5 + plan_pick(p, 60); steps > 0;
          steps--) {
         step(&w);
+        plan_cold(p);
         if (plan_pick(p, 1000) < p->rough) {
             plan_fault(p);
         }

@@ -284,6 +284,7 @@ static void run(workload *w, unsigned steps)
     }
     for (unsigned gap_ms = 2 + plan_pick(p, 80); steps > 0; steps--) {
         step(w);
+        plan_cold(p);
         if (plan_pick(p, 1000) < p->rough) {
             plan_fault(p);
         }

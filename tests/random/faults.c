@@ -378,6 +378,20 @@ void plan_move_slot(plan *p)
     sim_move_slot(p->s, slot, plan_pick(p, p->shards));
 }
 
+void plan_cold(plan *p)
+{
+    static const sim_bucket_faults faults[] = {
+        { .delay_ms = 0 }, { .delay_ms = 20 }, { .delay_ms = 20 },   { .delay_ms = 400 }, { .delay_ms = 7000 },
+        { .failing = 20 }, { .failing = 100 }, { .corrupting = 30 }, { .hanging = true },
+    };
+    if (p->bucket && plan_pick(p, 6) == 0) {
+        sim_cold_start_offload(p->s, plan_pick(p, 2) ? 0 : plan_pick(p, 1000));
+    }
+    if (p->bucket && p->rough && plan_pick(p, 15) == 0) {
+        p->bucket->faults = faults[plan_pick(p, sizeof faults / sizeof *faults)];
+    }
+}
+
 /* Repairs one fault, because a cluster that is mostly down exercises little code. */
 void plan_repair(plan *p)
 {

@@ -2,7 +2,7 @@
 #ifndef TESTS_RANDOM_PLAN_H
 #define TESTS_RANDOM_PLAN_H
 
-#include "tests/simulator/sim.h"
+#include "tests/simulator/cold.h"
 
 #define USERS_MAX 5
 #define DEVICES_MAX 3
@@ -10,6 +10,7 @@
 
 typedef struct plan {
     sim *s;
+    sim_bucket *bucket; /* NULL if the run has no cold storage */
     unsigned edges, routers, shards, replicas, pushes, users, devices;
     sim_client *client[USERS_MAX * DEVICES_MAX + 1];
     bool late_came; /* true once the user who starts the run without a device has connected one */
@@ -40,6 +41,7 @@ void plan_channels(plan *p); /* creates the users, runs the channel workload and
 void plan_fault(plan *p); /* injects one random fault */
 void plan_repair(plan *p);
 void plan_move_slot(plan *p);
+void plan_cold(plan *p);  /* sometimes starts an offload, or changes the faults of the cold store */
 void plan_noise(plan *p); /* picks new rates of lost, duplicated and delayed messages */
 const char *plan_fault_name(unsigned kind);
 

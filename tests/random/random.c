@@ -29,6 +29,9 @@
  *
  * One run in UPGRADE_ONE_IN starts at the level of the previous release, and is finalized during the workload.
  *
+ * One run in COLD_ONE_IN, and every run with --cold, keeps offloading entries to a cold store that delays, fails and
+ * corrupts. The workload recalls them. A store that ignores a miss fails the run.
+ *
  * With --keep, the retention period is one day. After the first check, the clock advances by two days, the workload
  * and the faults continue, and half of the runs erase a user. Expired and erased data must then be gone, and all newer
  * messages must be present (tests/simulator/aged.c).
@@ -76,12 +79,13 @@
 #define CHANNELS_ONE_IN 7 /* without --keep and --model, one run in CHANNELS_ONE_IN tests channels */
 #define EXPIRY_ONE_IN 3   /* posts expire in one of EXPIRY_ONE_IN runs that test channels */
 #define UPGRADE_ONE_IN 5
+#define COLD_ONE_IN 4
 #define RESTORE_ONE_IN 12 /* one run in RESTORE_ONE_IN restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
 static volatile uint64_t current_seed;
 static unsigned asked_shards, asked_replicas; /* 0 lets the seed choose */
-static bool asked_keep, asked_model, asked_channels;
+static bool asked_keep, asked_model, asked_channels, asked_cold;
 
 typedef struct shape {
     unsigned shards, replicas;
@@ -97,7 +101,7 @@ static const shape shapes[] = {
 
 static bool again; /* set while a seed is being rerun, so that it is not counted twice */
 static struct {
-    uint64_t acked, received, restored, aged, erased, faults[PLAN_FAULTS];
+    uint64_t acked, received, restored, aged, erased, segments, cold_reads, faults[PLAN_FAULTS];
     sim_noise_counts noise;
     uint64_t done[ASKS_MAX];                          /* successful requests, by field number in Client__Request */
     uint64_t seeds[COUNTED_MAX + 1][COUNTED_MAX + 1]; /* number of seeds run, by shard count and replica count */
@@ -194,6 +198,7 @@ static void run_workload(plan *p)
             burst(p);
         }
         plan_use(p);
+        plan_cold(p);
         if (plan_pick(p, 1000) < p->rough) {
             plan_fault(p);
         }
@@ -255,6 +260,7 @@ static void run_retention_phase(plan *p)
         }
         erased = i == erase_at ? erase_random_user(p) : erased;
         plan_use(p);
+        plan_cold(p);
         if (plan_pick(p, 1000) < p->rough) {
             plan_fault(p);
         }
@@ -305,6 +311,8 @@ static void count_up(const plan *p)
     total.restored += p->restored;
     total.aged += p->aged;
     total.erased += p->erased;
+    total.segments += p->bucket ? p->bucket->jobs[STORE_COLD_PUT] : 0;
+    total.cold_reads += p->bucket ? p->bucket->jobs[STORE_COLD_GET] : 0;
     total.noise.lost += noise.lost;
     total.noise.twice += noise.twice;
     total.noise.late += noise.late;
@@ -343,6 +351,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0;
     bool upgrades = seed % UPGRADE_ONE_IN == 1;
     current_seed = seed;
+    p.bucket = asked_cold || seed / 8 % COLD_ONE_IN == 1 ? sim_bucket_new(seed) : NULL;
     p.s = sim_new((sim_conf){ .edges = p.edges,
                               .routers = p.routers,
                               .shards = p.shards,
@@ -360,6 +369,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .has_operator = p.replicas > 1 || upgrades,
                               .old_node = upgrades ? "router1" : NULL,
+                              .bucket = p.bucket,
                               .seed = seed,
                               .trace = trace,
                               .echo = echo });
@@ -396,6 +406,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
         *why = strdup(trace ? sim_trace_text(p.s) : sim_violations(p.s));
     }
     sim_destroy(&p.s);
+    sim_bucket_destroy(&p.bucket);
     return hash;
 }
 
@@ -419,7 +430,8 @@ static void report(uint64_t seed, const char *complaints)
     if (asked_replicas) {
         snprintf(with + at, sizeof with - (size_t)at, " --replicas %u", asked_replicas);
     }
-    printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s)\n%s", seed, seed, with,
+    printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s%s)\n%s", seed, seed, with,
+           asked_cold ? " --cold" : "",
            asked_channels ? " --channels"
            : asked_model  ? " --model"
            : asked_keep   ? " --keep"
@@ -488,6 +500,7 @@ static void summarize(void)
     }
     printf("\nrandom: restored %" PRIu64 ", days passed %" PRIu64 ", erased %" PRIu64 "\n", total.restored, total.aged,
            total.erased);
+    printf("random: cold store writes %" PRIu64 ", reads %" PRIu64 "\n", total.segments, total.cold_reads);
 }
 
 int main(int argc, char **argv)
@@ -501,6 +514,8 @@ int main(int argc, char **argv)
             trace = true;
         } else if (strcmp(argv[i], "--keep") == 0) {
             asked_keep = true;
+        } else if (strcmp(argv[i], "--cold") == 0) {
+            asked_cold = true;
         } else if (strcmp(argv[i], "--model") == 0) {
             asked_model = true;
         } else if (strcmp(argv[i], "--channels") == 0) {
@@ -519,8 +534,9 @@ int main(int argc, char **argv)
         } else if (more && strcmp(argv[i], "--replicas") == 0) {
             asked_replicas = (unsigned)strtoul(argv[++i], NULL, 10);
         } else {
-            fprintf(stderr, "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
-                            "       both forms accept [--shards N] [--replicas N] [--keep | --model | --channels]\n");
+            fprintf(stderr,
+                    "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
+                    "       both forms accept [--shards N] [--replicas N] [--cold] [--keep | --model | --channels]\n");
             return 2;
         }
     }

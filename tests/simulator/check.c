@@ -119,6 +119,9 @@ static void heal_everything(sim *s)
     sim_lose_none(s);
     sim_noise_set(s, (sim_noise){ 0 });
     sim_operator_settle(s);
+    if (s->conf.bucket) {
+        s->conf.bucket->faults = (sim_bucket_faults){ 0 };
+    }
     for (size_t i = 0; i < s->n_nodes; i++) {
         if (s->nodes[i].draining) {
             sim_node_die(&s->nodes[i]);

@@ -4,6 +4,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/rand.h"
+#include "tests/simulator/cold.h"
 #include "tests/simulator/kv_mem.h"
 #include "tests/simulator/sim.h"
 
@@ -200,6 +201,7 @@ struct sim {
     bool in_core;                       /* a core is handling an input or running its turn */
     sim_pushes push;
     sim_hooks hook;
+    struct sim_cold_job *cold_jobs;
     mesh_arena *arena;       /* holds the decoded frame that is being delivered to a node */
     mesh_arena *event_arena; /* holds the decoded event that is being delivered to a client */
     mesh_buf text, complaints, events;
@@ -255,6 +257,10 @@ void sim_hook_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 /* push.c */
 void sim_push_fini(sim *s); /* also frees the unfinished jobs */
 void sim_push_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
+
+/* cold.c */
+void sim_cold_work(sim_node *n); /* after a store's turn: starts its jobs, and reports the misses that it ignored */
+void sim_cold_fini(sim *s);
 
 /* operator.c */
 void sim_operator_init(sim *s);

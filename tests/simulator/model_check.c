@@ -134,6 +134,7 @@ static void check_erasure(const model *m, size_t user)
 {
     char qid[96];
     qualify(m, user, qid);
+    sim_cold_offload_all(m->s);
     sim_disconnect_user(m->s, m->connected[user]->user);
     for (mesh_ms end = sim_now(m->s) + ERASE_MS; !sim_erased(m->s, qid) && sim_now(m->s) < end;) {
         (void)sim_erase(m->s, qid);
@@ -143,6 +144,7 @@ static void check_erasure(const model *m, size_t user)
         sim_violation(m->s, "model: the erasure of %s does not finish", qid);
     }
     sim_settle(m->s);
+    sim_cold_recall_all(m->s);
     sim_model_erase(m, user);
     sim_model_check_rows(m, "after an erasure");
 }
@@ -150,6 +152,7 @@ static void check_erasure(const model *m, size_t user)
 void sim_model_check(sim *s)
 {
     model m;
+    sim_cold_recall_all(s); /* the scan for old texts cannot read blocks */
     sim_check_replicas_wait(s);
     sim_check_replicas(s);
     if (sim_model_build(&m, s)) {
@@ -157,9 +160,14 @@ void sim_model_check(sim *s)
          * remove rows that must be checked. */
         sim_model_check_rows(&m, "after the run");
         for (size_t user = 0; user < m.n_users; user++) {
-            check_device(&m, user, m.connected[user]);
+            /* A device that an offload has forced to resync is like a new one. */
+            if (!s->conf.bucket || m.connected[user]->first == 0) {
+                check_device(&m, user, m.connected[user]);
+            }
         }
+        sim_cold_offload_all(s);
         check_new_devices(&m);
+        sim_cold_recall_all(s); /* lets the offline devices read their whole inboxes */
         check_offline_devices(&m);
         if (sim_random(s, 3) == 0) {
             check_erasure(&m, sim_random(s, m.n_users));

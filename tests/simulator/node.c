@@ -63,6 +63,7 @@ static mesh_err try_open(sim_node *n, char *why, size_t why_size)
             .conf = s->mesh, .self = n->self, .seed = mesh_rand_next(&s->rand), .path = n->disk_path, .options = options
         };
         conf.peers = &n->levels;
+        conf.cold = s->conf.bucket ? s->conf.bucket->conf : conf.cold;
         conf.lost = store_kv_is_lost(n->disk_path);
         err = store_core_new(&conf, n->kv, sim_time(s), &n->store, why, why_size);
         if (err) {
@@ -317,6 +318,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
             store_replaced(n, verdict);
             return;
         }
+        sim_cold_work(n);
         sim_node_plan_sync(n);
     }
     if (n->inputs) {

@@ -36,6 +36,7 @@
 
 typedef struct sim sim;
 typedef struct sim_client sim_client;
+typedef struct sim_bucket sim_bucket;
 
 typedef struct sim_conf {
     unsigned edges, routers; /* number of edges and routers, named edge1, edge2, ... and router1, router2, ... */
@@ -66,6 +67,7 @@ typedef struct sim_conf {
     bool known;             /* set cluster.users to "known": only registered users can be messaged */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
     const char *old_node;   /* a node that states the previous release's level until sim_upgrade is called */
+    sim_bucket *bucket;     /* the cold store (tests/simulator/cold.h), or NULL */
 } sim_conf;
 
 /* ---- the cluster ---- */

@@ -83,10 +83,12 @@ static void on_message(sim_client *c, const Client__Message *m)
 
 static void on_resync(sim_client *c, const Client__Resync *r)
 {
-    if (c->has_hello_cursor && !c->resync_fine && c->s->restored <= c->synced) {
+    /* An operator can offload entries that a device has not received yet. The device then starts over. */
+    bool offloaded = c->s->conf.bucket && c->s->conf.bucket->objects;
+    if (c->has_hello_cursor && !c->resync_fine && !offloaded && c->s->restored <= c->synced) {
         sim_violation(c->s, "%s got a resync although it had cursor %" PRIu64, c->name, c->cursor);
     }
-    c->n_got = r->era == c->era ? c->n_got : 0;
+    c->n_got = r->era == c->era && !offloaded ? c->n_got : 0;
     c->synced = sim_now(c->s);
     c->resyncs++;
     c->has_cursor = true;

@@ -379,6 +379,7 @@ void sim_destroy(sim **s_p)
     free(s->nodes);
     sim_push_fini(s);
     sim_hook_fini(s);
+    sim_cold_fini(s);
     free(s->heap);
     mesh_conf_destroy(&s->mesh);
     mesh_arena_destroy(&s->arena);
