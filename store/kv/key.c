@@ -461,7 +461,7 @@ void store_key_cold_trash(store_key *key, mesh_slot slot, const char *segment)
 
 void store_key_cold_eras(store_key *key, mesh_slot slot)
 {
-    store_key_slot_rows(key, STORE_TABLE_COLD_SWEEP, slot);
+    prefix(key, STORE_TABLE_COLD_SWEEP, slot, ""); /* a key that moves with its slot must continue after the slot */
 }
 
 void store_key_outbox(store_key *key, uint64_t index)
