@@ -7,6 +7,7 @@
 
 #include "mesh/num.h"
 #include "store/retention_scan.h"
+#include "tests/simulator/cold.h"
 #include "tests/simulator/impl.h"
 
 #define ANSWER_MS 10000
@@ -415,9 +416,11 @@ void channel_check(channel_model *m)
     }
     sim_check_replicas_wait(m->s);
     sim_check_replicas(m->s);
+    sim_cold_offload_all(m->s);
     if (!build_log(m)) {
         return;
     }
+    sim_cold_recall_all(m->s); /* check_rows cannot read blocks */
     for (const sim_op *op = sim_ops(m->s); op; op = op->next_all) {
         if (sim_sent(op)) {
             check_acked(m, op);

@@ -95,3 +95,19 @@ TEST(leader_can_add_stores_after_reopening_its_database)
     assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
+
+TEST(purge_finishes_if_an_idle_log_ends_with_a_membership_change)
+{
+    for (mesh_ms delay = 1500; delay < 5000; delay += 700) {
+        sim *s = sim_new(
+            (sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 7, .has_operator = true, .forget_s = 12 });
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        const Client__Sent *sent = scenario_acked(s, sim_send(ann, "bob", "to be deleted"), 5000);
+        sim_run(s, 15000); /* lets the leader log its first tick */
+        scenario_acked(s, sim_change_message(ann, SIM_DELETE, sent->chat, sent->seq, ""), 5000);
+        sim_run(s, delay);
+        assert_true(sim_remove_store(s, "store2", 0, false));
+        sim_check_logs(s, 12000);
+        scenario_end(&s);
+    }
+}

@@ -47,6 +47,9 @@ static bool catch_up(const model *m, sim_client *const *devices, model_users use
 
 static void check_device(const model *m, size_t user, const sim_client *c)
 {
+    if (m->s->conf.bucket && c->first > 0) {
+        return; /* an offload has forced the device to resync, so it is like a new one */
+    }
     sim_model_check_inbox(m, user, c);
     for (size_t i = 0; i < m->n_chats; i++) {
         sim_model_check_badges(m, user, c, m->chats[i].id);
@@ -160,10 +163,7 @@ void sim_model_check(sim *s)
          * remove rows that must be checked. */
         sim_model_check_rows(&m, "after the run");
         for (size_t user = 0; user < m.n_users; user++) {
-            /* A device that an offload has forced to resync is like a new one. */
-            if (!s->conf.bucket || m.connected[user]->first == 0) {
-                check_device(&m, user, m.connected[user]);
-            }
+            check_device(&m, user, m.connected[user]);
         }
         sim_cold_offload_all(s);
         check_new_devices(&m);

@@ -180,7 +180,7 @@ bool sim_move_slot(sim *s, unsigned slot, uint32_t shard);
  * returns true once the erasure is complete. */
 bool sim_erase(sim *s, const char *qid);
 bool sim_erased(sim *s, const char *qid);
-/* Advances the wall clock by `days`; note that client tokens expire after four days. After this call, a resync of an
+/* Advances the wall clock by `days`; a client's token lasts four days from its hello. After this call, a resync of an
  * existing client no longer counts as a violation. */
 void sim_age(sim *s, unsigned days);
 /* Advances the wall clock by `hours`, which must be at most 24. Then waits until each shard's retention clock (the time

@@ -1,0 +1,429 @@
+/* Cold storage in a whole cluster: the daily pass, outages, damage, erasure, and clusters that share a bucket. */
+#include "store/apply/model/metrics.h"
+#include "store/cold/cold.h"
+#include "store/cold/fetch.h"
+#include "tests/simulation/scenario.h"
+#include "tests/simulator/cold.h"
+
+#define OFFLOAD MESH__COLD_OP__COLD_OFFLOAD
+#define STATUS MESH__COLD_OP__COLD_STATUS
+#define CHECK MESH__COLD_OP__COLD_CHECK
+#define DAY_MS (24 * 3600 * 1000LL)
+
+typedef struct world {
+    sim *s;
+    sim_bucket *bucket;
+    sim_client *ann, *bob;
+    const char *chat;
+} world;
+
+/* Ann and Bob post in turn. */
+static void talk(const world *w, unsigned messages)
+{
+    for (unsigned i = 0; i < messages; i++) {
+        scenario_acked(w->s, sim_post(i % 2 ? w->bob : w->ann, w->chat, i % 2 ? "words of bob" : "words of ann"), 9000);
+    }
+    sim_run(w->s, 500);
+}
+
+static world start(sim_conf conf, unsigned messages)
+{
+    conf.edges = conf.routers = 1;
+    conf.bucket = conf.bucket ? conf.bucket : sim_bucket_new(conf.seed);
+    world w = { .s = sim_new(conf), .bucket = conf.bucket };
+    w.ann = scenario_connect(w.s, "ann", "phone", "edge1");
+    w.bob = scenario_connect(w.s, "bob", "phone", "edge1");
+    w.chat = scenario_group_at(w.s, w.ann, "bob", 0);
+    talk(&w, messages);
+    sim_run(w.s, STORE_COLD_FIRST_PASS_MS);
+    return w;
+}
+
+/* Adds a segment with one block. */
+static void add_segment(const world *w)
+{
+    talk(w, 4);
+    assert_int_equal(sim_cold_command(w->s, OFFLOAD, "").sum.blocks, 1);
+}
+
+static void end(world *w)
+{
+    assert_string_equal(sim_violations(w->s), "");
+    sim_destroy(&w->s);
+    sim_bucket_destroy(&w->bucket);
+}
+
+static void pass_days(const world *w, unsigned days)
+{
+    sim_bye(w->ann); /* their tokens would expire */
+    sim_bye(w->bob);
+    for (unsigned i = 0; i < days; i++) {
+        sim_age(w->s, 1);
+        sim_run(w->s, 300);
+    }
+    sim_hello(w->ann, NULL);
+    sim_hello(w->bob, NULL);
+}
+
+static uint64_t metric(const world *w, unsigned which)
+{
+    return mesh_stats_get(store_core_stats(sim_store_at(w->s, sim_leader(w->s, 0))), which);
+}
+
+static const sim_op *answered(const sim_op *op)
+{
+    WITHIN(op->by->s, 5000, op->state != OP_WAITING);
+    return op;
+}
+
+static const sim_op *read_entry(const world *w, uint64_t seq)
+{
+    return sim_history(w->ann, w->chat, seq + 1, 0, false, 1);
+}
+
+static void recall_entry(const world *w, uint64_t seq)
+{
+    scenario_acked(w->s, sim_change_message(w->ann, SIM_REACT, w->chat, seq, "👍"), 5000);
+}
+
+static const sim_op *search(const world *w, const char *chat)
+{
+    Client__Search words = CLIENT__SEARCH__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    words.query = (char *)"words";
+    words.chat = (char *)chat;
+    request.body_case = CLIENT__REQUEST__BODY_SEARCH;
+    request.search = &words;
+    return answered(sim_ask(w->ann, &request, false));
+}
+
+/* ---- offloading ---- */
+
+TEST(daily_pass_offloads_full_blocks_after_35_days_and_the_rest_after_a_year)
+{
+    world w = start((sim_conf){ .seed = 1 }, 150);
+    pass_days(&w, 34);
+    assert_int_equal(w.bucket->jobs[STORE_COLD_PUT], 0);
+    pass_days(&w, 3);
+    assert_int_equal(sim_cold_command(w.s, STATUS, "").sum.cold_entries, 128);
+    assert_int_equal(metric(&w, STORE_M_COLD_LIVE), w.bucket->objects->bytes.size);
+    pass_days(&w, 330);
+    assert_int_equal(sim_cold_command(w.s, STATUS, "").sum.cold_entries, 149);
+    sim_settle(w.s);
+    sim_check(w.s);
+    end(&w);
+}
+
+TEST(daily_pass_skips_small_segments_and_entries_that_expire_soon)
+{
+    for (unsigned expires = 0; expires < 2; expires++) {
+        sim_bucket *bucket = sim_bucket_new(2);
+        bucket->conf.segment_min_bytes = expires ? 0 : 256 * 1024;
+        world w = start((sim_conf){ .seed = 2, .bucket = bucket, .keep_days = expires ? 60 : 0 }, 130);
+        pass_days(&w, 40);
+        assert_int_equal(bucket->jobs[STORE_COLD_PUT], 0);
+        assert_int_equal(sim_cold_command(w.s, OFFLOAD, "").sum.entries, 129);
+        end(&w);
+    }
+}
+
+TEST(nothing_is_offloaded_before_finalize)
+{
+    world w = start((sim_conf){ .seed = 3, .old_node = "router1" }, 130);
+    pass_days(&w, 40);
+    assert_non_null(strstr(sim_cold_command(w.s, OFFLOAD, "").error, "finalize"));
+    assert_null(w.bucket->objects);
+    assert_int_equal(metric(&w, STORE_M_LEVEL), 9);
+    end(&w);
+}
+
+TEST(segment_that_does_not_read_back_keeps_the_rows_and_is_swept)
+{
+    world w = start((sim_conf){ .seed = 4 }, 10);
+    w.bucket->faults.corrupting = 100;
+    assert_non_null(strstr(sim_cold_command(w.s, OFFLOAD, "").error, "as it was written"));
+    assert_int_equal(sim_cold_blocks(w.s), 0);
+    pass_days(&w, 37);
+    assert_int_equal(metric(&w, STORE_M_COLD_TRASH), w.bucket->objects->bytes.size);
+    pass_days(&w, 1);
+    assert_null(w.bucket->objects);
+    end(&w);
+}
+
+TEST(entries_stay_local_until_inboxes_and_webhooks_have_them)
+{
+    world w = start((sim_conf){ .seed = 5, .pushes = 1, .hook = true }, 0);
+    sim_hook_refuse(w.s, 100);
+    sim_lose(w.s, "store1", NULL, MESH__MSG__BODY_DELIVERED, 100000);
+    talk(&w, 10);
+    assert_int_equal(sim_cold_command(w.s, OFFLOAD, "").sum.entries, 0);
+    assert_null(w.bucket->objects);
+    sim_hook_refuse(w.s, 0);
+    sim_run(w.s, 30000);
+    assert_non_null(strstr(sim_cold_command(w.s, OFFLOAD, "").error, "waiting for delivery"));
+    sim_settle(w.s);
+    assert_int_equal(sim_cold_command(w.s, OFFLOAD, "").sum.entries, 9);
+    end(&w);
+}
+
+TEST(segment_is_rewritten_when_half_dead_or_after_rewrite_days)
+{
+    for (unsigned mostly_dead = 0; mostly_dead < 2; mostly_dead++) {
+        sim_bucket *bucket = sim_bucket_new(6);
+        bucket->conf.rewrite_days = 10;
+        world w = start((sim_conf){ .seed = 6, .bucket = bucket }, 140);
+        sim_cold_offload_all(w.s);
+        recall_entry(&w, mostly_dead ? 2 : 135);
+        assert_true(sim_cold_command(w.s, STATUS, "").sum.dead_bytes > 0);
+        pass_days(&w, 2);
+        assert_int_equal(sim_cold_blocks(w.s), mostly_dead ? 0 : 1);
+        pass_days(&w, 10);
+        assert_int_equal(sim_cold_blocks(w.s), 0);
+        end(&w);
+    }
+}
+
+/* ---- failures ---- */
+
+TEST(slow_fetch_is_shared_and_serves_the_retry)
+{
+    world w = start((sim_conf){ .seed = 7 }, 0);
+    add_segment(&w);
+    unsigned gets = w.bucket->jobs[STORE_COLD_GET];
+    w.bucket->faults.hanging = true;
+    read_entry(&w, 2);
+    const sim_op *page = answered(read_entry(&w, 3));
+    assert_int_equal(page->code, FAULT_UNAVAILABLE);
+    assert_in_range(page->answered - page->asked, 150, 250);
+    w.bucket->faults.hanging = false;
+    sim_run(w.s, page->answer->error->after_ms);
+    assert_string_equal(answered(read_entry(&w, 3))->answer->page->messages[0]->body, "words of bob");
+    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets + 1);
+    end(&w);
+}
+
+static void assert_first_try_succeeds(const sim_op *op)
+{
+    assert_int_equal(answered(op)->state, OP_DONE);
+    assert_int_equal(op->tries, 1);
+}
+
+static void use_recent_messages(const world *w)
+{
+    sim_bye(w->bob);
+    const sim_op *post = sim_post(w->ann, w->chat, "recent");
+    assert_first_try_succeeds(post);
+    sim_hello(w->bob, NULL);
+    WITHIN(w->s, 1000, sim_find(w->bob, w->chat, sim_sent(post)->seq));
+    assert_first_try_succeeds(sim_chats(w->bob, 0));
+    assert_first_try_succeeds(sim_create(w->bob, "new", "ann", false));
+    assert_first_try_succeeds(sim_again(w->ann, w->ann->ops)); /* the chat.create of the cold chat */
+}
+
+TEST(hanging_cold_store_affects_only_old_pages)
+{
+    enum { BLOCKS = STORE_COLD_FETCHES_MAX + 4 };
+    world w = start((sim_conf){ .seed = 8, .replicas = 3 }, 0);
+    for (unsigned i = 0; i < BLOCKS; i++) {
+        add_segment(&w);
+    }
+    unsigned gets = w.bucket->jobs[STORE_COLD_GET];
+    w.bucket->faults.hanging = true;
+    for (unsigned round = 0; round < 4; round++) {
+        const sim_op *pages[BLOCKS];
+        for (unsigned i = 0; i < BLOCKS; i++) {
+            pages[i] = read_entry(&w, 2 + 4 * i);
+            sim_run(w.s, 50);
+        }
+        use_recent_messages(&w);
+        for (unsigned i = 0; i < BLOCKS; i++) {
+            assert_int_equal(answered(pages[i])->code, FAULT_UNAVAILABLE);
+        }
+        assert_true(round > 0 || w.bucket->jobs[STORE_COLD_GET] == gets + STORE_COLD_FETCHES_MAX);
+        sim_run(w.s, 2000);
+    }
+    assert_int_equal(metric(&w, STORE_M_COLD_DOWN), 1);
+    assert_non_null(strstr(answered(read_entry(&w, 2))->answer->error->message, "cold storage"));
+    sim_run(w.s, 240000);
+    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets + STORE_COLD_JOBS_MAX);
+    w.bucket->faults.hanging = false;
+    WITHIN(w.s, 2000, metric(&w, STORE_M_COLD_DOWN) == 0);
+    assert_first_try_succeeds(read_entry(&w, 2));
+    end(&w);
+}
+
+TEST(only_a_search_of_all_chats_skips_unreadable_blocks)
+{
+    world w = start((sim_conf){ .seed = 9 }, 0);
+    scenario_acked(w.s, sim_send(w.ann, "bob", "words in another chat"), 1000);
+    add_segment(&w);
+    w.bucket->faults.failing = 100;
+    const Client__SearchResults *all = search(&w, "")->answer->search, *one = search(&w, w.chat)->answer->search;
+    assert_true(all->incomplete && all->n_messages == 2 && all->next[0] == '\0');
+    assert_true(!one->incomplete && one->n_messages == 1 && one->next[0] != '\0');
+    sim_settle(w.s);
+    all = search(&w, "")->answer->search;
+    assert_true(!all->incomplete && all->n_messages == 5);
+    end(&w);
+}
+
+TEST(damaged_segment_is_named_and_drop_loses_only_its_unreadable_blocks)
+{
+    world w = start((sim_conf){ .seed = 10, .replicas = 3 }, 140);
+    sim_cold_offload_all(w.s);
+    sim_object *segment = w.bucket->objects;
+    segment->bytes.data[segment->bytes.size - 1] ^= 1;
+    assert_int_equal(answered(read_entry(&w, 135))->code, FAULT_UNAVAILABLE);
+    assert_first_try_succeeds(read_entry(&w, 2));
+    assert_string_equal(sim_cold_command(w.s, CHECK, "").damaged, segment->name);
+    segment->bytes.size--;
+    talk(&w, 4);
+    assert_int_equal(sim_cold_command(w.s, OFFLOAD, "").sum.entries, 0);
+    assert_int_equal(metric(&w, STORE_M_COLD_MISSING), 1);
+    assert_non_null(strstr(sim_cold_command(w.s, MESH__COLD_OP__COLD_DROP, "0001/x").error, "SLOT/ERA-ID"));
+    w.bucket->faults.failing = 100;
+    assert_int_equal(sim_cold_command(w.s, MESH__COLD_OP__COLD_DROP, segment->name).sum.entries, 0);
+    w.bucket->faults.failing = 0;
+    assert_int_equal(sim_cold_command(w.s, MESH__COLD_OP__COLD_DROP, segment->name).sum.entries, 11);
+    assert_int_equal(metric(&w, STORE_M_COLD_MISSING), 0);
+    assert_int_equal(answered(sim_history(w.ann, w.chat, 0, 0, true, 200))->answer->page->n_messages, 145 - 11);
+    assert_int_equal(sim_disk_quarantines_at(w.s, sim_leader(w.s, 0)), 0);
+    end(&w);
+}
+
+/* ---- erasure ---- */
+
+static void ban_bob(const world *w)
+{
+    Client__ChatBan ban = CLIENT__CHAT_BAN__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    ban.chat = (char *)w->chat;
+    ban.client_msg_id = ban.user = w->bob->user;
+    ban.delete_messages = true;
+    request.body_case = CLIENT__REQUEST__BODY_CHAT_BAN;
+    request.chat_ban = &ban;
+    sim_ask(w->ann, &request, true);
+}
+
+static void disturb(const world *w, unsigned messages)
+{
+    const char *leader = sim_leader(w->s, 0);
+    w->bucket->faults = (sim_bucket_faults){ .delay_ms = 10, .failing = 5 };
+    sim_cold_start_offload(w->s, 0);
+    if (sim_random(w->s, 10) == 0) {
+        sim_change_message(w->ann, SIM_REACT, w->chat, 2 + sim_random(w->s, messages), "👍");
+    }
+    if (leader && sim_random(w->s, 20) == 0) {
+        sim_kill(w->s, leader);
+        sim_start(w->s, leader);
+        WITHIN(w->s, 10000, sim_leader(w->s, 0));
+    }
+    sim_run(w->s, (mesh_ms)sim_random(w->s, 60));
+}
+
+TEST(erasure_and_ban_remove_every_message_despite_offloads_recalls_and_failovers)
+{
+    for (uint64_t seed = 20; seed < 26; seed++) {
+        bool bans = seed % 2 == 0;
+        world w = start((sim_conf){ .seed = seed, .replicas = 3 }, 0);
+        for (unsigned i = 0; i < 10; i++) {
+            add_segment(&w);
+        }
+        talk(&w, 40);
+        sim_disconnect_user(w.s, "bob");
+        bans ? ban_bob(&w) : (void)0;
+        for (unsigned i = 0; i < 80; i++) {
+            bans ? (void)0 : (void)sim_erase(w.s, "default/bob");
+            disturb(&w, 80);
+        }
+        sim_settle(w.s);
+        assert_true(bans || sim_erased(w.s, "default/bob"));
+        assert_int_equal(metric(&w, STORE_M_COLD_WAITING), 0);
+        sim_cold_recall_all(w.s);
+        assert_int_equal(sim_rows_with(w.s, "words of bob"), 0);
+        assert_true(sim_rows_with(w.s, "words of ann") >= 3 * 40);
+        end(&w);
+    }
+}
+
+TEST(erasure_waits_for_the_cold_store)
+{
+    world w = start((sim_conf){ .seed = 11 }, 0);
+    add_segment(&w);
+    w.bucket->faults.failing = 100;
+    sim_disconnect_user(w.s, "bob");
+    assert_true(sim_erase(w.s, "default/bob"));
+    assert_false(SIM_WAIT(w.s, 10000, sim_erased(w.s, "default/bob")));
+    assert_int_equal(metric(&w, STORE_M_COLD_WAITING), 1);
+    w.bucket->faults.failing = 0;
+    WITHIN(w.s, 5000, sim_erased(w.s, "default/bob"));
+    end(&w);
+}
+
+/* ---- backups, and clusters that share a bucket ---- */
+
+TEST(trial_restore_and_unrelated_cluster_delete_nothing_until_adoption)
+{
+    world w = start((sim_conf){ .seed = 12 }, 0);
+    world other = start((sim_conf){ .seed = 13, .bucket = w.bucket }, 0);
+    assert_string_equal(other.chat, w.chat); /* so both sweep the same slot */
+    add_segment(&w);
+    assert_true(sim_backup_make(w.s));
+    add_segment(&w);
+    assert_true(sim_restore(w.s));
+    sim_settle(w.s);
+    add_segment(&w);
+    recall_entry(&w, 2); /* now only the original cluster would refer to the first two segments */
+    pass_days(&w, 100);
+    pass_days(&other, 100);
+    assert_int_equal(w.bucket->jobs[STORE_COLD_DELETE], 0);
+    assert_true(metric(&w, STORE_M_COLD_FOREIGN) > 0 && metric(&other, STORE_M_COLD_FOREIGN) > 0);
+
+    add_segment(&other);
+    assert_int_equal(sim_cold_command(w.s, STATUS, "").sum.slots_to_adopt, 1);
+    assert_int_equal(sim_cold_command(w.s, MESH__COLD_OP__COLD_ADOPT, "").sum.slots_to_adopt, 0);
+    pass_days(&w, 40);
+    assert_int_equal(w.bucket->jobs[STORE_COLD_DELETE], 2);
+    assert_int_equal(sim_cold_command(w.s, CHECK, "").sum.blocks, 1);
+    assert_int_equal(sim_cold_command(other.s, CHECK, "").sum.blocks, 1);
+    sim_destroy(&other.s);
+    end(&w);
+}
+
+TEST(backup_of_35_days_ago_survives_a_clock_jump)
+{
+    world w = start((sim_conf){ .seed = 14 }, 0);
+    add_segment(&w);
+    assert_true(sim_backup_make(w.s));
+    recall_entry(&w, 2);
+    pass_days(&w, 20);
+    sim_clock_jump(w.s, 400 * DAY_MS);
+    sim_run(w.s, 5000);
+    sim_clock_jump(w.s, -400 * DAY_MS);
+    sim_run(w.s, 5000);
+    pass_days(&w, 15);
+    assert_true(metric(&w, STORE_M_COLD_TRASH) > 0);
+    assert_true(sim_restore(w.s));
+    sim_settle(w.s);
+    assert_int_equal(sim_cold_blocks(w.s), 1);
+    assert_string_equal(answered(read_entry(&w, 2))->answer->page->messages[0]->body, "words of ann");
+    end(&w);
+}
+
+TEST(segments_follow_their_slot_to_another_shard)
+{
+    char qid[100];
+    world w = start((sim_conf){ .seed = 15, .shards = 2 }, 0);
+    add_segment(&w);
+    add_segment(&w);
+    recall_entry(&w, 2);
+    pass_days(&w, 20);
+    snprintf(qid, sizeof qid, "default/%s", w.chat);
+    assert_true(sim_move_slot(w.s, sim_slot(w.s, qid), 1));
+    WITHIN(w.s, 10000, sim_shard(w.s, qid) == 1 && !sim_moving(w.s));
+    assert_int_equal(metric(&w, STORE_M_COLD_LIVE), 0);
+    pass_days(&w, 20);
+    assert_int_equal(w.bucket->jobs[STORE_COLD_DELETE], 1);
+    assert_first_try_succeeds(read_entry(&w, 6));
+    end(&w);
+}
