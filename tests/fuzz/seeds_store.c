@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "store.pb-c.h"
+#include "store/apply/cold/cold_block.h"
 #include "store/kv/kv_rows.h"
 #include "tests/fuzz/seeds.h"
 
@@ -212,4 +213,27 @@ void seeds_states(const char *dir, mesh_buf *out)
     seeds_chunk_msg(out, "\3", &msg);
     seeds_put_buf(out);
     mesh_buf_fini(&rows);
+}
+
+/* ---- cold storage ---- */
+
+void seeds_cold_blocks(const char *dir)
+{
+    mesh_buf out = { 0 };
+    uint8_t bytes[STORE_COLD_KEY_SIZE] = { 0x10, 2, 0x10, 3 }; /* two entries that have only a seq */
+    Store__ColdBlock block = STORE__COLD_BLOCK__INIT;
+    Store__ColdBlockRow row = STORE__COLD_BLOCK_ROW__INIT;
+    seeds_begin(dir, "cold_block");
+    block.entries = (ProtobufCBinaryData[]){ { 2, bytes }, { 2, bytes + 2 } };
+    block.hashes = (uint64_t[]){ 7, 0 };
+    block.n_entries = block.n_hashes = 2;
+    store_cold_block_pack(&block, &out);
+    seeds_put_buf(&out);
+    row.first_seq = 2;
+    row.last_seq = 17;
+    row.key = (ProtobufCBinaryData){ sizeof bytes, bytes };
+    row.counted = (ProtobufCBinaryData){ 2, bytes };
+    mesh_wire_pack(&row, &out);
+    seeds_put_buf(&out);
+    mesh_buf_fini(&out);
 }

@@ -15,6 +15,7 @@
 #include "store/kv/kv_log.h"
 #include "store/purge.h"
 #include "store/retention_scan.h"
+#include "tests/fixtures/store/cold_blocks.h"
 
 #define LONG_TEXT 60000
 #define CANARY "kzqvxwjpfbymgcuhdnr" /* no repeated letters, so compression leaves it intact */
@@ -169,6 +170,42 @@ static void wait_until_purged(trio *t, size_t i)
     }
     assert_int_equal(trio_stat(t, i, STORE_M_FORGETTING), 0);
     assert_int_equal(files_with(trio_path(t, i, path), CANARY), 0);
+}
+
+/* Uploads entry 2 under a key that contains the canary. */
+static cold_block upload_block(conversation *k, mesh_arena *arena)
+{
+    for (char id[] = "m1"; id[1] <= '3'; id[1]++) {
+        send_text(k, id, id, 2);
+    }
+    cold_block block = cold_block_upload(k->t->core[trio_leader(k->t)], arena, CANARY, k->chat.s, 2, 2);
+    block.offload.segment = block.recall.segment = mesh_arena_strdup(arena, "segment");
+    return block;
+}
+
+TEST(key_of_a_recalled_or_rejected_block_leaves_all_files)
+{
+    for (int rejected = 0; rejected < 2; rejected++) {
+        conversation k;
+        char path[160];
+        mesh_arena *arena = mesh_arena_new();
+        begin(&k, "store.forget_s", "12");
+        cold_block block = upload_block(&k, arena);
+        block.offload.hash.data[0] ^= (uint8_t)rejected;
+        cold_block_log_offload(k.t->core[trio_leader(k.t)], block);
+        send_text(&k, (char[]){ "m4" }, (char[]){ "hi" }, 2);
+        trio_settle(k.t);
+        assert_true(files_with(trio_path(k.t, 0, path), CANARY) > 0);
+        if (!rejected) {
+            cold_block_log_recall(k.t->core[trio_leader(k.t)], block);
+        }
+        advance(k.t, FORGET_S * 1000);
+        for (size_t i = 0; i < TRIO; i++) {
+            wait_until_purged(k.t, i);
+        }
+        mesh_arena_destroy(&arena);
+        end(&k);
+    }
 }
 
 /* An open view of the database, such as the view that a backup holds, blocks the purge of LevelDB's files. */

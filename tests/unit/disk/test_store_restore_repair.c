@@ -14,6 +14,7 @@
 #include "store/replica/transfer.h"
 #include "tests/fixtures/disk/restore.h"
 #include "tests/fixtures/shell.h"
+#include "tests/fixtures/store/cold_blocks.h"
 #include <cmocka.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -432,7 +433,20 @@ TEST_WITH(chat_and_state_feed_get_the_later_read_position, restore_fixture_setup
     mesh_arena_destroy(&arena);
 }
 
-TEST_WITH(message_whose_deletion_was_lost_is_unread_again, restore_fixture_setup, restore_fixture_teardown)
+/* Makes entry 6 a cold deletion of message 2. */
+static void put_cold_deletion(const char *chat)
+{
+    store_key key;
+    mesh_slot slot = mesh_ring_slot(restore_fixture_ring, chat);
+    Store__DeletedRow leaf = STORE__DELETED_ROW__INIT;
+    leaf.sums = (uint64_t[]){ 0, 0, 1 };
+    leaf.n_sums = 3;
+    store_key_deleted(&key, slot, chat, "", 0);
+    restore_fixture_pack(restore_fixture_to[0].batch, &key, &leaf);
+    cold_block_put_row(restore_fixture_to[0].batch, slot, chat, (store_span){ 6, 6 }, 5);
+}
+
+static void check_lost_deletion(bool cold)
 {
     const char *chat = id_of("chat", 0), *ann = id_of("ann", 1);
     /* ann's row records that messages 2 and 4 were deleted, but the chat's backup has only the first deletion. */
@@ -445,9 +459,13 @@ TEST_WITH(message_whose_deletion_was_lost_is_unread_again, restore_fixture_setup
     deletion.kind = MESH__ENTRY_KIND__ENTRY_DELETED;
     deletion.count = 5;
     deletion.ref_count = 2;
-    store_key_entry(&key, mesh_ring_slot(restore_fixture_ring, chat), chat, 6);
+    if (cold) {
+        put_cold_deletion(chat);
+        deletion.kind = MESH__ENTRY_KIND__ENTRY_REACTED; /* the head is always local */
+    }
+    store_key_entry(&key, mesh_ring_slot(restore_fixture_ring, chat), chat, cold ? 7 : 6);
     restore_fixture_pack(restore_fixture_to[0].batch, &key, &deletion);
-    row.last_seq = 7;
+    row.last_seq = cold ? 8 : 7;
     row.count = 5;
     row.read_count = 1;
     row.deleted_unread = row.n_deleted_counts = 2;
@@ -464,4 +482,14 @@ TEST_WITH(message_whose_deletion_was_lost_is_unread_again, restore_fixture_setup
     assert_int_equal(state_with(kv, ann, chat, arena)->read_count, 2);
     store_kv_close(&kv);
     mesh_arena_destroy(&arena);
+}
+
+TEST_WITH(message_whose_deletion_was_lost_is_unread_again, restore_fixture_setup, restore_fixture_teardown)
+{
+    check_lost_deletion(false);
+}
+
+TEST_WITH(deletion_in_a_cold_block_is_recounted, restore_fixture_setup, restore_fixture_teardown)
+{
+    check_lost_deletion(true);
 }

@@ -10,6 +10,7 @@
 #include "tests/fixtures/disk/salvage.h"
 #include "tests/fixtures/replica/three_replicas.h"
 #include "tests/fixtures/shell.h"
+#include "tests/fixtures/store/cold_blocks.h"
 #include <cmocka.h>
 #include <dirent.h>
 #include <setjmp.h>
@@ -41,6 +42,27 @@ static uint64_t last_record(const char *file)
     assert_true(found.bad);
     unlink(copy);
     return found.good_end;
+}
+
+TEST(cold_entries_count_as_present)
+{
+    char why[512];
+    store_kv *kv;
+    const char *path = salvage_fixture_image(MESSAGES);
+    store_kv_batch *batch = store_kv_batch_new();
+    assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
+    for (uint64_t seq = 9; seq <= 20; seq++) {
+        store_key key;
+        store_key_entry(&key, ROOM_SLOT, "default/room", seq);
+        store_kv_batch_delete(batch, store_key_slice(&key));
+    }
+    cold_block_put_row(batch, ROOM_SLOT, "default/room", (store_span){ 10, 20 }, 0);
+    assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
+    store_kv_batch_destroy(&batch);
+    store_kv_close(&kv);
+    (void)salvage_fixture_salvage(path, "room 15\n");
+    salvage_fixture_expect_report("missing chat=default/room seq=9\n");
+    salvage_fixture_expect_report(" 1 missing");
 }
 
 TEST(intact_database_is_salvaged_completely)
