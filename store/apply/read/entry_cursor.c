@@ -53,14 +53,34 @@ static uint64_t enter_block(store_entry_cursor *cursor, const Store__ColdBlockRo
     return seek_in_block(cursor, mesh_min(mesh_max(seq, row->first_seq), row->last_seq));
 }
 
+static bool contains(store_span span, uint64_t seq)
+{
+    return seq != 0 && span.from <= seq && seq <= span.to;
+}
+
+/* Returns the block that contains seq, or NULL. A run of local entries costs only one lookup. */
+static const Store__ColdBlockRow *find_block(store_entry_cursor *cursor, uint64_t seq, bool up)
+{
+    if (seq > cursor->chat->cold_seq || contains(cursor->local, seq)) {
+        return NULL;
+    }
+    const Store__ColdBlockRow *row = store_cold_index_nearest(cursor->fsm, cursor->chat, seq, up);
+    if (row != NULL && contains((store_span){ row->first_seq, row->last_seq }, seq)) {
+        return row;
+    }
+    cursor->local = up ? (store_span){ seq, row != NULL ? row->first_seq - 1 : UINT64_MAX }
+                       : (store_span){ row != NULL ? row->last_seq + 1 : 1, seq };
+    return NULL;
+}
+
 uint64_t store_entry_cursor_seek(store_entry_cursor *cursor, uint64_t seq, bool up)
 {
     const store_chat *chat = cursor->chat;
-    if (seq != 0 && cursor->block.from <= seq && seq <= cursor->block.to) {
+    if (contains(cursor->block, seq)) {
         return seek_in_block(cursor, seq);
     }
     /* Try the index first. Scanning for an offloaded row would step over the tombstones of all its neighbors. */
-    const Store__ColdBlockRow *row = seq <= chat->cold_seq ? store_cold_index_find(cursor->fsm, chat->id, seq) : NULL;
+    const Store__ColdBlockRow *row = find_block(cursor, seq, up);
     if (row != NULL) {
         return enter_block(cursor, row, seq);
     }

@@ -12,6 +12,7 @@ typedef struct store_entry_cursor {
     store_fsm *fsm;
     const store_chat *chat;
     store_scan scan;
+    store_span local; /* seqs that are known not to be cold */
     const Store__ColdBlock *cached;
 } store_entry_cursor;
 

@@ -3,6 +3,7 @@
 #include "tests/fixtures/store/cold_blocks.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/retention.h"
+#include "tests/fixtures/store/subscribers.h"
 
 #define PIN MESH__CHANGE_OP__CHANGE_PIN
 
@@ -220,6 +221,41 @@ TEST(reply_needs_the_first_message_of_its_thread)
     assert_int_equal(change_fetch(c.home, c.ann, c.chat, 3)->replies, 2);
     assert_true(change_fetch(c.home, c.ann, c.chat, 3)->used_ms > FIXTURE_WALL + DAY_MS);
     assert_true(change_fetch(c.home, c.ann, c.chat, 10)->used_ms > FIXTURE_WALL + DAY_MS);
+}
+
+TEST(report_of_a_reply_recalls_the_quoted_message_and_keeps_it_local)
+{
+    cast c = begin(0);
+    Mesh__Report report = MESH__REPORT__INIT;
+    MESH_MSG(msg, REPORT, report, &report);
+    msg.key = report.chat = c.chat;
+    report.user = fixture_qualify(c.home, c.members[0]);
+    report.seq = 10;
+    cast_done(&c, change_reply(c.home, c.ann, c.chat, 3, "rude"));
+    cast_post(&c, "last");
+    cold_block block = offload(&c, 2, 8);
+    ASSERT_FAULT(fixture_call(c.home, &msg), FAULT_COLD);
+    assert_int_equal(fixture_rows(c.home, "q"), 0);
+    recall(&c, block);
+    ASSERT_KIND(fixture_call(c.home, &msg), DONE);
+    assert_false(commit(&c, upload(&c, 2, 8)));
+}
+
+TEST(channel_log_waits_for_a_block_but_read_positions_do_not)
+{
+    cast c = begin(0);
+    cast_done(&c, subscribers_convert(c.home, c.ann, c.group, true));
+    cast_done(&c, change_reply(c.home, c.ann, c.chat, 3, "reply"));
+    uint64_t reply = state_of(&c)->head_seq;
+    cast_post(&c, "last");
+    cold_block block = offload(&c, 2, 8);
+    ASSERT_KIND(fixture_read(c.home, c.members[0], c.chat, 5), DONE);
+    pair_settle(c.p);
+    assert_int_equal(fixture_chat_state(c.home, c.members[0], c.chat)->read_count, 4);
+    ASSERT_FAULT(change_do(c.home, c.ann, c.chat, DELETE, reply), FAULT_COLD);
+    assert_int_equal(subscribers_read(c.home, c.group, 0, 0, c.ann)->n_entries, 1);
+    cold_block_fetch(c.home->core, block);
+    assert_int_equal(subscribers_read(c.home, c.group, 0, 0, c.ann)->n_entries, reply + 1);
 }
 
 TEST(cold_retry_is_a_duplicate_or_a_conflict)
