@@ -1,8 +1,9 @@
-/* Fuzzes the decoders of a cold block and of its index row. */
+/* Fuzzes the decoders of a cold block, of its index row and of the name of its segment. */
 #include <assert.h>
 
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
+#include "store/cold/segment.h"
 #include "tests/fuzz/fuzz.h"
 
 static uint8_t key[STORE_COLD_KEY_SIZE];
@@ -30,10 +31,24 @@ static void check_plaintext(mesh_slice plain, mesh_arena *arena)
     mesh_buf_fini(&sealed);
 }
 
+/* Overwrites the start of a valid name with the input, so that short inputs pass the check of the length. */
+static void check_name(const uint8_t *data, size_t size)
+{
+    char name[STORE_COLD_NAME_MAX + 1] = "";
+    store_cold_segment_id id = { .slot = 1 };
+    store_cold_segment_name(id, name);
+    for (size_t i = 0; i < size && i < STORE_COLD_NAME_MAX; i++) {
+        name[i] = (char)data[i];
+    }
+    bool valid = store_cold_segment_parse(name, &id);
+    assert(!valid || (id.slot < MESH_SLOTS && name[strspn(name, "0123456789abcdef/-")] == '\0'));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     mesh_arena *arena = mesh_arena_new();
     check_plaintext((mesh_slice){ data, size }, arena);
+    check_name(data, size);
     const Store__ColdBlockRow *row = store_cold_index_unpack((mesh_slice){ data, size }, arena);
     if (row != NULL) {
         assert(store_cold_index_count(row, row->last_seq) - row->count < STORE_COLD_BLOCK_ENTRIES);
