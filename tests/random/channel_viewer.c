@@ -89,8 +89,6 @@ static void observe(void *observer, const Client__Event *e)
         on_posts(v, e->posts);
     } else if (e->body_case == CLIENT__EVENT__BODY_MESSAGE) {
         on_inbox(v, e->message);
-    } else if (e->body_case == CLIENT__EVENT__BODY_RESYNC && e->resync->n_chats > 0) {
-        v->wanted = v->log.head + 1;
     } else if (e->body_case == CLIENT__EVENT__BODY_PAGE) {
         if (e->page->oldest_available > v->log.head + 1) { /* the entries in between have expired */
             v->log.head = e->page->oldest_available - 1;

@@ -352,6 +352,9 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     bool upgrades = seed % UPGRADE_ONE_IN == 1;
     current_seed = seed;
     p.bucket = asked_cold || seed / 8 % COLD_ONE_IN == 1 ? sim_bucket_new(seed) : NULL;
+    if (p.bucket) {
+        p.bucket->waits_for_devices = modelled; /* the models need the whole inbox of each connected device */
+    }
     p.s = sim_new((sim_conf){ .edges = p.edges,
                               .routers = p.routers,
                               .shards = p.shards,

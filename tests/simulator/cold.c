@@ -101,14 +101,43 @@ static void forget(sim *s, sim_cold_job *running)
     free(running);
 }
 
+static bool has_whole_inbox(sim *s, const sim_client *c)
+{
+    char qid[96];
+    bool served = false, whole = true;
+    snprintf(qid, sizeof qid, "default/%s", c->user);
+    for (size_t i = 0; i < s->n_nodes; i++) {
+        const store_core *store = s->nodes[i].store;
+        store_user *user;
+        if (store && store->ready && store_fsm_owns_id(store->fsm, qid)) {
+            served = true;
+            whole = whole && store_users_get(store->fsm->users, qid, &user) == MESH_OK && user->head <= c->cursor;
+        }
+    }
+    return served && whole;
+}
+
+static bool is_delivering(sim *s, const store_core *store)
+{
+    for (const sim_client *c = s->clients; c; c = c->next) {
+        if (!c->replaced && strcmp(c->device, SIM_READER) != 0 && !has_whole_inbox(s, c)) {
+            return true;
+        }
+    }
+    store_scan moved = store_scan_table(store->kv, STORE_TABLE_MOVED_DELIVERY);
+    bool pending = store_scan_next(&moved) || store_outbox_items(store->outbox) > 0;
+    return store_scan_close(&moved, MESH_OK) != MESH_OK || pending;
+}
+
 static void finish(sim *s, void *arg, uint64_t boot)
 {
     sim_cold_job *running = arg;
     sim_node *n = running->node;
     store_cold_job *job = running->job;
     sim_bucket *bucket = s->conf.bucket;
-    if (bucket->faults.hanging) {
-        sim_at(s, s->now + 200000, finish, running, boot);
+    bool early = job->op == STORE_COLD_PUT && bucket->waits_for_devices && n->store && is_delivering(s, n->store);
+    if (early || bucket->faults.hanging) {
+        sim_at(s, s->now + (early ? 5000 : 200000), finish, running, boot);
         return;
     }
     bool fails = sim_random(s, 100) < bucket->faults.failing;

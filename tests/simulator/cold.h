@@ -21,6 +21,9 @@ typedef struct sim_bucket_faults { /* sim_settle clears them */
 struct sim_bucket {
     store_cold_conf conf; /* the settings of the stores that start from now on */
     sim_bucket_faults faults;
+    /* Delays each write until all devices but the checker's have received everything, as they would have after 35
+     * days. These devices must then never resync. */
+    bool waits_for_devices;
     sim_object *objects; /* newest first */
     unsigned jobs[STORE_COLD_OPS];
 };

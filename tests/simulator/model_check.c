@@ -47,8 +47,8 @@ static bool catch_up(const model *m, sim_client *const *devices, model_users use
 
 static void check_device(const model *m, size_t user, const sim_client *c)
 {
-    if (m->s->conf.bucket && c->first > 0) {
-        return; /* an offload has forced the device to resync, so it is like a new one */
+    if (m->s->conf.bucket && c == m->offline[user] && c->first > 0) {
+        return; /* the inbox moved away from its offloaded entries, so the device has resynced like a new one */
     }
     sim_model_check_inbox(m, user, c);
     for (size_t i = 0; i < m->n_chats; i++) {
