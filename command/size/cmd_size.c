@@ -22,7 +22,7 @@ static int print_plan(const size_options *o, mesh_slice text)
     if (o->print_costs) {
         mesh_buf_put(&out, text.data, text.size);
     } else if (o->json) {
-        size_print_json(&plan, &out);
+        size_print_json(&o->input, &costs, &plan, &out);
     } else {
         size_print_text(&o->input, &costs, &plan, &out);
     }

@@ -87,7 +87,13 @@ size_plan size_model_plan(const size_input *in, const size_costs *costs)
     p.delivery_rate = p.peak_rate * in->recipients;
     p.stored = in->stored > 0 ? in->stored : in->users * in->messages * in->days;
     p.message_bytes = costs->disk_message_bytes + fmax(0, in->body - costs->body_bytes);
-    p.copy_bytes = p.stored * p.message_bytes + in->users * costs->disk_user_bytes;
+    if (in->cold_days > 0 && in->stored < 1) { /* --stored says nothing about the age of the messages */
+        p.cold_stored = in->users * in->messages * fmax(0, in->days - in->cold_days);
+    }
+    p.cold_message_bytes = SIZE_COLD_MESSAGE_BYTES + fmax(0, in->body - SIZE_COLD_BODY_BYTES);
+    p.cold_bytes = p.cold_stored * p.cold_message_bytes;
+    p.copy_bytes = (p.stored - p.cold_stored) * p.message_bytes + p.cold_stored * SIZE_COLD_INDEX_BYTES +
+                   in->users * costs->disk_user_bytes;
     p.disk_bytes = p.copy_bytes * in->replicas;
     count_nodes(in, costs, &p);
     add_resources(in, costs, &p);
@@ -97,4 +103,11 @@ size_plan size_model_plan(const size_input *in, const size_costs *costs)
     p.for_disk = ceil(p.disk_bytes / (in->machine_disk_gb * 1e9 * share));
     p.machines = fmax(fmax(p.for_cores, p.for_memory), fmax(p.for_disk, in->replicas));
     return p;
+}
+
+size_plan size_model_plan_without_cold(const size_input *in, const size_costs *costs)
+{
+    size_input local = *in;
+    local.cold_days = 0;
+    return size_model_plan(&local, costs);
 }

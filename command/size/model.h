@@ -5,6 +5,10 @@
 #include "command/size/costs.h"
 
 #define SIZE_DAY_S 86400.0
+/* The bytes of a message in cold storage, as measured by `make bench-cold`. */
+#define SIZE_COLD_INDEX_BYTES 12.0   /* in each replica */
+#define SIZE_COLD_MESSAGE_BYTES 83.0 /* in the cold store */
+#define SIZE_COLD_BODY_BYTES 59.0    /* mean body of the measured messages */
 
 /* The workload and the hardware. Counts are doubles because all arithmetic on them is approximate. */
 typedef struct size_input {
@@ -13,6 +17,7 @@ typedef struct size_input {
     double online;           /* connections at the peak per 100 users */
     double recipients, body; /* mean number of recipients of a message; mean body size in bytes */
     double days;             /* length of the history */
+    double cold_days;        /* age at which messages move to cold storage; 0 for never */
     double rate, stored;     /* if not 0, these replace the peak rate and the number of stored messages */
     double replicas;
     double edges, routers, shards; /* if not 0, these replace the calculated counts */
@@ -34,6 +39,8 @@ typedef struct size_plan {
     double mean_rate, peak_rate, delivery_rate, sockets, stored;
     /* disk space: of one message, of one copy of all data, and of all replicas together */
     double message_bytes, copy_bytes, disk_bytes;
+    /* cold storage: its share of the `stored` messages, and the space of one and of all of them there */
+    double cold_stored, cold_message_bytes, cold_bytes;
     size_tier tiers[SIZE_ROLES], total;
     double machines, for_cores, for_memory, for_disk;
 } size_plan;
@@ -43,5 +50,6 @@ typedef struct size_plan {
  * point, it uses that point's cost per message. */
 double size_model_cores(const size_role_costs *costs, double rate);
 size_plan size_model_plan(const size_input *in, const size_costs *costs);
+size_plan size_model_plan_without_cold(const size_input *in, const size_costs *costs);
 
 #endif

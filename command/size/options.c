@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "command/node/args.h"
+#include "mesh/conf/conf.h"
 
 typedef struct number_option {
     const char *name, *value_name, *help;
@@ -21,8 +22,11 @@ static const number_option numbers[] = {
     { "recipients", "N", "mean number of recipients of a message (default: 1)", AT(recipients), 1, 1, 1000, false },
     { "size", "BYTES", "mean size of a message body (default: 80)", AT(body), 80, 1, 1e6, false },
     { "days", "N", "days of history to keep (default: 365)", AT(days), 365, 0, 36500, false },
+    { "cold-days", "N", "the setting cold.after_days; 0 plans without cold storage (default: 35)", AT(cold_days), 35, 0,
+      36500, true },
     { "rate", "N", "messages per second at the peak (default: calculated)", AT(rate), 0, 1, 1e9, false },
-    { "stored", "N", "messages in the history (default: calculated)", AT(stored), 0, 1, 1e16, true },
+    { "stored", "N", "messages in the history, none of them in cold storage (default: calculated)", AT(stored), 0, 1,
+      1e16, true },
     { "replicas", "N", "stores per shard: 1, 3 or 5 (default: 3)", AT(replicas), 3, 1, 5, true },
     { "edges", "N", "number of edges (default: calculated)", AT(edges), 0, 1, 1e6, true },
     { "routers", "N", "number of routers (default: calculated)", AT(routers), 0, 1, 1e6, true },
@@ -86,6 +90,10 @@ bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
     }
     if (o->input.users < 1 && !o->print_costs) {
         cmd_args_fail("--users is required (usage: %s)", args.usage);
+        return false;
+    }
+    if (o->input.cold_days > 0 && o->input.cold_days < MESH_COLD_AFTER_DAYS_MIN) {
+        cmd_args_fail("--cold-days is %g; use 0, or at least %d", o->input.cold_days, MESH_COLD_AFTER_DAYS_MIN);
         return false;
     }
     if ((unsigned)o->input.replicas % 2 == 0) {

@@ -40,9 +40,23 @@ static void put_workload(const size_input *in, const size_costs *costs, const si
         mesh_buf_printf(out, "history    %s messages a day x %g days = %s messages\n", COUNT(in->users * in->messages),
                         in->days, COUNT(p->stored));
     }
-    mesh_buf_printf(out, "disk       %s messages x %s + %s users x %s = %s; x %g replicas = %s\n", COUNT(p->stored),
-                    BYTES(p->message_bytes), COUNT(in->users), BYTES(costs->disk_user_bytes), BYTES(p->copy_bytes),
-                    in->replicas, BYTES(p->disk_bytes));
+    mesh_buf_printf(out, "disk       %s messages x %s", COUNT(p->stored - p->cold_stored), BYTES(p->message_bytes));
+    if (p->cold_stored > 0) {
+        mesh_buf_printf(out, " + %s cold x %s", COUNT(p->cold_stored), BYTES(SIZE_COLD_INDEX_BYTES));
+    }
+    mesh_buf_printf(out, " + %s users x %s = %s; x %g replicas = %s\n", COUNT(in->users), BYTES(costs->disk_user_bytes),
+                    BYTES(p->copy_bytes), in->replicas, BYTES(p->disk_bytes));
+}
+
+static void put_cold(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    const size_plan local = size_model_plan_without_cold(in, costs);
+    mesh_buf_printf(out, "cold       %s messages older than %g days x %s = %s in cold storage\n", COUNT(p->cold_stored),
+                    in->cold_days, BYTES(p->cold_message_bytes), BYTES(p->cold_bytes));
+    mesh_buf_printf(out,
+                    "           saves %.0f of %.0f nodes, %.0f of %.0f machines and %s of disk (see --cold-days 0)\n",
+                    local.total.nodes - p->total.nodes, local.total.nodes, local.machines - p->machines, local.machines,
+                    BYTES(local.disk_bytes - p->disk_bytes));
 }
 
 static void put_counts(const size_input *in, const size_plan *p, mesh_buf *out)
@@ -104,6 +118,9 @@ static void put_warnings(const size_input *in, const size_plan *p, mesh_buf *out
 void size_print_text(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
 {
     put_workload(in, costs, p, out);
+    if (p->cold_stored > 0) {
+        put_cold(in, costs, p, out);
+    }
     put_counts(in, p, out);
     mesh_buf_printf(out, "\n%-10s %7s %9s %10s %17s\n", "at peak", "nodes", "cores", "memory", "network in+out");
     for (size_role r = 0; r < SIZE_ROLES; r++) {
@@ -120,10 +137,13 @@ static void put_json_tier(const char *name, const size_tier *t, mesh_buf *out)
                     name, t->nodes, t->cores, t->memory_bytes, t->network_bytes_s);
 }
 
-void size_print_json(const size_plan *p, mesh_buf *out)
+void size_print_json(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
 {
     mesh_buf_printf(out, "{\"peak_messages_per_s\":%.6g,\"sockets\":%.0f,\"disk_bytes\":%.0f,\"machines\":%.0f",
                     p->peak_rate, p->sockets, p->disk_bytes, p->machines);
+    const size_plan local = size_model_plan_without_cold(in, costs);
+    mesh_buf_printf(out, ",\"cold_bytes\":%.0f,\"without_cold\":{\"nodes\":%.0f,\"disk_bytes\":%.0f,\"machines\":%.0f}",
+                    p->cold_bytes, local.total.nodes, local.disk_bytes, local.machines);
     mesh_buf_printf(out, ",\"exceeds_node_limit\":%s", p->total.nodes > MESH_NODES_MAX ? "true" : "false");
     for (size_role r = 0; r < SIZE_ROLES; r++) {
         put_json_tier(size_costs_roles[r], &p->tiers[r], out);

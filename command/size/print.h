@@ -5,6 +5,6 @@
 #include "command/size/model.h"
 
 void size_print_text(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out);
-void size_print_json(const size_plan *p, mesh_buf *out);
+void size_print_json(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out);
 
 #endif

@@ -74,7 +74,7 @@ TEST(cpu_does_not_fall_as_the_rate_rises)
 
 TEST(each_count_follows_its_tighter_limit)
 {
-    const size_plan p = plan_for("--users 50e6 --days 1825");
+    const size_plan p = plan_for("--users 50e6 --days 1825 --cold-days 0");
     assert_near(p.peak_rate, 115740.74);
     assert_near(p.tiers[SIZE_EDGE].nodes, 209);   /* 12.5 million sockets at 60,000 each */
     assert_near(p.tiers[SIZE_ROUTER].nodes, 39);  /* 3,000 messages a second each */
@@ -83,6 +83,16 @@ TEST(each_count_follows_its_tighter_limit)
     assert_near(p.disk_bytes, 3 * 730.05e12);
     assert_near(p.machines, 229);
     assert_near(plan_for("--users 50e6 --days 1 --recipients 2").tiers[SIZE_LEADER].nodes, 78);
+}
+
+TEST(old_messages_leave_only_their_index_on_the_stores)
+{
+    const size_plan p = plan_for("--users 50e6 --days 1825");
+    assert_near(p.copy_bytes, 2e9 * (35 * 200 + 1790 * SIZE_COLD_INDEX_BYTES) + 50e9);
+    assert_near(p.cold_bytes, 2e9 * 1790 * (SIZE_COLD_MESSAGE_BYTES + 80 - SIZE_COLD_BODY_BYTES));
+    assert_true(prints("--users 50e6 --days 1825", "of 229 machines"));
+    assert_false(prints("--users 50e6 --days 35", "cold"));
+    assert_false(parse("--users 1 --cold-days 34", &(size_options){ 0 }));
 }
 
 TEST(every_follower_has_the_whole_load_of_its_shard)
@@ -115,18 +125,19 @@ TEST(small_replicated_cluster_survives_the_loss_of_a_machine)
 TEST(output_shows_the_arithmetic_and_warns_of_limits)
 {
     assert_true(prints("--users 50e6", "50M users x 25% = 12.5M"));
-    assert_true(prints("--users 50e6 --days 1825", "a cluster can have at most"));
-    assert_true(prints("--users 50e6 --shard-gb 10", "more shards than the 4096 slots"));
-    assert_true(prints("--users 50e6 --shard-gb 100", "each router needs"));
+    assert_true(prints("--users 50e6 --days 1825 --cold-days 0", "a cluster can have at most"));
+    assert_true(prints("--users 50e6 --shard-gb 10 --cold-days 0", "more shards than the 4096 slots"));
+    assert_true(prints("--users 50e6 --shard-gb 100 --cold-days 0", "each router needs"));
     assert_true(prints("--users 1e6 --edges 1", "number of edges is too small"));
     assert_false(prints("--users 1e6", "warning"));
 }
 
 TEST(output_warns_if_a_replica_does_not_fit_on_a_machine)
 {
-    assert_true(prints("--users 1e6 --machine-disk 1000", "A replica needs 974 GB of disk, but may use 600 GB"));
-    assert_true(prints("--users 1e7 --shards 1", "A replica needs 29.2 TB"));
-    assert_false(prints("--users 1e6 --machine-disk 1000 --shard-gb 600", "warning"));
+    assert_true(
+        prints("--users 1e6 --machine-disk 1000 --cold-days 0", "A replica needs 974 GB of disk, but may use 600 GB"));
+    assert_true(prints("--users 1e7 --shards 1 --cold-days 0", "A replica needs 29.2 TB"));
+    assert_false(prints("--users 1e6 --machine-disk 1000 --shard-gb 600 --cold-days 0", "warning"));
 }
 
 TEST(invalid_options_are_rejected)
