@@ -40,8 +40,8 @@ static int save(saver *s, const char *from, const char *name)
         return 0;
     }
     /* Do not follow symbolic links among the uploads. Edges can write to media.dir, so a link there could point to
-     * another OS user's file, which must not get into the backup. */
-    bool follow = strncmp(name, "media/", 6) != 0;
+     * another OS user's file, which must not get into the backup. The same holds for stores and cold.dir. */
+    bool follow = strncmp(name, "media/", 6) != 0 && strncmp(name, "cold/", 5) != 0;
     mesh_err err = cmd_contents_copy(from, follow, cmd_contents_path(to, "%s/%s", s->files->dir, name), hex);
     if (err == MESH_OK) {
         fprintf(s->list, "file %s %s\n", hex, name);
@@ -201,6 +201,84 @@ static void save_media(saver *s)
     }
 }
 
+/* ---- cold storage ---- */
+
+/* Calls `visit` for each slot or segment in a directory below cold.dir, with its path from there. Returns 0, or the
+ * last errno. The sweep may delete a segment meanwhile, which is not an error. */
+static int each_cold(saver *s, const char *subdir, int (*visit)(saver *s, const char *name))
+{
+    char path[MESH_FILE_PATH];
+    DIR *dir = opendir(cmd_contents_path(path, "%s%s", mesh_conf_str(s->files->conf, "cold.dir"), subdir));
+    if (dir == NULL) {
+        return errno;
+    }
+    int last = 0;
+    for (const struct dirent *entry; errno = 0, (entry = readdir(dir)) != NULL;) {
+        if (entry->d_name[strspn(entry->d_name, "0123456789abcdef-")] == '\0') {
+            int error = visit(s, cmd_contents_path(path, "%s/%s", subdir, entry->d_name));
+            last = error != 0 && error != ENOENT ? error : last;
+        }
+    }
+    last = errno != 0 ? errno : last;
+    (void)closedir(dir);
+    return last;
+}
+
+static int save_segment(saver *s, const char *name)
+{
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH];
+    cmd_contents_path(from, "%s%s", mesh_conf_str(s->files->conf, "cold.dir"), name);
+    return save(s, from, cmd_contents_path(to, "cold%s", name));
+}
+
+static int save_slot(saver *s, const char *name)
+{
+    return each_cold(s, name, save_segment);
+}
+
+typedef struct cold_needs {
+    const char *dir;              /* the backup */
+    char lacking[MESH_FILE_PATH]; /* the first segment that the shards need and the backup lacks; empty if none */
+} cold_needs;
+
+static void need_block(void *arg, const char *segment, uint64_t end)
+{
+    cold_needs *needs = arg;
+    char path[MESH_FILE_PATH];
+    struct stat st;
+    if (needs->lacking[0] == '\0' &&
+        (stat(cmd_contents_path(path, "%s/cold/%s", needs->dir, segment), &st) != 0 || (uint64_t)st.st_size < end)) {
+        cmd_contents_path(needs->lacking, "%s", segment);
+    }
+}
+
+/* Copies all of cold.dir, because the partial backups of other shards rely on this one for their segments. */
+static void save_cold(saver *s, const store_backup *backup)
+{
+    const mesh_conf *conf = s->files->conf;
+    char text[MESH_FILE_PATH];
+    if (mesh_conf_str(conf, "cold.s3_url")[0] != '\0') {
+        cmd_contents_date(text, mesh_conf_int(conf, "cold.trash_days"));
+        fprintf(s->list, "missing " CMD_CONTENTS_COLD_UNTIL "%s\n", text);
+        printf("missing: " CMD_CONTENTS_COLD_UNTIL "%s\n", text);
+        return;
+    }
+    int error = mesh_conf_has_cold(conf) ? each_cold(s, "", save_slot) : 0;
+    cold_needs needs = { .dir = s->files->dir };
+    for (size_t i = 0; i < backup->n_shards && !s->failed; i++) {
+        if (backup->shards[i].present &&
+            store_backup_cold_blocks(needs.dir, i, need_block, &needs, text, sizeof text) != MESH_OK) {
+            cmd_args_fail("backup failed: %s", text);
+            s->failed = true;
+        }
+    }
+    if (error != 0) {
+        missing(s, CMD_CONTENTS_UNREAD_COLD, strerror(error));
+    } else if (needs.lacking[0] != '\0') {
+        missing(s, CMD_CONTENTS_UNREAD_COLD, cmd_contents_path(text, "%s, and perhaps others", needs.lacking));
+    }
+}
+
 /* ---- the entry points ---- */
 
 bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup)
@@ -224,6 +302,7 @@ bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup)
     }
     save_settings(&s);
     save_keys(&s);
+    save_cold(&s, backup);
     size_t before = s.saved;
     save_media(&s);
     bool written = !ferror(s.list);
@@ -250,7 +329,7 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
 bool cmd_backup_files_clear(const char *dir)
 {
     /* The `contents` file is created first and deleted last. If it does not exist, there is nothing to delete. */
-    static const char *const names[] = { "secrets", "files", "media", CMD_CONTENTS_CONF, CMD_CONTENTS_LIST };
+    static const char *const names[] = { "secrets", "files", "media", "cold", CMD_CONTENTS_CONF, CMD_CONTENTS_LIST };
     char path[MESH_FILE_PATH];
     if (access(cmd_contents_path(path, "%s/" CMD_CONTENTS_LIST, dir), F_OK) != 0) {
         return true;

@@ -1,5 +1,5 @@
-/* Adds the config, the secrets and the uploaded files to a backup (command/backup/contents.h). It reads only this
- * host's file system, so no secret crosses a node link. */
+/* Adds the config, the secrets, the uploaded files and cold.dir to a backup (command/backup/contents.h). It reads only
+ * this host's file system, so no secret crosses a node link. */
 #ifndef CMD_BACKUP_FILES_H
 #define CMD_BACKUP_FILES_H
 

@@ -74,7 +74,7 @@ static int check(const char *dir)
     if (err != MESH_OK) {
         cmd_args_fail("%s: %s", err == MESH_IO || err == MESH_NO_SPACE ? "cannot check the backup" : "backup bad", why);
     }
-    bool good = err == MESH_OK && cmd_contents_check(backup, dir) && cmd_contents_check_media(backup, dir);
+    bool good = err == MESH_OK && cmd_contents_check(backup, dir) && cmd_contents_check_complete(backup, dir);
     if (good) {
         print_shards(backup);
         printf("backup good: %s, cluster %s of %s\n", dir, backup->cluster, backup->time);
@@ -115,8 +115,13 @@ static bool choose(backup_job *c, const char *shard, const char *from)
  * file exists too. */
 static bool is_ours(const char *name, bool has_list)
 {
-    static const char *const names[] = { CMD_CONTENTS_LIST, CMD_CONTENTS_CONF, (CMD_CONTENTS_CONF CMD_CONTENTS_DRAFT),
-                                         "secrets",         "files",           "media" };
+    static const char *const names[] = { CMD_CONTENTS_LIST,
+                                         CMD_CONTENTS_CONF,
+                                         (CMD_CONTENTS_CONF CMD_CONTENTS_DRAFT),
+                                         "secrets",
+                                         "files",
+                                         "media",
+                                         "cold" };
     bool ours = strncmp(name, "shard-", 6) == 0 || strncmp(name, "manifest", 8) == 0;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         ours = ours || (has_list && strcmp(name, names[i]) == 0);
@@ -204,7 +209,7 @@ static int make(backup_job *c)
         return 1;
     }
     print_shards(c->backup);
-    if (!finish(c) || !cmd_contents_check_media(c->backup, c->dir)) {
+    if (!finish(c) || !cmd_contents_check_complete(c->backup, c->dir)) {
         return 1;
     }
     printf("backup done: %s\n", c->dir);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "command/node/args.h"
+#include "mesh/clock.h"
 
 #define BLOCK (64 * 1024)
 
@@ -22,6 +23,14 @@ char *cmd_contents_path(char out[MESH_FILE_PATH], const char *format, ...)
     if (n < 0 || n >= MESH_FILE_PATH) {
         out[0] = '\0';
     }
+    return out;
+}
+
+char *cmd_contents_date(char out[CMD_CONTENTS_DATE], int64_t days)
+{
+    const time_t seconds = (time_t)(mesh_clock_now().wall / 1000 + days * 24 * 3600);
+    struct tm utc;
+    strftime(out, CMD_CONTENTS_DATE, "%Y-%m-%d", gmtime_r(&seconds, &utc));
     return out;
 }
 
@@ -212,11 +221,27 @@ static bool has_digest(const char *path, const char *want)
     return true;
 }
 
+static bool is_missing(const cmd_contents_line *line, const char *what)
+{
+    return line->kind == CMD_CONTENTS_MISSING && strncmp(line->text, what, strlen(what)) == 0;
+}
+
+static void warn_if_expired(const cmd_contents_line *line)
+{
+    char today[CMD_CONTENTS_DATE];
+    if (is_missing(line, CMD_CONTENTS_COLD_UNTIL) &&
+        strcmp(line->text + strlen(CMD_CONTENTS_COLD_UNTIL), cmd_contents_date(today, 0)) < 0) {
+        fprintf(stderr, "parley: warning: this backup is older than cold.trash_days, so the bucket may lack some of "
+                        "its old messages; run `parley cold check` after a restore\n");
+    }
+}
+
 static bool check_line(void *dir, const cmd_contents_line *line)
 {
     char path[MESH_FILE_PATH];
     if (line->kind == CMD_CONTENTS_MISSING) {
         printf("missing: %s\n", line->text);
+        warn_if_expired(line);
     }
     if (line->kind != CMD_CONTENTS_FILE) {
         return true;
@@ -240,10 +265,15 @@ bool cmd_contents_check(const store_backup *backup, const char *dir)
            cmd_contents_each(dir, check_line, (void *)(uintptr_t)dir);
 }
 
-static bool check_media_line(void *dir, const cmd_contents_line *line)
+static bool check_complete_line(void *dir, const cmd_contents_line *line)
 {
-    if (line->kind != CMD_CONTENTS_MISSING ||
-        strncmp(line->text, CMD_CONTENTS_UNREAD_MEDIA, strlen(CMD_CONTENTS_UNREAD_MEDIA)) != 0) {
+    if (is_missing(line, CMD_CONTENTS_UNREAD_COLD)) {
+        cmd_args_fail("backup incomplete: %s lacks %s. The rest can be restored. Run `parley cold check`, and create a "
+                      "new backup as a user who can read cold.dir.",
+                      (const char *)dir, line->text);
+        return false;
+    }
+    if (!is_missing(line, CMD_CONTENTS_UNREAD_MEDIA)) {
         return true;
     }
     cmd_args_fail("backup incomplete: %s lacks %s. The rest can be restored. Create a new backup as a user who can "
@@ -252,7 +282,7 @@ static bool check_media_line(void *dir, const cmd_contents_line *line)
     return false;
 }
 
-bool cmd_contents_check_media(const store_backup *backup, const char *dir)
+bool cmd_contents_check_complete(const store_backup *backup, const char *dir)
 {
-    return backup->contents == NULL || cmd_contents_each(dir, check_media_line, (void *)(uintptr_t)dir);
+    return backup->contents == NULL || cmd_contents_each(dir, check_complete_line, (void *)(uintptr_t)dir);
 }

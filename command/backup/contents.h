@@ -4,6 +4,7 @@
  *   files/NAME         certificates. NAME is the setting that refers to the file, such as edge.tls_cert.
  *   secrets/NAME       all other files of the config. NAME is a setting, hook.WEBHOOK, node.NODE or media.key.
  *   media/             the uploaded files, laid out as in media.dir
+ *   cold/              the segments of cold storage, laid out as in cold.dir
  *   contents           one line for each of the above, and for each thing that the backup lacks:
  *                        file <64 hex> PATH     BLAKE2b of the file, and its path in the backup
  *                        missing TEXT
@@ -24,6 +25,11 @@
 #define CMD_CONTENTS_UNREAD_MEDIA "some or all uploaded files" /* start of a `missing` text */
 #define CMD_CONTENTS_DRAFT ".part-copy"                        /* suffix of a copy in progress */
 
+/* The starts of the `missing` texts about cold storage. A date follows the second. */
+#define CMD_CONTENTS_UNREAD_COLD "segments of cold storage"
+#define CMD_CONTENTS_COLD_UNTIL "old messages: the bucket cold.s3_url keeps them at least until "
+#define CMD_CONTENTS_DATE sizeof "2030-01-31"
+
 typedef enum cmd_contents_kind { CMD_CONTENTS_FILE, CMD_CONTENTS_MISSING, CMD_CONTENTS_MEDIA } cmd_contents_kind;
 
 typedef struct cmd_contents_line {
@@ -37,6 +43,8 @@ char *cmd_contents_path(char out[MESH_FILE_PATH], const char *format, ...) __att
 /* Returns "files" or "secrets": the directory for the file that a setting refers to. Returns NULL if the setting does
  * not refer to a file. */
 const char *cmd_contents_dir_of(const mesh_setting *setting);
+/* Formats the UTC date that is `days` from today, and returns out. */
+char *cmd_contents_date(char out[CMD_CONTENTS_DATE], int64_t days);
 
 /* Computes the digest of a regular file. Returns false and sets errno on error. */
 bool cmd_contents_digest(const char *path, char hex[STORE_BACKUP_HEX]);
@@ -55,8 +63,8 @@ bool cmd_contents_each(const char *dir, bool (*visit)(void *arg, const cmd_conte
 /* Verifies the `contents` file and every file that it lists. A file that was deleted from secrets/ is only reported as
  * missing, so that the secrets can be kept elsewhere. Prints what is missing. Returns false after printing an error. */
 bool cmd_contents_check(const store_backup *backup, const char *dir);
-/* Returns false after printing an error if the backup lacks uploaded files that were not left out on purpose. Such a
- * backup can still be restored. */
-bool cmd_contents_check_media(const store_backup *backup, const char *dir);
+/* Returns false after printing an error if the backup lacks segments, or uploaded files that were not left out on
+ * purpose. Such a backup can still be restored. */
+bool cmd_contents_check_complete(const store_backup *backup, const char *dir);
 
 #endif

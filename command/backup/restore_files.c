@@ -174,6 +174,51 @@ static bool write_media(const cmd_restore_files *f, const mesh_conf *conf)
     return !job.saved || (cmd_contents_each(f->dir, copy_media, &job) && cmd_contents_sync(job.to));
 }
 
+/* ---- cold storage ---- */
+
+typedef struct cold_job {
+    const char *backup;
+    char to[MESH_FILE_PATH];
+} cold_job;
+
+static bool copy_segment(void *arg, const cmd_contents_line *line)
+{
+    const cold_job *job = arg;
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH];
+    return line->kind != CMD_CONTENTS_FILE || strncmp(line->text, "cold/", 5) != 0 ||
+           copy(cmd_contents_path(from, "%s/%s", job->backup, line->text),
+                cmd_contents_path(to, "%s/%s", job->to, line->text + 5));
+}
+
+static bool has_cold_dir(const char *text)
+{
+    char value[MESH_SETTING_MAX + 1];
+    return cmd_conf_text_get(text, "cold.dir", value) && value[0] != '\0';
+}
+
+static bool write_cold(const cmd_restore_files *f, const mesh_conf *conf)
+{
+    char segments[MESH_FILE_PATH];
+    bool saved = exists(cmd_contents_path(segments, "%s/cold", f->dir));
+    bool in_dir = has_cold_dir((const char *)f->text->data);
+    bool in_bucket = mesh_conf_str(conf, "cold.s3_url")[0] != '\0';
+    /* A cluster may span several hosts, so it inherits a directory only if that has segments. */
+    bool unneeded = !saved && f->own[0] != '\0' && !has_cold_dir(f->own) && !mesh_conf_one_process(conf);
+    if (in_dir && (in_bucket || unneeded)) {
+        cmd_conf_text_set(f->text, "cold.dir", "");
+        in_dir = false;
+    }
+    if (saved && in_bucket) {
+        printf("not restored: old messages; copy the contents of %s into the bucket cold.s3_url\n", segments);
+    }
+    if (in_bucket || (!saved && !in_dir)) {
+        return true;
+    }
+    cold_job job = { .backup = f->dir };
+    choose_path(f, "cold.dir", "cold", job.to);
+    return !saved || (cmd_contents_each(f->dir, copy_segment, &job) && cmd_contents_sync(job.to));
+}
+
 /* ---- node keys ---- */
 
 /* Gives a node a key pair. Looks in the key directory, and then in the backup, for the secret key that matches the
@@ -229,7 +274,7 @@ bool cmd_restore_files_write(const cmd_restore_files *f, const mesh_conf *conf)
 {
     size_t lacking = 0;
     bool keep = f->keep_keys || (!f->new_keys && has_own_key(f, conf));
-    bool ok = f->dir == NULL || (write_settings(f, conf) && write_media(f, conf));
+    bool ok = f->dir == NULL || (write_settings(f, conf) && write_media(f, conf) && write_cold(f, conf));
     for (size_t i = 0; ok && i < mesh_conf_nodes(conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
         ok = node->public_key[0] == '\0' || write_key(f, node, keep, &lacking);

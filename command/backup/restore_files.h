@@ -1,4 +1,4 @@
-/* Restores the config, the secrets and the uploaded files of a backup (command/backup/contents.h). */
+/* Restores the config, the secrets, the uploaded files and cold.dir of a backup (command/backup/contents.h). */
 #ifndef CMD_RESTORE_FILES_H
 #define CMD_RESTORE_FILES_H
 

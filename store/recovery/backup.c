@@ -21,6 +21,7 @@
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
+#include "store/kv/scan.h"
 
 #define READ_BYTES (1024u * 1024)
 #define HEX STORE_BACKUP_HEX
@@ -155,6 +156,32 @@ mesh_err store_backup_read(const char *dir, size_t shard, store_backup_shard *fo
         snprintf(why, why_size, "%s/shard-%zu cannot be read: %s", dir, shard, mesh_err_name(err));
     }
     store_kv_view_destroy(&view);
+    store_kv_close(&kv);
+    return err;
+}
+
+mesh_err store_backup_cold_blocks(const char *dir, size_t shard, store_backup_block_visit *visit, void *arg, char *why,
+                                  size_t why_size)
+{
+    store_kv *kv = NULL;
+    mesh_err err = store_backup_open(dir, shard, &kv, why, why_size);
+    if (err != MESH_OK) {
+        return err;
+    }
+    mesh_arena *arena = mesh_arena_new();
+    store_scan scan = store_scan_table(kv, STORE_TABLE_COLD_BLOCK);
+    while (store_scan_next(&scan)) {
+        const Store__ColdBlockRow *row = store_scan_unpack(&scan, &store__cold_block_row__descriptor, arena);
+        if (row != NULL) {
+            visit(arg, row->segment, (uint64_t)row->offset + row->size);
+        }
+        mesh_arena_reset(arena);
+    }
+    err = store_scan_close(&scan, MESH_OK);
+    if (err != MESH_OK) {
+        snprintf(why, why_size, "%s/shard-%zu cannot be read: %s", dir, shard, mesh_err_name(err));
+    }
+    mesh_arena_destroy(&arena);
     store_kv_close(&kv);
     return err;
 }

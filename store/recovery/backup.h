@@ -57,6 +57,11 @@ MESH_MUST mesh_err store_backup_read(const char *dir, size_t shard, store_backup
                                      size_t why_size);
 /* Verifies all databases against the manifest. Errors: as store_backup_read; MESH_CORRUPT on a mismatch. */
 MESH_MUST mesh_err store_backup_check(const store_backup *backup, const char *dir, char *why, size_t why_size);
+/* Calls `visit` for each block that a shard has in cold storage. `end` is the offset at which the block ends in its
+ * segment. Errors: as store_backup_read. */
+typedef void store_backup_block_visit(void *arg, const char *segment, uint64_t end);
+MESH_MUST mesh_err store_backup_cold_blocks(const char *dir, size_t shard, store_backup_block_visit *visit, void *arg,
+                                            char *why, size_t why_size);
 
 /* Writes the manifest atomically. Errors: as mesh_file_write. */
 MESH_MUST mesh_err store_backup_save(const store_backup *backup, const char *dir, char *why, size_t why_size);
