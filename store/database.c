@@ -155,7 +155,7 @@ mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *lo
     d->out = mesh_out_new(mesh_conf_peers(conf));
     d->stats = mesh_stats_new(stat_infos, STATS);
     d->core_stats = store_metrics_new();
-    if (!find_path(d)) {
+    if (!find_path(d) || store_cold_workers_new(conf, loop, &d->cold) != MESH_OK) {
         store_database_destroy(&d);
         return MESH_IO;
     }
@@ -170,6 +170,7 @@ void store_database_destroy(store_database **database_p)
         return;
     }
     store_database_stop(d);
+    store_cold_workers_destroy(&d->cold);
     mesh_out_destroy(&d->out);
     mesh_stats_destroy(&d->stats);
     mesh_stats_destroy(&d->core_stats);

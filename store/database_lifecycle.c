@@ -85,6 +85,7 @@ static mesh_err open_core(store_database *d, mesh_time now, char *why)
     conf.lost = d->lost;
     conf.peers = d->peers;
     conf.stats = d->core_stats;
+    conf.cold = store_cold_workers_conf(d->conf);
     return store_core_new(&conf, d->kv, now, &d->core, why, WHY_SIZE);
 }
 
@@ -369,6 +370,20 @@ int store_database_open(store_database *d, mesh_time now)
     return err == MESH_OK ? 0 : log_refused(d, err, why);
 }
 
+/* Runs one turn of the core, and exchanges jobs between it and the threads of cold storage. */
+static mesh_ms turn_core(store_database *d, mesh_time now)
+{
+    store_cold_job *job;
+    while ((job = store_cold_workers_take(d->cold)) != NULL) {
+        store_core_cold_done(d->core, &job);
+    }
+    mesh_ms next = store_core_turn(d->core, now, d->out);
+    while ((job = store_core_cold_take(d->core)) != NULL) {
+        store_cold_workers_put(d->cold, &job);
+    }
+    return next;
+}
+
 mesh_ms store_database_turn(store_database *d, mesh_time now)
 {
     if (d->core == NULL && now.mono >= d->retry_at) {
@@ -382,7 +397,7 @@ mesh_ms store_database_turn(store_database *d, mesh_time now)
     }
     store_kv_fd_clear(d->kv);
     uint64_t before = d->opens;
-    mesh_ms next = store_core_turn(d->core, now, d->out);
+    mesh_ms next = turn_core(d, now);
     check_error(d, now);
     check_verdict(d, now);
     check_lost(d);

@@ -4,6 +4,7 @@
 
 #include <limits.h>
 
+#include "store/cold_io/cold_workers.h"
 #include "store/database.h"
 
 enum { STAT_FREE, STAT_USED, STAT_LOW, STAT_OPEN, STAT_FULLS, STAT_ANSWERED_FULL, STAT_QUARANTINES, STAT_LOST, STATS };
@@ -21,6 +22,7 @@ struct store_database {
     bool lost;       /* this replica's data was quarantined, and it has not become a voter since */
     uint64_t *boots; /* boot ID by peer; 0 if the link is down */
     mesh_out *out;
+    store_cold_workers *cold;
     store_kv *kv;     /* NULL while the database is closed */
     store_core *core; /* NULL while the database is closed */
     mesh_ms retry_at; /* while closed: time of the next attempt to open */

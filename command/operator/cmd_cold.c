@@ -75,7 +75,7 @@ static bool run(cmd_operator *op, Mesh__ColdCommand *command)
     cmd_cold_result result = cmd_cold_request(op, command);
     bool ok = result.errors.size == 0;
     if (ok && command->op == MESH__COLD_OP__COLD_DROP && result.total.blocks == 0) {
-        cmd_args_fail("no message is stored in segment %s; use a name that `parley cold check` prints",
+        cmd_args_fail("segment %s has no unreadable messages; use a name that `parley cold check` prints",
                       command->segment);
         ok = false;
     } else if (ok || result.total.blocks > 0) {
@@ -131,7 +131,7 @@ int cmd_cold_run(int argc, char **argv)
             "  offload       move old messages there now, instead of after cold.after_days\n"
             "  check         read and decrypt every block, and name the missing or damaged segments\n"
             "  adopt         let a restored cluster delete the unused segments of the original, which must be gone\n"
-            "  drop SEGMENT  give up the messages of a lost segment for good\n"
+            "  drop SEGMENT  give up the unreadable messages of a segment for good\n"
             "Exits with status 1 if a shard fails, or if a segment is missing or damaged.",
         .options = options,
         .words = words,

@@ -10,6 +10,7 @@
 
 #define TIMEOUT_MS 5000
 #define RETRY_MS 300
+#define COLD_RETRY_MS 5 /* while the leader fetches a block from cold storage */
 
 typedef struct shard_request {
     mesh_peer to;
@@ -73,11 +74,13 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take
         if (q.answered && is_final(q.fault)) {
             return q.fault;
         }
-        cmd_operator_sleep(u->cluster.op, RETRY_MS);
-        cmd_cluster_poll(&u->cluster);
+        cmd_operator_sleep(u->cluster.op, q.fault == FAULT_COLD ? COLD_RETRY_MS : RETRY_MS);
+        if (q.fault != FAULT_COLD) {
+            cmd_cluster_poll(&u->cluster);
+        }
     }
     if (!mesh_loop_stopping()) {
-        cmd_args_fail("the shard of %s does not respond; try again", msg->key);
+        cmd_args_fail("the shard of %s does not respond, or cannot read cold storage; try again", msg->key);
     }
     return FAULT_UNAVAILABLE;
 }
