@@ -301,6 +301,24 @@ static mesh_err load_head(store_chats *chats, store_chat *chat, const char **sen
     return store_scan_close(&scan, MESH_OK);
 }
 
+/* The head is never offloaded, but a salvage can lose it. New entries must then not reuse the seqs of a cold block. */
+static mesh_err load_cold_head(store_chats *chats, store_chat *chat)
+{
+    store_key prefix;
+    store_key_cold_blocks(&prefix, chat->slot, chat->id);
+    store_scan scan = store_scan_prefix(chats->kv, &prefix);
+    const Store__ColdBlockRow *block =
+        store_scan_prev(&scan) ? store_scan_unpack(&scan, &store__cold_block_row__descriptor, chats->arena) : NULL;
+    if (block != NULL && block->last_seq > chat->head_seq) {
+        chat->head_seq = block->last_seq;
+        chat->head_count = block->count;
+        for (size_t i = 0; i < 8 * block->counted.len; i++) {
+            chat->head_count += (uint64_t)block->counted.data[i / 8] >> i % 8 & 1;
+        }
+    }
+    return store_scan_close(&scan, MESH_OK);
+}
+
 static mesh_err load_members(store_chats *chats, store_chat *chat)
 {
     store_key prefix;
@@ -338,6 +356,9 @@ mesh_err store_chats_get(store_chats *chats, const char *id, store_chat **chat_p
     mesh_err err = load_meta(chats, id, chat);
     if (err == MESH_OK) {
         err = load_head(chats, chat, &sender);
+    }
+    if (err == MESH_OK && chat->head_seq < chat->cold_seq) {
+        err = load_cold_head(chats, chat);
     }
     if (err == MESH_OK) {
         err = load_members(chats, chat);

@@ -1,4 +1,5 @@
-/* Tests the state machine's operations on cold entries. There is no cold store: each test fetches and recalls by hand. */
+/* Tests the state machine's operations on cold entries. There is no cold store: each test fetches and recalls by hand.
+ */
 #include "store/core_state.h"
 #include "tests/fixtures/store/cold_blocks.h"
 #include "tests/fixtures/store/copies.h"
@@ -374,6 +375,20 @@ TEST(damaged_block_stays_unavailable_until_it_is_dropped)
     recall(&c, damaged);
     assert_page(&c, history(&c, 0, "", false), "1 2 3 9");
     assert_false(say(&c, c.ann, 5, "hello")->sent->dup);
+}
+
+TEST(chat_that_lost_its_head_does_not_reuse_cold_seqs)
+{
+    store_key key;
+    cast c = begin(0);
+    offload(&c, 2, 8);
+    store_fsm *fsm = c.home->core->fsm;
+    store_key_entry(&key, state_of(&c)->slot, c.chat, 9);
+    store_rows_remove(fsm->rows, &key);
+    (void)store_rows_commit(fsm->rows);
+    store_chats_evict_slot(fsm->chats, state_of(&c)->slot);
+    assert_int_equal(state_of(&c)->head_seq, 8);
+    assert_int_equal(state_of(&c)->head_count, 7);
 }
 
 /* ---- inboxes ---- */
