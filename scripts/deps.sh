@@ -21,7 +21,7 @@ run_packages=(
     libjwt-dev libsodium-dev                  # tokens, hashes
     libcurl4-openssl-dev libssl-dev           # push notifications, webhooks, S3, TLS
     libmicrohttpd-dev                         # admin port
-    zlib1g-dev                                # compression of the web app
+    zlib1g-dev                                # compression of the web app and of cold storage
     libutf8proc-dev                           # Unicode normalization of passwords
     libedit-dev                               # line editing in `parley chat`
     ca-certificates curl                      # readiness and status checks

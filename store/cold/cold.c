@@ -7,7 +7,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/cold/apply_cold.h"
+#include "store/apply/apply_cold.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_clock.h"

@@ -3,7 +3,7 @@
 #define STORE_COLD_CONTEXT_H
 
 #include "mesh/rand.h"
-#include "store/apply/cold/cold_select.h"
+#include "store/apply/chat/cold_select.h"
 #include "store/cold/job.h"
 
 #define STORE_COLD_RECALL_MS 20 /* minimum interval between two recalls */

@@ -1,9 +1,9 @@
 /* Finds the ranges of a slot's entries that are worth a block. The rules on which correctness depends are in
- * store/apply/cold/cold_select.h; this module adds those about age, size, retention and webhooks. */
+ * store/apply/chat/cold_select.h; this module adds those about age, size, retention and webhooks. */
 #ifndef STORE_COLD_RANGE_H
 #define STORE_COLD_RANGE_H
 
-#include "store/apply/cold/cold_select.h"
+#include "store/apply/chat/cold_select.h"
 #include "store/cold/visit.h"
 
 /* The daily pass waits for a full block. STORE_COLD_RANGE_MIN entries suffice if the range ends at an entry that stays

@@ -30,7 +30,7 @@
  * the copy's shard, which removes the text from the copy (store/apply/chat/redelivery.h). Copies in the older format
  * (store/apply/user/inbox_legacy.h) expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
  *
- * Expiry stops at a cold block, and continues once the leader has recalled it (store/apply/cold/cold_jobs.h).
+ * Expiry stops at a cold block, and continues once the leader has recalled it (store/apply/chat/cold_jobs.h).
  *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
 #ifndef STORE_MESSAGE_RETENTION_H

@@ -3,10 +3,10 @@
 #include "store/apply/chat/reply.h"
 
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/cold_select.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/cold/cold_miss.h"
-#include "store/apply/cold/cold_select.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"

@@ -2,7 +2,6 @@
 #include "store/apply/cold/cold_index.h"
 
 #include "store/apply/cold/cold_block.h"
-#include "store/apply/common/retention_rules.h"
 
 #define USER_HASH_SIZE 2
 
@@ -64,7 +63,8 @@ const Store__ColdBlockRow *store_cold_index_find(store_fsm *fsm, const char *cha
         return NULL;
     }
     /* The entries of a deleted chat count as expired while its rows are being removed. */
-    return owned && store_retention_rules_is_expired(fsm, chat, seq) ? NULL : row;
+    store_chat *state;
+    return owned && store_chats_get(fsm->chats, chat, &state) == MESH_OK && state->deleted ? NULL : row;
 }
 
 const Store__ColdBlockRow *store_cold_index_nearest(store_fsm *fsm, const store_chat *chat, uint64_t seq, bool up)
@@ -110,7 +110,6 @@ void store_cold_index_summarize(store_fsm *fsm, Store__ColdBlockRow *row, Mesh__
     for (size_t i = 0; i < n; i++) {
         users += 2 + entries[i]->n_mentions;
     }
-    row->stored_ms = store_retention_rules_stored_ms(entries[0]);
     row->count = entries[0]->count;
     row->counted = (ProtobufCBinaryData){ (n + 7) / 8, mesh_arena_alloc(fsm->arena, (n + 7) / 8) };
     row->users = (ProtobufCBinaryData){ 0, mesh_arena_alloc(fsm->arena, users * USER_HASH_SIZE) };

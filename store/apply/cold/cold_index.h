@@ -21,7 +21,7 @@ const Store__ColdBlockRow *store_cold_index_find(store_fsm *fsm, const char *cha
 /* Like store_cold_index_find, but selects the block as store_cold_index_seek does. */
 const Store__ColdBlockRow *store_cold_index_nearest(store_fsm *fsm, const store_chat *chat, uint64_t seq, bool up);
 
-/* Sets the fields of `row` that summarize the block's entries. Allocates from fsm->arena. */
+/* Sets the counts and user hashes of `row` from the block's entries. Allocates from fsm->arena. */
 void store_cold_index_summarize(store_fsm *fsm, Store__ColdBlockRow *row, Mesh__Entry *const *entries, size_t n);
 /* Returns Entry.count of an entry in the block. */
 uint64_t store_cold_index_count(const Store__ColdBlockRow *row, uint64_t seq);

@@ -40,8 +40,10 @@ static uint64_t seek_local(store_entry_cursor *cursor, uint64_t seq, bool up)
 static uint64_t seek_in_block(store_entry_cursor *cursor, uint64_t seq)
 {
     cursor->uncached = cursor->cached == NULL;
-    cursor->value =
-        cursor->uncached ? (mesh_slice){ 0 } : store_cold_block_entry(cursor->cached, seq - cursor->block.from);
+    cursor->value = (mesh_slice){ 0 };
+    if (!cursor->uncached) {
+        cursor->value = store_cold_block_entry(cursor->cached, seq - cursor->block.from);
+    }
     store_work_count(store_kv_work(cursor->fsm->kv), STORE_WORK_STEP, cursor->value.size);
     return seq;
 }
@@ -68,8 +70,11 @@ static const Store__ColdBlockRow *find_block(store_entry_cursor *cursor, uint64_
     if (row != NULL && contains((store_span){ row->first_seq, row->last_seq }, seq)) {
         return row;
     }
-    cursor->local = up ? (store_span){ seq, row != NULL ? row->first_seq - 1 : UINT64_MAX }
-                       : (store_span){ row != NULL ? row->last_seq + 1 : 1, seq };
+    if (up) {
+        cursor->local = (store_span){ seq, row != NULL ? row->first_seq - 1 : UINT64_MAX };
+    } else {
+        cursor->local = (store_span){ row != NULL ? row->last_seq + 1 : 1, seq };
+    }
     return NULL;
 }
 

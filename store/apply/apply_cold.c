@@ -1,13 +1,14 @@
 /* Applies ColdOffload, ColdRecall and ColdSweep. */
-#include "store/apply/cold/apply_cold.h"
+#include "store/apply/apply_cold.h"
 
 #include "mesh/num.h"
+#include "store/apply/chat/cold_jobs.h"
+#include "store/apply/chat/cold_select.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_ids.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/cold/cold_jobs.h"
-#include "store/apply/cold/cold_select.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/retention_rules.h"
 
 /* ---- validation ---- */
 
@@ -159,6 +160,7 @@ static void add_to_index(store_fsm *fsm, store_chat *chat, const Mesh__ColdOfflo
     row.offset = ask->offset;
     row.size = ask->size;
     row.key = ask->key;
+    row.stored_ms = store_retention_rules_stored_ms(entries[0]);
     store_cold_index_summarize(fsm, &row, entries, row.last_seq - row.first_seq + 1);
     store_key_cold_block(&key, chat->slot, chat->id, row.first_seq);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);

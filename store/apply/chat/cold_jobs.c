@@ -1,5 +1,5 @@
 /* Stores and resumes the jobs that wait for a recall. */
-#include "store/apply/cold/cold_jobs.h"
+#include "store/apply/chat/cold_jobs.h"
 
 #include "store/apply/cold/cold_block.h"
 #include "store/apply/common/notice.h"

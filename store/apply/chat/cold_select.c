@@ -1,5 +1,5 @@
 /* Finds the entries that must stay local, and collects the rows of a block. */
-#include "store/apply/cold/cold_select.h"
+#include "store/apply/chat/cold_select.h"
 
 #include <stdlib.h>
 
