@@ -298,7 +298,10 @@ for stage in "$@"; do
         ;;
     files) run_files ;;
     random) run_random ;;
-    live-long | client-long) run_node 1 "${stage%-long}/long" ;;
+    live-long | client-long)
+        scripts/npm-install.sh tests/http # for tests/lib/storage.mjs
+        run_node 1 "${stage%-long}/long"
+        ;;
     nodes) run_node "$NODE_JOBS" "${node_dirs[@]}" ;;
     scripts | live | push | http | web | client) run_node "$NODE_JOBS" "$stage" ;;
     corpus) # replays the corpus of each fuzz target without fuzzing

@@ -19,6 +19,10 @@ bench-compare: $(B)/parley $(B)/tests/bench/bench
 bench-peers: $(B)/parley
 	PARLEY=$(B)/parley node scripts/peers/bench.mjs $(PEERS_ARGS)
 
+# Prints the figures of cold storage in docs/operations/performance.md.
+bench-cold: $(B)/parley
+	PARLEY=$(B)/parley node tests/bench/cold.mjs
+
 $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
@@ -30,4 +34,4 @@ size-measure size-validate: size-%: $(B)/parley
 size-simulate: $(B)/tests/capacity/capacity
 	node scripts/size/run.mjs simulate $< $(SIZE_ARGS)
 
-.PHONY: size-measure size-validate size-simulate bench bench-compare bench-peers build-bench
+.PHONY: size-measure size-validate size-simulate bench bench-cold bench-compare bench-peers build-bench

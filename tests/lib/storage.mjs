@@ -87,8 +87,16 @@ function list(objects, query, short) {
   return `<ListBucketResult><IsTruncated>${truncated}</IsTruncated>${contents.join('')}${truncated ? next : ''}</ListBucketResult>`;
 }
 
+function sendRange(response, object, first, last) {
+  const part = object.subarray(first, last + 1);
+  if (part.length === 0) return response.writeHead(416).end();
+  const range = `bytes ${first}-${first + part.length - 1}/${object.length}`;
+  return response.writeHead(206, { 'Content-Range': range }).end(part);
+}
+
 // Starts the fake S3 server. While bucket.down is true, it responds to every request with 503. While
 // bucket.shortPages is true, parley gets short listing pages. Assign bucket.key to change the valid credentials.
+// While bucket.hangs is true, requests get no response.
 export async function standIn() {
   const objects = new Map();
   let bucket;
@@ -100,6 +108,7 @@ export async function standIn() {
       const url = new URL(request.url, 'http://x');
       const { searchParams: query } = new URL(request.url, 'http://x');
       const name = decodeURIComponent(url.pathname.slice('/files/'.length));
+      if (bucket.hangs) return;
       if (bucket.down) return response.writeHead(503).end();
       if (!isSigned(request, url, bucket.key)) return response.writeHead(403).end();
       // Reject a path segment longer than 255 bytes, as MinIO does.
@@ -111,6 +120,8 @@ export async function standIn() {
       if (request.method === 'PUT') return response.end();
       if (query.has('list-type'))
         return response.end(list(objects, query, bucket.shortPages && !request.headers.authorization));
+      const range = /^bytes=(\d+)-(\d+)$/.exec(request.headers.range);
+      if (range && objects.has(name)) return sendRange(response, objects.get(name), Number(range[1]), Number(range[2]));
       const type = query.get('response-content-type');
       response.writeHead(
         objects.has(name) ? 200 : 404,
@@ -169,6 +180,7 @@ export async function seaweed() {
     `-dir=${dir}`,
     '-ip=127.0.0.1',
     '-ip.bind=127.0.0.1',
+    '-master.telemetry=false',
     '-s3',
     '-s3.iam=false',
     `-s3.config=${join(dir, 's3.json')}`,

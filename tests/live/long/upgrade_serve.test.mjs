@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Client } from '../../lib/client.mjs';
 import { parley, tempDir } from '../../lib/cluster.mjs';
+import { attempt, offload, segments } from '../../lib/cold.mjs';
 import { tourFeatures } from '../../lib/feature_tour.mjs';
 import { Load } from '../../lib/load.mjs';
 import { startServer } from '../../lib/server.mjs';
@@ -24,7 +25,7 @@ async function switchTo(server, binary, signal = 'SIGTERM') {
 }
 
 test('parley serve goes back to the previous version until it is finalized', { skip }, async (t) => {
-  const server = await startServer({ ...options, binary: previous });
+  const server = await startServer({ ...options, binary: previous, settings: { COLD_DIR: 'cold' } });
   const load = await Load.start(server, { devices: [2], seed: 3, pause: 100, patient: true });
   t.after(() => {
     load.stop();
@@ -44,6 +45,8 @@ test('parley serve goes back to the previous version until it is finalized', { s
     assert.equal(level(server), numbers(previousCommit()).level);
   }
   assert.equal(conf(), original);
+  assert.match((await attempt(server, 'cold', 'offload', '--older-than', 0)).text, /waits for `parley cluster finalize`/);
+  assert.deepEqual(segments(server), []);
 
   assert.match(server.command('cluster', 'finalize'), /cannot be undone/);
   assert.equal(level(server), numbers().level);
@@ -53,6 +56,7 @@ test('parley serve goes back to the previous version until it is finalized', { s
   assert.doesNotMatch(server.output, /not finalized/);
   await load.settle();
   await load.check();
+  assert.ok((await offload(server)) > 0);
 });
 
 test('a backup from before finalize keeps its level, and both versions restore it', { skip }, async (t) => {
