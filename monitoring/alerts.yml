@@ -51,6 +51,34 @@ groups:
         annotations:
           summary: "{{ $labels.node }} keeps deleted text on disk for longer than store.forget_s"
           next: "Raise store.forget_mib_s or store.forget_s; see docs/operations/retention.md"
+      - alert: ParleyColdStoreDown
+        expr: parley_store_cold_down == 1
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.node }} cannot read cold storage, so old messages are unavailable"
+          next: "Run parley cold status; see docs/operations/cold-storage.md"
+      - alert: ParleyColdSegmentMissing
+        expr: parley_store_cold_missing_segments > 0
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} found a missing or damaged segment in cold storage"
+          next: "Run parley cold check; see docs/operations/cold-storage.md"
+      - alert: ParleyColdJobsWaiting
+        expr: parley_store_cold_waiting_jobs > 0
+        for: 6h
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} has erasures or retention waiting for cold storage"
+          next: "Run parley cold check; see docs/operations/cold-storage.md"
+      - alert: ParleyColdPassLate
+        expr: parley_store_cold_pass_age_seconds > 259200
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} has not completed a pass over cold storage for three days"
+          next: "Look for cold_pass_failed in its log; see docs/operations/cold-storage.md"
       - alert: ParleyDeliveriesHang
         expr: parley_store_outbox_age_ms > 5000
         for: 30s
