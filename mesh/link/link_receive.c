@@ -137,6 +137,7 @@ static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
     case MESH__MSG__BODY_STATE_READ:
     case MESH__MSG__BODY_PUSH_ASK:
     case MESH__MSG__BODY_HOOKS_READ:
+    case MESH__MSG__BODY_COLD_COMMAND:
         return link->node->role == MESH_STORE;
     default:
         return false;
