@@ -1,5 +1,6 @@
 
 /* Tests the outbox: delivery to inboxes, retries with backoff, gap filling and ring changes. */
+#include "tests/fixtures/store/cold_blocks.h"
 #include "tests/fixtures/store/delivery.h"
 #include "tests/fixtures/store/ring.h"
 #include "tests/fixtures/store/store.h"
@@ -172,6 +173,26 @@ TEST(gap_is_filled_before_the_delivery_is_retried)
     delivery_relay_for(r, &y, 2000);
     assert_int_equal(delivery_pending(r), 0);
     assert_int_equal(gap_entries(r), 300);
+    fixture_destroy(r);
+}
+
+TEST(gap_filling_skips_more_cold_entries_than_fit_in_one_round)
+{
+    harness *r = fixture_ready_remote();
+    fixture_connect(r, "ann bob");
+    relay y = { 0 };
+    char *chat = fixture_direct(r, "ann", "bob");
+    for (int i = 0; i < 300; i++) {
+        fixture_send_direct(r, "ann", "bob", "hi");
+    }
+    confirm_without_appending(r, &y);
+    for (uint64_t first = 2; first < 299; first += 99) {
+        cold_block_log_offload(r->core, cold_block_upload(r->core, r->arena, fixture_id(r), chat, first, first + 98));
+    }
+    fixture_send_direct(r, "ann", "bob", "last");
+    delivery_relay_for(r, &y, 2000);
+    assert_int_equal(delivery_pending(r), 0);
+    assert_int_equal(gap_entries(r), 2);
     fixture_destroy(r);
 }
 
