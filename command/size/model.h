@@ -6,9 +6,9 @@
 
 #define SIZE_DAY_S 86400.0
 /* The bytes of a message in cold storage, as measured by `make bench-cold`. */
-#define SIZE_COLD_INDEX_BYTES 12.0   /* in each replica */
-#define SIZE_COLD_MESSAGE_BYTES 83.0 /* in the cold store */
-#define SIZE_COLD_BODY_BYTES 59.0    /* mean body of the measured messages */
+#define SIZE_COLD_INDEX_BYTES 9.7    /* in each replica */
+#define SIZE_COLD_MESSAGE_BYTES 76.5 /* in the cold store */
+#define SIZE_COLD_BODY_BYTES 58.0    /* mean body of the measured messages */
 
 /* The workload and the hardware. Counts are doubles because all arithmetic on them is approximate. */
 typedef struct size_input {

@@ -51,7 +51,13 @@ function plan() {
   const size = (words) => command('size', '--costs', costs, ...words.split(' '));
   const example = '--users 50e6 --days 1825';
   publish('plan', `$ parley size ${example}\n${size(example).trimEnd()}`.replace(/^(?=.)/gm, '    '));
-  const variants = ['--days 30', '--days 365', '--days 1825 --cold-days 0', '--days 30 --recipients 3', '--days 30 --edge-sockets 500000'];
+  const variants = [
+    '--days 30',
+    '--days 365',
+    '--days 1825 --cold-days 0',
+    '--days 30 --recipients 3',
+    '--days 30 --edge-sockets 500000',
+  ];
   const rows = variants.map((words) => {
     const {
       edge,
