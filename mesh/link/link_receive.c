@@ -123,6 +123,7 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
  * - `reports` reads abuse reports.
  * - `push why` and `push test` query and send notifications.
  * - `hooks` reads the webhook backlog.
+ * - `cold` manages cold storage.
  * - `user` exports or erases a user's data. */
 static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
 {

@@ -30,7 +30,8 @@ async function importChat(api, name) {
     ts_ms: 1.5e12 + 65536 * i + hash(body).readUInt16LE(),
     body,
   }));
-  for (let i = 0; i < messages.length; i += 200) await api.call('chat.import', { chat, messages: messages.slice(i, i + 200) });
+  for (let i = 0; i < messages.length; i += 200)
+    await api.call('chat.import', { chat, messages: messages.slice(i, i + 200) });
   return chat;
 }
 
@@ -74,7 +75,8 @@ async function measurePages(server, chats) {
   for (const chat of chats.slice(0, 20)) {
     for (let end = 300; end < lines.length; end += 300) {
       const start = now();
-      for (let got = 0; got < 50; ) got += (await api.call('history', { chat, before: end - got, limit: 50 - got })).messages.length;
+      for (let got = 0; got < 50; )
+        got += (await api.call('history', { chat, before: end - got, limit: 50 - got })).messages.length;
       times.push(now() - start);
     }
   }
@@ -121,7 +123,7 @@ const perMessage = (bytes) => (bytes / (chats.length * lines.length)).toFixed(1)
 const local = perMessage(await tableBytes(server));
 await server.kill('SIGTERM');
 const copy = tempDir('cold');
-cpSync(server.data, copy, { recursive: true });
+cpSync(server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
 const largePass = await measurePass(server);
 const body = Math.round(sum(lines.map((line) => Buffer.byteLength(line.body))) / lines.length);
 

@@ -5,7 +5,19 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { environment, parley, tempDir, until } from '../lib/cluster.mjs';
-import { Api, attempt, coldCluster, command, figure, IRC_LOGS, ircLines, offload, replayAndOffload, segments, UNLIMITED } from '../lib/cold.mjs';
+import {
+  Api,
+  attempt,
+  coldCluster,
+  command,
+  figure,
+  IRC_LOGS,
+  ircLines,
+  offload,
+  replayAndOffload,
+  segments,
+  UNLIMITED,
+} from '../lib/cold.mjs';
 import { startServer } from '../lib/server.mjs';
 import { standIn } from '../lib/storage.mjs';
 
@@ -57,7 +69,8 @@ test('a backup has the segments, and recall_all makes them unnecessary', async (
 
   const server = await serve(t, data);
   const ann = new Api(server, server.token('ann'));
-  assert.ok((await command(server, 'user', 'export', 'ann')).includes(ircLines()[1].body));
+  await command(server, 'user', 'export', '--user', 'ann', '--to', join(data, 'export'));
+  assert.ok(readFileSync(join(data, 'export'), 'utf8').includes(ircLines()[1].body));
   assert.deepEqual(await ann.history(chat), history);
   assert.ok((await figure(server, 'slots to adopt')) > 0);
   assert.match((await attempt(server, 'doctor')).text, /parley cold adopt/);
@@ -128,7 +141,8 @@ test('invalid settings and arguments are explained', async () => {
   await command(site, 'init', '--replicas', 3);
   const file = join(site.data, 'cluster.conf');
   writeFileSync(file, readFileSync(file, 'utf8').replace('127.0.0.1', 'other.example'));
-  const check = (settings) => spawnSync(parley, ['config', 'check', file], { env: environment(settings), encoding: 'utf8' }).stderr;
+  const check = (settings) =>
+    spawnSync(parley, ['config', 'check', file], { env: environment(settings), encoding: 'utf8' }).stderr;
   assert.doesNotMatch(check({}), /cold\./);
   assert.match(check({ COLD_DIR: 'cold', COLD_AFTER_DAYS: 34 }), /at least 35.*different hosts/s);
   assert.match(check({ COLD_DIR: 'cold', COLD_S3_URL: 'b.example' }), /only one.*bucket URL.*s3_key_file: not set/s);

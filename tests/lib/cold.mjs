@@ -11,7 +11,9 @@ export const UNLIMITED = { EDGE_RATE: 1000000, EDGE_BURST: 1000000 };
 // Runs `parley ARGS` without blocking this process, which may be serving the bucket. Resolves with { code, text }.
 export const attempt = (site, ...args) =>
   new Promise((done) => {
-    execFile(parley, [...args, '--data', site.data], (error, out, err) => done({ code: error ? error.code : 0, text: out + err }));
+    execFile(parley, [...args, '--data', site.data], (error, out, err) =>
+      done({ code: error ? error.code : 0, text: out + err }),
+    );
   });
 
 // Like attempt(), but expects success and resolves with the output.
@@ -37,8 +39,11 @@ export const segments = ({ data }) =>
 export async function coldCluster(t, { bucket, ...shape }) {
   const cluster = await Cluster.make({ edges: 1, routers: 1, ...shape, env: { all: UNLIMITED } });
   t.after(() => cluster.stop().finally(bucket?.stop));
-  const lines = bucket ? [`s3_url = "${bucket.url}"`, `s3_region = ${bucket.region}`, 's3_key_file = cold.key'] : ['dir = cold'];
-  if (bucket) writeFileSync(join(cluster.data, 'cold.key'), `${bucket.key.accessKeyId}\n${bucket.key.secretAccessKey}\n`);
+  const lines = bucket
+    ? [`s3_url = "${bucket.url}"`, `s3_region = ${bucket.region}`, 's3_key_file = cold.key']
+    : ['dir = cold'];
+  if (bucket)
+    writeFileSync(join(cluster.data, 'cold.key'), `${bucket.key.accessKeyId}\n${bucket.key.secretAccessKey}\n`);
   appendFileSync(join(cluster.data, 'cluster.conf'), `cold\n    ${lines.join('\n    ')}\n`);
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
@@ -47,7 +52,9 @@ export async function coldCluster(t, { bucket, ...shape }) {
 
 // Returns the messages of the IRC logs as { nick, body }.
 export const ircLines = () =>
-  IRC_LOGS.flatMap((log) => [...readFileSync(log, 'utf8').matchAll(/^\[\d\d:\d\d\] <(.+?)> (\S\P{Cc}*)$/gmu)]).map(([, nick, body]) => ({ nick, body }));
+  IRC_LOGS.flatMap((log) => [...readFileSync(log, 'utf8').matchAll(/^\[\d\d:\d\d\] <(.+?)> (\S\P{Cc}*)$/gmu)]).map(
+    ([, nick, body]) => ({ nick, body }),
+  );
 
 // The HTTP API with one token or API key. It keeps no messages, so it sees what a new device sees.
 export class Api {
@@ -57,7 +64,11 @@ export class Api {
   }
 
   async once(type, fields = {}) {
-    const response = await fetch(`${this.url}/${type}`, { method: 'POST', headers: this.headers, body: JSON.stringify(fields) });
+    const response = await fetch(`${this.url}/${type}`, {
+      method: 'POST',
+      headers: this.headers,
+      body: JSON.stringify(fields),
+    });
     return { status: response.status, frame: await response.json() };
   }
 

@@ -45,7 +45,10 @@ test('parley serve goes back to the previous version until it is finalized', { s
     assert.equal(level(server), numbers(previousCommit()).level);
   }
   assert.equal(conf(), original);
-  assert.match((await attempt(server, 'cold', 'offload', '--older-than', 0)).text, /waits for `parley cluster finalize`/);
+  assert.match(
+    (await attempt(server, 'cold', 'offload', '--older-than', 0)).text,
+    /waits for `parley cluster finalize`/,
+  );
   assert.deepEqual(segments(server), []);
 
   assert.match(server.command('cluster', 'finalize'), /cannot be undone/);
