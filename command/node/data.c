@@ -154,6 +154,9 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     }
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
+        if (plan->one_process && !plan->restored) {
+            mesh_buf_puts(&text, "cold\n    dir = \"cold\"\n");
+        }
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
         /* The generated config is stricter than the built-in defaults. The defaults stay lenient so that existing
          * installations keep working. */
@@ -169,9 +172,6 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
         } else if (cmd_paths_web_dir(web, sizeof web)) {
             char quote = strchr(web, '"') ? '\'' : '"';
             mesh_buf_printf(&text, "    web_dir = %c%s%c\n", quote, web, quote);
-        }
-        if (plan->one_process && !plan->restored) {
-            mesh_buf_puts(&text, "cold\n    dir = \"cold\"\n");
         }
         if (plan->media != NULL) {
             mesh_buf_printf(&text, "media\n    dir = \"%s\"\n", plan->media);

@@ -159,6 +159,22 @@ test('bundle gives each host the files that its nodes read, and reports what is 
   fails(/cannot copy \S+before.key .*No such file/, 'bundle', '--data', data);
 });
 
+test('install lets the stores write to cold.dir, or read the key of the bucket', { skip }, () => {
+  const install = (hosts, settings) => {
+    const { data } = init(hosts);
+    const root = systemRoot();
+    writeFileSync(join(data, 'cold.key'), 'id\nsecret\n');
+    appendFileSync(join(data, 'cluster.conf'), `cold\n    ${settings.join('\n    ')}\n`);
+    succeeds('bundle', '--data', data);
+    succeeds('install', join(data, 'hosts/a'), '--root', root);
+    return root;
+  };
+  const dropIn = 'etc/systemd/system/parley-store@.service.d/cold.conf';
+  assert.match(read(install('a', ['dir = /mnt/cold']), dropIn), /^ReadWritePaths=\/mnt\/cold$/m);
+  const etc = join(install('a,b,c', ['s3_url = https://b.example', 's3_key_file = cold.key']), 'etc/parley');
+  assert.equal(statSync(join(etc, 'cold.key')).uid, statSync(join(etc, 'keys/store1.key')).uid);
+});
+
 test('install gives each file to the role that reads it, enables the units, and is safe to repeat', { skip }, () => {
   const { data } = init('a,b,c', '--media', '/mnt/media');
   addSecrets(data);
