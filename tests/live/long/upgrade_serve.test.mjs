@@ -25,7 +25,8 @@ async function switchTo(server, binary, signal = 'SIGTERM') {
 }
 
 test('parley serve goes back to the previous version until it is finalized', { skip }, async (t) => {
-  const server = await startServer({ ...options, binary: previous, settings: { COLD_DIR: 'cold' } });
+  const settings = (data) => ({ COLD_DIR: join(data, 'cold') });
+  const server = await startServer({ ...options, binary: previous, settings });
   const load = await Load.start(server, { devices: [2], seed: 3, pause: 100, patient: true });
   t.after(() => {
     load.stop();
