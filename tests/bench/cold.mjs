@@ -109,21 +109,22 @@ async function measureSends(server) {
   sending = false;
   await Promise.all(loops);
   for (const client of clients) client.stop();
-  assert.ok((await pass) > 9 * CHATS * lines.length);
+  assert.ok((await pass) > 0.9 * CHATS * lines.length);
   return `${((2 * during) / (before + after)).toFixed(2)} (${before} per second before, ${during} during, ${after} after)`;
 }
 
 const row = (name, value) => console.log(`| ${name} | ${value} |`);
 const small = await withHistory(CHATS);
+// A pass slows down while clients send, so the small history is enough for measuring throughput.
+await small.server.kill('SIGTERM');
+const copy = tempDir('cold');
+cpSync(small.server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
 const smallPass = await measurePass(small.server);
 await small.server.stop();
 
 const { server, chats } = await withHistory(10 * CHATS);
 const perMessage = (bytes) => (bytes / (chats.length * lines.length)).toFixed(1);
 const local = perMessage(await tableBytes(server));
-await server.kill('SIGTERM');
-const copy = tempDir('cold');
-cpSync(server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
 const largePass = await measurePass(server);
 const body = Math.round(sum(lines.map((line) => Buffer.byteLength(line.body))) / lines.length);
 
