@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { generateProtocolTypes } from '../../scripts/generate-protocol-types.mjs';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const read = (path) => readFileSync(join(here, '../..', path), 'utf8');
@@ -15,31 +16,28 @@ test('the client passes strict type checking', async () => {
   await promisify(execFile)(process.execPath, [tsc, '-p', here]).catch((error) => assert.fail(error.stdout));
 });
 
-test('protocol.d.ts has every field that the server sends', () => {
-  const camel = (name) => name.replace(/_([a-z])/g, (_, letter) => letter.toUpperCase());
-  const plain = (text) => text.replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
-  const types = new Map(
-    [...plain(read('web/client/protocol.d.ts')).matchAll(/interface (\w+) \{([^}]*)\}/g)].map(([, name, body]) => [
-      name,
-      [...body.matchAll(/(\w+)\??:/g)].map(([, field]) => field),
-    ]),
+test('protocol.d.ts is up to date', () => {
+  assert.ok(
+    read('web/client/protocol.d.ts') === generateProtocolTypes(read('proto/client.proto')),
+    'protocol.d.ts is out of date; run scripts/generate-protocol-types.mjs',
   );
-  const ofRequest = { ChatRules: ['chat', 'clientMsgId', 'noSlow', 'noDisappear'] }; // fields used only in requests
-  let n = 0;
-  for (const [, name, body] of plain(read('proto/client.proto')).matchAll(/^message (\w+) \{([^}]*)\}/gm)) {
-    const fields = types.get(name);
-    if (!fields) continue; // request types are covered by method signatures
-    const sent = [...body.matchAll(/(\w+) = \d+;/g)]
-      .map(([, field]) => camel(field))
-      .filter((field) => !ofRequest[name]?.includes(field));
-    assert.deepEqual(
-      sent.filter((field) => !fields.includes(field)),
-      [],
-      `${name} in protocol.d.ts is missing fields`,
-    );
-    n++;
-  }
-  assert.ok(n >= 30, `${n} types`);
+});
+
+test('a new response gets its types from the schema alone', () => {
+  const schema = [
+    'message Event {\n  oneof body {\n    Poll poll = 2;\n  }\n}',
+    'message Vote { string choice = 1; }',
+    'enum PollState { POLL_STATE_OPEN = 0; POLL_STATE_TIMED_OUT = 1; }',
+    'message Choice { fixed64 choice_id = 1; PollState state = 2; }',
+    'message Poll {\n  // Either {} or */*.\n  string metadata = 1;\n  repeated Choice choices = 2; // in order\n}',
+  ];
+  const types = generateProtocolTypes(schema.join('\n')).replace(/\s+/g, ' ');
+  assert.deepEqual(types.trim().split(' export ').slice(-3), [
+    "type PollState = | 'open' | 'timed_out';",
+    'interface Choice { choiceId?: LongNumber; state?: PollState; }',
+    'interface Poll { /** Either {} or *\\/*. */ metadata?: Metadata; /** in order */ choices?: Choice[]; }',
+  ]);
+  assert.doesNotMatch(types, /Vote/);
 });
 
 test('the errors of the README are those of the protocol and of index.d.ts', () => {
