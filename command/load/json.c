@@ -10,11 +10,11 @@
 
 static json_t *plan_to_json(const load_plan *p)
 {
-    return json_pack("{sI sI sI sI sI sI sf sf sb ss}", "users", (json_int_t)p->users, "devices",
+    return json_pack("{sI sI sI sI sI sI sf sf sb ss sI}", "users", (json_int_t)p->users, "devices",
                      (json_int_t)p->devices, "group_size", (json_int_t)p->group_size, "body_bytes",
                      (json_int_t)p->body_bytes, "subscribers", (json_int_t)p->subscribers, "posters",
                      (json_int_t)p->posters, "rate", p->rate, "duration_s", (double)p->duration_us / 1e6, "receipts",
-                     p->receipts, "protocol", p->json ? "json" : "protobuf");
+                     p->receipts, "protocol", p->json ? "json" : "protobuf", "in_flight", (json_int_t)p->in_flight);
 }
 
 static json_t *latency_to_json(const load_result *r, load_latency latency)
@@ -133,6 +133,7 @@ static void read_plan(const json_t *plan, load_plan *p, bool *ok)
     p->body_bytes = small_field(plan, "body_bytes", ok);
     p->subscribers = small_field(plan, "subscribers", ok);
     p->posters = small_field(plan, "posters", ok);
+    p->in_flight = json_object_get(plan, "in_flight") != NULL ? small_field(plan, "in_flight", ok) : 0;
     p->rate = field(plan, "rate", ok);
     p->duration_us = (uint64_t)(number(json_object_get(plan, "duration_s"), 1e9, ok) * 1e6);
     p->receipts = json_is_true(json_object_get(plan, "receipts"));
@@ -141,7 +142,8 @@ static void read_plan(const json_t *plan, load_plan *p, bool *ok)
 
 static void read_measurements(const json_t *root, load_result *r, bool *ok)
 {
-    for (unsigned i = 0; i < LOAD_COUNTS; i++) {
+    /* The files of release 0.1.0 have neither `in_flight` nor the last count, `skipped`. */
+    for (unsigned i = 0; i < (r->plan.in_flight > 0 ? LOAD_COUNTS : LOAD_SKIPPED); i++) {
         r->counts[i] = (uint64_t)field(json_object_get(root, "counts"), load_count_names[i], ok);
     }
     for (unsigned l = 0; l < LOAD_LATENCIES; l++) {

@@ -18,8 +18,8 @@
 #define HOUR_US (3600 * UINT64_C(1000000))
 
 typedef struct texts {
-    const char *url, *users, *devices, *rate, *duration, *size, *group_size, *subscribers, *viewers, *every, *receipts,
-        *protocol, *timeout, *max[LOAD_PERCENTILES], *max_errors, *find_max, *part, *start_at, *json, *quiet;
+    const char *url, *users, *devices, *rate, *in_flight, *duration, *size, *group_size, *subscribers, *viewers, *every,
+        *receipts, *protocol, *timeout, *max[LOAD_PERCENTILES], *max_errors, *find_max, *part, *start_at, *json, *quiet;
 } texts;
 
 static const char about[] =
@@ -127,6 +127,9 @@ static bool check_combination(const texts *t, const load_scenario *s)
             return false;
         }
     }
+    if (t->find_max != NULL && t->in_flight != NULL) {
+        return refuse("--find-max must send every scheduled message and cannot be combined with --in-flight");
+    }
     return t->find_max == NULL || t->part == NULL ||
            refuse("--find-max runs in one process and cannot be combined with --part");
 }
@@ -156,6 +159,7 @@ static bool parse_plan(const texts *t, load_plan *p)
         !parse_count("users", t->users, s->users, 1, 100 * CLIENTS_MAX, &p->users) ||
         !parse_count("devices", t->devices, s->devices, 1, 10, &p->devices) ||
         !parse_count("rate", t->rate, s->rate, s->logins ? 0 : 1, LOAD_RATE_MAX, &rate) ||
+        !parse_count("in-flight", t->in_flight, 0, 1, LOAD_RATE_MAX, &p->in_flight) ||
         !parse_count("size", t->size, 80, 1, LOAD_TEXT_MEAN_MAX, &p->body_bytes) ||
         !parse_count("group-size", t->group_size, s->group_size, 2, 1000, &p->group_size) ||
         !parse_time("duration", t->duration, t->find_max != NULL ? 10000000 : 30000000, 24, &p->duration_us) ||
@@ -243,6 +247,8 @@ bool load_options_parse(load_options *o, int argc, char **argv, int *exit_code)
         { "users", "N", "number of connected users", &t.users },
         { "devices", "N", "connections per user", &t.devices },
         { "rate", "N", "messages or posts per second, from all users together", &t.rate },
+        { "in-flight", "N", "skip a scheduled message while N messages of this process are unacknowledged",
+          &t.in_flight },
         { "duration", "TIME", "how long to send (default: 30s, or 10s per step of --find-max)", &t.duration },
         { "size", "BYTES", "mean size of a message body (default: 80)", &t.size },
         { "group-size", "N", "group and mix: members per group (default: 50, or 10 in the mix)", &t.group_size },

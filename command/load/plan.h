@@ -28,6 +28,7 @@ typedef struct load_plan {
     unsigned group_size, body_bytes;
     unsigned subscribers, posters; /* channel only; the subscribers include the viewers but not the posters */
     double rate;                   /* messages per second */
+    unsigned in_flight;            /* a message is skipped while this many are unacknowledged; 0 for no limit */
     uint64_t duration_us, timeout_us, storm_every_us;
     bool receipts, json;
 } load_plan;

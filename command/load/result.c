@@ -10,9 +10,9 @@
 #define BOUND_LAG_MS 5.0
 
 const char *const load_count_names[LOAD_COUNTS] = {
-    "scheduled",  "acknowledged", "unacknowledged", "delivered",       "lost",
-    "duplicated", "reordered",    "corrupted",      "errors",          "disconnects",
-    "offline",    "receipts",     "typing_events",  "presence_events", "body_bytes",
+    "scheduled",     "acknowledged",    "unacknowledged", "delivered",   "lost",    "duplicated",
+    "reordered",     "corrupted",       "errors",         "disconnects", "offline", "receipts",
+    "typing_events", "presence_events", "body_bytes",     "skipped",
 };
 const char *const load_latency_names[LOAD_LATENCIES] = { "ack", "delivery", "login", "history", "lag" };
 const char *const load_series_names[LOAD_SERIES] = { "scheduled", "acknowledged", "delivered", "errors",
@@ -173,6 +173,7 @@ bool load_result_merge(load_result *into, const load_result *from)
     into->plan.subscribers += from->plan.subscribers;
     into->plan.posters += from->plan.posters;
     into->plan.rate += from->plan.rate;
+    into->plan.in_flight += from->plan.in_flight;
     into->processes += from->processes;
     into->connect_s = fmax(into->connect_s, from->connect_s);
     into->setup_s = fmax(into->setup_s, from->setup_s);

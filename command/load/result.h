@@ -27,6 +27,7 @@ typedef enum load_count {
     LOAD_TYPING_EVENTS,
     LOAD_PRESENCE_EVENTS,
     LOAD_BODY_BYTES,
+    LOAD_SKIPPED, /* because of plan.in_flight; not counted as scheduled */
     LOAD_COUNTS
 } load_count;
 
@@ -69,7 +70,7 @@ typedef struct load_step { /* one rate that --find-max tried */
 } load_step;
 
 typedef struct load_result {
-    load_plan plan; /* after a merge, users, subscribers and rate are sums */
+    load_plan plan; /* after a merge, users, subscribers, rate and in_flight are sums */
     unsigned processes;
     int64_t started_ms; /* Unix time */
     /* The time from the start of the test until the schedule ended or the last ack arrived, whichever was later. */

@@ -77,8 +77,14 @@ static void issue_one(load_run *run, uint64_t due_us, uint64_t now)
 void load_run_issue(load_run *run, uint64_t now)
 {
     uint64_t due_us;
-    for (unsigned i = 0; i < ISSUE_PER_TURN && load_schedule_next(&run->schedule, now, &due_us); i++) {
-        issue_one(run, due_us, now);
+    unsigned issued = 0;
+    while (issued < ISSUE_PER_TURN && load_schedule_next(&run->schedule, now, &due_us)) {
+        if (run->plan.in_flight > 0 && run->verify.awaiting_ack >= run->plan.in_flight) {
+            run->result->counts[LOAD_SKIPPED]++;
+        } else {
+            issue_one(run, due_us, now);
+            issued++;
+        }
     }
 }
 

@@ -32,6 +32,10 @@ static void put_counts(const load_result *r, mesh_buf *out)
     mesh_buf_printf(out, "messages     %llu scheduled, %llu acknowledged (%.0f/s), %llu errors\n",
                     count(r, LOAD_SCHEDULED), count(r, LOAD_ACKNOWLEDGED), load_result_rate(r, LOAD_ACKNOWLEDGED),
                     count(r, LOAD_ERRORS));
+    if (r->plan.in_flight > 0) {
+        mesh_buf_printf(out, "skipped      %llu, to keep at most %u in flight\n", count(r, LOAD_SKIPPED),
+                        r->plan.in_flight);
+    }
     mesh_buf_printf(out, "deliveries   %llu (%.0f/s): %llu lost, %llu duplicated, %llu reordered, %llu corrupted\n",
                     count(r, LOAD_DELIVERED), load_result_rate(r, LOAD_DELIVERED), count(r, LOAD_LOST),
                     count(r, LOAD_DUPLICATED), count(r, LOAD_REORDERED), count(r, LOAD_CORRUPTED));

@@ -145,6 +145,19 @@ test('parts of a test merge, and thresholds set the exit status', async () => {
   assert.match(missed.out, /FAILED +delivery p99 is/);
 });
 
+test('--in-flight skips the messages that the cluster has no time for', async () => {
+  const result = await passes('direct --users 100 --rate 100000 --duration 300ms --in-flight 1');
+  const { scheduled, skipped } = result.counts;
+  assert.ok(scheduled > 0 && skipped > scheduled, `${scheduled} sent, ${skipped} skipped`);
+  assert.equal(scheduled + skipped, 30000);
+  assert.match((await load('direct --in-flight 5 --find-max')).err, /cannot be combined with --in-flight/);
+
+  const [current, old] = ['current', 'old'].map((name) => join(tempDir('load'), name));
+  writeFileSync(current, JSON.stringify(result));
+  writeFileSync(old, JSON.stringify(result, (key, value) => (['skipped', 'in_flight'].includes(key) ? undefined : value)));
+  assert.match((await load(`merge ${current} ${old}`)).out, new RegExp(`skipped +${skipped}, to keep at most 1 `));
+});
+
 test('--find-max lowers a rate that misses the thresholds, and a rate limit is named', async () => {
   const { result } = await load('direct --users 2 --rate 2 --duration 100ms --find-max --max-p99 0.001ms --json');
   assert.deepEqual([result.search.max_rate, result.search.steps.map((step) => step.rate)], [0, [2, 1]]);
