@@ -8,9 +8,10 @@ import { availableParallelism } from 'node:os';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { BENCHMARKS, FIGURES, ratios, withRange } from './figures.mjs';
+import { measureManyUsers, WORKLOADS } from './many_users.mjs';
 
 const USAGE = `usage: compare.mjs --base COMMIT|DIR [--new COMMIT|DIR] [--rounds N] [--seconds N] [--only NAME,...]
-                   [--quick] [--bench PROGRAM] [--dir DIR] [--out FILE]
+                   [--quick] [--bench PROGRAM] [--load PROGRAM] [--dir DIR] [--out FILE]
 names: ${BENCHMARKS.join(', ')}`;
 
 const OPTIONS = /** @type {const} */ ({
@@ -21,6 +22,7 @@ const OPTIONS = /** @type {const} */ ({
   only: { type: 'string', default: BENCHMARKS.join(',') },
   quick: { type: 'boolean', default: false },
   bench: { type: 'string', default: 'build/release/tests/bench/bench' },
+  load: { type: 'string', default: 'build/release/parley' },
   dir: { type: 'string', default: '/tmp' },
   out: { type: 'string', default: 'build/bench-compare.json' },
 });
@@ -52,9 +54,14 @@ function build(name) {
  * @param {Record<string, any>} options
  * @param {string} directory
  * @param {string} benchmark
- * @returns {Record<string, { value: number }>}
+ * @returns {Promise<Record<string, { value: number }>>}
  */
-function measure({ bench, seconds, quick, dir, out }, directory, benchmark) {
+async function measure({ bench, load, seconds, quick, dir, out }, directory, benchmark) {
+  if (benchmark in WORKLOADS) {
+    // These run longer, because they must include the stores' periodic writes.
+    const options = { server: `${directory}/parley`, generator: load, seconds: Math.ceil(2.5 * seconds), quick, dir };
+    return await measureManyUsers(benchmark, options);
+  }
   const file = `${out}.run`;
   const args = ['--build', directory, '--only', `main_${benchmark}`, '--json-clients', '--seconds', seconds];
   try {
@@ -80,7 +87,7 @@ function print(results) {
 }
 
 /** @param {Record<string, any>} options */
-function compare(options) {
+async function compare(options) {
   const benchmarks = options.only.split(',');
   const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];
   const known = benchmarks.every((name) => BENCHMARKS.includes(name));
@@ -97,7 +104,7 @@ function compare(options) {
     for (const benchmark of benchmarks) {
       for (const side of round % 2 === 0 ? ['base', 'new'] : ['new', 'base']) {
         console.error(`round ${round + 1} of ${rounds}: ${benchmark}, ${side}`);
-        for (const [name, { value }] of Object.entries(measure(options, builds[side], benchmark))) {
+        for (const [name, { value }] of Object.entries(await measure(options, builds[side], benchmark))) {
           results[name] ??= { seconds, base: [], new: [] };
           results[name][side].push(value);
         }
@@ -110,7 +117,7 @@ function compare(options) {
 }
 
 try {
-  compare(parseArgs({ options: OPTIONS }).values);
+  await compare(parseArgs({ options: OPTIONS }).values);
 } catch (error) {
   console.error(`compare.mjs: ${error.message}`);
   process.exitCode = 1;

@@ -1,14 +1,23 @@
-// The headline benchmark results (tests/bench/run_main.c), and the statistics that compare.mjs and report.mjs print for
-// them.
+// The headline benchmark results (many_users.mjs and tests/bench/run_main.c), and the statistics that compare.mjs and
+// report.mjs print for them.
 import { formatNumber } from '../lib/svg_plot.mjs';
 
 /** @typedef {{ base: number[], new: number[] }} Rounds The values of one result, with one item per round. */
 
 /** The benchmarks, without their prefix `main_`. */
-export const BENCHMARKS = ['direct', 'group', 'cluster', 'paced', 'idle'];
+export const BENCHMARKS = ['many', 'many_replicas', 'mix', 'direct', 'group', 'cluster', 'paced', 'idle'];
 
 /** The label and the unit of each result. */
 export const FIGURES = {
+  main_many: ['1:1 messages with read receipts, 10,000 users', 'messages/s'],
+  main_many_cpu: ['CPU of all nodes per message at that load', 'µs'],
+  main_many_store_cpu: ['CPU of the store per message at that load', 'µs'],
+  main_many_replicas: ['The same with 3 replicas', 'messages/s'],
+  main_many_replicas_cpu: ['CPU of all nodes per message with 3 replicas', 'µs'],
+  main_many_replicas_store_cpu: ['CPU of the 3 stores per message', 'µs'],
+  main_mix: ['Mixed activity, 4,000 users with 2 devices', 'messages/s'],
+  main_mix_cpu: ['CPU of all nodes per message in the mix', 'µs'],
+  main_mix_store_cpu: ['CPU of the store per message in the mix', 'µs'],
   main_direct: ['1:1 messages, 200 users with 4 in flight per sender', 'messages/s'],
   main_direct_cpu: ['CPU of all nodes per 1:1 message at that load', 'µs'],
   main_group: ['Group of 100, all online', 'deliveries/s'],

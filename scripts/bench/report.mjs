@@ -18,11 +18,15 @@ const RANGE = / \([\d,.]+–[\d,.]+\)/;
 // `bars` maps the label of each bar to the name of its result. A bar is omitted if the page has no value for that
 // result.
 const CHARTS = [
-  { title: '1:1 throughput', unit: 'messages/s', bars: { '1 store': 'main_direct', '2 × 3 stores': 'main_cluster' } },
   {
-    title: 'CPU per 1:1 message',
+    title: '1:1 throughput, 10,000 users',
+    unit: 'messages/s',
+    bars: { '1 store': 'main_many', '3 replicas': 'main_many_replicas' },
+  },
+  {
+    title: 'CPU per message, 10,000 users',
     unit: 'µs',
-    bars: { '1 store': 'main_direct_cpu', '2 × 3 stores': 'main_cluster_cpu' },
+    bars: { '1 store': 'main_many_cpu', '3 replicas': 'main_many_replicas_cpu' },
   },
   { title: 'Delivery latency at 1,000/s', unit: 'ms', bars: { p50: 'main_paced_p50', p99: 'main_paced_p99' } },
   { title: 'Failover, median', unit: 's', bars: { 'store leader': 'leader_kill_p50', router: 'router_kill_p50' } },
@@ -31,7 +35,10 @@ const CHARTS = [
 // Each item has the text with which a README table row starts, the name of the row's result, and the text that follows
 // the value.
 const README_ROWS = [
-  ['Durable 1:1 messages', 'main_direct', 'per second'],
+  ['1:1 messages with read receipts', 'main_many', 'per second'],
+  ['The same with three replicas', 'main_many_replicas', 'per second'],
+  ['Direct and group messages', 'main_mix', 'per second'],
+  ['1:1 messages without receipts', 'main_direct', 'per second'],
   ['Deliveries in a group of 100', 'main_group', 'per second'],
   ['Latency from send to delivery', 'main_paced_p50', 'ms'],
   ['Memory per idle connection', 'main_idle', 'bytes'],

@@ -18,6 +18,7 @@ const SIZES = {
   rounds: 3,
   seconds: 20,
   warmup: 5,
+  users: 10000,
   pairs: 200,
   window: 4,
   rate: 500,
@@ -36,7 +37,7 @@ function readArguments() {
   const { quick, only, out = 'build/bench-peers.json', ...given } = parseArgs({ options: known }).values;
   const options = { ...SIZES, ...(quick ? QUICK : {}) };
   for (const [name, text] of Object.entries(given)) {
-    const min = name === 'members' ? 2 : 1;
+    const min = ['members', 'users'].includes(name) ? 2 : 1;
     if (!/^\d+$/.test(String(text)) || Number(text) < min)
       throw new Error(`--${name} must be an integer of ${min} or more`);
     options[name] = Number(text);

@@ -12,8 +12,10 @@ const BLOCK = /(<!-- bench-peers: start -->\n).*?(<!-- bench-peers: end -->)/s;
 
 // In a label, {NAME} stands for that option of the run.
 const ROWS = [
+  { workload: 'many', field: 'rate', label: '1:1 messages, {users} users', unit: 'messages/s', higher: true },
+  { workload: 'many', field: 'server_us', label: 'Server CPU per message, {users} users', unit: 'µs' },
   { workload: 'throughput', field: 'rate', label: '1:1 messages, {pairs} pairs', unit: 'messages/s', higher: true },
-  { workload: 'throughput', field: 'server_us', label: 'Server CPU per 1:1 message', unit: 'µs' },
+  { workload: 'throughput', field: 'server_us', label: 'Server CPU per message, {pairs} pairs', unit: 'µs' },
   { workload: 'latency', field: 'p50_ms', label: 'Delivery latency at {rate}/s, p50', unit: 'ms' },
   { workload: 'latency', field: 'p99_ms', label: 'Delivery latency at {rate}/s, p99', unit: 'ms' },
   { workload: 'group', field: 'rate', label: 'Group of {members}', unit: 'deliveries/s', higher: true },
@@ -89,7 +91,8 @@ function publish(results) {
   const section = `## Comparison with ejabberd\n\n${wrap(introduction)}\n${table.join('\n')}\n\n${image}\n`;
   const headline =
     `On the same machine and with fsync on, parley delivers **${rows[0].ratio} times** as many 1:1 messages per second ` +
-    'as ejabberd with PostgreSQL ([results](docs/operations/performance.md#comparison-with-ejabberd)).';
+    `as ejabberd with PostgreSQL, among ${formatNumber(results.many.options.users)} users without receipts ` +
+    '([results](docs/operations/performance.md#comparison-with-ejabberd)).';
   writeFileSync(PLOT, svg(rows.filter((_, i) => ROWS[i].field !== 'server_us').map(({ chart }) => chart)));
   replaceBlock('docs/operations/performance.md', section);
   replaceBlock('README.md', wrap(headline));

@@ -11,6 +11,7 @@ import { cpuSeconds, memoryBytes } from './process.mjs';
 /** @typedef {import('./types.js').Turn} Turn */
 
 const LOGINS_IN_FLIGHT = 500;
+const MANY_IN_FLIGHT = 500;
 const GROUP_SENDERS = 20;
 const BASE_SECONDS_MAX = 30;
 const RETRY_MS = 100;
@@ -113,12 +114,18 @@ async function pairs(turn) {
   return senders.map((sender, i) => ({ sender, address: clients[options.pairs + i].address, recipients: 1 }));
 }
 
-/** @type {(turn: Turn, flows: Flow[]) => Promise<Result>} Keeps `window` messages in flight for each sender. */
-async function saturate(turn, flows) {
-  const { seconds, warmup, window } = turn.options;
+/**
+ * Sends a message on each of `flows`, and another one whenever a message has arrived.
+ * @param {Turn} turn
+ * @param {Flow[]} flows
+ * @param {(flow: Flow) => Flow} next selects the flow of the next message
+ * @returns {Promise<Result>}
+ */
+async function saturate(turn, flows, next) {
+  const { seconds, warmup } = turn.options;
   const traffic = new Traffic(turn);
-  traffic.onComplete = (flow) => traffic.send(flow);
-  for (const flow of flows) for (let i = 0; i < window; i++) traffic.send(flow);
+  traffic.onComplete = (flow) => traffic.send(next(flow));
+  for (const flow of flows) traffic.send(flow);
   await sleep(warmup * 1000);
   const [stop, before] = [meter(turn.server), traffic.deliveries];
   await sleep(seconds * 1000);
@@ -127,6 +134,21 @@ async function saturate(turn, flows) {
   traffic.onComplete = () => {};
   await traffic.drain();
   return { rate, server_us: (1e6 * usage.server_cores) / rate, retries: traffic.retries, ...usage };
+}
+
+/** @type {(turn: Turn, flows: Flow[]) => Promise<Result>} Keeps `window` messages in flight for each sender. */
+function pipeline(turn, flows) {
+  const first = flows.flatMap((flow) => Array(turn.options.window).fill(flow));
+  return saturate(turn, first, (flow) => flow);
+}
+
+/** @type {(turn: Turn) => Promise<Result>} Each message goes from a random user to the other user of the pair. */
+async function many(turn) {
+  const { clients, options } = turn;
+  await login(turn, options.users - (options.users % 2));
+  const flows = clients.map((sender, i) => ({ sender, address: clients[i ^ 1].address, recipients: 1 }));
+  const pick = () => flows[Math.floor(Math.random() * flows.length)];
+  return saturate(turn, Array.from({ length: MANY_IN_FLIGHT }, pick), pick);
 }
 
 /** @type {(turn: Turn) => Promise<Result>} Sends at a fixed rate, whether or not earlier messages have arrived. */
@@ -162,7 +184,7 @@ async function group(turn) {
   const address = await clients[0].createGroup(clients);
   const recipients = clients.length - 1;
   const flows = clients.slice(0, GROUP_SENDERS).map((sender) => ({ sender, address, recipients }));
-  return saturate(turn, flows);
+  return pipeline(turn, flows);
 }
 
 /** @type {(turn: Turn) => Promise<Result>} */
@@ -195,7 +217,8 @@ async function memory(turn) {
 
 /** @type {Record<string, (turn: Turn) => Promise<Result>>} */
 export const WORKLOADS = {
-  throughput: async (turn) => saturate(turn, await pairs(turn)),
+  many,
+  throughput: async (turn) => pipeline(turn, await pairs(turn)),
   latency,
   group,
   logins,

@@ -23,15 +23,17 @@ export class Overloaded extends Error {}
 
 /** @type {(values: number[]) => number} */
 export const sum = (values) => values.reduce((total, value) => total + value, 0);
+/** @type {(binary: string, ...words: any[]) => string} */
+const outputOf = (binary, ...words) => execFileSync(binary, words.map(String), { encoding: 'utf8', stdio: 'pipe' });
 /** @type {(...words: any[]) => string} */
-export const command = (...words) => execFileSync(parley, words.map(String), { encoding: 'utf8', stdio: 'pipe' });
+export const command = (...words) => outputOf(parley, ...words);
 /** @type {(object: object) => string[]} */
 export const flags = (object) => Object.entries(object).flatMap(([name, value]) => [`--${name}`, String(value)]);
 /** @type {(shape: Shape) => Shape} */
 export const shapeOf = ({ edges, routers, shards, replicas }) => ({ edges, routers, shards, replicas });
 
 /** @type {(pid: number) => number} */
-function cpuSeconds(pid) {
+export function cpuSeconds(pid) {
   const nanoseconds = (task) => Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10);
   return sum(readdirSync(`/proc/${pid}/task`).map(nanoseconds)) / 1e9;
 }
@@ -73,12 +75,12 @@ async function observe(nodes, ms) {
   return usage;
 }
 
-/** @type {(shape: Shape) => Promise<{data: string, nodes: ClusterNode[]}>} */
-async function create(shape) {
-  const data = join(tempDir('size'), 'data');
+/** @type {(shape: Shape, binary?: string, dir?: string) => Promise<{data: string, nodes: ClusterNode[]}>} */
+export async function create(shape, binary = parley, dir = tempDir('size')) {
+  const data = join(dir, 'data');
   const port = await freePort(shape.routers + shape.shards * shape.replicas);
-  command('init', ...flags({ data, port, ...shapeOf(shape) }));
-  const rows = command('config', 'nodes', join(data, 'cluster.conf')).trim().split('\n');
+  outputOf(binary, 'init', ...flags({ data, port, ...shapeOf(shape) }));
+  const rows = outputOf(binary, 'config', 'nodes', join(data, 'cluster.conf')).trim().split('\n');
   const nodes = rows
     .map((row) => row.split(/\s+/))
     .map(([name, role, , shard]) => ({ name, role, shard, child: null }));
@@ -89,17 +91,18 @@ async function create(shape) {
  * @param {string} data
  * @param {ClusterNode[]} nodes
  * @param {object} [settings]
+ * @param {string} [binary]
  */
-function start(data, nodes, settings) {
+export function start(data, nodes, settings, binary = parley) {
   for (const node of nodes) {
     const words = flags({ conf: join(data, 'cluster.conf'), keys: join(data, 'keys'), node: node.name, data });
     const env = environment({ ...SETTINGS, ...settings });
-    node.child = run(parley, [node.role, ...words], { env, stdio: 'ignore' });
+    node.child = run(binary, [node.role, ...words], { env, stdio: 'ignore' });
   }
 }
 
 /** @type {(nodes: ClusterNode[]) => Promise<unknown>} */
-const kill = (nodes) => Promise.all(nodes.map(({ child }) => child.kill('SIGKILL') && child.ended));
+export const kill = (nodes) => Promise.all(nodes.map(({ child }) => child.kill('SIGKILL') && child.ended));
 
 /** @type {(dir: string, suffix: string) => number} */
 function fileBytes(dir, suffix) {

@@ -154,7 +154,10 @@ test('--in-flight skips the messages that the cluster has no time for', async ()
 
   const [current, old] = ['current', 'old'].map((name) => join(tempDir('load'), name));
   writeFileSync(current, JSON.stringify(result));
-  writeFileSync(old, JSON.stringify(result, (key, value) => (['skipped', 'in_flight'].includes(key) ? undefined : value)));
+  writeFileSync(
+    old,
+    JSON.stringify(result, (key, value) => (['skipped', 'in_flight'].includes(key) ? undefined : value)),
+  );
   assert.match((await load(`merge ${current} ${old}`)).out, new RegExp(`skipped +${skipped}, to keep at most 1 `));
 });
 

@@ -17,11 +17,11 @@ const turn = (n) => ({ rate: 100 * n, server_us: n, p50_ms: n, p99_ms: n, kib: n
 const entry = {
   versions: { parley: 'parley 1', ejabberd: 'ejabberd 2' },
   machine: '2 cores',
-  options: { rounds: 3, seconds: 1, pairs: 2, rate: 3, members: 4, logins: 5, connections: 6, idle: 7 },
+  options: { rounds: 3, seconds: 1, users: 8, pairs: 2, rate: 3, members: 4, logins: 5, connections: 6, idle: 7 },
   parley: [90, 10, 20].map(turn),
   ejabberd: [5, 4, 6].map(turn),
 };
-const results = { throughput: entry, latency: entry, group: entry, logins: entry, memory: entry };
+const results = { many: entry, throughput: entry, latency: entry, group: entry, logins: entry, memory: entry };
 
 function report(input) {
   writeFileSync(join(dir, 'results.json'), JSON.stringify(input));
