@@ -309,6 +309,8 @@ static void set_position(router_session *s, const Mesh__Attached *attached)
         s->acked = attached->head;
     }
     s->ack_sent = s->acked;
+    s->seen_sent = 0;
+    router_unread_reset(&s->unread, s->next - 1);
 }
 
 void router_attach_done(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)

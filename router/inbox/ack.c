@@ -32,10 +32,31 @@ void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s
         req->session = s->id;
         s->ack_in_flight = true;
         s->ack_sent = s->acked;
+        s->seen_sent = s->active ? s->acked : s->seen_sent;
         s->became_active = false;
     }
     /* If the request could not be queued, the ack stays unsent. The router tries again at the device's next ack, or
      * during the periodic scan of all sessions in router/inbox/inbox_heads.c. */
+}
+
+/* Returns true if the session's ack would only move its cursor. The first ack of an unread message causes its delivery
+ * receipt, and the first ack from an active session prevents its push notification. */
+static bool moves_only_cursor(const router_session *s)
+{
+    uint64_t unread = mesh_min(s->unread.upto, s->acked);
+    for (const router_session *any = s->user->sessions; any; any = any->sibling) {
+        if (any->state == ROUTER_LIVE && any->era == s->era && (s->active ? any->seen_sent : any->ack_sent) >= unread) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void send_if_urgent(const mesh_turn *turn, router_core *core, router_session *s)
+{
+    if (s->became_active || s->acked >= s->ack_sent + ROUTER_ACK_WAIT_ENTRIES || !moves_only_cursor(s)) {
+        router_ack_next(turn, core, s);
+    }
 }
 
 void router_ack_handle(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
@@ -52,7 +73,7 @@ void router_ack_handle(const mesh_turn *turn, router_core *core, const Mesh__Msg
     s->became_active = turns && ack->active && s->acked > 0;
     s->active = ack->active;
     s->receipts = ack->receipts;
-    router_ack_next(turn, core, s);
+    send_if_urgent(turn, core, s);
     router_session_pull(turn, core, s);
 }
 
@@ -66,10 +87,10 @@ void router_ack_done(const mesh_turn *turn, router_core *core, const router_requ
     if (response->body_case != MESH__MSG__BODY_DONE) {
         /* The store did not save the ack, so mark it as unsent. The router resends it at the device's next ack, or
          * during the periodic scan of all sessions in router/inbox/inbox_heads.c. */
-        s->ack_sent = 0;
+        s->ack_sent = s->seen_sent = 0;
         return;
     }
-    router_ack_next(turn, core, s);
+    send_if_urgent(turn, core, s);
 }
 
 void router_ack_last(const mesh_turn *turn, router_core *core, const router_session *s)

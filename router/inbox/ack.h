@@ -1,8 +1,15 @@
-/* Forwards the inbox acknowledgements (acks) of devices to the store. */
+/* Forwards the inbox acknowledgements (acks) of devices to the store.
+ *
+ * Every replica logs and applies each forwarded ack, yet most acks only move the device's stored cursor: the user wrote
+ * the messages, has read them, or has acked them on another device. Such an ack waits for the periodic scan of sessions
+ * (ROUTER_HEADS_MS), so that later acks replace it. Losing it is harmless, because the next attach carries the cursor.
+ * An ack that can cause a delivery receipt or prevent a push notification never waits. */
 #ifndef ROUTER_ACK_H
 #define ROUTER_ACK_H
 
 #include "router/state/state.h"
+
+#define ROUTER_ACK_WAIT_ENTRIES 16 /* an ack of this many entries does not wait, so that the store trims the inbox */
 
 /* Handles an InboxAck from an edge. */
 void router_ack_handle(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);

@@ -1,6 +1,6 @@
 /* Periodically sends each edge the newest inbox position (inbox_seq) of each of its live sessions. An edge cannot
  * otherwise notice that the newest entry was lost, because no later entry reveals the gap. One scan of all sessions
- * takes ROUTER_HEADS_MS. The scan also retries failed acks and inbox reads. */
+ * takes ROUTER_HEADS_MS. The scan also sends waiting acks, and retries failed acks and inbox reads. */
 #include "router/inbox/inbox_heads.h"
 
 #include "router/inbox/ack.h"

@@ -47,10 +47,10 @@ static bool may_send(const router_session *s, uint64_t inbox_seq)
     return s->state == ROUTER_LIVE && s->next == inbox_seq && s->next - 1 - s->acked < ROUTER_CREDIT;
 }
 
-static void add_target(router_core *core, size_t n, const router_session *s, uint64_t era, uint64_t inbox_seq)
+static void add_target(router_core *core, size_t n, router_session *s, uint64_t era, uint64_t inbox_seq)
 {
     MESH_ARRAY_GROW(core->targets, n, core->targets_cap, 256);
-    core->targets[n] = (struct router_target){ s->edge, s->id, inbox_seq, era };
+    core->targets[n] = (struct router_target){ s->edge, s, inbox_seq, era };
 }
 
 /* Selects the recipients of one Live message from the first `n` sessions in core->targets. Selects up to
@@ -68,11 +68,20 @@ static size_t pick_targets(router_core *core, size_t n, Mesh__Live *live)
             core->targets[left++] = target;
             continue;
         }
-        live->targets[live->n_targets]->session = target.session;
+        live->targets[live->n_targets]->session = target.session->id;
         live->targets[live->n_targets]->inbox_seq = target.inbox_seq;
         live->n_targets++;
     }
     return left;
+}
+
+static void track_unread(router_core *core, const Mesh__Entry *entry, size_t n_targets)
+{
+    uint64_t chat = mesh_id_hash(mesh_conf_hash_key(core->conf), entry->chat);
+    for (size_t i = 0; i < n_targets; i++) {
+        router_session *s = core->targets[i].session;
+        router_unread_add(&s->unread, s->user->qid, entry, chat, core->targets[i].inbox_seq);
+    }
 }
 
 void router_session_send(const mesh_turn *turn, router_core *core, Mesh__Entry *entry, uint64_t trace, size_t n_targets)
@@ -90,6 +99,7 @@ void router_session_send(const mesh_turn *turn, router_core *core, Mesh__Entry *
     msg.trace = trace;
     msg.epoch = mesh_ring_epoch(core->ring);
     mesh_stats_add(core->stats, ROUTER_STAT_LIVE, n_targets);
+    track_unread(core, entry, n_targets);
     while (n_targets > 0) {
         mesh_peer edge = core->targets[0].edge;
         n_targets = pick_targets(core, n_targets, &live);

@@ -51,12 +51,23 @@ static bool was_sent(const router_user *user, const router_session *s, bool all)
     return earlier != s;
 }
 
+static void track_reads(const router_core *core, router_session *s, const Mesh__StateNews *news)
+{
+    for (size_t i = 0; i < news->n_items && news->era == s->era; i++) {
+        const Mesh__ChatState *state = news->items[i]->chat;
+        if (state != NULL) {
+            router_unread_read(&s->unread, mesh_id_hash(mesh_conf_hash_key(core->conf), state->chat), state->read_seq);
+        }
+    }
+}
+
 void router_state_feed_forward(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news)
 {
     const router_user *user = router_registry_user(core->registry, news->user);
     bool all = is_for_all(news);
     for (router_session *s = user ? user->sessions : NULL; s; s = s->sibling) {
         s->state_head = mesh_max(s->state_head, news->head);
+        track_reads(core, s, news);
         if (wants_update(s, s->edge, all) && !was_sent(user, s, all)) {
             send_update(turn, core, news, s);
         }

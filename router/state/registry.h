@@ -6,6 +6,7 @@
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/wire.h"
+#include "router/state/unread.h"
 
 typedef enum router_session_state {
     ROUTER_ATTACHING, /* waiting for the store to supply the inbox position; nothing is sent */
@@ -33,6 +34,8 @@ typedef struct router_session {
     uint64_t acked;     /* highest inbox_seq acknowledged by the device */
     uint64_t head;      /* highest inbox_seq known to exist */
     uint64_t ack_sent;  /* highest ack sent to the store */
+    uint64_t seen_sent; /* highest ack sent to the store with `active` set */
+    router_unread unread;
     uint64_t pull_corr; /* correlation ID of the pending inbox read; 0 if none */
     /* For the backlog metric: the value that `head` had when the periodic scan of sessions found unsent entries. 0 if
      * the session has no backlog. */

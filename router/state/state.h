@@ -101,7 +101,7 @@ struct router_core {
     mesh_ms backlog_age;
     struct router_target {
         mesh_peer edge;
-        uint64_t session;
+        router_session *session;
         uint64_t inbox_seq, era;
     } * targets; /* recipients of the entry being sent; see router/inbox/session.h */
     size_t targets_cap;

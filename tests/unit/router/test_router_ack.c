@@ -1,0 +1,139 @@
+/* Tests which inbox acks a router forwards at once. Receipts and push notifications must not depend on one that waits. */
+#include "router/inbox/ack.h"
+#include "tests/fixtures/router/router_steps.h"
+
+#define ACK_TEST(name) TEST_WITH(name, setup, router_teardown)
+#define BOB "default/bob"
+#define ANN "default/ann"
+#define CHAT "default/g:x"
+#define OTHER_CHAT "default/g:y"
+
+enum { PHONE = 1, LAPTOP };
+
+static int setup(void **state)
+{
+    steps_setup(state);
+    steps_attach(*state, EDGE1, PHONE, "phone", 0);
+    steps_attach(*state, EDGE1, LAPTOP, "laptop", 0);
+    return 0;
+}
+
+/* Delivers a message to bob. Its seq is also its inbox_seq. */
+static void deliver(fixture *f, char *sender, char *chat, uint64_t seq)
+{
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
+    entry.sender = sender;
+    entry.chat = chat;
+    entry.seq = seq;
+    Mesh__Recipient recipient = MESH__RECIPIENT__INIT, *users = &recipient;
+    recipient.user = BOB;
+    recipient.inbox_seq = seq;
+    Mesh__Deliver body = MESH__DELIVER__INIT;
+    body.era = 1;
+    body.entry = &entry;
+    body.users = &users;
+    body.n_users = 1;
+    MESH_MSG(msg, DELIVER, deliver, &body);
+    router_feed(f, STORE1, &msg);
+    assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 1);
+}
+
+static void report_read(fixture *f, char *chat, uint64_t seq)
+{
+    Mesh__ChatState chat_state = MESH__CHAT_STATE__INIT;
+    chat_state.chat = chat;
+    chat_state.read_seq = seq;
+    Mesh__StateItem item = MESH__STATE_ITEM__INIT, *items = &item;
+    item.chat = &chat_state;
+    Mesh__StateNews news = MESH__STATE_NEWS__INIT;
+    news.user = BOB;
+    news.era = 1;
+    news.items = &items;
+    news.n_items = 1;
+    MESH_MSG(msg, STATE_NEWS, state_news, &news);
+    router_feed(f, STORE1, &msg);
+}
+
+/* Returns true if the router forwards the ack at once. The store then confirms it. */
+static bool forwards(fixture *f, uint64_t session, uint64_t inbox_seq, bool active)
+{
+    Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
+    ack.session = session;
+    ack.inbox_seq = inbox_seq;
+    ack.active = active;
+    MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
+    msg.key = BOB;
+    router_feed(f, EDGE1, &msg);
+    if (count(f, MESH__MSG__BODY_INBOX_ACK) == 0) {
+        return false;
+    }
+    Mesh__Done done = MESH__DONE__INIT;
+    MESH_MSG(response, DONE, done, &done);
+    response.corr = router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->corr;
+    router_feed(f, STORE1, &response);
+    return true;
+}
+
+ACK_TEST(ack_of_an_own_message_waits_for_the_periodic_scan)
+{
+    fixture *f = *state;
+    deliver(f, BOB, CHAT, 1);
+    assert_false(forwards(f, PHONE, 1, false));
+    for (mesh_ms waited = 0; waited <= ROUTER_HEADS_MS && count(f, MESH__MSG__BODY_INBOX_ACK) == 0; waited += 100) {
+        router_advance(f, 100);
+    }
+    assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 1);
+}
+
+ACK_TEST(waiting_ack_is_sent_when_the_session_detaches)
+{
+    fixture *f = *state;
+    deliver(f, BOB, CHAT, 1);
+    assert_false(forwards(f, PHONE, 1, false));
+    Mesh__Detach detach = MESH__DETACH__INIT;
+    detach.user = BOB;
+    detach.session = PHONE;
+    MESH_MSG(msg, DETACH, detach, &detach);
+    msg.key = BOB;
+    router_feed(f, EDGE1, &msg);
+    assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 1);
+}
+
+ACK_TEST(ack_of_many_entries_does_not_wait)
+{
+    for (uint64_t seq = 1; seq <= ROUTER_ACK_WAIT_ENTRIES; seq++) {
+        deliver(*state, BOB, CHAT, seq);
+        assert_int_equal(forwards(*state, PHONE, seq, false), seq == ROUTER_ACK_WAIT_ENTRIES);
+    }
+}
+
+ACK_TEST(ack_waits_only_if_every_message_is_read)
+{
+    fixture *f = *state;
+    deliver(f, ANN, CHAT, 1);
+    report_read(f, CHAT, 1);
+    assert_false(forwards(f, PHONE, 1, false));
+    deliver(f, ANN, CHAT, 2);
+    report_read(f, CHAT, 1);
+    report_read(f, OTHER_CHAT, 2);
+    assert_true(forwards(f, PHONE, 2, false));
+    deliver(f, ANN, OTHER_CHAT, 3);
+    deliver(f, ANN, CHAT, 4);
+    deliver(f, ANN, CHAT, 5);
+    deliver(f, BOB, CHAT, 6);
+    report_read(f, CHAT, 6);
+    assert_true(forwards(f, PHONE, 6, false));
+}
+
+ACK_TEST(second_device_waits_unless_it_is_the_first_active_one)
+{
+    fixture *f = *state;
+    assert_false(forwards(f, LAPTOP, 0, true));
+    deliver(f, ANN, CHAT, 1);
+    assert_true(forwards(f, LAPTOP, 1, true));
+    assert_false(forwards(f, PHONE, 1, false));
+    deliver(f, ANN, CHAT, 2);
+    assert_true(forwards(f, PHONE, 2, false));
+    assert_true(forwards(f, LAPTOP, 2, true));
+}
