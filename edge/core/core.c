@@ -93,6 +93,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     TAILQ_INIT(&core->idle_user_rates);
     TAILQ_INIT(&core->ready);
     TAILQ_INIT(&core->web_ready);
+    TAILQ_INIT(&core->write_delay.sessions);
     TAILQ_INIT(&core->activity_cooldown);
     TAILQ_INIT(&core->attach_queue);
     TAILQ_INIT(&core->ack_queue);
@@ -430,6 +431,7 @@ void edge_core_wrote(edge_core *core, edge_session_id session, size_t bytes, mes
     if (bytes > 0) {
         s->progress_at = now.mono;
         edge_sendq_take(&s->queue, bytes);
+        edge_write_delay_count(&core->write_delay, now.mono);
     }
     edge_session_unready(core, s);
     edge_presence_resume(core, s);

@@ -186,6 +186,7 @@ mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out)
     next = mesh_earlier(next, edge_presence_turn(&turn, core));
     next = mesh_earlier(next, edge_activity_turn(&turn, core));
     next = mesh_earlier(next, edge_discovery_turn(&turn, core));
+    next = mesh_earlier(next, edge_session_release_delayed(core, now.mono));
     if (!TAILQ_EMPTY(&core->attach_queue)) {
         return now.mono;
     }

@@ -78,7 +78,7 @@ static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, Mes
     event.body_case = CLIENT__EVENT__BODY_STATE;
     event.state = &changes;
     mesh_stats_add(core->stats, EDGE_METRIC_STATE_PUSHED, 1);
-    edge_session_put(turn, core, s, &event);
+    edge_session_put_delayed(turn, core, s, &event);
 }
 
 void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached,

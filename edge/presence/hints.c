@@ -50,7 +50,7 @@ static void deliver_batch(const mesh_turn *turn, edge_core *core)
             mesh_stats_add(core->stats, EDGE_METRIC_HINTS, f->hints[i].size > 0);
         }
         edge_focus_drop_hints(core, f);
-        edge_session_put_ready(turn, core, s, mesh_buf_slice(&ready));
+        edge_session_put_ready_delayed(turn, core, s, mesh_buf_slice(&ready));
         mesh_buf_fini(&ready);
     }
 }

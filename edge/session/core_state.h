@@ -16,6 +16,7 @@
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 #include "edge/session/timer_wheel.h"
+#include "edge/session/write_delay.h"
 #include "mesh/msg/ring.h"
 #include "mesh/rand.h"
 #include "mesh/stats.h"
@@ -61,6 +62,7 @@ struct edge_core {
     /* sessions that must wait before reporting their next activity change, oldest first */
     struct edge_session_list activity_cooldown;
     edge_timer_wheel wheel;
+    edge_write_delay write_delay;
     mesh_table *requests;                       /* pending mesh requests, by correlation ID */
     mesh_table *user_rates;                     /* rate limit state by user: edge/limit/rate_user.h */
     struct edge_rate_user_list idle_user_rates; /* rate limit state of users without a session */

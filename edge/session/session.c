@@ -172,13 +172,16 @@ void edge_session_unready(edge_core *core, edge_session *s)
 {
     if (s->ready_state == EDGE_READY) {
         TAILQ_REMOVE(s->web != NULL ? &core->web_ready : &core->ready, s, ready);
+    } else if (s->ready_state == EDGE_DELAYED) {
+        TAILQ_REMOVE(&core->write_delay.sessions, s, ready);
     }
     s->ready_state = EDGE_IDLE;
 }
 
 void edge_session_ready(edge_core *core, edge_session *s)
 {
-    if (s->ready_state == EDGE_IDLE) {
+    if (s->ready_state == EDGE_IDLE || s->ready_state == EDGE_DELAYED) {
+        edge_session_unready(core, s);
         s->ready_state = EDGE_READY;
         TAILQ_INSERT_TAIL(s->web != NULL ? &core->web_ready : &core->ready, s, ready);
     }
@@ -221,6 +224,38 @@ void edge_session_put_ready(const mesh_turn *turn, edge_core *core, edge_session
         mesh_buf_put(&s->queue.frames, frames.data, frames.size);
         end_put(turn, core, s);
     }
+}
+
+static void end_put_delayed(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    if (!edge_write_delay_try(&core->write_delay, s, turn->now.mono)) {
+        end_put(turn, core, s);
+    }
+}
+
+void edge_session_put_delayed(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event)
+{
+    if (begin_put(turn, s)) {
+        edge_codec_put_event(s->codec, event, &s->queue.frames);
+        end_put_delayed(turn, core, s);
+    }
+}
+
+void edge_session_put_ready_delayed(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames)
+{
+    if (begin_put(turn, s)) {
+        mesh_buf_put(&s->queue.frames, frames.data, frames.size);
+        end_put_delayed(turn, core, s);
+    }
+}
+
+mesh_ms edge_session_release_delayed(edge_core *core, mesh_ms now)
+{
+    edge_session *s;
+    while ((s = TAILQ_FIRST(&core->write_delay.sessions)) != NULL && s->write_at <= now) {
+        edge_session_ready(core, s);
+    }
+    return s != NULL ? s->write_at : MESH_NEVER;
 }
 
 void edge_session_push(const mesh_turn *turn, edge_core *core, edge_session *s, edge_form form, uint64_t inbox_seq)

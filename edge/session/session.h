@@ -70,8 +70,9 @@ typedef enum edge_attach_state {
 typedef enum edge_state_read { EDGE_STATE_READ_NONE, EDGE_STATE_READ_SENT, EDGE_STATE_READ_STALE } edge_state_read;
 
 /* Output state of a session. IDLE: it has nothing to write. READY: it has output and is in the core's ready list.
- * TAKEN: the I/O layer has taken it from that list but has not written the output yet. */
-typedef enum edge_ready { EDGE_IDLE, EDGE_READY, EDGE_TAKEN } edge_ready;
+ * TAKEN: the I/O layer has taken it from that list but has not written the output yet. DELAYED: its output waits
+ * for the next event (edge/session/write_delay.h). */
+typedef enum edge_ready { EDGE_IDLE, EDGE_READY, EDGE_TAKEN, EDGE_DELAYED } edge_ready;
 
 /* Whether a session gets a chat entry with or without the fields of the feature "edits"; see
  * edge/session/client_event.h. */
@@ -106,7 +107,7 @@ TAILQ_HEAD(edge_session_list, edge_session);
 struct edge_session {
     edge_session_id id;              /* key in core->sessions */
     TAILQ_ENTRY(edge_session) all;   /* link in core->all, which is in order of creation */
-    TAILQ_ENTRY(edge_session) ready; /* linked while ready_state is READY */
+    TAILQ_ENTRY(edge_session) ready; /* linked while ready_state is READY or DELAYED */
     /* link in the timer wheel; `bucket` is the index of the list that holds the session */
     TAILQ_ENTRY(edge_session) wheel;
     TAILQ_ENTRY(edge_session) attach; /* linked while attach_state is QUEUED */
@@ -212,6 +213,7 @@ struct edge_session {
     /* The last time that the send queue was empty or that bytes from it were written. Used to detect a client that has
      * stopped reading. */
     mesh_ms progress_at;
+    mesh_ms write_at; /* in EDGE_DELAYED: when the delay ends */
 
     edge_token_bucket limit; /* rate limit for frames of any type */
     /* The tenant whose session limit this session counts toward, or NULL (edge/limit/rate_tenant.h). */
@@ -260,6 +262,11 @@ bool edge_session_is_active(const edge_session *s);
 void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event);
 /* Like edge_session_put, for events already encoded in the session's codec. */
 void edge_session_put_ready(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames);
+/* Like the two functions above, for events that may wait to share a write (edge/session/write_delay.h). */
+void edge_session_put_delayed(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event);
+void edge_session_put_ready_delayed(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames);
+/* Passes the delayed output that is due to the I/O layer. Returns the next deadline, or MESH_NEVER. */
+mesh_ms edge_session_release_delayed(edge_core *core, mesh_ms now);
 /* Queues an inbox entry for the client. The caller has already set the entry in core->push[form]. */
 void edge_session_push(const mesh_turn *turn, edge_core *core, edge_session *s, edge_form form, uint64_t inbox_seq);
 /* Queues an error event. If detail is NULL or empty, the client gets the fault's default message. */

@@ -401,3 +401,65 @@ EDGE_TEST(acks_and_reads_include_the_receipts_setting)
         assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->receipts, on);
     }
 }
+
+/* ---- sharing writes ---- */
+
+/* Returns true if the edge has output to write now, and writes it. */
+static bool writes(world *w)
+{
+    edge_session_id id;
+    return edge_core_next_ready(w->core, &id) && read_output(w, id)[0] != '\0';
+}
+
+/* Returns a session on a busy edge, whose state event 1 is waiting. */
+static edge_session_id with_delayed_state(world *w)
+{
+    edge_session_id id = login_with_state(w, 0, 0);
+    read_output(w, id);
+    for (unsigned i = 0; i < 2 * EDGE_WRITE_DELAY_BUSY_WRITES; i++) {
+        edge_write_delay_count(&w->core->write_delay, w->now.mono);
+    }
+    send_update(w, id, 0, (change){ 1, "default/g:a", 1 });
+    assert_false(writes(w));
+    return id;
+}
+
+EDGE_TEST(later_state_does_not_extend_the_write_delay)
+{
+    world *w = *state;
+    edge_session_id id = with_delayed_state(w);
+    advance_clock(w, EDGE_WRITE_DELAY_MS - 1);
+    send_update(w, id, 1, (change){ 2, "default/g:a", 2 });
+    assert_int_equal(edge_turn(w), w->now.mono + 1);
+    assert_false(writes(w));
+    advance_clock(w, 1);
+    assert_true(writes(w));
+}
+
+EDGE_TEST(message_or_response_ends_the_write_delay)
+{
+    world *w = *state;
+    edge_session_id id = with_delayed_state(w);
+    live(w, ROUTER1, &id, 1, 11, "x");
+    assert_true(writes(w));
+    send_json(w, id, "{\"type\":\"ping\"}");
+    send_update(w, id, 1, (change){ 2, "default/g:a", 2 });
+    assert_true(writes(w));
+}
+
+EDGE_TEST(quiet_edge_delays_no_state)
+{
+    world *w = *state;
+    edge_session_id id = with_delayed_state(w);
+    advance_clock(w, EDGE_WRITE_DELAY_PERIOD_MS);
+    assert_true(writes(w));
+    send_update(w, id, 1, (change){ 2, "default/g:a", 2 });
+    assert_true(writes(w));
+}
+
+EDGE_TEST(session_may_end_during_the_write_delay)
+{
+    world *w = *state;
+    edge_core_closed(w->core, with_delayed_state(w), w->now, w->out);
+    assert_true(TAILQ_EMPTY(&w->core->write_delay.sessions));
+}
