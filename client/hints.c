@@ -157,6 +157,7 @@ static void put_activity(client_session *s)
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_STATE;
     request.state = &state;
+    s->ack_shares_from = 0; /* the ack's timer may never fire in the background */
     put(s, &request);
 }
 

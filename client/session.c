@@ -73,6 +73,7 @@ void client_session_destroy(client_session **s_p)
     client_requests_fini(&s->requests);
     mesh_buf_fini(&s->out);
     free(s->token);
+    free(s->user);
     free(s->device);
     free(s->about);
     free(s->software);
@@ -136,11 +137,12 @@ void client_session_on_work(client_session *s, void (*work)(void *arg), void *ar
 
 static mesh_ms turn_ready(client_session *s, mesh_ms now)
 {
+    bool will_write = s->out.size > 0 || s->retry_at <= now;
+    if (s->ack_at <= now || (will_write && s->ack_shares_from <= now)) {
+        client_session_put_ack(s, now);
+    }
     if (s->retry_at <= now) {
         client_session_pump(s, now);
-    }
-    if (s->ack_at <= now) {
-        client_session_put_ack(s, now);
     }
     if (s->new_token) {
         client_session_put_refresh(s, now);

@@ -1,5 +1,9 @@
 /* Handles events from the server and passes them to the application's callbacks (client/session.h). */
+#include <stdlib.h>
+#include <string.h>
+
 #include "client/session_priv.h"
+#include "mesh/alloc.h"
 #include "mesh/fault.h"
 
 static mesh_ms retry_delay(client_session *s, uint32_t after_ms)
@@ -76,11 +80,27 @@ static void on_welcome(client_session *s, const Client__Welcome *welcome)
         client_session_resubscribe(s);
         return;
     }
+    free(s->user);
+    s->user = mesh_strdup(welcome->user);
     s->heartbeat = welcome->heartbeat_ms >= 100 ? welcome->heartbeat_ms : CLIENT_HEARTBEAT_MS;
     client_session_move(s, CLIENT_READY);
     client_session_resubscribe(s);
     if (s->handler->welcome) {
         s->handler->welcome(s->arg, welcome);
+    }
+}
+
+static void schedule_ack(client_session *s, const Client__Message *m, mesh_ms now)
+{
+    if (m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT || !s->user || strcmp(m->sender, s->user) != 0) {
+        s->urgent_upto = m->inbox_seq;
+    }
+    if (s->cursor.inbox_seq - s->acked < CLIENT_ACK_ENTRIES) {
+        s->ack_at = mesh_earlier(s->ack_at, now + (s->urgent_upto > s->acked ? CLIENT_ACK_MS : CLIENT_ACK_OWN_MS));
+    } else if (s->ack_in_turn) {
+        s->ack_at = now;
+    } else {
+        client_session_put_ack(s, now);
     }
 }
 
@@ -107,12 +127,7 @@ static void on_message(client_session *s, const Client__Message *m, mesh_ms now)
     } else {
         s->counts.duplicates++;
     }
-    bool many = s->cursor.inbox_seq - s->acked >= CLIENT_ACK_ENTRIES;
-    if (many && !s->ack_in_turn) {
-        client_session_put_ack(s, now);
-    } else {
-        s->ack_at = mesh_earlier(s->ack_at, many ? now : now + CLIENT_ACK_MS);
-    }
+    schedule_ack(s, m, now);
 }
 
 static void on_resync(client_session *s, const Client__Resync *resync)
@@ -126,7 +141,7 @@ static void on_resync(client_session *s, const Client__Resync *resync)
         client_channel_reset(s);
     }
     s->cursor = (client_cursor){ .known = true, .era = resync->era, .inbox_seq = resync->inbox_seq };
-    s->acked = resync->inbox_seq;
+    s->acked = s->urgent_upto = resync->inbox_seq;
     s->ack_at = MESH_NEVER;
     s->counts.resyncs++;
     if (s->handler->resync) {

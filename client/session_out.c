@@ -76,6 +76,7 @@ void client_session_put_ack(client_session *s, mesh_ms now)
     request.body_case = CLIENT__REQUEST__BODY_ACK;
     request.ack = &ack;
     put_frame(s, &request, now);
+    s->ack_shares_from = now + CLIENT_ACK_MS;
     s->counts.acks++;
 }
 

@@ -197,7 +197,7 @@ static void sweep(driver *d, uint64_t now)
     d->swept_us = now;
     for (unsigned i = 0; i < d->n; i++) {
         driver_conn *c = &d->conns[i];
-        if (c->waiting_us != 0 && now - c->waiting_us >= DRIVER_ACK_US) {
+        if (c->ack_due_us != 0 && now >= c->ack_due_us) {
             driver_ack(d, c);
         }
         if (d->reconnects) {

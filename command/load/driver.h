@@ -1,7 +1,7 @@
 /* Many WebSocket clients in one thread, for `parley load` and the benchmarks. The driver may share the CPU with the
  * cluster, so it does as little as possible per message: plain sockets with epoll, and its own WebSocket framing.
  *
- * The clients follow the protocol, and acks are cumulative (every 32 entries or 50 ms). By default the driver is in
+ * The clients follow the protocol, and ack as the SDKs do (docs/reference/protocol.md). By default the driver is in
  * strict mode: the process exits if a connection is lost or an inbox entry arrives out of sequence.
  * driver_want_reconnect turns strict mode off. */
 #ifndef CMD_LOAD_DRIVER_H
@@ -16,6 +16,7 @@
 
 #define DRIVER_ACK_ENTRIES 32
 #define DRIVER_ACK_US 50000
+#define DRIVER_ACK_OWN_US 5000000 /* for the user's own messages */
 #define DRIVER_CONNECTING 512 /* maximum concurrent handshakes */
 #define DRIVER_TARGETS 64     /* maximum server addresses */
 
@@ -38,7 +39,8 @@ typedef struct driver_conn {
     mesh_buf in, out, fragments;
     bool dirty; /* has pending output */
     uint64_t cursor, acked, era, next_id;
-    uint64_t waiting_us; /* arrival time of the oldest unacked entry; 0 if none */
+    uint64_t ack_due_us; /* when to ack if no request has carried the ack by then; 0: nothing to ack */
+    uint64_t acked_us;   /* time of the last ack */
     uint64_t read_us;    /* time of the last read receipt */
     struct ssl_st *ssl;  /* NULL without TLS */
     /* The remaining fields are used only with driver_want_reconnect. */

@@ -62,7 +62,7 @@ static void hang_up(driver *d, driver_conn *c, uint64_t now)
     c->fd = -1;
     c->state = DRIVER_IDLE;
     c->acked = c->cursor; /* the cursor in the next hello acknowledges these entries */
-    c->waiting_us = 0;
+    c->ack_due_us = 0;
     mesh_buf_clear(&c->in);
     mesh_buf_clear(&c->out);
     mesh_buf_clear(&c->fragments);

@@ -17,7 +17,9 @@ static void on_message(driver *d, driver_conn *c, const Client__Message *message
         driver_fail(d, c, "an inbox entry is missing or duplicated");
     }
     c->cursor = message->inbox_seq > c->cursor ? message->inbox_seq : c->cursor;
-    c->waiting_us = c->waiting_us != 0 ? c->waiting_us : now;
+    bool own = message->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(message->sender, c->user) == 0;
+    uint64_t due = now + (own ? DRIVER_ACK_OWN_US : DRIVER_ACK_US);
+    c->ack_due_us = c->ack_due_us != 0 && c->ack_due_us < due ? c->ack_due_us : due;
     d->counts.messages++;
     if (d->handler != NULL && d->handler->message != NULL) {
         d->handler->message(d->arg, c, message, now);

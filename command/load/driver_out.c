@@ -3,6 +3,7 @@
 
 #include "command/load/driver_state.h"
 #include "edge/codec/codec.h"
+#include "mesh/clock.h"
 
 #define OUTPUT_MAX (64u * 1024 * 1024) /* unsent bytes per client */
 
@@ -66,12 +67,40 @@ void driver_put_frame(const Client__Request *request, mesh_buf *out)
     edge_codec_put_request(EDGE_PROTOBUF, request, out);
 }
 
+static void add_request(driver *d, const Client__Request *request)
+{
+    edge_codec_put_request(d->json ? EDGE_JSON : EDGE_PROTOBUF, request, &d->frame);
+}
+
+static void add_ack(driver *d, driver_conn *c)
+{
+    Client__Ack ack = CLIENT__ACK__INIT;
+    ack.inbox_seq = c->cursor;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_ACK;
+    request.ack = &ack;
+    add_request(d, &request);
+    c->acked = c->cursor;
+    c->acked_us = mesh_clock_us();
+    c->ack_due_us = 0;
+    d->counts.acks++;
+}
+
+/* Queues the added requests as one WebSocket message. */
+static void queue_added(driver *d, driver_conn *c)
+{
+    queue(d, c, d->json ? 0x81 : 0x82, mesh_buf_slice(&d->frame));
+}
+
 uint64_t driver_request(driver *d, driver_conn *c, Client__Request *request)
 {
     request->id = needs_id(request->body_case) ? ++c->next_id : 0;
     mesh_buf_clear(&d->frame);
-    edge_codec_put_request(d->json ? EDGE_JSON : EDGE_PROTOBUF, request, &d->frame);
-    queue(d, c, d->json ? 0x81 : 0x82, mesh_buf_slice(&d->frame));
+    if (c->ack_due_us != 0 && mesh_clock_us() - c->acked_us >= DRIVER_ACK_US) {
+        add_ack(d, c);
+    }
+    add_request(d, request);
+    queue_added(d, c);
     return request->id;
 }
 
@@ -103,15 +132,9 @@ uint64_t driver_send_as(driver *d, driver_conn *c, const char *client_msg_id, co
 
 void driver_ack(driver *d, driver_conn *c)
 {
-    Client__Ack ack = CLIENT__ACK__INIT;
-    ack.inbox_seq = c->cursor;
-    Client__Request request = CLIENT__REQUEST__INIT;
-    request.body_case = CLIENT__REQUEST__BODY_ACK;
-    request.ack = &ack;
-    driver_request(d, c, &request);
-    c->acked = c->cursor;
-    c->waiting_us = 0;
-    d->counts.acks++;
+    mesh_buf_clear(&d->frame);
+    add_ack(d, c);
+    queue_added(d, c);
 }
 
 void driver_hello(driver *d, driver_conn *c)

@@ -9,6 +9,7 @@ import { decode, encode } from './codec.js';
  */
 
 const TOKEN_TIMEOUT_MS = 30000;
+const SHARED_LENGTH_MAX = 65536; // A longer frame is sent alone, so that an ack cannot take it over the size limit.
 const SLEEP_MAX_MS = 3600000; // Longest timer delay to use. Browser timers overflow at 2^31 ms.
 
 export class ConnectionDriver {
@@ -74,9 +75,15 @@ export class ConnectionDriver {
   #act(action) {
     if (action.do === 'token') this.#fetchToken();
     else if (action.do === 'open') this.#open();
-    else if (action.do === 'write') this.#transport?.send(encode(action.frame));
+    else if (action.do === 'write') this.#write(encode(action.frame));
     else if (action.do === 'drop') this.#drop();
     else this.#options.act(action);
+  }
+
+  /** @param {string} text One encoded frame. */
+  #write(text) {
+    const ack = text.length <= SHARED_LENGTH_MAX && this.#session.takeAck(this.#options.clock.now());
+    this.#transport?.send(ack ? `${encode(ack)}\n${text}` : text);
   }
 
   #drop() {
@@ -87,7 +94,7 @@ export class ConnectionDriver {
   #open() {
     const { url, open } = this.#options;
     const transport = open(url, {
-      opened: () => this.#transport === transport && this.update((session, now) => session.opened(now)),
+      opened: () => this.#transport === transport && this.update((session, now) => session.opened(now, transport.isSocket)),
       text: (text) => {
         if (this.#transport === transport)
           this.update((session, now) => {

@@ -55,6 +55,8 @@ export interface Transport {
   send(text: string): void;
   close(): void;
   readonly buffered: number;
+  /** True for a WebSocket, whose `send` accepts several frames, one per line. */
+  readonly isSocket?: boolean;
 }
 export interface TransportEvents {
   opened(): void;

@@ -28,6 +28,8 @@ const WELCOME_MS = 10000;
 // Timeout for `welcome` while the server's disk is full, because the server delays `welcome` until there is space.
 const FULL_WELCOME_MS = 120000;
 const ACK_MS = 50;
+const ACK_OWN_MS = 5000; // the user's own messages cause no receipt, so their ack can wait longer for another request
+const ACK_ENTRIES = 32;
 const REFRESH_MS = 60000; // a token is refreshed this long before it expires
 // Heartbeat timing. After `quiet` ms without data, the client sends a ping. If no data arrives within another
 // `answer` ms, the connection counts as dead. Even if timers fire late, a dead connection is detected within 10 s
@@ -68,6 +70,10 @@ export class Session {
   #seenHere = 0; // the highest inbox_seq received on this connection; acks must not exceed it
   #acked = 0;
   #ackAt = Infinity;
+  #ackSharesFrom = 0; // from this time on, a pending ack goes with any other request
+  #urgentUpto = 0; // the inbox_seq of the newest entry whose ack must not wait for ACK_OWN_MS
+  #isSocket = false;
+  #welcomedUser = '';
   #attempt;
   #failures = 0;
   #openedAt = 0;
@@ -127,6 +133,16 @@ export class Session {
     return this.#actions.splice(0);
   }
 
+  /**
+   * Returns the pending `ack`, if any, which the caller must put into the WebSocket message that it is about to send.
+   * A burst of requests carries only one ack per ACK_MS, because acks count towards the rate limit.
+   * @param {number} now
+   * @returns {Frame | undefined}
+   */
+  takeAck(now) {
+    return this.#isSocket && now >= this.#ackSharesFrom && this.#hasAck() ? this.#ack(now) : undefined;
+  }
+
   // ---- calls from the application ----
 
   /** @param {number} now */
@@ -137,6 +153,7 @@ export class Session {
   /** @param {import('./index.js').ErrorData} [error] */
   disconnect(error) {
     if (this.#phase === 'closed') return;
+    if (this.#isSocket && this.#hasAck()) this.sendFrame({ type: 'ack', inboxSeq: this.#ackable() });
     this.#leave();
     this.#move('closed');
     this.#reportState(error);
@@ -165,6 +182,7 @@ export class Session {
     const isNew = activity !== this.#activity;
     this.#activity = activity;
     if (!this.online) return;
+    if (isNew) this.#ackSharesFrom = now; // the ack's timer may never fire in the background
     if (isNew) this.sendFrame({ type: 'state', state: activity });
     if (activity === 'active' && isNew) this.#ping(now);
   }
@@ -226,9 +244,11 @@ export class Session {
   /**
    * Sends `hello` on a transport that has just opened, or that has replaced the current one.
    * @param {number} now
+   * @param {boolean} [isSocket] False for long polling, which receives nothing while an ack is pending.
    */
-  opened(now) {
+  opened(now, isSocket = false) {
     if (this.#phase !== 'opening' && this.#phase !== 'greeting' && this.#phase !== 'online') return;
+    this.#isSocket = isSocket;
     let due = this.#dueAt;
     if (this.#phase !== 'opening') {
       this.#resetBackoff(now);
@@ -332,7 +352,7 @@ export class Session {
     const { quiet, answer } = this.#heartbeat();
     if (this.#pingedAt && now - this.#pingedAt >= answer) return this.#retry(now);
     if (!this.#pingedAt && now - this.#lastReceivedAt >= quiet) this.#ping(now);
-    if (now >= this.#ackAt) this.#ack();
+    if (now >= this.#ackAt) this.sendFrame(this.#ack(now));
     if (now >= this.#refreshAt) {
       this.#refreshAt = Infinity;
       this.#actions.push({ do: 'token' });
@@ -389,7 +409,7 @@ export class Session {
   }
   #resetConnectionState() {
     this.#live = false;
-    this.#seenHere = this.#acked = this.#pingedAt = this.#missingSeq = 0;
+    this.#seenHere = this.#acked = this.#urgentUpto = this.#pingedAt = this.#missingSeq = 0;
     this.#ackAt = this.#refreshAt = Infinity;
     this.#requests.restart();
   }
@@ -440,6 +460,7 @@ export class Session {
       });
     }
     this.#move('online');
+    this.#welcomedUser = frame.user;
     this.#welcomeTook = now - this.#openedAt;
     this.#onlineSince = now;
     this.#requests.setLimits(frame.limits ?? {});
@@ -477,7 +498,7 @@ export class Session {
   /** @param {Frame} frame */
   #resync(frame) {
     this.#received = { era: frame.era, inboxSeq: frame.inboxSeq ?? 0, stateSeq: 0 };
-    this.#seenHere = this.#acked = this.#received.inboxSeq;
+    this.#seenHere = this.#acked = this.#urgentUpto = this.#received.inboxSeq;
     this.#actions.push({ do: 'inbox', frame });
   }
 
@@ -485,7 +506,10 @@ export class Session {
   #entry(frame, now) {
     const at = this.#received;
     if (!frame.inboxSeq || !at || frame.era !== at.era) return;
+    if (this.#seenHere === 0) this.#acked = frame.inboxSeq - 1; // `hello` has acknowledged the earlier entries
     this.#seenHere = Math.max(this.#seenHere, frame.inboxSeq);
+    const isOwn = frame.kind === 'text' && frame.sender === this.#welcomedUser;
+    if (!isOwn || !this.#isSocket) this.#urgentUpto = this.#seenHere;
     this.#wantAck(now);
     // Ignore a duplicate. The server resends an entry that arrived on the previous connection but was not persisted
     // before the reconnect.
@@ -506,17 +530,28 @@ export class Session {
 
   /** @param {number} now */
   #wantAck(now) {
-    if (this.online && this.#ackable() > this.#acked && this.#ackAt === Infinity) this.#ackAt = now + ACK_MS;
+    if (!this.#hasAck()) return;
+    const delay = this.#urgentUpto > this.#acked ? ACK_MS : ACK_OWN_MS;
+    this.#ackAt = this.#ackable() - this.#acked >= ACK_ENTRIES ? now : Math.min(this.#ackAt, now + delay);
+  }
+  #hasAck() {
+    return this.online && this.#ackable() > this.#acked;
   }
   #ackable() {
     return this.#stored && this.#stored.era === this.#received?.era
       ? Math.min(this.#stored.inboxSeq, this.#seenHere)
       : 0;
   }
-  #ack() {
+  /**
+   * Marks the stored entries as acknowledged, and returns the frame to send.
+   * @param {number} now
+   * @returns {Frame}
+   */
+  #ack(now) {
+    this.#ackSharesFrom = now + ACK_MS;
     this.#ackAt = Infinity;
     this.#acked = Math.max(this.#acked, this.#ackable());
-    this.sendFrame({ type: 'ack', inboxSeq: this.#acked });
+    return { type: 'ack', inboxSeq: this.#acked };
   }
 
   /**

@@ -203,6 +203,40 @@ TEST_WITH(acks_are_cumulative_and_batched, client_steps_setup, client_teardown)
     assert_int_equal(f->n_requests, 0);
 }
 
+TEST_WITH(ack_goes_with_the_first_request_of_a_burst, client_steps_setup, client_teardown)
+{
+    fixture *f = *state;
+    dial_and_welcome(f);
+    client_steps_resync(f, ERA, 0);
+    for (uint64_t i = 1; i <= 2; i++) {
+        client_steps_message(f, i, "a", i);
+        assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "hello", NULL), MESH_OK);
+        client_session_turn(f->s, f->now);
+        take(f);
+        assert_int_equal(f->n_requests, i == 1 ? 2 : 1);
+        assert_int_equal(client_session_counts(f->s)->acks, 1);
+    }
+}
+
+TEST_WITH(ack_of_an_own_message_waits_longer, client_steps_setup, client_teardown)
+{
+    fixture *f = *state;
+    dial_and_welcome(f);
+    client_steps_resync(f, ERA, 0);
+    Client__Message own = CLIENT__MESSAGE__INIT;
+    own.era = ERA;
+    own.inbox_seq = own.seq = 1;
+    own.kind = CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT;
+    own.sender = "me";
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_MESSAGE;
+    event.message = &own;
+    input(f, &event);
+    assert_int_equal(client_session_turn(f->s, f->now), f->now + CLIENT_ACK_OWN_MS);
+    client_steps_message(f, 2, "a", 2);
+    assert_int_equal(client_session_turn(f->s, f->now), f->now + CLIENT_ACK_MS);
+}
+
 TEST_WITH(unanswered_send_is_retried_unchanged, client_steps_setup, client_teardown)
 {
     fixture *f = *state;

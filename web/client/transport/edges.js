@@ -58,6 +58,9 @@ export function withEdges(open, region, fetcher = (...args) => fetch(...args)) {
         isClosed = true;
         transport?.close();
       },
+      get isSocket() {
+        return transport?.isSocket;
+      },
       get buffered() {
         return transport?.buffered ?? 0;
       },

@@ -92,6 +92,9 @@ export function withFallback(openSocket, openPoll) {
         over();
         transport.close();
       },
+      get isSocket() {
+        return transport.isSocket;
+      },
       get buffered() {
         return transport.buffered;
       },

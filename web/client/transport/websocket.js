@@ -20,6 +20,7 @@ export function openSocket(url, events, Socket = WebSocket) {
     isClosed = true;
   };
   return {
+    isSocket: true,
     send: (text) => socket.send(text),
     close() {
       isClosed = true;
