@@ -3,30 +3,36 @@
 #include <jansson.h>
 
 #include "scenario.h"
+#include "store/apply/model/metrics.h"
 #include "tests/simulator/impl.h"
 
 #define MESSAGES 600
 #define USERS 20
+#define MANY_USERS 400
+#define STRIDE 77 /* coprime to MANY_USERS, so that each of them sends in turn */
 #define INTERVAL_MS 2
-#define DRAIN_MS 1500 /* long enough for all acks and background flushes */
+#define BUSY_INTERVAL_MS 1 /* short enough for the edge to share writes */
+#define DRAIN_MS 1500 /* long enough for receipts and background flushes */
+#define SEEDS 3 /* counts are averaged, because the number of fsyncs depends on the simulated timing */
 /* On failure, the test suggests a new budget: the measured count multiplied by this factor. The margin is needed
  * because unrelated changes shift the simulated timing. */
 #define MARGIN 1.06
 /* A budget that exceeds the measured count by more than this factor is too loose to catch regressions. */
 #define STALE 1.25
 
-enum { NODE_MESSAGES, NODE_BYTES, ROWS, ROW_BYTES, FSYNCS, ALLOCATIONS, COUNTS };
+enum { NODE_MESSAGES, NODE_BYTES, ROWS, ROW_BYTES, FSYNCS, ALLOCATIONS, SOCKET_WRITES, OPERATIONS, COUNTS };
 static const char *const count_names[COUNTS] = { "node messages", "node bytes", "rows",
-                                                 "row bytes",     "fsyncs",     "allocations" };
+                                                 "row bytes",     "fsyncs",     "allocations", "socket writes", "logged operations" };
 
-typedef enum workload { DIRECT, GROUP, CROSS_SHARD, WORKLOADS } workload;
-static const char *const workload_names[WORKLOADS] = { "DIRECT", "GROUP", "CROSS_SHARD" };
+typedef enum workload { DIRECT, GROUP, CROSS_SHARD, MANY, WORKLOADS } workload;
+static const char *const workload_names[WORKLOADS] = { "DIRECT", "GROUP", "CROSS_SHARD", "MANY" };
 
 /* The budgets per message, summed over all nodes, in the order of count_names. */
 static const double budgets[WORKLOADS][COUNTS] = {
-    [DIRECT] = { 10.29, 1498, 12.96, 1281, 0.78, 33.49 },
-    [GROUP] = { 11.05, 2239, 69.49, 5883, 0.83, 96.62 },
-    [CROSS_SHARD] = { 22.81, 3715, 59.31, 6122, 4.65, 134 },
+    [DIRECT] = { 9.99, 1486, 12.93, 1264, 0.78, 33.36, 2.30, 1.90 },
+    [GROUP] = { 11.05, 2239, 69.49, 5883, 0.83, 89.92, 13.37, 2.06 },
+    [CROSS_SHARD] = { 22.22, 3660, 58.88, 6062, 4.56, 131, 3.31, 9.40 },
+    [MANY] = { 19.73, 2326, 17.25, 1937, 0.55, 40.70, 4.15, 3.19 },
 };
 
 /* ---- allocations: the Makefile links this program with --wrap for these functions ---- */
@@ -62,15 +68,16 @@ void *__wrap_realloc(void *old, size_t size)
 
 typedef struct chat_load {
     sim *s;
-    sim_client *users[USERS];
-    const char *group; /* NULL for direct chats, in which user 2i writes to user 2i + 1 */
+    unsigned n_users;
+    sim_client *users[MANY_USERS];
+    const char *group; /* NULL for direct chats, in which user 2i is paired with user 2i + 1 */
 } chat_load;
 
 /* Connects the users. With two shards, the two users of a direct chat are on different shards, so one of their inboxes
  * is never on the chat's shard. */
 static void connect_users(chat_load *l, unsigned shards)
 {
-    for (unsigned i = 0, number = 100; i < USERS; i++) {
+    for (unsigned i = 0, number = 100; i < l->n_users; i++) {
         char qid[32];
         do {
             snprintf(qid, sizeof qid, "default/u%u", number++);
@@ -78,8 +85,16 @@ static void connect_users(chat_load *l, unsigned shards)
         l->users[i] = sim_client_new(l->s, strchr(qid, '/') + 1, "phone");
         l->users[i]->codec = EDGE_JSON;
         l->users[i]->ack_ms = 20;
-        sim_hello(l->users[i], i % 2 == 0 ? "edge1" : "edge2");
+        sim_hello(l->users[i], i % 2 == 0 || l->n_users == MANY_USERS ? "edge1" : "edge2");
         WITHIN(l->s, 1000, sim_live(l->users[i]));
+    }
+}
+
+static void read_at_once(void *observer, const Client__Event *event)
+{
+    sim_client *c = observer;
+    if (event->body_case == CLIENT__EVENT__BODY_MESSAGE && strcmp(event->message->sender, c->user) != 0) {
+        sim_read(c, event->message->chat, event->message->seq);
     }
 }
 
@@ -97,20 +112,21 @@ static size_t send_messages(const chat_load *l, unsigned n)
 {
     static const char text[] = "sixty-four bytes of text, as one line of a lively room may be...";
     size_t received = 0;
-    for (unsigned i = 0; i < USERS; i++) {
+    for (unsigned i = 0; i < l->n_users; i++) {
         received -= l->users[i]->n_got;
     }
     for (unsigned i = 0; i < n; i++) {
-        unsigned from = 2 * i % USERS;
+        unsigned from = (l->n_users == MANY_USERS ? STRIDE : 2) * i % l->n_users;
         if (l->group != NULL) {
             sim_post(l->users[from], l->group, text);
         } else {
-            sim_send(l->users[from], l->users[from + 1]->user, text);
+            sim_send(l->users[from], l->users[from ^ 1]->user, text);
         }
-        sim_run(l->s, INTERVAL_MS);
+        sim_run(l->s, l->n_users == MANY_USERS ? BUSY_INTERVAL_MS : INTERVAL_MS);
     }
-    sim_run(l->s, DRAIN_MS);
-    for (unsigned i = 0; i < USERS; i++) {
+    /* Among many users, the acks that wait at the router are a large share of all acks. */
+    sim_run(l->s, DRAIN_MS + (l->n_users == MANY_USERS ? ROUTER_HEADS_MS : 0));
+    for (unsigned i = 0; i < l->n_users; i++) {
         received += l->users[i]->n_got;
     }
     return received;
@@ -121,30 +137,37 @@ static void read_counts(const sim *s, uint64_t counts[COUNTS])
     counts[NODE_MESSAGES] = s->node_messages;
     counts[NODE_BYTES] = s->node_bytes;
     counts[ALLOCATIONS] = allocations;
-    counts[ROWS] = counts[ROW_BYTES] = counts[FSYNCS] = 0;
+    counts[SOCKET_WRITES] = s->socket_writes;
+    counts[OPERATIONS] = counts[ROWS] = counts[ROW_BYTES] = counts[FSYNCS] = 0;
     for (size_t i = 0; i < s->n_nodes; i++) {
         if (s->nodes[i].kv != NULL) {
             store_kv_counts kv = store_kv_counted(s->nodes[i].kv);
             counts[ROWS] += kv.rows;
             counts[ROW_BYTES] += kv.row_bytes;
             counts[FSYNCS] += kv.syncs;
+            counts[OPERATIONS] += mesh_stats_get(store_core_stats(s->nodes[i].store), STORE_M_OPS);
         }
     }
 }
 
-static void measure(workload w, double per_message[COUNTS])
+/* Adds one seed's share of the average to per_message. */
+static void measure(workload w, uint64_t seed, double per_message[COUNTS])
 {
-    sim_conf conf = { .edges = 2, .routers = 1, .shards = 1, .replicas = 1, .seed = 2, .no_readers = true };
+    sim_conf conf = { .edges = 2, .routers = 1, .shards = 1, .replicas = 1, .seed = seed, .no_readers = true };
     if (w == CROSS_SHARD) {
         conf.routers = conf.shards = 2;
         conf.replicas = 3;
     }
-    chat_load l = { .s = sim_new(conf) };
+    chat_load l = { .s = sim_new(conf), .n_users = w == MANY ? MANY_USERS : USERS };
     connect_users(&l, conf.shards);
     if (w == GROUP) {
         create_group(&l);
     }
-    (void)send_messages(&l, USERS); /* creates the chats and fills the caches */
+    for (unsigned i = 0; w == MANY && i < l.n_users; i++) {
+        l.users[i]->observe = read_at_once;
+        l.users[i]->observer = l.users[i];
+    }
+    (void)send_messages(&l, l.n_users); /* creates the chats and fills the caches */
     uint64_t before[COUNTS], after[COUNTS];
     /* count Jansson's allocations too; --wrap does not apply inside shared libraries */
     json_set_alloc_funcs(__wrap_malloc, free);
@@ -157,15 +180,17 @@ static void measure(workload w, double per_message[COUNTS])
     assert_string_equal(sim_violations(l.s), "");
     sim_destroy(&l.s);
     for (int i = 0; i < COUNTS; i++) {
-        per_message[i] = (double)(after[i] - before[i]) / MESSAGES;
+        per_message[i] += (double)(after[i] - before[i]) / (MESSAGES * SEEDS);
     }
 }
 
 static void check_budget(workload w)
 {
-    double counts[COUNTS];
+    double counts[COUNTS] = { 0 };
     bool ok = true;
-    measure(w, counts);
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        measure(w, seed, counts);
+    }
     for (int i = 0; i < COUNTS; i++) {
         if (counts[i] > budgets[w][i] || counts[i] * STALE < budgets[w][i]) {
             print_error("%s: %.2f %s per message, but the budget is %.2f\n", workload_names[w], counts[i],
@@ -198,4 +223,9 @@ TEST(group_message_stays_within_its_budget)
 TEST(replicated_cross_shard_message_stays_within_its_budget)
 {
     check_budget(CROSS_SHARD);
+}
+
+TEST(read_message_among_many_users_stays_within_its_budget)
+{
+    check_budget(MANY);
 }

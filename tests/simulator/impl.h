@@ -197,6 +197,7 @@ struct sim {
     struct sim_backup *backup;          /* NULL without a backup */
     mesh_ms restored;                   /* time of the last restore, or 0 */
     uint64_t node_messages, node_bytes; /* received by all nodes */
+    uint64_t socket_writes;             /* WebSocket messages sent by all edges */
     bool in_core;                       /* a core is handling an input or running its turn */
     sim_pushes push;
     sim_hooks hook;

@@ -193,6 +193,7 @@ static void write_one(sim_node *edge, sim_socket *k, mesh_time now)
     }
     if (n == bytes.size && k->part.size) {
         sim_item *item = sim_pipe_put(s, &k->down, BYTES, sim_latency(s), sim_socket_arrive_down, k, 0);
+        s->socket_writes++;
         item->bytes = k->part;
         k->part = (mesh_buf){ 0 };
     }
