@@ -1,6 +1,8 @@
 /* Forwards the clients' inbox acks to the routers, either at once or after a short delay that batches them. */
 #include "edge/inbox/acks.h"
 
+#include <string.h>
+
 #include "edge/common/metrics.h"
 #include "edge/inbox/attach.h"
 #include "edge/session/core_state.h"
@@ -11,6 +13,19 @@
  * larger bursts of acks would delay messages. */
 #define TICK_MS 20
 
+static void defer(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    mesh_ms since_tick = (mesh_ms)((uint64_t)turn->now.wall % TICK_MS);
+    edge_session_defer_ack(core, s, turn->now.mono - since_tick + EDGE_ACK_DELAY_MS);
+}
+
+void edge_acks_expect(edge_session *s, const Mesh__Entry *entry)
+{
+    if (strcmp(entry->sender, s->user) != 0) {
+        s->received_seq = s->received_seq == 0 ? entry->seq : UINT64_MAX;
+    }
+}
+
 void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t inbox_seq, bool awaited)
 {
     s->acked = inbox_seq;
@@ -20,8 +35,7 @@ void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint
     if (awaited || s->state != EDGE_LIVE || s->forwarded >= s->acked_sent + EDGE_CREDIT / 2) {
         edge_session_queue_ack(core, s);
     } else {
-        mesh_ms since_tick = (mesh_ms)((uint64_t)turn->now.wall % TICK_MS);
-        edge_session_defer_ack(core, s, turn->now.mono - since_tick + EDGE_ACK_DELAY_MS);
+        defer(turn, core, s);
     }
 }
 
@@ -47,8 +61,22 @@ void edge_acks_flush(const mesh_turn *turn, edge_core *core, edge_session *s)
     edge_pending_stamp(core, &msg, s->user);
     mesh_out_put(turn->out, s->router, &msg);
     s->acked_sent = s->acked;
+    s->received_seq = s->acked == s->forwarded ? 0 : s->received_seq;
     s->active_sent = ack.active;
     mesh_stats_add(core->stats, EDGE_METRIC_ACKS, 1);
+}
+
+/* Returns true if a busy store is still applying a `read` of the only received message. That request also causes the
+ * delivery receipt, after which the router need not forward the ack (router/inbox/ack.h). Chats are not compared,
+ * because a `read` of the same seq in another chat is rare and only delays the ack. */
+static bool is_being_read(const edge_session *s, mesh_ms now)
+{
+    for (const edge_request *r = TAILQ_FIRST(&s->requests); r != NULL; r = TAILQ_NEXT(r, of_session)) {
+        if (r->read_seq != 0 && r->read_seq == s->received_seq) {
+            return now < r->sent_at + EDGE_ACK_READ_MS;
+        }
+    }
+    return false;
 }
 
 mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core)
@@ -60,7 +88,12 @@ mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core)
         if (s->ack_due > turn->now.mono && !core->draining) {
             return s->ack_due;
         }
-        edge_acks_flush(turn, core, s);
+        if (s->ack_due != 0 && !core->draining && is_being_read(s, turn->now.mono)) {
+            edge_session_unqueue_ack(core, s);
+            defer(turn, core, s);
+        } else {
+            edge_acks_flush(turn, core, s);
+        }
     }
     return MESH_NEVER;
 }

@@ -9,7 +9,11 @@
 #include "edge/session/session.h"
 #include "mesh/msg/turn.h"
 
-#define EDGE_ACK_DELAY_MS 100 /* maximum time for which an ack waits */
+#define EDGE_ACK_DELAY_MS 100 /* time for which an ack waits */
+/* The delay is repeated while a `read` of the acked message has been pending for less than this. */
+#define EDGE_ACK_READ_MS 400
+
+void edge_acks_expect(edge_session *s, const Mesh__Entry *entry); /* call for each entry sent to the client */
 
 /* Records that the client has stored its inbox up to inbox_seq. Set `awaited` if the client expects a response to
  * its ack; the ack is then forwarded without delay. */

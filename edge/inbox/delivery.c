@@ -4,6 +4,7 @@
 #include "edge/inbox/delivery.h"
 
 #include "edge/common/metrics.h"
+#include "edge/inbox/acks.h"
 #include "edge/inbox/attach.h"
 #include "edge/inbox/state_feed.h"
 #include "edge/presence/focus.h"
@@ -35,6 +36,7 @@ static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, con
         edge_session_push(turn, core, s, edge_client_event_form(s, live->entry), inbox_seq);
     }
     s->forwarded = inbox_seq;
+    edge_acks_expect(s, live->entry);
     raise_head(s, inbox_seq);
     mesh_stats_add(core->stats, EDGE_METRIC_PUSHED, 1);
     edge_attach_check_live(turn, core, s);

@@ -173,6 +173,8 @@ struct edge_session {
     uint64_t forwarded; /* last inbox entry sent to the client */
     uint64_t acked;     /* last inbox entry that the client has stored */
     uint64_t acked_sent;
+    /* The seq of the only entry from another user after acked_sent. 0: there is none; UINT64_MAX: there are several. */
+    uint64_t received_seq;
     mesh_ms ack_due; /* when to send the queued ack; 0 means in this event loop iteration */
     uint64_t head;   /* latest known inbox entry */
     /* The latest inbox entry at the time of the attach. The client gets the `live` event when `forwarded` reaches this

@@ -195,6 +195,7 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     edge_request *r = mesh_alloc(sizeof *r);
     r->session = s;
     r->client_id = client_id;
+    r->read_seq = msg->body_case == MESH__MSG__BODY_READ ? msg->read->seq : 0;
     r->response_type = answer;
     r->peer = peer;
     r->shard = shard;

@@ -18,6 +18,7 @@ struct edge_request {
     edge_session *session;
     uint64_t client_id;
     uint64_t trace;
+    uint64_t read_seq;                 /* the seq of a `read` request; 0 for other requests */
     Mesh__Msg__BodyCase response_type; /* expected type of a successful response */
     mesh_peer peer;
     uint32_t shard; /* the shard that the request was sent to, for load shedding */

@@ -13,7 +13,8 @@ static Mesh__InboxAck ack_of(const router_session *s)
     ack.device = (char *)s->device;
     ack.session = s->id;
     ack.inbox_seq = s->acked;
-    ack.receipts = s->receipts;
+    /* Spare the store the search for delivery receipts if it has confirmed the ack of every unread entry. */
+    ack.receipts = s->receipts && (s->ack_in_flight || s->unread.upto > s->ack_sent);
     ack.active = s->active;
     ack.online = s->activity == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     return ack;

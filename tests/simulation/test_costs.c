@@ -12,8 +12,8 @@
 #define STRIDE 77 /* coprime to MANY_USERS, so that each of them sends in turn */
 #define INTERVAL_MS 2
 #define BUSY_INTERVAL_MS 1 /* short enough for the edge to share writes */
-#define DRAIN_MS 1500 /* long enough for receipts and background flushes */
-#define SEEDS 3 /* counts are averaged, because the number of fsyncs depends on the simulated timing */
+#define DRAIN_MS 1500      /* long enough for receipts and background flushes */
+#define SEEDS 3            /* counts are averaged, because the number of fsyncs depends on the simulated timing */
 /* On failure, the test suggests a new budget: the measured count multiplied by this factor. The margin is needed
  * because unrelated changes shift the simulated timing. */
 #define MARGIN 1.06
@@ -21,8 +21,8 @@
 #define STALE 1.25
 
 enum { NODE_MESSAGES, NODE_BYTES, ROWS, ROW_BYTES, FSYNCS, ALLOCATIONS, SOCKET_WRITES, OPERATIONS, COUNTS };
-static const char *const count_names[COUNTS] = { "node messages", "node bytes", "rows",
-                                                 "row bytes",     "fsyncs",     "allocations", "socket writes", "logged operations" };
+static const char *const count_names[COUNTS] = { "node messages", "node bytes",  "rows",          "row bytes",
+                                                 "fsyncs",        "allocations", "socket writes", "logged operations" };
 
 typedef enum workload { DIRECT, GROUP, CROSS_SHARD, MANY, WORKLOADS } workload;
 static const char *const workload_names[WORKLOADS] = { "DIRECT", "GROUP", "CROSS_SHARD", "MANY" };

@@ -94,7 +94,8 @@ export class ConnectionDriver {
   #open() {
     const { url, open } = this.#options;
     const transport = open(url, {
-      opened: () => this.#transport === transport && this.update((session, now) => session.opened(now, transport.isSocket)),
+      opened: () =>
+        this.#transport === transport && this.update((session, now) => session.opened(now, transport.isSocket)),
       text: (text) => {
         if (this.#transport === transport)
           this.update((session, now) => {

@@ -1,4 +1,4 @@
-/* Tests which inbox acks a router forwards at once. Receipts and push notifications must not depend on one that waits. */
+/* Tests which inbox acks a router forwards at once. Receipts and push notifications must never wait. */
 #include "router/inbox/ack.h"
 #include "tests/fixtures/router/router_steps.h"
 
@@ -62,6 +62,7 @@ static bool forwards(fixture *f, uint64_t session, uint64_t inbox_seq, bool acti
     ack.session = session;
     ack.inbox_seq = inbox_seq;
     ack.active = active;
+    ack.receipts = true;
     MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
     msg.key = BOB;
     router_feed(f, EDGE1, &msg);
@@ -84,6 +85,7 @@ ACK_TEST(ack_of_an_own_message_waits_for_the_periodic_scan)
         router_advance(f, 100);
     }
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 1);
+    assert_false(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->receipts);
 }
 
 ACK_TEST(waiting_ack_is_sent_when_the_session_detaches)

@@ -110,3 +110,28 @@ EDGE_TEST(delayed_ack_reaches_a_restarted_router)
     edge_turn(w);
     assert_acked(w, 11);
 }
+
+static edge_session_id with_pending_read(world *w)
+{
+    edge_session_id id = with_delayed_ack(w);
+    send_json(w, id, "{\"type\":\"read\",\"id\":5,\"chat\":\"g:a\",\"seq\":%u}",
+              (unsigned)edge_session_find(w->core, id)->received_seq);
+    edge_only(w, ROUTER1, MESH__MSG__BODY_READ);
+    advance_clock(w, EDGE_ACK_DELAY_MS);
+    assert_mesh_idle(w);
+    return id;
+}
+
+EDGE_TEST(ack_waits_for_a_pending_read_for_a_limited_time)
+{
+    with_pending_read(*state);
+    advance_clock(*state, EDGE_ACK_READ_MS);
+    assert_acked(*state, 11);
+}
+
+EDGE_TEST(pending_read_does_not_delay_the_ack_of_another_message)
+{
+    receive_and_ack(*state, with_pending_read(*state), 12);
+    advance_clock(*state, EDGE_ACK_DELAY_MS);
+    assert_acked(*state, 12);
+}
