@@ -28,6 +28,7 @@ static const struct {
     { "idle_connection_rss", figure_idle },
     { "replicas_throughput", figure_replicas },
     { "store_alone", figure_store_alone },
+    { "store_users", figure_store_users },
     { "cross_shard", figure_cross_shard },
     { "leader_kill", figure_leader_kill },
     { "router_kill", figure_router_kill },

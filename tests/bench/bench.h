@@ -130,6 +130,7 @@ void figure_group(const bench_options *options);
 void figure_replicas(const bench_options *options); /* run_replicas.c */
 void figure_cross_shard(const bench_options *options);
 void figure_store_alone(const bench_options *options); /* run_store.c */
+void figure_store_users(const bench_options *options);
 void figure_leader_kill(const bench_options *options); /* run_kills.c */
 void figure_router_kill(const bench_options *options);
 void figure_overload(const bench_options *options); /* run_overload.c */

@@ -1,5 +1,6 @@
 /* Store throughput without edges or clients. This process acts as the cluster's only router: it holds a lease, sends
- * 1:1 messages to the leader as fast as a window allows, and confirms the deliveries from the outbox. */
+ * 1:1 messages to the leader as fast as a window allows, and confirms the deliveries from the outbox.
+ * For store_users, it also acts as the devices of many users, which ack and read the messages. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,14 @@
 #define FILL_PAUSE_MS 50 /* after a rejected message */
 #define SLOT_PAIRS 100   /* number of chats that store_alone_fill_slot writes to */
 #define FILL_RUN 16      /* consecutive messages per chat */
+#define USERS_WINDOW 500 /* requests in flight */
+
+typedef struct population { /* users 2n and 2n + 1 share a chat */
+    unsigned users, attached;
+    uint64_t messages; /* number of messages to measure, after each user has sent one */
+    double cpu;        /* the store's CPU seconds when the measurement began */
+    const cluster *cluster;
+} population;
 
 typedef struct alone {
     mesh_loop *loop;
@@ -36,6 +45,7 @@ typedef struct alone {
     mesh_ms paused_until; /* after the store rejects a message, a fill sends nothing until this time */
     mesh_ms limit;        /* the run fails at this time */
     mesh_rand rand;
+    population *population; /* NULL if the users have no devices */
 } alone;
 
 static void die(const char *what)
@@ -59,11 +69,19 @@ static void put_lease(alone *a, mesh_time now)
     a->next_lease = now.mono + LEASE_MS;
 }
 
-static void put_send(alone *a)
+static void put_request(alone *a, Mesh__Msg *msg, char *key)
+{
+    msg->corr = SEND_CORR + a->corr++;
+    msg->epoch = a->epoch;
+    msg->key = key;
+    mesh_out_put(a->out, a->leader, msg);
+    a->waiting++;
+}
+
+static void put_message(alone *a, char *user, char *peer, char *chat)
 {
     uint8_t body[] = "sixty-four bytes of text, as one line of a lively room may be...";
     static char type[] = "text/plain";
-    unsigned i = (unsigned)(a->sent / (a->fill > 0 ? FILL_RUN : 1) % a->pairs);
     char id[32];
     (void)snprintf(id, sizeof id, "m%llu", (unsigned long long)a->sent++);
     /* A fill uses random message IDs, so that they differ from those of earlier fills, and random texts, which compress
@@ -75,20 +93,86 @@ static void put_send(alone *a)
         }
     }
     Mesh__Send send = MESH__SEND__INIT;
-    send.user = a->users[2 * i].s;
-    send.peer = a->users[2 * i + 1].s;
-    send.chat = a->chats[i].s;
+    send.user = user;
+    send.peer = peer;
+    send.chat = chat;
     send.client_msg_id = id;
     send.content_type = type;
     send.body.data = body;
     send.body.len = sizeof body - 1;
     MESH_MSG(msg, SEND, send, &send);
-    msg.corr = SEND_CORR + a->corr++;
-    msg.epoch = a->epoch;
-    msg.key = send.chat;
-    mesh_out_put(a->out, a->leader, &msg);
-    a->waiting++;
+    put_request(a, &msg, chat);
 }
+
+static void put_send(alone *a)
+{
+    unsigned i = (unsigned)(a->sent / (a->fill > 0 ? FILL_RUN : 1) % a->pairs);
+    put_message(a, a->users[2 * i].s, a->users[2 * i + 1].s, a->chats[i].s);
+}
+
+/* ---- users with devices ---- */
+
+static char device[] = "phone";
+
+static mesh_qid user_at(uint64_t index)
+{
+    mesh_qid user;
+    (void)snprintf(user.s, sizeof user.s, "default/user-%u", (unsigned)index);
+    return user;
+}
+
+static void put_attach(alone *a, unsigned index)
+{
+    mesh_qid user = user_at(index);
+    Mesh__Attach attach = MESH__ATTACH__INIT;
+    attach.user = user.s;
+    attach.device = device;
+    attach.session = index + 1;
+    attach.fresh = attach.state = attach.receipts = attach.active = true;
+    MESH_MSG(msg, ATTACH, attach, &attach);
+    put_request(a, &msg, user.s);
+}
+
+static void put_read_and_ack(alone *a, const Mesh__Entry *entry, const Mesh__Recipient *to)
+{
+    Mesh__Read read = MESH__READ__INIT;
+    read.user = to->user;
+    read.chat = entry->chat;
+    read.seq = entry->seq;
+    read.receipts = read.active = true;
+    MESH_MSG(read_msg, READ, read, &read);
+    put_request(a, &read_msg, entry->chat);
+
+    Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
+    ack.user = to->user;
+    ack.device = device;
+    ack.inbox_seq = to->inbox_seq;
+    ack.receipts = ack.active = ack.online = true;
+    MESH_MSG(ack_msg, INBOX_ACK, inbox_ack, &ack);
+    put_request(a, &ack_msg, to->user);
+}
+
+/* Attaches all users, lets each send one message, and then measures messages from random users. */
+static void drive_users(alone *a, population *p)
+{
+    while (a->waiting < USERS_WINDOW && p->attached < p->users) {
+        put_attach(a, p->attached++);
+    }
+    while (a->waiting < USERS_WINDOW && a->sent < p->users + p->messages) {
+        if (a->sent == p->users) {
+            p->cpu = cluster_cpu_exact(p->cluster, "store");
+        }
+        uint64_t index = a->sent < p->users ? a->sent : mesh_rand_below(&a->rand, p->users);
+        mesh_qid user = user_at(index), peer = user_at(index ^ 1), chat;
+        mesh_id_direct(user.s, peer.s, &chat);
+        put_message(a, user.s, peer.s, chat.s);
+    }
+    if (a->waiting == 0) {
+        mesh_loop_stop(a->loop);
+    }
+}
+
+/* ---- the router ---- */
 
 /* Confirms a delivery. All inboxes are on the leader's shard, so the store has already written them together with the
  * message. */
@@ -99,6 +183,9 @@ static void on_deliver(alone *a, mesh_peer from, const Mesh__Deliver *deliver)
     done.parcel = deliver->parcel;
     for (size_t i = 0; i < deliver->n_users; i++) {
         done.retry = done.retry || deliver->era == 0 || deliver->users[i]->inbox_seq == 0;
+        if (a->population != NULL && !done.retry && strcmp(deliver->users[i]->user, deliver->entry->sender) != 0) {
+            put_read_and_ack(a, deliver->entry, deliver->users[i]);
+        }
     }
     MESH_MSG(msg, DELIVERED, delivered, &done);
     msg.epoch = a->epoch;
@@ -121,6 +208,11 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
     case MESH__MSG__BODY_SENT:
         a->limit = a->fill > 0 ? now.mono + LIMIT_MS : a->limit;
         a->answered++;
+        a->waiting--;
+        break;
+    case MESH__MSG__BODY_ATTACHED:
+    case MESH__MSG__BODY_DONE:
+        a->limit = now.mono + LIMIT_MS;
         a->waiting--;
         break;
     case MESH__MSG__BODY_DELIVER:
@@ -204,7 +296,9 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (a->leader != MESH_NO_PEER && now.mono >= a->next_lease) {
         put_lease(a, now);
     }
-    if (a->epoch > 0 && a->fill > 0) {
+    if (a->epoch > 0 && a->population != NULL) {
+        drive_users(a, a->population);
+    } else if (a->epoch > 0 && a->fill > 0) {
         drive_fill(a, now.mono);
     } else if (a->epoch > 0) {
         drive(a, now.mono, t->seconds_ms);
@@ -239,8 +333,10 @@ static void name_in_slot(alone *a, const mesh_hash_key *key, mesh_slot slot)
 }
 
 /* If `fill` is 0, runs for seconds_ms. Otherwise runs until `fill` messages are stored. All chats are in `slot`; pass
- * MESH_SLOTS to allow any slot. The result is valid until the next run. */
-static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, uint64_t fill, mesh_slot slot)
+ * MESH_SLOTS to allow any slot. If p is not NULL, it defines the run instead. The result is valid until the next run.
+ */
+static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, uint64_t fill, mesh_slot slot,
+                        population *p)
 {
     static const mesh_link_handler handler = { .message = on_message, .up = on_up, .down = on_down };
     static turning t;
@@ -248,6 +344,7 @@ static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, ui
     alone *a = &t.a;
     a->limit = mesh_clock_now().mono + LIMIT_MS + seconds_ms;
     a->fill = fill;
+    a->population = p;
     a->rand = (mesh_rand){ mesh_rand_seed() };
     a->boot = mesh_rand_seed();
     a->leader = MESH_NO_PEER;
@@ -282,17 +379,17 @@ static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, ui
 
 void store_alone_fill(const cluster *c, uint64_t messages)
 {
-    (void)run(c, PAIRS_MAX, 0, messages, MESH_SLOTS);
+    (void)run(c, PAIRS_MAX, 0, messages, MESH_SLOTS, NULL);
 }
 
 void store_alone_fill_slot(const cluster *c, mesh_slot slot, uint64_t messages)
 {
-    (void)run(c, SLOT_PAIRS, 0, messages, slot);
+    (void)run(c, SLOT_PAIRS, 0, messages, slot, NULL);
 }
 
 static double measure(const cluster *c, mesh_ms seconds_ms)
 {
-    const alone *a = run(c, c->options->pairs, seconds_ms, 0, MESH_SLOTS);
+    const alone *a = run(c, c->options->pairs, seconds_ms, 0, MESH_SLOTS, NULL);
     printf("    %u replicas: %llu messages acked, %llu delivered\n", c->plan.replicas, (unsigned long long)a->answered,
            (unsigned long long)a->delivered);
     return (double)a->counted_from / ((double)a->counted_ms / 1e3);
@@ -319,4 +416,26 @@ void figure_store_alone(const bench_options *options)
     result_put("store_alone_one_throughput", rate[0], "messages/s");
     result_put("store_alone_three_throughput", rate[1], "messages/s");
     result_put("store_alone_three_of_one", rate[1] / rate[0], "ratio");
+}
+
+/* Records and returns the store's CPU time for a message with its read receipt and ack, in microseconds. */
+static double measure_users(const bench_options *options, unsigned users)
+{
+    cluster c;
+    cluster_start_stores(&c, options, &(cluster_plan){ .edges = 1, .routers = 1, .shards = 1, .replicas = 1 });
+    population p = { .users = users, .messages = options->quick ? 100000 : 1000000, .cluster = &c };
+    (void)run(&c, 0, 0, 0, MESH_SLOTS, &p);
+    double us = (cluster_cpu_exact(&c, "store") - p.cpu) * 1e6 / (double)p.messages;
+    printf("    %u users: %.0f MiB resident\n", users, (double)cluster_rss(&c, "store") / (1024 * 1024));
+    cluster_stop(&c);
+    char name[64];
+    (void)snprintf(name, sizeof name, "store_users_%u_cpu", users);
+    result_put(name, us, "us/message");
+    return us;
+}
+
+void figure_store_users(const bench_options *options)
+{
+    double few = measure_users(options, 10000);
+    result_put("store_users_ratio", measure_users(options, 100000) / few, "ratio");
 }
