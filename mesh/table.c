@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
+#include "mesh/prefetch.h"
 #include "mesh/rand.h"
 
 typedef struct entry { /* One item. Entries refer to each other by index, because they move when the table grows. */
@@ -142,6 +143,44 @@ static void join_order(mesh_table *table, uint32_t number)
 void *mesh_table_get(const mesh_table *table, mesh_slice key)
 {
     return table->entries[*link_of(table, key, hash_of(table, key))].item;
+}
+
+/* Prefetches what a lookup needs after entry `number`. Returns the next entry to visit, or 0. */
+static uint32_t prefetch_after(const mesh_table *table, uint32_t number, uint64_t hash, size_t item_size)
+{
+    const entry *p = &table->entries[number];
+    if (p->hash != hash) {
+        mesh_prefetch(&table->entries[p->chained], sizeof *p);
+        return p->chained;
+    }
+    mesh_prefetch(p->key, p->key_size);
+    mesh_prefetch(p->item, item_size);
+    return 0;
+}
+
+void mesh_table_get_many(const mesh_table *table, const mesh_slice *keys, size_t n, size_t item_size, void **items)
+{
+    uint64_t hashes[MESH_TABLE_MANY];
+    uint32_t at[MESH_TABLE_MANY];
+    assert(n <= MESH_TABLE_MANY);
+    for (size_t i = 0; i < n; i++) {
+        hashes[i] = hash_of(table, keys[i]);
+        mesh_prefetch(slot_of(table, hashes[i]), sizeof *table->slots);
+    }
+    for (size_t i = 0; i < n; i++) {
+        at[i] = *slot_of(table, hashes[i]);
+        mesh_prefetch(&table->entries[at[i]], sizeof(entry));
+    }
+    for (bool more = true; more;) {
+        more = false;
+        for (size_t i = 0; i < n; i++) {
+            at[i] = at[i] != 0 ? prefetch_after(table, at[i], hashes[i], item_size) : 0;
+            more = more || at[i] != 0;
+        }
+    }
+    for (size_t i = 0; i < n; i++) {
+        items[i] = table->entries[*link_of(table, keys[i], hashes[i])].item;
+    }
 }
 
 void *mesh_table_touch(mesh_table *table, mesh_slice key)

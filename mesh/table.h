@@ -25,6 +25,7 @@
 #define MESH_TABLE_GROWTH 2       /* factor by which a full table grows */
 #define MESH_TABLE_BYTES 44u      /* memory per item of capacity */
 #define MESH_TABLE_MAX (1u << 31) /* maximum number of items (asserted) */
+#define MESH_TABLE_MANY 32        /* maximum keys for mesh_table_get_many (asserted) */
 
 typedef struct mesh_table mesh_table;
 
@@ -44,6 +45,9 @@ static inline mesh_slice mesh_table_str(const char *key)
 
 void *mesh_table_get(const mesh_table *table, mesh_slice key); /* NULL if not found */
 void *mesh_table_touch(mesh_table *table, mesh_slice key);     /* like get, and makes the item the newest */
+/* Like mesh_table_get for each of n keys, but faster in a large table, because the lookups wait for memory together.
+ * Also prefetches the first item_size bytes of each item. */
+void mesh_table_get_many(const mesh_table *table, const mesh_slice *keys, size_t n, size_t item_size, void **items);
 /* Adds item, which must not be NULL, as the newest item. The key must not be in the table yet (asserted). */
 void mesh_table_put(mesh_table *table, mesh_slice key, void *item);
 /* Removes and returns the item with this key, or returns NULL if not found. key may point into the item. */

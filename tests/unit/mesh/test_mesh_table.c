@@ -318,3 +318,26 @@ TEST(empty_table_returns_no_items)
     assert_int_equal(mesh_table_capacity(table), MESH_TABLE_FIRST);
     mesh_table_destroy(&table);
 }
+
+TEST(get_many_finds_present_keys_and_keeps_the_order)
+{
+    static uint64_t ids[KEYS];
+    mesh_slice keys[KEYS];
+    void *found[MESH_TABLE_MANY];
+    mesh_table *table = mesh_table_new(&KEY);
+    for (size_t i = 0; i < KEYS; i++) {
+        ids[i] = i;
+        keys[i] = mesh_table_u64(&ids[i]);
+        if (i % 3 != 1) {
+            mesh_table_put(table, keys[i], &ids[i]);
+        }
+    }
+    for (size_t from = 0, n = 0; n <= MESH_TABLE_MANY; from += n, n++) {
+        mesh_table_get_many(table, keys + from, n, sizeof *ids, found);
+        for (size_t i = 0; i < n; i++) {
+            assert_ptr_equal(found[i], (from + i) % 3 != 1 ? &ids[from + i] : NULL);
+        }
+    }
+    assert_ptr_equal(mesh_table_oldest(table), &ids[0]);
+    mesh_table_destroy(&table);
+}
