@@ -1,5 +1,5 @@
-/* The ordered map (a treap). store/kv/kv.c uses it to buffer rows that are not on disk yet, and the simulator uses it
- * for whole databases. */
+/* The ordered map (a forest of treaps). store/kv/kv.c uses it to buffer rows that are not on disk yet, and the
+ * simulator uses it for whole databases. */
 #include "store/kv/omap.h"
 
 #include <assert.h>
@@ -7,15 +7,15 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/id.h"
 #include "mesh/num.h"
+#include "mesh/prefetch.h"
 #include "mesh/rand.h"
 
 #define SLAB_NODES 256
-/* Size of the cache that speeds up writes of consecutive keys; a power of two. For each series of keys (defined below),
- * the cache holds the most recently written node. */
-#define SERIES 16384
-/* Keys that differ only in this many trailing bytes form a series, such as the messages of one chat. */
-#define NUMBER 8
+#define TABLES 256
+#define TREES (TABLES * MESH_SLOTS)
+#define CACHED_TREES 4096  /* with fewer trees, the nodes that writes visit tend to stay in the CPU's cache */
 #define FILTER_WORDS 16384 /* size of the Bloom filter; a power of two */
 
 typedef struct slab {
@@ -23,17 +23,25 @@ typedef struct slab {
     store_omap_node nodes[SLAB_NODES];
 } slab;
 
-struct store_omap {
+typedef struct tree {
     store_omap_node *root;
+    store_omap_node *written; /* the node of the last put, or NULL */
+} tree;
+
+typedef struct table {
+    uint64_t occupied[MESH_SLOTS / 64]; /* one bit per tree that has nodes */
+    tree trees[MESH_SLOTS];
+} table;
+
+struct store_omap {
+    table *tables[TABLES]; /* each is NULL until its first put */
+    size_t trees;          /* trees that have nodes */
     store_omap_node *free; /* free list, linked through `right` */
     slab *slabs, *slab;    /* the list of all slabs, and the one to allocate from when the free list is empty */
     size_t used;           /* nodes allocated from that slab */
     size_t count;
     mesh_rand rand;
-    store_omap_node *found; /* the last result of store_omap_get, or NULL */
-    /* Caches the last written node of each series of keys that differ only in their final NUMBER bytes. A cached node
-     * may since have been deleted or reused. */
-    store_omap_node *last[SERIES];
+    store_omap_node *found;        /* the last result of store_omap_get, or NULL */
     uint64_t filter[FILTER_WORDS]; /* Bloom filter of the keys added since the last clear, with two bits per key */
 };
 
@@ -55,6 +63,9 @@ void store_omap_destroy(store_omap **map_p)
         map->slabs = s->next;
         free(s);
     }
+    for (size_t i = 0; i < TABLES; i++) {
+        free(map->tables[i]);
+    }
     free(map);
     *map_p = NULL;
 }
@@ -72,28 +83,6 @@ int store_omap_compare(mesh_slice a, mesh_slice b)
         return c;
     }
     return a.size < b.size ? -1 : a.size > b.size;
-}
-
-/* Returns the first 8 bytes of key as a big-endian number. If two keys yield different numbers, comparing the numbers
- * gives the order of the keys. */
-static uint64_t begin_of(mesh_slice key)
-{
-    uint8_t bytes[8] = { 0 };
-    if (key.size >= sizeof bytes) {
-        memcpy(bytes, key.data, sizeof bytes);
-    } else if (key.size > 0) {
-        memcpy(bytes, key.data, key.size);
-    }
-    return mesh_get_u64be(bytes);
-}
-
-/* Compares the node's key with `key`, like store_omap_compare. begin must be begin_of(key). */
-static int compare_node(const store_omap_node *node, uint64_t begin, mesh_slice key)
-{
-    if (node->begin != begin) {
-        return node->begin < begin ? -1 : 1;
-    }
-    return store_omap_compare(node->key, key);
 }
 
 static void next_slab(store_omap *map)
@@ -117,16 +106,20 @@ static store_omap_node *node_new(store_omap *map)
         }
         node = &map->slab->nodes[map->used++];
     }
-    *node = (store_omap_node){ .priority = (uint32_t)mesh_rand_next(&map->rand) };
+    *node = (store_omap_node){ .priority = (uint16_t)mesh_rand_next(&map->rand), .map = map };
     return node;
 }
 
 void store_omap_clear(store_omap *map)
 {
-    map->root = map->free = map->found = NULL;
+    map->free = map->found = NULL;
     map->slab = NULL;
-    map->count = 0;
-    memset(map->last, 0, sizeof map->last);
+    map->count = map->trees = 0;
+    for (size_t i = 0; i < TABLES; i++) {
+        if (map->tables[i] != NULL) {
+            memset(map->tables[i], 0, sizeof(table));
+        }
+    }
     memset(map->filter, 0, sizeof map->filter);
 }
 
@@ -138,82 +131,66 @@ static uint64_t mix(uint64_t hash, uint64_t part)
     return hash ^ hash >> 32;
 }
 
-/* Returns the same hash for all keys of a series, which are the keys that differ only in their last NUMBER bytes. */
-static uint64_t series_hash(mesh_slice key)
-{
-    uint64_t hash = key.size;
-    for (size_t at = 0; at + NUMBER + sizeof hash <= key.size; at += sizeof hash) {
-        hash = mix(hash, mesh_get_u64be(key.data + at));
-    }
-    return hash;
-}
-
 typedef struct filter_bits {
     size_t word;
     uint64_t mask;
 } filter_bits;
 
-/* Returns the key's bits in the Bloom filter. `hash` must be series_hash(key). That hash omits up to 15 trailing bytes
- * of the key, so they are mixed in here. */
-static filter_bits filter_bits_of(uint64_t hash, mesh_slice key)
+/* Returns the key's bits in the Bloom filter. */
+static filter_bits filter_bits_of(mesh_slice key)
 {
-    for (size_t back = sizeof hash; back <= 2 * sizeof hash && back <= key.size; back += sizeof hash) {
-        hash = mix(hash, mesh_get_u64be(key.data + key.size - back));
+    uint64_t hash = key.size;
+    for (size_t at = 0; at < key.size && key.size >= sizeof hash; at += sizeof hash) {
+        hash = mix(hash, mesh_get_u64be(key.data + mesh_min(at, key.size - sizeof hash)));
     }
     return (filter_bits){ hash % FILTER_WORDS, UINT64_C(1) << (hash >> 58) | UINT64_C(1) << (hash >> 52) % 64 };
 }
 
-/* ---- lookups ---- */
+/* ---- trees ---- */
 
-store_omap_node *store_omap_get(store_omap *map, mesh_slice key)
+/* Returns the number of the key's tree. A greater key never has a lower number. */
+static int32_t tree_number(mesh_slice key)
 {
-    filter_bits bits = filter_bits_of(series_hash(key), key);
-    if ((map->filter[bits.word] & bits.mask) != bits.mask) {
-        return NULL;
-    }
-    uint64_t begin = begin_of(key);
-    /* Callers often read consecutive keys, so try the node after the previous result first. */
-    store_omap_node *n = map->found != NULL && map->found->begin == begin ? store_omap_next(map->found) : NULL;
-    if (n == NULL || compare_node(n, begin, key) != 0) {
-        n = map->root;
-        for (int c; n != NULL && (c = compare_node(n, begin, key)) != 0;) {
-            n = c > 0 ? n->left : n->right;
-        }
-    }
-    map->found = n;
-    return n;
+    int32_t letter = key.size > 0 ? key.data[0] : 0;
+    int32_t slot = (key.size > 1 ? key.data[1] << 8 : 0) | (key.size > 2 ? key.data[2] : 0);
+    return letter * MESH_SLOTS + (slot < MESH_SLOTS ? slot : MESH_SLOTS - 1);
 }
 
-store_omap_node *store_omap_lower_bound(const store_omap *map, mesh_slice key)
+static const tree *tree_at(const store_omap *map, int32_t number)
 {
-    uint64_t begin = begin_of(key);
-    store_omap_node *n = map->root;
-    store_omap_node *best = NULL;
-    while (n != NULL) {
-        if (compare_node(n, begin, key) >= 0) {
-            best = n;
-            n = n->left;
-        } else {
-            n = n->right;
-        }
-    }
-    return best;
+    static const tree empty = { NULL, NULL };
+    const table *t = map->tables[number / MESH_SLOTS];
+    return t != NULL ? &t->trees[number % MESH_SLOTS] : &empty;
 }
 
-store_omap_node *store_omap_last_le(const store_omap *map, mesh_slice key)
+static tree *tree_to_change(store_omap *map, int32_t number)
 {
-    uint64_t begin = begin_of(key);
-    store_omap_node *n = map->root;
-    store_omap_node *best = NULL;
-    while (n != NULL) {
-        if (compare_node(n, begin, key) <= 0) {
-            best = n;
-            n = n->right;
-        } else {
-            n = n->left;
+    table **t = &map->tables[number / MESH_SLOTS];
+    if (*t == NULL) {
+        *t = mesh_alloc(sizeof **t);
+    }
+    return &(*t)->trees[number % MESH_SLOTS];
+}
+
+static void toggle_occupied(store_omap *map, int32_t number)
+{
+    map->tables[number / MESH_SLOTS]->occupied[number % MESH_SLOTS / 64] ^= UINT64_C(1) << number % 64;
+}
+
+/* Returns the root of the nearest tree with nodes after `number` (step 1) or before it (step -1), or NULL. */
+static store_omap_node *root_beside(const store_omap *map, int32_t number, int step)
+{
+    for (number += step; number >= 0 && number < TREES; number += step) {
+        const table *t = map->tables[number / MESH_SLOTS];
+        uint64_t word = t != NULL ? t->occupied[number % MESH_SLOTS / 64] : 0;
+        if (word == 0) { /* skip the rest of the table or word */
+            int32_t mask = t == NULL ? MESH_SLOTS - 1 : 63;
+            number = step > 0 ? number | mask : number & ~mask;
+        } else if ((word >> number % 64 & 1) != 0) {
+            return tree_at(map, number)->root;
         }
     }
-    return best;
+    return NULL;
 }
 
 static store_omap_node *leftmost(store_omap_node *n)
@@ -232,17 +209,7 @@ static store_omap_node *rightmost(store_omap_node *n)
     return n;
 }
 
-store_omap_node *store_omap_first(const store_omap *map)
-{
-    return leftmost(map->root);
-}
-
-store_omap_node *store_omap_last(const store_omap *map)
-{
-    return rightmost(map->root);
-}
-
-store_omap_node *store_omap_next(const store_omap_node *node)
+static store_omap_node *next_in_tree(const store_omap_node *node)
 {
     if (node->right != NULL) {
         return leftmost(node->right);
@@ -253,6 +220,84 @@ store_omap_node *store_omap_next(const store_omap_node *node)
     return node->parent;
 }
 
+/* ---- lookups ---- */
+
+static bool has_key(const store_omap_node *node, mesh_slice key)
+{
+    return node != NULL && node->key.size == key.size && store_omap_compare(node->key, key) == 0;
+}
+
+store_omap_node *store_omap_get(store_omap *map, mesh_slice key)
+{
+    filter_bits bits = filter_bits_of(key);
+    if ((map->filter[bits.word] & bits.mask) != bits.mask) {
+        return NULL;
+    }
+    int32_t number = tree_number(key);
+    const tree *t = tree_at(map, number);
+    /* Callers often read the newest row or consecutive keys, so try those first. */
+    store_omap_node *n = t->written;
+    if (has_key(n, key)) {
+        return map->found = n;
+    }
+    n = map->found != NULL && map->found->tree == number ? next_in_tree(map->found) : NULL;
+    if (!has_key(n, key)) {
+        n = t->root;
+        for (int c; n != NULL && (c = store_omap_compare(n->key, key)) != 0;) {
+            n = c > 0 ? n->left : n->right;
+        }
+    }
+    return map->found = n;
+}
+
+store_omap_node *store_omap_lower_bound(const store_omap *map, mesh_slice key)
+{
+    int32_t number = tree_number(key);
+    store_omap_node *n = tree_at(map, number)->root;
+    store_omap_node *best = NULL;
+    while (n != NULL) {
+        if (store_omap_compare(n->key, key) >= 0) {
+            best = n;
+            n = n->left;
+        } else {
+            n = n->right;
+        }
+    }
+    return best != NULL ? best : leftmost(root_beside(map, number, 1));
+}
+
+store_omap_node *store_omap_last_le(const store_omap *map, mesh_slice key)
+{
+    int32_t number = tree_number(key);
+    store_omap_node *n = tree_at(map, number)->root;
+    store_omap_node *best = NULL;
+    while (n != NULL) {
+        if (store_omap_compare(n->key, key) <= 0) {
+            best = n;
+            n = n->right;
+        } else {
+            n = n->left;
+        }
+    }
+    return best != NULL ? best : rightmost(root_beside(map, number, -1));
+}
+
+store_omap_node *store_omap_first(const store_omap *map)
+{
+    return leftmost(root_beside(map, -1, 1));
+}
+
+store_omap_node *store_omap_last(const store_omap *map)
+{
+    return rightmost(root_beside(map, TREES, -1));
+}
+
+store_omap_node *store_omap_next(const store_omap_node *node)
+{
+    store_omap_node *next = next_in_tree(node);
+    return next != NULL ? next : leftmost(root_beside(node->map, node->tree, 1));
+}
+
 store_omap_node *store_omap_prev(const store_omap_node *node)
 {
     if (node->left != NULL) {
@@ -261,7 +306,57 @@ store_omap_node *store_omap_prev(const store_omap_node *node)
     while (node->parent != NULL && node->parent->left == node) {
         node = node->parent;
     }
-    return node->parent;
+    return node->parent != NULL ? node->parent : rightmost(root_beside(node->map, node->tree, -1));
+}
+
+/* ---- prefetching ---- */
+
+typedef struct search {
+    mesh_slice key;
+    const store_omap_node *node;
+} search;
+
+/* Moves n searches one level down. Keeps those that have not ended, and returns their number. */
+static size_t descend(search *searches, size_t n)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++) {
+        mesh_prefetch(searches[i].node->key.data, searches[i].node->key.size);
+    }
+    for (size_t i = 0; i < n; i++) {
+        search s = searches[i];
+        int c = store_omap_compare(s.node->key, s.key);
+        s.node = c > 0 ? s.node->left : s.node->right;
+        if (c != 0 && s.node != NULL) {
+            mesh_prefetch(s.node, sizeof *s.node);
+            searches[kept++] = s;
+        }
+    }
+    return kept;
+}
+
+/* A single search waits for memory at every level. Searches that descend together wait at the same time. */
+void store_omap_prefetch(const store_omap *map, const mesh_slice *keys, size_t n)
+{
+    search searches[STORE_OMAP_PREFETCH];
+    size_t running = 0;
+    assert(n <= STORE_OMAP_PREFETCH);
+    if (map->trees < CACHED_TREES) {
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        mesh_prefetch(tree_at(map, tree_number(keys[i])), sizeof(tree));
+    }
+    for (size_t i = 0; i < n; i++) {
+        const store_omap_node *root = tree_at(map, tree_number(keys[i]))->root;
+        if (root != NULL) {
+            mesh_prefetch(root, sizeof *root);
+            searches[running++] = (search){ keys[i], root };
+        }
+    }
+    while (running > 0) {
+        running = descend(searches, running);
+    }
 }
 
 /* ---- changes ---- */
@@ -270,7 +365,7 @@ store_omap_node *store_omap_prev(const store_omap_node *node)
 static void replace_child(store_omap *map, store_omap_node *node, store_omap_node *with)
 {
     if (node->parent == NULL) {
-        map->root = with;
+        tree_to_change(map, node->tree)->root = with;
     } else if (node->parent->left == node) {
         node->parent->left = with;
     } else {
@@ -310,14 +405,11 @@ typedef struct spot { /* the result of a key lookup: the key's node, or the plac
 
 /* Tries to find the place of `key` without searching from the root. `last` is a recently written node, or NULL. If
  * `key` equals that node's key or sorts directly after it, fills *at and returns true. */
-static bool find_behind(store_omap_node *last, uint64_t begin, mesh_slice key, spot *at)
+static bool find_behind(store_omap_node *last, mesh_slice key, spot *at)
 {
-    if (last == NULL || key.size <= NUMBER || last->key.size != key.size || last->begin != begin) {
-        return false;
-    }
-    int c = memcmp(key.data, last->key.data, key.size);
-    store_omap_node *next = c > 0 ? store_omap_next(last) : NULL;
-    if (c < 0 || (next != NULL && compare_node(next, begin, key) <= 0)) {
+    int c = last != NULL ? store_omap_compare(key, last->key) : -1;
+    store_omap_node *next = c > 0 ? next_in_tree(last) : NULL;
+    if (c < 0 || (next != NULL && store_omap_compare(next->key, key) <= 0)) {
         return false;
     }
     if (c == 0) {
@@ -330,12 +422,12 @@ static bool find_behind(store_omap_node *last, uint64_t begin, mesh_slice key, s
     return true;
 }
 
-static spot find_from_root(store_omap *map, uint64_t begin, mesh_slice key)
+static spot find_from_root(tree *t, mesh_slice key)
 {
-    spot at = { NULL, &map->root };
+    spot at = { NULL, &t->root };
     while (*at.link != NULL) {
         at.parent = *at.link;
-        int c = compare_node(at.parent, begin, key);
+        int c = store_omap_compare(at.parent->key, key);
         if (c == 0) {
             return (spot){ at.parent, NULL };
         }
@@ -344,13 +436,16 @@ static spot find_from_root(store_omap *map, uint64_t begin, mesh_slice key)
     return at;
 }
 
-static store_omap_node *insert(store_omap *map, spot at, uint64_t begin, mesh_slice key)
+static store_omap_node *insert(store_omap *map, spot at, int32_t number)
 {
     store_omap_node *node = node_new(map);
-    node->key = key;
-    node->begin = begin;
+    node->tree = number;
     node->parent = at.parent;
     *at.link = node;
+    if (at.parent == NULL) {
+        toggle_occupied(map, number);
+        map->trees++;
+    }
     while (node->parent != NULL && node->parent->priority < node->priority) {
         rotate_up(map, node);
     }
@@ -360,23 +455,19 @@ static store_omap_node *insert(store_omap *map, spot at, uint64_t begin, mesh_sl
 
 store_omap_node *store_omap_put(store_omap *map, mesh_slice key, bool *added_p)
 {
-    uint64_t begin = begin_of(key);
-    uint64_t hash = series_hash(key);
-    filter_bits bits = filter_bits_of(hash, key);
+    filter_bits bits = filter_bits_of(key);
     map->filter[bits.word] |= bits.mask;
-    store_omap_node **last = &map->last[hash % SERIES];
+    int32_t number = tree_number(key);
+    tree *t = tree_to_change(map, number);
     spot at;
-    if (!find_behind(*last, begin, key, &at)) {
-        at = find_from_root(map, begin, key);
+    /* Among many trees, the path from the root is short and prefetched, and the last written node is not. */
+    if (map->trees >= CACHED_TREES || !find_behind(t->written, key, &at)) {
+        at = find_from_root(t, key);
     }
     *added_p = at.link != NULL;
-    if (at.link == NULL) {
-        at.parent->key = key;
-        *last = at.parent;
-        return at.parent;
-    }
-    *last = insert(map, at, begin, key);
-    return *last;
+    t->written = at.link != NULL ? insert(map, at, number) : at.parent;
+    t->written->key = key;
+    return t->written;
 }
 
 void store_omap_delete(store_omap *map, store_omap_node *node)
@@ -387,6 +478,12 @@ void store_omap_delete(store_omap *map, store_omap_node *node)
         rotate_up(map, node->left->priority > node->right->priority ? node->left : node->right);
     }
     replace_child(map, node, node->left != NULL ? node->left : node->right);
+    tree *t = tree_to_change(map, node->tree);
+    t->written = t->written != node ? t->written : NULL;
+    if (t->root == NULL) {
+        toggle_occupied(map, node->tree);
+        map->trees--;
+    }
     *node = (store_omap_node){ .right = map->free };
     map->free = node;
     map->count--;

@@ -1,11 +1,14 @@
 /* An in-memory ordered map from byte strings to byte strings.
  *
- * The map is a treap with parent links. Priorities come from a seeded generator, so the same calls always build the
- * same tree. The map borrows keys and values: they must stay valid until the node is deleted or points to other bytes.
- * Nodes never move in memory, so a node pointer remains a valid cursor while other nodes are inserted and deleted.
+ * The map has one treap for each table and slot, which are the first three bytes of a key (store/kv/key.h). The rows of
+ * many users thus form many small trees, and a search visits few nodes. Any other keys work too.
+ *
+ * Priorities come from a seeded generator, so the same calls always build the same trees. The map borrows keys and
+ * values: they must stay valid until the node is deleted or points to other bytes. Nodes never move in memory, so a
+ * node pointer remains a valid cursor while other nodes are inserted and deleted.
  *
  * Most new keys differ from an earlier key only in their last 8 bytes, for example the next message of a chat or the
- * next entry of an inbox. The map caches the last node of each such series, so inserting the next key needs no search.
+ * next entry of an inbox. Each tree remembers its last written node, so inserting the next key needs no search.
  *
  * Many lookups are for absent keys, such as the check for a duplicate message. A Bloom filter answers most of those.
  *
@@ -17,6 +20,8 @@
 
 #include "mesh/buf.h"
 
+#define STORE_OMAP_PREFETCH 32
+
 typedef struct store_omap store_omap;
 
 typedef struct store_omap_node {
@@ -27,8 +32,9 @@ typedef struct store_omap_node {
     bool tombstone;    /* the row is deleted; this node hides older rows with the same key */
     bool no_older_row; /* no older row with this key exists anywhere */
     /* private to the map */
-    uint32_t priority;
-    uint64_t begin; /* the first 8 key bytes as a number; decides most comparisons without reading the key */
+    uint16_t priority;
+    int32_t tree;
+    const store_omap *map;
     struct store_omap_node *parent, *left, *right;
 } store_omap_node;
 
@@ -48,6 +54,8 @@ store_omap_node *store_omap_last(const store_omap *map);
 store_omap_node *store_omap_next(const store_omap_node *node);
 store_omap_node *store_omap_prev(const store_omap_node *node);
 
+/* Loads the nodes that store_omap_put will visit for n keys into the CPU's cache. n is at most STORE_OMAP_PREFETCH. */
+void store_omap_prefetch(const store_omap *map, const mesh_slice *keys, size_t n);
 /* Returns the node for key, creating it with an empty value and tag 0 if needed. Sets *added_p if it was created. In
  * both cases the node now borrows its key from `key`. */
 store_omap_node *store_omap_put(store_omap *map, mesh_slice key, bool *added_p);

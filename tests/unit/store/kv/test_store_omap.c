@@ -135,6 +135,69 @@ TEST(numbered_keys_are_found_in_any_order)
     store_omap_destroy(&map);
 }
 
+static int compare_slices(const void *a, const void *b)
+{
+    return store_omap_compare(*(const mesh_slice *)a, *(const mesh_slice *)b);
+}
+
+/* Checks both directions of iteration and of seeking. `keys` is sorted, and nodes[i] is NULL if key i is absent. */
+static void check_order(store_omap *map, const mesh_slice *keys, store_omap_node *const *nodes, size_t n)
+{
+    const store_omap_node *before = NULL, *after = store_omap_first(map);
+    for (size_t i = 0; i < n; i++) {
+        assert_ptr_equal(store_omap_get(map, keys[i]), nodes[i]);
+        assert_ptr_equal(store_omap_lower_bound(map, keys[i]), after);
+        if (nodes[i] != NULL) {
+            assert_ptr_equal(nodes[i], after);
+            assert_ptr_equal(store_omap_prev(nodes[i]), before);
+            before = nodes[i];
+            after = store_omap_next(before);
+        }
+        assert_ptr_equal(store_omap_last_le(map, keys[i]), before);
+    }
+    assert_null(after);
+    assert_ptr_equal(store_omap_last(map), before);
+}
+
+/* Includes keys that are too short for a slot, and keys whose slot is out of range. */
+TEST(keys_are_ordered_across_tables_and_slots)
+{
+    enum { DRAWN = 20000 };
+    static const uint8_t letters[] = { 0, 'k', 'l', 0xff };
+    static uint8_t bytes[DRAWN][8];
+    static mesh_slice keys[DRAWN];
+    static store_omap_node *nodes[DRAWN];
+    mesh_rand r = { 1 };
+    for (size_t i = 0; i < DRAWN; i++) {
+        mesh_put_u64be(bytes[i], mesh_rand_next(&r));
+        bytes[i][0] = letters[i % 4];
+        bytes[i][1] %= 18;
+        keys[i] = (mesh_slice){ bytes[i], mesh_rand_below(&r, 9) };
+    }
+    qsort(keys, DRAWN, sizeof *keys, compare_slices);
+    size_t n = 1;
+    for (size_t i = 1; i < DRAWN; i++) {
+        if (store_omap_compare(keys[i], keys[n - 1]) != 0) {
+            keys[n++] = keys[i];
+        }
+    }
+    store_omap *map = store_omap_new(1);
+    for (uint64_t one_in = 1; one_in <= 10000; one_in *= 10) {
+        for (size_t i = 0; i < n; i++) {
+            bool added;
+            store_omap_prefetch(map, keys + i / 2, 2);
+            if (mesh_rand_below(&r, one_in) == 0) {
+                nodes[i] = store_omap_put(map, keys[i], &added);
+            } else if (nodes[i] != NULL) {
+                store_omap_delete(map, nodes[i]);
+                nodes[i] = NULL;
+            }
+        }
+        check_order(map, keys, nodes, n);
+    }
+    store_omap_destroy(&map);
+}
+
 TEST(node_addresses_are_stable)
 {
     store_omap *map = store_omap_new(7);
