@@ -111,7 +111,7 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* A log entry can be compacted only after its rows reach the disk, which can take up to a second. If the log
+    /* A log entry can be compacted only after its rows reach the disk, which can take a few seconds. If the log
      * exceeds the size kept for lagging replicas, write the rows to disk now.
      *
      * This keeps the store from falling behind the other replicas' compaction. Otherwise a snapshot from this store

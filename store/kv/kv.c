@@ -5,7 +5,7 @@
  *
  * All other rows are derived from the log and can be rebuilt after a crash, so no request waits for them. They are
  * buffered in memory, where most are soon overwritten or deleted. The flush thread (store/kv/kv_flush.c) writes the
- * result to LevelDB a second later. */
+ * result to LevelDB one to three seconds later. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -39,6 +39,7 @@ static void destroy(store_kv *kv)
     leveldb_writebatch_destroy(kv->group);
     store_kv_queue_close(kv);
     store_kv_filter_destroy(&kv->filter);
+    store_kv_cache_destroy(&kv->cache);
     pthread_cond_destroy(&kv->progress);
     pthread_cond_destroy(&kv->flush);
     pthread_cond_destroy(&kv->compact_wake);
@@ -70,6 +71,7 @@ static store_kv *new (const char *path)
     kv->path = mesh_strdup(path);
     kv->group = leveldb_writebatch_create();
     kv->filter = store_kv_filter_new(kv, STORE_KV_FILTER_BYTES_MAX);
+    kv->cache = store_kv_cache_new(STORE_KV_CACHE_ROWS);
     kv->fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     store_kv_queue_open(kv);
     return kv;
@@ -177,6 +179,9 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     if (index != 0) {
         return get_entry(kv, index, out);
     }
+    if (store_kv_cache_get(kv->cache, key, out)) {
+        return MESH_OK;
+    }
     const store_omap_node *node = store_omap_get(kv->filling->map, key);
     if (node == NULL && kv->leaving != NULL) {
         node = store_omap_get(kv->leaving->map, key);
@@ -189,6 +194,11 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     }
     mesh_buf_put(out, node->value.data, node->value.size);
     return MESH_OK;
+}
+
+void store_kv_prefetch(const store_kv *kv, const mesh_slice *keys, size_t n)
+{
+    store_kv_cache_prefetch(kv->cache, keys, n);
 }
 
 /* ---- status ---- */

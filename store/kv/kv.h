@@ -34,8 +34,13 @@
 /* When more than this many bytes are queued, store_kv_full returns true and callers must stop writing. */
 #define STORE_KV_QUEUE_MAX (64u * 1024 * 1024)
 #define STORE_KV_HOLD_BYTES (24u * 1024 * 1024) /* buffered bytes that trigger a flush of unsynced rows */
-/* maximum time that rows written without sync stay in memory only */
+/* time that rows written without sync stay in memory only */
 #define STORE_KV_HOLD_MS 1000
+/* A write buffer that reaches STORE_KV_BUSY_BYTES in that time is held for STORE_KV_BUSY_HOLD_MS instead, so that more
+ * of its rows are overwritten in memory. This time and STORE_KV_HOLD_BYTES bound the work that a restart must repeat.
+ */
+#define STORE_KV_BUSY_BYTES (1024u * 1024)
+#define STORE_KV_BUSY_HOLD_MS 3000
 
 #define STORE_KV_IN_USE "is open in another process" /* appears in `why` if the database is locked */
 
@@ -83,6 +88,8 @@ store_work *store_kv_work(store_kv *kv);
 
 /* Replaces the contents of out with the value of key. Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out);
+/* A hint that n rows will be read soon. It never reads the disk. n is at most MESH_TABLE_MANY. */
+void store_kv_prefetch(const store_kv *kv, const mesh_slice *keys, size_t n);
 
 /* Creates an iterator over all keys that start with prefix, in ascending order. Position it with
  * store_kv_iter_first, store_kv_iter_last or a seek function before use. It sees all rows queued before its
@@ -117,7 +124,7 @@ void store_kv_batch_needs_purge(store_kv_batch *batch);
 
 /* Queues a batch and returns its ticket. Tickets count up from 1. The rows move into the queue, which leaves batch
  * empty and reusable. With sync, the rows are flushed as soon as possible. Without it, they are flushed together with
- * the next synced batch, or when STORE_KV_HOLD_MS or STORE_KV_HOLD_BYTES is reached.
+ * the next synced batch, or when one of the STORE_KV_HOLD limits is reached.
  *
  * Raft log entries are always written immediately. A batch that puts log entries must contain no other rows. Its
  * entries must have consecutive indexes, and they replace all existing entries from the first of these indexes

@@ -16,7 +16,7 @@
 #define GROWTH 4
 
 typedef struct range {
-    unsigned misses; /* since the last step of the scan */
+    unsigned misses; /* lookups that LevelDB has answered with "not found" */
     bool complete;   /* the filter has every key of the range */
     mesh_buf next;   /* the key at which the scan continues; empty before the first step */
     uint8_t prefix[];
@@ -165,13 +165,13 @@ static uint64_t bytes_on_disk(const store_kv_filter *filter, mesh_slice prefix)
 
 /* Adds the next keys of the range to the filter. The scan misses a key that is written behind its position, but
  * store_kv_filter_add covers that key. */
-static void scan_step(store_kv_filter *filter, range *r, mesh_slice prefix)
+static void scan_step(store_kv_filter *filter, range *r, mesh_slice prefix, size_t keys)
 {
     filter->words = filter->words != NULL ? filter->words : mesh_alloc(filter->bytes);
     filter->scanned[prefix.data[0]] = true;
     store_kv_iter *it = store_kv_iter_new(filter->kv, prefix);
     store_kv_iter_seek(it, r->next.size > 0 ? mesh_buf_slice(&r->next) : prefix);
-    for (size_t n = 0; n < STORE_KV_FILTER_STEP && store_kv_iter_valid(it); n++) {
+    for (size_t n = 0; n < keys && store_kv_iter_valid(it); n++) {
         set_bits(filter, store_kv_iter_key(it));
         store_kv_iter_next(it);
     }
@@ -191,12 +191,13 @@ void store_kv_filter_missed(store_kv_filter *filter, mesh_slice key)
 {
     mesh_slice prefix = prefix_of(key);
     range *r = prefix.size > 0 ? find_or_add_range(filter, prefix) : NULL;
-    if (r == NULL || r->complete || ++r->misses < STORE_KV_FILTER_MISSES) {
+    if (r == NULL || r->complete) {
         return;
     }
-    r->misses = 0;
-    if (bytes_on_disk(filter, prefix) <= STORE_KV_FILTER_RANGE_BYTES) {
-        scan_step(filter, r, prefix);
+    bool first = ++r->misses == STORE_KV_FILTER_FIRST_MISSES;
+    if ((first || r->misses % STORE_KV_FILTER_MISSES == 0) &&
+        bytes_on_disk(filter, prefix) <= STORE_KV_FILTER_RANGE_BYTES) {
+        scan_step(filter, r, prefix, first ? STORE_KV_FILTER_FIRST_STEP : STORE_KV_FILTER_STEP);
         restart_if_full(filter);
     }
 }

@@ -5,8 +5,8 @@
  *
  * The filter covers only some key ranges. A range is all keys that start with the same table, slot and ID
  * (store/kv/key.h), for example the deduplication records of one chat. Lookups that find nothing pay for a scan of
- * their range, a few keys at a time. Once the scan is complete, the filter has every key of the range. A quiet chat is
- * never scanned.
+ * their range, a few keys at a time. Once the scan is complete, the filter has every key of the range. The first step
+ * is early and short, because it completes the range of a chat with few messages.
  *
  * The filter only saves work, and never changes the result of a lookup. It is used by the event loop thread alone. */
 #ifndef STORE_KV_FILTER_H
@@ -14,9 +14,11 @@
 
 #include "store/kv/kv.h"
 
-#define STORE_KV_FILTER_MISSES 64    /* lookups of absent keys in a range that start one step of its scan */
-#define STORE_KV_FILTER_STEP 512     /* keys that one step reads */
-#define STORE_KV_FILTER_RANGES 32768 /* ranges tracked; the least recently used one is dropped */
+#define STORE_KV_FILTER_MISSES 64      /* lookups of absent keys in a range that start one step of its scan */
+#define STORE_KV_FILTER_STEP 512       /* keys that one step reads */
+#define STORE_KV_FILTER_FIRST_MISSES 2 /* the same two numbers for the first step */
+#define STORE_KV_FILTER_FIRST_STEP 32
+#define STORE_KV_FILTER_RANGES 65536 /* ranges tracked; the least recently used one is dropped */
 /* A range that has more bytes than this in SSTables is not scanned. They could all be tombstones, which LevelDB would
  * skip in one long step. As with any iterator, the last step also skips the tombstones that follow the range. */
 #define STORE_KV_FILTER_RANGE_BYTES (2u * 1024 * 1024)

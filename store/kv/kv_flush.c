@@ -12,9 +12,12 @@
 
 #include "mesh/clock.h"
 #include "mesh/num.h"
+#include "mesh/prefetch.h"
 #include "store/kv/kv_leveldb.h"
 
 #define KV_MEMTABLE_SHARE 8
+#define KV_PREFETCH_ROWS 8
+#define KV_PREFETCH_BYTES 256u
 #define KV_LAST_PREFIX 0xfffffeu
 
 /* Each compaction rewrites the old rows among which the new ones sort, so a large database does less work if it merges
@@ -28,10 +31,25 @@ uint64_t store_kv_memtable_factor(const kv_database *base, uint64_t stored_bytes
     return mesh_max(1, mesh_min(bytes, base->write_buffer_max) / base->write_buffer);
 }
 
+/* Prefetches the row of `node`, which may be NULL, and returns the next node. */
+static const store_omap_node *prefetch_row(const store_omap_node *node)
+{
+    if (node == NULL) {
+        return NULL;
+    }
+    mesh_prefetch(node->key.data, mesh_min(node->key.size + node->value.size, KV_PREFETCH_BYTES));
+    return store_omap_next(node);
+}
+
 static mesh_err write_part(store_kv *kv, const kv_part *part)
 {
     leveldb_writebatch_clear(kv->group);
+    const store_omap_node *ahead = store_omap_first(part->map);
+    for (size_t i = 0; i < KV_PREFETCH_ROWS; i++) {
+        ahead = prefetch_row(ahead);
+    }
     for (const store_omap_node *n = store_omap_first(part->map); n != NULL; n = store_omap_next(n)) {
+        ahead = prefetch_row(ahead);
         if (!n->tombstone) {
             leveldb_writebatch_put(kv->group, (const char *)n->key.data, n->key.size, (const char *)n->value.data,
                                    n->value.size);
@@ -48,18 +66,18 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
     return err == MESH_OK && part->log_file != 0 ? kv_log_delete_before(kv->path, part->log_file) : err;
 }
 
-/* Waits for work. When the oldest buffered row is STORE_KV_HOLD_MS old, wakes the event loop thread, which then submits
+/* Waits for work. When the buffered rows are due, wakes the event loop thread, which then submits
  * the write buffer for flushing. The caller holds the lock. */
 static void wait_for_rows(store_kv *kv)
 {
-    if (kv->held_since == 0 || kv->flush_due) {
+    if (kv->held_until == 0 || kv->flush_due) {
         pthread_cond_wait(&kv->flush, &kv->lock);
         return;
     }
-    uint64_t until_us = kv->held_since + STORE_KV_HOLD_MS * 1000;
+    uint64_t until_us = kv->held_until;
     struct timespec until = { (time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000 };
     if (mesh_clock_us() >= until_us || pthread_cond_timedwait(&kv->flush, &kv->lock, &until) == ETIMEDOUT) {
-        kv->flush_due = kv->held_since != 0 && mesh_clock_us() >= kv->held_since + STORE_KV_HOLD_MS * 1000;
+        kv->flush_due = kv->held_until != 0 && mesh_clock_us() >= kv->held_until;
         if (kv->flush_due) {
             store_kv_wake_loop(kv);
         }

@@ -7,6 +7,7 @@
 
 #include "mesh/id.h"
 #include "store/kv/kv_batch.h"
+#include "store/kv/kv_cache.h"
 #include "store/kv/kv_filter.h"
 #include "store/kv/kv_log.h"
 #include "store/kv/kv_log_key.h"
@@ -76,11 +77,12 @@ struct store_kv {
     bool is_overlay; /* path is a temporary directory (kv_overlay.h) */
     store_work work;
     kv_database base;        /* the open LevelDB database; the flush thread also uses its write options */
-    kv_part *filling;        /* the write buffer that receives new rows; reads check it first */
+    kv_part *filling;        /* the write buffer that receives new rows */
     kv_part *leaving;        /* the write buffer being flushed, or NULL; reads check it after `filling` */
     kv_part *left;           /* flushed write buffers that an iterator may still reference */
     kv_part *spare_part;     /* an empty write buffer for reuse, or NULL */
     store_kv_filter *filter; /* answers some lookups of absent keys; reads check it after the write buffers */
+    store_kv_cache *cache;   /* reads check it before the write buffers */
     kv_log_places *places;   /* locates each Raft log entry by its index */
     /* Number of the first Raft log file that is still needed. 0 while the log is stored as LevelDB rows instead of in
      * its own files (kv_log_begin.c). */
@@ -120,8 +122,8 @@ struct store_kv {
     uint64_t synced;         /* ticket of the last batch that the writer thread has synced */
     uint64_t queued;         /* ticket of the last batch queued for the writer thread */
     kv_part *to_flush;       /* the write buffer for the flush thread to write; NULL once it is durable */
-    uint64_t held_since;     /* when the oldest buffered row was queued, in microseconds; 0 if none */
-    bool flush_due;          /* buffered rows have waited for STORE_KV_HOLD_MS */
+    uint64_t held_until;     /* when the buffered rows must be flushed, in microseconds; 0 if none */
+    bool flush_due;          /* held_until has passed */
     bool closing;
     kv_deleted_list deleted; /* deletions whose space is not reclaimed yet */
     uint64_t deleted_at;     /* time of the last deletion, in microseconds; 0 if none since the last compaction pass */

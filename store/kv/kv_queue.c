@@ -152,7 +152,7 @@ static void send_part(store_kv *kv)
     pthread_mutex_lock(&kv->lock);
     kv->leaving->after = kv->queued;
     kv->to_flush = kv->leaving;
-    kv->held_since = 0;
+    kv->held_until = 0;
     kv->flush_due = false;
     pthread_cond_signal(&kv->flush);
     pthread_mutex_unlock(&kv->lock);
@@ -316,6 +316,7 @@ static void put_row(store_kv *kv, const store_kv_row *row)
     if (!row->deleted) {
         store_kv_filter_add(kv->filter, row->key);
     }
+    store_kv_cache_write(kv->cache, row);
     store_omap_node *node = store_omap_put(kv->filling->map, row->key, &added);
     if (row->deleted && node->no_older_row && kv->iterators == 0) {
         /* The row never reached LevelDB, so drop it from the write buffer instead of writing a tombstone. */
@@ -327,15 +328,28 @@ static void put_row(store_kv *kv, const store_kv_row *row)
     node->tombstone = row->deleted;
 }
 
+/* Puts the batch's next rows, as many as can be prefetched together, and advances *at past them. */
+static void put_next_rows(store_kv *kv, const kv_pending *p, size_t *at)
+{
+    store_kv_row rows[STORE_OMAP_PREFETCH];
+    mesh_slice keys[STORE_OMAP_PREFETCH] = { 0 };
+    size_t n = 0;
+    for (; n < STORE_OMAP_PREFETCH && store_kv_batch_next(&p->rows, at, &rows[n]); n++) {
+        keys[n] = rows[n].key;
+    }
+    store_omap_prefetch(kv->filling->map, keys, n);
+    for (size_t i = 0; i < n; i++) {
+        if (kv->log_file == 0 || kv_log_index(keys[i]) == 0) {
+            put_row(kv, &rows[i]);
+        }
+    }
+}
+
 static void put_rows(store_kv *kv, kv_pending *p)
 {
     kv_part *part = kv->filling;
-    size_t at = 0;
-    store_kv_row row;
-    while (store_kv_batch_next(&p->rows, &at, &row)) {
-        if (kv->log_file == 0 || kv_log_index(row.key) == 0) {
-            put_row(kv, &row);
-        }
+    for (size_t at = 0; at < p->rows.size;) {
+        put_next_rows(kv, p, &at);
     }
     p->next = part->batches;
     part->batches = p;
@@ -344,8 +358,13 @@ static void put_rows(store_kv *kv, kv_pending *p)
     if (part->first == 0) {
         part->first = p->ticket;
         pthread_mutex_lock(&kv->lock);
-        kv->held_since = mesh_clock_us();
+        kv->held_until = mesh_clock_us() + STORE_KV_HOLD_MS * 1000;
         pthread_cond_signal(&kv->flush);
+        pthread_mutex_unlock(&kv->lock);
+    }
+    if (part->bytes >= STORE_KV_BUSY_BYTES && part->bytes - p->rows.size < STORE_KV_BUSY_BYTES) {
+        pthread_mutex_lock(&kv->lock);
+        kv->held_until += (STORE_KV_BUSY_HOLD_MS - STORE_KV_HOLD_MS) * 1000;
         pthread_mutex_unlock(&kv->lock);
     }
 }

@@ -424,6 +424,13 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     return ticket;
 }
 
+void store_kv_prefetch(const store_kv *kv, const mesh_slice *keys, size_t n)
+{
+    (void)kv;
+    (void)keys;
+    (void)n;
+}
+
 void store_kv_request_flush(store_kv *kv, uint64_t ticket)
 {
     if (kv->disk == NULL || ticket <= kv->wanted) {

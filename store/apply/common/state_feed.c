@@ -206,7 +206,7 @@ static void save_item(store_fsm *fsm, store_state *state, store_state_item *item
     }
     item->row.state_seq = ++state->head;
     store_key_change(&key, user->slot, user->id, item->row.state_seq);
-    store_rows_put(fsm->rows, &key, (mesh_slice){ (const uint8_t *)item->name, strlen(item->name) }, STORE_ROW_ONLY);
+    store_rows_add(fsm->rows, &key, (mesh_slice){ (const uint8_t *)item->name, strlen(item->name) }, STORE_ROW_ONLY);
     store_key_state(&key, user->slot, user->id, item->name);
     /* An uncached row cannot be read back until the write batch is committed. Cache the row if the user has stored
      * unread totals (store/apply/user/totals.h), because updating the totals may read it before then. */

@@ -67,7 +67,7 @@ static unsigned excluded(store_kv *kv, unsigned chat)
 TEST(range_is_covered_once_its_misses_have_paid_for_the_scan)
 {
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("covered"));
-    const unsigned rows = 2 * STORE_KV_FILTER_STEP + 1;
+    const unsigned rows = STORE_KV_FILTER_FIRST_STEP + 2 * STORE_KV_FILTER_STEP + 1;
     write_rows(kv, 1, 0, rows);
     write_rows(kv, 10, 0, 10);
     flush(kv);
@@ -79,6 +79,16 @@ TEST(range_is_covered_once_its_misses_have_paid_for_the_scan)
     for (unsigned n = 0; n < rows; n++) {
         assert_true(has_row(kv, key_of(1, n)));
     }
+    store_kv_close(&kv);
+}
+
+TEST(short_range_is_covered_after_its_first_misses)
+{
+    store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("short"));
+    write_rows(kv, 1, 0, STORE_KV_FILTER_FIRST_STEP);
+    flush(kv);
+    miss(kv, 1, STORE_KV_FILTER_FIRST_MISSES);
+    assert_in_range(excluded(kv, 1), 95, 100);
     store_kv_close(&kv);
 }
 
