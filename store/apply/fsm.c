@@ -26,6 +26,7 @@
 #include "store/apply/model/admin.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/notice_dispatch.h"
+#include "store/apply/prefetch.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/apply_inbox.h"
@@ -136,18 +137,35 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
     }
 }
 
+typedef struct read_ahead { /* decodes a frame in groups of messages, and prefetches for each group */
+    mesh_frame_reader reader;
+    mesh_err err; /* why no more messages can be decoded; MESH_AGAIN at the end of the frame */
+    size_t at, n;
+    Mesh__Msg *messages[STORE_PREFETCH_MESSAGES];
+} read_ahead;
+
+/* Returns NULL after the last message that can be decoded. */
+static const Mesh__Msg *next_message(store_fsm *fsm, read_ahead *r)
+{
+    if (r->at == r->n && r->err == MESH_OK) {
+        r->at = r->n = 0;
+        while (r->n < STORE_PREFETCH_MESSAGES && r->err == MESH_OK) {
+            r->err = mesh_frame_next(&r->reader, fsm->arena, &r->messages[r->n], NULL);
+            r->n += r->err == MESH_OK ? 1 : 0;
+        }
+        store_prefetch(fsm, r->messages, r->n);
+    }
+    return r->at < r->n ? r->messages[r->at++] : NULL;
+}
+
 /* Passes each message of the frame to its handler. */
 static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_response *answered, void *arg)
 {
-    mesh_frame_reader reader;
+    read_ahead ahead = { 0 };
+    const Mesh__Msg *msg;
     size_t more = 0;
-    mesh_err err = mesh_frame_open(&reader, frame);
-    for (size_t at = 0; err == MESH_OK; at++) {
-        Mesh__Msg *msg;
-        err = mesh_frame_next(&reader, fsm->arena, &msg, NULL);
-        if (err != MESH_OK) {
-            break;
-        }
+    ahead.err = mesh_frame_open(&ahead.reader, frame);
+    for (size_t at = 0; (msg = next_message(fsm, &ahead)) != NULL; at++) {
         const store_message_type *type = store_message_type_of(msg);
         Mesh__Msg answer = MESH__MSG__INIT;
         if (at + more + store_message_type_extra_count(msg) >= STORE_ENTRY_OPS) {
@@ -174,7 +192,7 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_respo
         mesh_stats_add(fsm->stats, STORE_M_OPS, 1);
         answered(arg, at, msg, &answer);
     }
-    return err == MESH_AGAIN ? MESH_OK : MESH_CORRUPT;
+    return ahead.err == MESH_AGAIN ? MESH_OK : MESH_CORRUPT;
 }
 
 mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,

@@ -80,6 +80,11 @@ static void count_members(store_chats *chats, store_chat *chat)
     chats->members += chat->cache_weight;
 }
 
+const mesh_table *store_chats_table(const store_chats *chats)
+{
+    return chats->table;
+}
+
 void store_chats_evict(store_chats *chats)
 {
     while (mesh_table_size(chats->table) > chats->capacity ||

@@ -12,6 +12,7 @@
 #define STORE_CHAT_H
 
 #include "mesh/msg/content_check.h"
+#include "mesh/table.h"
 #include "mesh/wire.h"
 #include "store/apply/model/rows.h"
 
@@ -136,6 +137,7 @@ typedef struct store_chats store_chats;
 /* Creates a cache of at most `capacity` chats. Borrows kv and hash_key. */
 store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity);
 void store_chats_destroy(store_chats **chats_p);
+const mesh_table *store_chats_table(const store_chats *chats); /* the cached chats by ID, for prefetching */
 /* Looks up a chat, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */
 MESH_MUST mesh_err store_chats_get(store_chats *chats, const char *id, store_chat **chat_p);

@@ -9,6 +9,7 @@
 #include "mesh/alloc.h"
 #include "mesh/array.h"
 #include "mesh/num.h"
+#include "mesh/prefetch.h"
 #include "mesh/table.h"
 #include "mesh/wire.h"
 
@@ -32,7 +33,10 @@ typedef struct row {
 struct store_rows {
     store_kv *kv;
     store_kv_batch *batch;
-    mesh_table *table; /* least recently used first */
+    mesh_table *table; /* rows of the tables that can be hot, least recently used first */
+    /* All other rows, which are cached for one log entry. Most lookups are for these, and a small table answers them
+     * from the CPU's cache. */
+    mesh_table *transient;
     size_t hot_max;
     mesh_buf scratch; /* the last row that store_rows_get read from the key-value store */
     mesh_buf packed;
@@ -52,6 +56,7 @@ store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t h
     rows->kv = kv;
     rows->batch = store_kv_batch_new();
     rows->table = mesh_table_new(hash_key);
+    rows->transient = mesh_table_new(hash_key);
     rows->hot_max = hot_max;
     return rows;
 }
@@ -92,10 +97,14 @@ void store_rows_destroy(store_rows **rows_p)
     for (row *r; (r = mesh_table_take(rows->table)) != NULL;) {
         row_free(r);
     }
+    for (row *r; (r = mesh_table_take(rows->transient)) != NULL;) {
+        row_free(r);
+    }
     while (rows->n_spare > 0) {
         row_free(rows->spare[--rows->n_spare]);
     }
     mesh_table_destroy(&rows->table);
+    mesh_table_destroy(&rows->transient);
     store_kv_batch_destroy(&rows->batch);
     mesh_buf_fini(&rows->scratch);
     mesh_buf_fini(&rows->packed);
@@ -109,9 +118,19 @@ static mesh_slice row_key(const row *r)
     return (mesh_slice){ r->key, r->key_size };
 }
 
+static bool can_be_hot(const uint8_t *key)
+{
+    return key[0] == STORE_TABLE_USER_CHAT || key[0] == STORE_TABLE_TOTALS;
+}
+
+static mesh_table *table_of(const store_rows *rows, const uint8_t *key)
+{
+    return can_be_hot(key) ? rows->table : rows->transient;
+}
+
 static row *row_find(store_rows *rows, const store_key *key)
 {
-    return mesh_table_touch(rows->table, store_key_slice(key));
+    return mesh_table_touch(table_of(rows, key->data), store_key_slice(key));
 }
 
 static row *row_add(store_rows *rows, const store_key *key)
@@ -122,7 +141,7 @@ static row *row_add(store_rows *rows, const store_key *key)
     ASAN_UNPOISON_MEMORY_REGION(r->value.data, r->value.cap);
     mesh_buf_clear(&r->value);
     memcpy(r->key, key->data, key->size);
-    mesh_table_put(rows->table, row_key(r), r);
+    mesh_table_put(table_of(rows, r->key), row_key(r), r);
     return r;
 }
 
@@ -150,7 +169,7 @@ mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_s
         return err;
     }
     *value = mesh_buf_slice(&rows->scratch);
-    if (hot) {
+    if (hot && can_be_hot(key->data)) {
         r = row_add(rows, key);
         r->hot = true;
         mesh_buf_put(&r->value, value->data, value->size);
@@ -180,6 +199,18 @@ mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_
     return MESH_OK;
 }
 
+void store_rows_prefetch(const store_rows *rows, const mesh_slice *keys, size_t n)
+{
+    void *found[MESH_TABLE_MANY];
+    mesh_table_get_many(rows->table, keys, n, sizeof(row), found);
+    for (size_t i = 0; i < n; i++) {
+        const row *r = found[i];
+        if (r != NULL) {
+            mesh_prefetch(r->value.data, r->value.size);
+        }
+    }
+}
+
 static void row_dirty(store_rows *rows, row *r)
 {
     if (r->dirty) {
@@ -198,7 +229,7 @@ static row *row_find_or_add(store_rows *rows, const store_key *key)
 
 static void row_set(store_rows *rows, row *r, mesh_slice value, bool hot)
 {
-    r->hot = hot;
+    r->hot = hot && can_be_hot(r->key);
     r->removed = r->deferred = false;
     mesh_buf_clear(&r->value);
     mesh_buf_put(&r->value, value.data, value.size);
@@ -275,7 +306,7 @@ uint64_t store_rows_commit(store_rows *rows)
             (r->is_new ? store_kv_batch_add : store_kv_batch_put)(rows->batch, row_key(r), mesh_buf_slice(&r->value));
         }
         if (!r->hot) {
-            row_release(rows, mesh_table_remove(rows->table, row_key(r)));
+            row_release(rows, mesh_table_remove(table_of(rows, r->key), row_key(r)));
         }
     }
     rows->n_dirty = 0;

@@ -2,7 +2,8 @@
  *
  * All writes of a log entry form one batch, which store_rows_commit queues. Later messages of the entry must see the
  * writes of earlier ones, so store_rows_get checks the entry's own rows and the hot rows before the key-value store.
- * Nothing is evicted during an entry, so reads never depend on the cache size. */
+ * Nothing is evicted during an entry, so reads never depend on the cache size. Only rows of the tables 'u' and 'T' can
+ * be hot. */
 #ifndef STORE_ROWS_H
 #define STORE_ROWS_H
 
@@ -34,6 +35,8 @@ MESH_MUST mesh_err store_rows_read(store_rows *rows, const store_key *key, const
  */
 MESH_MUST mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_arena *arena,
                                    ProtobufCMessage *message);
+/* Loads those of n rows that are hot into the CPU's cache. n is at most MESH_TABLE_MANY. */
+void store_rows_prefetch(const store_rows *rows, const mesh_slice *keys, size_t n);
 
 /* How long a written row stays readable from memory. */
 typedef enum store_row_use {

@@ -84,6 +84,11 @@ store_recents *store_users_recents(store_users *users)
     return users->recents;
 }
 
+const mesh_table *store_users_table(const store_users *users)
+{
+    return users->table;
+}
+
 void store_users_evict(store_users *users)
 {
     while (mesh_table_size(users->table) > users->capacity) {

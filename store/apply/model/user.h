@@ -5,6 +5,7 @@
 #define STORE_USER_H
 
 #include "mesh/id.h"
+#include "mesh/table.h"
 #include "store/apply/model/recent_chats.h"
 #include "store/apply/model/rows.h"
 
@@ -156,6 +157,7 @@ typedef struct store_users store_users;
 /* Creates a cache of at most `capacity` users. Borrows kv and hash_key. */
 store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity);
 void store_users_destroy(store_users **users_p);
+const mesh_table *store_users_table(const store_users *users); /* the cached users by ID, for prefetching */
 /* Looks up a user, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_users_get(store_users *users, const char *id, store_user **user_p);
 MESH_MUST mesh_err store_users_load_devices(store_users *users, store_user *user);

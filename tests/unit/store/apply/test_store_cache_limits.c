@@ -4,6 +4,7 @@
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/user.h"
+#include "store/apply/prefetch.h"
 #include "tests/fixtures/store/store.h"
 
 /* An unsaved change is visible only while the object is cached, so the tests use it to detect eviction. */
@@ -249,6 +250,46 @@ TEST(user_cache_evicts_beyond_its_limit)
     assert_int_equal(device->cursor, 33);
     assert_int_equal(device->generation, 2);
     assert_int_equal(device->used_ms, 99);
+    cache_destroy(&c);
+}
+
+TEST(prefetch_accepts_invalid_messages_and_neither_loads_nor_reorders)
+{
+    cache c = cache_new();
+    for (unsigned i = 0; i < STORE_PREFETCH_USERS; i++) {
+        (void)get_user(&c, i);
+    }
+    add_chat(&c, 0, 20);
+    add_chat(&c, 1, 100);
+    const mesh_table *users = store_users_table(c.users), *chats = store_chats_table(c.chats);
+    const void *oldest_user = mesh_table_oldest(users), *oldest_chat = mesh_table_oldest(chats);
+    uint64_t work = store_fsm_work(c.fsm);
+
+    char id[32], user[32];
+    Mesh__Send send = MESH__SEND__INIT;
+    Mesh__Read read = MESH__READ__INIT;
+    Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
+    Mesh__Append append = MESH__APPEND__INIT;
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    Mesh__Recipient to = MESH__RECIPIENT__INIT, *recipients[] = { &to };
+    MESH_MSG(send_msg, SEND, send, &send);
+    MESH_MSG(read_msg, READ, read, &read);
+    MESH_MSG(ack_msg, INBOX_ACK, inbox_ack, &ack);
+    MESH_MSG(append_msg, APPEND, append, &append);
+    Mesh__Msg *messages[] = { &send_msg, &read_msg, &ack_msg, &append_msg, &send_msg };
+    read.user = to.user = numbered(user, "u", 0);
+    entry.chat = ack_msg.key = fixture_body(c.r, 2 * STORE_KEY_MAX);
+    append.users = recipients;
+    append.n_users = 1;
+    for (unsigned chat = 3; chat-- > 0;) {
+        send_msg.key = read_msg.key = numbered(id, "c", chat);
+        append.entry = chat > 0 ? &entry : NULL;
+        store_prefetch(c.fsm, messages, 5);
+    }
+    assert_int_equal(store_fsm_work(c.fsm), work);
+    assert_int_equal(mesh_table_size(users), STORE_PREFETCH_USERS);
+    assert_ptr_equal(mesh_table_oldest(users), oldest_user);
+    assert_ptr_equal(mesh_table_oldest(chats), oldest_chat);
     cache_destroy(&c);
 }
 
