@@ -191,7 +191,7 @@ const mesh_setting mesh_conf_settings[] = {
     INT("store.block_cache_mib", STORE, LOCAL, "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
     INT("store.max_open_files", STORE, LOCAL, "4000", 64, 100000,
         "Maximum number of table files that LevelDB keeps open."),
-    INT("store.cache_chats", STORE, LOCAL, "20000", 100, 50000000,
+    INT("store.cache_chats", STORE, LOCAL, "50000", 100, 50000000,
         "Maximum number of chats that a store keeps in memory. They may have 25 members each on average."),
     INT("store.cache_users", STORE, LOCAL, "100000", 100, 50000000,
         "Maximum number of users that a store keeps in memory. It also keeps twice as many inbox positions."),
