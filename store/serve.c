@@ -17,6 +17,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
+#include "mesh/huge_pages.h"
 #include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -42,6 +43,7 @@ typedef struct serve {
     mesh_link *link;
     store_database *database;
     mesh_peer_levels levels;
+    mesh_huge_pages heap;
 } serve;
 
 static atomic_bool lacks_space, is_open;
@@ -201,6 +203,7 @@ static mesh_ms run_core(serve *s, mesh_time start)
 static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
+    mesh_huge_pages_extend(&s->heap);
     check_stop(s, now);
     if (mesh_link_reload(s->link)) {
         s->alone = is_alone(s);
@@ -279,6 +282,9 @@ int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     s->self = self;
     s->node = mesh_conf_node(conf, self);
     s->alone = is_alone(s);
+    if (!is_inproc(s)) { /* the store has the process to itself */
+        mesh_huge_pages_begin(&s->heap);
+    }
     s->loop = mesh_loop_new(turn, s);
     int status = start(s);
     if (status == 0) {
