@@ -164,6 +164,9 @@ static void put_activity(client_session *s)
 void client_session_activity(client_session *s, Client__Activity activity)
 {
     if (!s->has_activity || activity != s->activity) {
+        if (s->state == CLIENT_READY && !s->ack_in_turn) {
+            client_session_put_ack(s, s->last_out); /* only an active session's ack prevents a push notification */
+        }
         s->activity = activity;
         s->has_activity = true;
         put_activity(s);

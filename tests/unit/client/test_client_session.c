@@ -218,6 +218,19 @@ TEST_WITH(ack_goes_with_the_first_request_of_a_burst, client_steps_setup, client
     }
 }
 
+TEST_WITH(ack_precedes_a_change_of_activity, client_steps_setup, client_teardown)
+{
+    fixture *f = *state;
+    dial_and_welcome(f);
+    client_steps_resync(f, ERA, 0);
+    client_steps_message(f, 1, "a", 1);
+    client_session_activity(f->s, CLIENT__ACTIVITY__ACTIVITY_AWAY);
+    client_session_turn(f->s, f->now);
+    take(f);
+    assert_int_equal(f->n_requests, 2);
+    assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_ACK);
+}
+
 TEST_WITH(ack_of_an_own_message_waits_longer, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
