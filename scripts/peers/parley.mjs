@@ -14,9 +14,11 @@ const SETTINGS = {
   EDGE_RECEIPTS: 0,
   LOG_LEVEL: 'warn',
 };
-// The client acknowledges inbox entries as often as the C library does.
+// The client acknowledges inbox entries as the SDKs do (docs/reference/protocol.md).
 const ACK_ENTRIES = 32;
 const ACK_MS = 50;
+const ACK_OWN_MS = 5000;
+const SENDER = '"sender":"';
 const [TEXT, CLOSE, PING, PONG] = [1, 8, 9, 10];
 
 class ParleyConnection extends Connection {
@@ -26,6 +28,8 @@ class ParleyConnection extends Connection {
   #received = 0;
   #acked = 0;
   #ackTimer = null;
+  #ackDue = Number.POSITIVE_INFINITY;
+  #ackedAt = 0;
 
   /** @param {string} token */
   async login(token) {
@@ -61,7 +65,9 @@ class ParleyConnection extends Connection {
    * @param {number} id
    */
   send(address, id) {
-    this.#frame(`{"type":"send","id":${id},${address},"client_msg_id":"m${id}","body":"${bodyOf(id)}"}`);
+    const shares = this.#received > this.#acked && performance.now() >= this.#ackedAt + ACK_MS;
+    const ack = shares ? `${this.#takeAck()}\n` : '';
+    this.#frame(`${ack}{"type":"send","id":${id},${address},"client_msg_id":"m${id}","body":"${bodyOf(id)}"}`);
   }
 
   /**
@@ -75,11 +81,29 @@ class ParleyConnection extends Connection {
     this.write(String.fromCharCode(128 + opcode, ...size, 0, 0, 0, 0) + payload);
   }
 
-  #ack() {
+  #takeAck() {
     clearTimeout(this.#ackTimer);
-    this.#ackTimer = null;
+    this.#ackDue = Number.POSITIVE_INFINITY;
+    this.#ackedAt = performance.now();
     this.#acked = this.#received;
-    this.#frame(`{"type":"ack","inbox_seq":${this.#acked}}`);
+    return `{"type":"ack","inbox_seq":${this.#acked}}`;
+  }
+
+  /** @param {number} ms */
+  #ackWithin(ms) {
+    const due = performance.now() + ms;
+    if (due >= this.#ackDue) return;
+    clearTimeout(this.#ackTimer);
+    this.#ackDue = due;
+    this.#ackTimer = setTimeout(() => this.#frame(this.#takeAck()), ms);
+  }
+
+  /** @param {string} text */
+  #hasOtherSender(text) {
+    for (let at = text.indexOf(SENDER); at >= 0; at = text.indexOf(SENDER, at + 1)) {
+      if (!text.startsWith(`${this.user}"`, at + SENDER.length)) return true;
+    }
+    return false;
   }
 
   /** @param {string} text */
@@ -92,8 +116,8 @@ class ParleyConnection extends Connection {
     }
     const at = text.lastIndexOf('"inbox_seq":');
     if (at >= 0) this.#received = Math.max(this.#received, Number.parseInt(text.slice(at + 12, at + 28), 10));
-    if (this.#received - this.#acked >= ACK_ENTRIES) this.#ack();
-    else if (this.#received > this.#acked) this.#ackTimer ??= setTimeout(() => this.#ack(), ACK_MS);
+    if (this.#received - this.#acked >= ACK_ENTRIES) this.#frame(this.#takeAck());
+    else if (this.#received > this.#acked) this.#ackWithin(this.#hasOtherSender(text) ? ACK_MS : ACK_OWN_MS);
     super.receive(text);
   }
 
