@@ -157,12 +157,16 @@ static void put_activity(client_session *s)
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_STATE;
     request.state = &state;
+    s->ack_shares_from = 0; /* the ack's timer may never fire in the background */
     put(s, &request);
 }
 
 void client_session_activity(client_session *s, Client__Activity activity)
 {
     if (!s->has_activity || activity != s->activity) {
+        if (s->state == CLIENT_READY && !s->ack_in_turn) {
+            client_session_put_ack(s, s->last_out); /* only an active session's ack prevents a push notification */
+        }
         s->activity = activity;
         s->has_activity = true;
         put_activity(s);
