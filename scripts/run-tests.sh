@@ -218,7 +218,7 @@ start_node_file() { # JOBS HANDLER FILE
 run_node() { # JOBS DIRECTORY…
     local jobs=$1 files
     shift
-    scripts/npm-install.sh "${@/#/tests/}"
+    scripts/npm-install.sh web "${@/#/tests/}"
     mapfile -t files < <(node_files "$@")
     run_node_files "$jobs" "${files[@]}"
 }
@@ -259,7 +259,7 @@ run_files() {
         if [[ $file == *.c ]]; then
             start_program "$file"
         else
-            scripts/npm-install.sh "$(cut -d / -f 1,2 <<<"$file")" "${file%/*}"
+            scripts/npm-install.sh web "$(cut -d / -f 1,2 <<<"$file")" "${file%/*}"
             node+=("$file")
         fi
     done

@@ -65,6 +65,8 @@ export interface Options {
   region?: string;
   /** A name for this installation, shown in the server's log. At most 255 bytes. */
   name?: string;
+  /** Enables end-to-end encrypted chats. Pass the result of `encryption()` from `@parley/client/encryption`. */
+  encryption?: EncryptionProvider;
 }
 
 /**
@@ -154,6 +156,8 @@ export interface Chat {
   kind: ChatKind;
   /** True for a channel. Its `kind` is `group`, and `memberCount` includes the subscribers, whose role is `member`. */
   channel: boolean;
+  /** True if the chat is end-to-end encrypted, which is permanent. */
+  encrypted?: boolean;
   /** In a channel, which posts notify the user. */
   notify: Notify;
   /** The group's name, or the other user's name in a direct chat. */
@@ -329,6 +333,67 @@ export interface Me {
   contacts: Record<string, string>;
 }
 
+/** The result of `encryption()`. Its members are private. */
+export type EncryptionProvider = import('./encryption/internal.js').Provider;
+
+export interface EncryptionStatus {
+  /** A `locked` device needs the recovery key, the approval of another device, or a reset. */
+  state: 'loading' | 'locked' | 'ready';
+  /** True if the user has a recovery key. */
+  recovery: boolean;
+  /** Why the device is still loading or locked, or why its key backup fails. */
+  error?: ErrorData;
+}
+export interface EncryptionDevice {
+  id: string;
+  /** True for this device. */
+  current: boolean;
+  /** False for a locked device, which receives no keys. */
+  approved: boolean;
+}
+export interface Identity {
+  user: string;
+  /** The user's public key, for comparison. It is empty if the user has no keys. */
+  identity: string;
+  /** True if `verify()` was called for this identity on this device. */
+  verified: boolean;
+  /** True if this identity has replaced a verified one. Messages to the user wait for `verify()`. */
+  changed: boolean;
+}
+/** An emoji comparison between a locked device and a ready one. */
+export interface Approval {
+  id: string;
+  /** Answer `requested` (on a ready device) and `compare` (on both devices) with `answerApproval()`. */
+  state: 'requested' | 'compare' | 'done' | 'cancelled';
+  emoji?: { symbol: string; description: string }[];
+}
+
+/** The keys of the user and of this device. Without the option `encryption`, the methods reject with `unsupported`. */
+export interface Encryption extends Readonly<EncryptionStatus> {
+  /** Resolves when the state is no longer `loading`. */
+  loaded(): Promise<'locked' | 'ready'>;
+  /** Returns the recovery key if this device generated it. */
+  recoveryKey(): Promise<string | undefined>;
+  /** Unlocks this device, or rejects with `wrong_recovery_key`. Spaces in the key are ignored. */
+  unlock(key: string): Promise<void>;
+  /**
+   * Replaces the user's identity and recovery key, and locks all other devices. Without `key`, generates one, unless
+   * recovery is disabled. Resolves with the new key. On a locked device, this also deletes the key backup.
+   */
+  reset(key?: string): Promise<string | undefined>;
+  devices(): Promise<EncryptionDevice[]>;
+  /** Locks a device. It receives no later keys. */
+  removeDevice(id: string): Promise<void>;
+  /** Asks the user's other devices to approve this one, if the user has no recovery key. Returns the approval's ID. */
+  requestApproval(): Promise<string>;
+  /** Accepts a request, or confirms that the emoji match. `false` cancels the approval. */
+  answerApproval(id: string, accept: boolean): Promise<void>;
+  /** Returns the identity of this user, or of a member of one of the user's encrypted chats. */
+  identity(user: string): Promise<Identity>;
+  /** Records that the identity was compared with its owner. Rejects with `conflict` if the user has another one. */
+  verify(user: string, identity: string): Promise<void>;
+}
+
 export interface Events {
   connection: Connection;
   /**
@@ -373,6 +438,12 @@ export interface Events {
   readBy: ReadBy;
   presence: PersonNow[];
   me: Me;
+  encryption: EncryptionStatus;
+  approval: Approval;
+  /** A user's identity has changed, normally through a reset. */
+  identity: Identity;
+  /** This device is about to give a chat's key to a different set of users. */
+  recipients: { chat: string; added: string[]; removed: string[] };
   /**
    * A listener threw or its promise was rejected. Without an `error` listener, this becomes an uncaught exception.
    *
@@ -429,6 +500,7 @@ export declare class Client {
   readonly chats: Chat[];
   readonly unread: number;
   readonly me: Me;
+  readonly encryption: Encryption;
   readonly pending: Pending[];
   /** The last known presence of the users passed to `watch`. It may be stale for users who are no longer watched. */
   readonly presence: ReadonlyMap<string, PersonNow>;
@@ -470,7 +542,7 @@ export declare class Client {
   pin(chat: string, seq: number, on?: boolean): Promise<Sent>;
   /** Lists the members who have received and read this message. */
   who(chat: string, seq: number, options?: { after?: string; limit?: number }): Promise<WhoList>;
-  /** Reports a message to the server's operator. */
+  /** Reports a message to the server's operator. This reveals the text of an encrypted message. */
   report(chat: string, seq: number, reason: string): Promise<void>;
 
   /**
@@ -487,13 +559,20 @@ export declare class Client {
    * minutes.
    */
   fileUrl(chat: string, seq: number, ref: string): Promise<string>;
+  /**
+   * Downloads an attachment, and decrypts it if necessary. A decrypted file has the type `application/octet-stream`,
+   * unless it is a raster image, audio or video.
+   */
+  file(chat: string, seq: number, ref: string): Promise<Blob>;
 
   createGroup(
     name: string,
     members: string[],
-    options?: { history?: 'all' | 'from_join'; metadata?: Metadata },
+    options?: { history?: 'all' | 'from_join'; metadata?: Metadata; encrypted?: boolean },
   ): Promise<Sent>;
-  createDirect(user: string): Promise<Sent>;
+  createDirect(user: string, options?: { encrypted?: boolean }): Promise<Sent>;
+  /** Permanently enables end-to-end encryption in a direct chat, or in a group with `history: 'from_join'`. */
+  encryptChat(chat: string): Promise<Sent>;
   rename(chat: string, name: string): Promise<Sent>;
   /** Replaces the chat's metadata. An empty object removes it. */
   setMetadata(chat: string, metadata: Metadata): Promise<Sent>;
