@@ -137,6 +137,17 @@ static void mark_deleted(Mesh__Entry *copy)
     copy->edited_seq = 0;
 }
 
+void store_entry_resolve_overdue(Mesh__Entry *entry, uint64_t now_ms)
+{
+    Mesh__Quote *quote = entry->quote;
+    if (entry->expires_ms != 0 && entry->expires_ms <= now_ms) {
+        mark_deleted(entry);
+    } else if (quote != NULL && quote->expires_ms != 0 && quote->expires_ms <= now_ms) {
+        quote->deleted = true;
+        quote->body = (ProtobufCBinaryData){ 0 };
+    }
+}
+
 void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto)
 {
     if (entry->edited_seq > upto) {

@@ -256,6 +256,7 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
             page->trimmed = page->n_entries == 0;
             break;
         }
+        store_entry_resolve_overdue(entry, fsm->read_ms);
         mesh_content_repair(entry, arena);
         bytes += mesh_wire_size(entry);
         elements += store_read_elements(entry);

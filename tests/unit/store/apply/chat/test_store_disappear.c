@@ -192,3 +192,33 @@ TEST(timers_move_with_their_slot)
         pair_destroy(p);
     }
 }
+
+/* The chat's shard never runs again, as if it were down or had lost the message in a salvage. */
+TEST(inbox_hides_an_overdue_copy_whose_deletion_never_arrives)
+{
+    pair *p = pair_new();
+    harness *home = pair_of(p, GROUP);
+    unsigned other = home == p->shards[0] ? 1 : 0;
+    harness *r = p->shards[other];
+    const char *bob = pair_name_on_shard(p, "bob", other);
+    fixture_connect(r, bob);
+    ASSERT_KIND(fixture_create(home, "ann", "g:1", "c1", bob, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(set_timer(home, "ann", GROUP, 600), SENT);
+    uint64_t seq = post(home, "first");
+    ASSERT_KIND(change_edit(home, "ann", GROUP, seq, CANARY), SENT);
+    ASSERT_KIND(set_timer(home, "ann", GROUP, 0), SENT);
+    ASSERT_KIND(change_reply(home, "ann", GROUP, seq, "stays"), SENT);
+    pair_settle(p);
+    for (int overdue = 0; overdue < 2; overdue++) {
+        const Mesh__InboxPage *page = fixture_inbox(r, bob, seq - 1, 10);
+        size_t size = overdue ? 0 : strlen(CANARY);
+        assert_int_equal(page->n_entries, 4);
+        assert_int_equal(page->entries[0]->entry->deleted, overdue);
+        assert_int_equal(page->entries[0]->entry->body.len, size);
+        assert_int_equal(page->entries[1]->entry->body.len, size);
+        assert_int_equal(page->entries[3]->entry->quote->body.len, size);
+        assert_int_equal(page->entries[3]->entry->body.len, strlen("stays"));
+        pass(r, 700000);
+    }
+    pair_destroy(p);
+}
