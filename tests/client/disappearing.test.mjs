@@ -57,6 +57,24 @@ describe('disappearing messages', { concurrency: true }, () => {
       await until('the text is purged', () => spawnSync('grep', ['-rq', SECRET, real.data]).status === 1);
     });
 
+  test('a disappearance neither reorders the chats of the SDK nor counts as unread', async (t) => {
+    const kim = await real.enter('kim');
+    t.after(() => kim.close());
+    const { chat } = await call('lee', 'chat.create', { members: ['kim'] });
+    await call('lee', 'chat.rules', { chat, disappear_s: 5 });
+    await call('lee', 'send', { chat, body: 'brief' });
+    const newer = await call('lee', 'send', { to: 'kim', body: 'stays' });
+    await until('it is no longer unread', () => kim.chat(chat)?.last?.deleted && kim.chat(chat).unread === 0);
+    const fresh = await real.enter('kim');
+    t.after(() => fresh.close());
+    await until('a new device has both chats', () => fresh.chats.length === 2);
+    for (const { chats } of [kim, fresh])
+      assert.deepEqual(
+        chats.flatMap(({ id, unread }) => [id, unread]),
+        [newer.chat, 1, chat, 0],
+      );
+  });
+
   test('a report keeps the text for the moderator', async () => {
     const { chat } = await call('mal', 'chat.create', { members: ['sue'] });
     await call('mal', 'chat.rules', { chat, disappear_s: 5 });

@@ -167,6 +167,24 @@ static void show_chat(talk_chat *chat, const Client__Summary *summary)
     }
 }
 
+static bool belongs_after(const Client__Message *last, const Client__Message *other)
+{
+    return last != NULL && other != NULL && last->expires_ms != 0 && last->ts_ms < other->ts_ms;
+}
+
+/* The server counts a disappearance as activity. Moves each chat with a timer back behind those with newer messages. */
+static void order_page(Client__Summary **list, size_t n)
+{
+    for (size_t i = n; i-- > 0;) {
+        Client__Summary *summary = list[i];
+        size_t to = i;
+        for (; to + 1 < n && belongs_after(summary->last, list[to + 1]->last); to++) {
+            list[to] = list[to + 1];
+        }
+        list[to] = summary;
+    }
+}
+
 void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool has_more, bool first)
 {
     if (first) {
@@ -175,6 +193,7 @@ void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool
         talk_presence_begin(chat);
         talk_chat_print(chat, n ? "chats:" : "(no chats yet: /open @user or /new NAME @user @user)");
     }
+    order_page(list, n);
     for (size_t i = 0; i < n; i++) {
         (void)talk_chat_apply_summary(chat, list[i]);
         show_chat(chat, list[i]);

@@ -16,7 +16,7 @@ static uint32_t parse_count(const char *text)
  * duration. */
 static uint64_t parse_until(const talk_chat *chat, char **rest)
 {
-    uint64_t lasts = talk_chat_parse_duration(rest);
+    uint64_t lasts = talk_chat_parse_duration(rest, "mhd");
     return lasts ? talk_chat_server_time(chat) + lasts : 0;
 }
 
@@ -161,7 +161,7 @@ bool talk_chat_do_disappear(talk_chat *chat, char *rest)
 {
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.no_disappear = strcmp(rest, "off") == 0;
-    uint64_t seconds = talk_chat_parse_duration(&rest) / 1000;
+    uint64_t seconds = talk_chat_parse_duration(&rest, "smhdw") / 1000;
     if (rules.no_disappear || (rest[0] == '\0' && seconds >= MESH_DISAPPEAR_S_MIN && seconds <= MESH_DISAPPEAR_S_MAX)) {
         rules.disappear_s = (uint32_t)seconds;
         request_rules(chat, "/disappear", rules);

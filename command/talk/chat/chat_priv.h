@@ -245,8 +245,9 @@ void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list);
 /* chat_status.c */
 void talk_status_update(talk_chat *chat, const Client__StateChanges *changes);
 bool talk_status_put(const talk_chat *chat, mesh_buf *out); /* returns false if no status is set */
-/* Consumes a leading duration such as "30s", "90m", "2h", "3d" or "1w" and returns it in ms, or 0 if there is none. */
-uint64_t talk_chat_parse_duration(char **rest);
+/* Consumes a leading duration such as "30s", "90m", "2h", "3d" or "1w" and returns it in ms, or 0 if there is none.
+ * `allowed` lists the units, because free text may follow: the status "90s music" has no duration. */
+uint64_t talk_chat_parse_duration(char **rest, const char *allowed);
 void talk_chat_put_duration(mesh_buf *line, uint64_t ms); /* appends a duration in the same format */
 bool talk_chat_do_status(talk_chat *chat, char *rest);
 bool talk_chat_do_visible(talk_chat *chat, char *rest);

@@ -21,7 +21,7 @@ static bool is_switch(talk_chat *chat, const char *rest, const char *command)
 
 bool talk_chat_do_mute(talk_chat *chat, char *rest)
 {
-    uint64_t lasts = talk_chat_parse_duration(&rest);
+    uint64_t lasts = talk_chat_parse_duration(&rest, "mhd");
     if (is_switch(chat, rest, "/mute [30m|2h|3d]")) {
         Client__ChatMute mute = CLIENT__CHAT_MUTE__INIT;
         mute.chat = chat->open;

@@ -87,11 +87,11 @@ void talk_chat_put_duration(mesh_buf *line, uint64_t ms)
     mesh_buf_printf(line, "%llu%c", (unsigned long long)(ms / unit_ms[i]), units[i]);
 }
 
-uint64_t talk_chat_parse_duration(char **rest)
+uint64_t talk_chat_parse_duration(char **rest, const char *allowed)
 {
     char *end;
     unsigned long n = (*rest)[0] >= '1' && (*rest)[0] <= '9' ? strtoul(*rest, &end, 10) : 0;
-    const char *unit = n > 0 && n < 10000 && *end ? strchr(units, *end) : NULL;
+    const char *unit = n > 0 && n < 10000 && *end && strchr(allowed, *end) ? strchr(units, *end) : NULL;
     if (!unit || (end[1] && end[1] != ' ')) {
         return 0;
     }
@@ -121,7 +121,7 @@ bool talk_chat_do_status(talk_chat *chat, char *rest)
         talk_chat_fail(chat, "usage: /status auto|away|busy|invisible [30m|2h|3d] [TEXT]");
         return true;
     }
-    uint64_t lasts = talk_chat_parse_duration(&rest);
+    uint64_t lasts = talk_chat_parse_duration(&rest, "mhd");
     Client__Status status = CLIENT__STATUS__INIT;
     status.show = (Client__StatusShow)show;
     status.until_ms = lasts ? talk_chat_server_time(chat) + lasts : 0;

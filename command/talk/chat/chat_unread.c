@@ -60,7 +60,9 @@ static bool clears_unread(const talk_chat *chat, const Client__Message *m)
 
 static void count(const talk_chat *chat, talk_room *room, const Client__Message *m)
 {
-    room->last_inbox_seq = m->inbox_seq ? m->inbox_seq : room->last_inbox_seq; /* a live post has no inbox_seq */
+    if (m->inbox_seq > 0 && !m->disappeared) { /* a live post has no inbox_seq */
+        room->last_inbox_seq = m->inbox_seq;
+    }
     if (room->count == 0 && m->count > 0) {
         room->assumed_seen = m->count - (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT ? 1 : 0);
     }

@@ -303,3 +303,40 @@ TEST_WITH(push_command_lists_notifications_and_devices, terminal_setup_tty, term
     assert_null(terminal_type(d, "/push 1"));
     assert_recorded(&d->f, "(the user read the message before the notification was due)\n! usage: /push [#N]\n");
 }
+
+TEST_WITH(disappearance_does_not_reorder_the_unread_chats, terminal_setup_tty, terminal_teardown)
+{
+    terminal *d = *state;
+    terminal_open_with_a_message(d);
+    terminal_receive(d, elsewhere("g:trip", 2, "one"));
+    terminal_receive(d, elsewhere("g:work", 9, "two"));
+    Client__Message deletion = elsewhere("g:trip", 3, "");
+    deletion.kind = CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED;
+    deletion.count = 2;
+    deletion.disappeared = true;
+    terminal_receive(d, deletion);
+    bar_is(d, "unread: g:work 1, g:trip 1");
+}
+
+TEST_WITH(chat_with_a_timer_is_listed_by_its_last_message, terminal_setup_pipe, terminal_teardown)
+{
+    terminal *d = *state;
+    Client__Message last[] = { elsewhere("g:timer", 1, ""), elsewhere("g:new", 1, "x"), elsewhere("g:old", 1, "x") };
+    const uint64_t sent_ms[] = { 2000, 3000, 1000 };
+    Client__Summary chats[3], *list[3];
+    last[0].expires_ms = 7000;
+    for (size_t i = 0; i < 3; i++) {
+        last[i].ts_ms = sent_ms[i];
+        client__summary__init(list[i] = &chats[i]);
+        chats[i].chat = last[i].chat;
+        chats[i].last = &last[i];
+    }
+    talk_chat_show_list(d->chat, list, 3, false, true);
+    assert_string_equal(d->chat->listed[0], "g:new");
+    assert_string_equal(d->chat->listed[1], "g:timer");
+}
+
+TEST_WITH(status_text_may_look_like_a_timer, terminal_setup_tty, terminal_teardown)
+{
+    assert_string_equal(terminal_type(*state, "/status busy 90s music")->status->text, "90s music");
+}
