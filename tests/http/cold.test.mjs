@@ -55,6 +55,16 @@ async function backUpAndRestore(site) {
   return { data, text: await command({ data }, 'restore', join(dir, 'backup')) };
 }
 
+// Moves the date until which the bucket keeps a backup's segments into the past, and updates the checksums.
+function expire(backup) {
+  const digest = (input) => spawnSync('b2sum', ['-l', '256'], { input, encoding: 'utf8' }).stdout.slice(0, 64);
+  const read = (name) => readFileSync(join(backup, name), 'utf8');
+  const contents = read('contents').replace(/until \d{4}/, 'until 2001');
+  const manifest = read('manifest').replace(/^contents .*/ms, `contents ${digest(contents)}\n`);
+  writeFileSync(join(backup, 'contents'), contents);
+  writeFileSync(join(backup, 'manifest'), `${manifest}end ${digest(manifest)}\n`);
+}
+
 test('an offloaded IRC log is unchanged after every store is killed', async (t) => {
   const log = join(tempDir('irc'), 'log.txt');
   writeFileSync(log, `${readFileSync(IRC_LOGS[0], 'utf8').split('\n').slice(0, 250).join('\n')}\n`);
@@ -122,6 +132,10 @@ test('an outage of the bucket fails only old pages, and a restored copy shares t
 
   const { data, text } = await backUpAndRestore(cluster);
   assert.match(text, /keeps them at least until \d{4}-/);
+  assert.doesNotMatch(text, /older than cold.trash_days/);
+  const backup = join(data, '../backup');
+  expire(backup);
+  assert.match(await command({ data: `${data}-late` }, 'restore', backup), /warning: .* older than cold.trash_days/);
   const copy = await serve(t, data);
   assert.deepEqual(await new Api(copy, copy.token('ann')).history(chat), history);
 

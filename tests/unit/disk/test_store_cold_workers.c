@@ -1,9 +1,12 @@
-/* Tests the threads of cold storage on a real directory. */
+/* Tests the threads of cold storage on a real directory, and against a bucket with fixed responses. */
+#include <arpa/inet.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/file.h"
 #include "store/cold_io/cold_workers.h"
 #include "tests/fixtures/test.h"
 
@@ -20,12 +23,21 @@ static mesh_ms no_turn(void *arg, mesh_time now)
     return now.mono;
 }
 
-static pool open_pool(void)
+/* Uses the directory if `url` is NULL. */
+static pool open_pool(const char *url)
 {
     pool p = { .dir = "/tmp/parley-cold-XXXXXX", .loop = mesh_loop_new(no_turn, NULL) };
     mesh_conf *conf = mesh_conf_new();
     assert_non_null(mkdtemp(p.dir));
-    assert_int_equal(mesh_conf_set(conf, "cold.dir", p.dir), MESH_OK);
+    if (url != NULL) {
+        char key[64];
+        snprintf(key, sizeof key, "%s/key", p.dir);
+        assert_int_equal(mesh_file_write(key, 0600, (mesh_slice){ (const uint8_t *)"id\nsecret\n", 10 }), MESH_OK);
+        assert_int_equal(mesh_conf_set(conf, "cold.s3_key_file", key), MESH_OK);
+        assert_int_equal(mesh_conf_set(conf, "cold.s3_url", url), MESH_OK);
+    } else {
+        assert_int_equal(mesh_conf_set(conf, "cold.dir", p.dir), MESH_OK);
+    }
     assert_int_equal(store_cold_workers_new(conf, p.loop, &p.workers), MESH_OK);
     mesh_conf_destroy(&conf);
     p.fd = open(p.dir, O_RDONLY);
@@ -49,10 +61,9 @@ static void start(pool *p, store_cold_job_op op, const char *name)
     store_cold_workers_put(p->workers, &job);
 }
 
-static void expect(pool *p, store_cold_job_op op, const char *name, mesh_err err, size_t size)
+static void expect_result(pool *p, mesh_err err, size_t size)
 {
     store_cold_job *job;
-    start(p, op, name);
     while ((job = store_cold_workers_take(p->workers)) == NULL) {
         usleep(1000);
     }
@@ -61,9 +72,15 @@ static void expect(pool *p, store_cold_job_op op, const char *name, mesh_err err
     store_cold_job_destroy(&job);
 }
 
+static void expect(pool *p, store_cold_job_op op, const char *name, mesh_err err, size_t size)
+{
+    start(p, op, name);
+    expect_result(p, err, size);
+}
+
 TEST(objects_are_stored_listed_and_deleted)
 {
-    pool p = open_pool();
+    pool p = open_pool(NULL);
     expect(&p, STORE_COLD_LIST, "0001/", MESH_OK, 0);
     expect(&p, STORE_COLD_PUT, "0001/a-b", MESH_OK, 5);
     expect(&p, STORE_COLD_GET, "0001/a-b", MESH_OK, 3);
@@ -82,7 +99,7 @@ TEST(objects_are_stored_listed_and_deleted)
 
 TEST(hanging_jobs_delay_no_other_job_up_to_the_limit)
 {
-    pool p = open_pool();
+    pool p = open_pool(NULL);
     assert_int_equal(mkfifoat(p.fd, "hangs", 0600), 0);
     for (int i = 0; i < STORE_COLD_WORKERS_MAX; i++) {
         expect(&p, STORE_COLD_LIST, "0001/", MESH_OK, 0);
@@ -93,5 +110,38 @@ TEST(hanging_jobs_delay_no_other_job_up_to_the_limit)
     store_cold_workers_destroy(&p.workers);
     close(writer);
     assert_int_equal(unlinkat(p.fd, "hangs", 0), 0);
+    close_pool(&p);
+}
+
+static void expect_delete(pool *p, int listener, int status, const char *body, mesh_err err)
+{
+    char request[2048] = "";
+    start(p, STORE_COLD_DELETE, "0001/a-b");
+    int fd = accept(listener, NULL, NULL);
+    assert_true(read(fd, request, sizeof request - 1) > 0);
+    assert_ptr_equal(strstr(request, "DELETE /bucket/0001/a-b?"), request);
+    assert_non_null(strstr(request, "X-Amz-Signature="));
+    dprintf(fd, "HTTP/1.1 %d Status\r\nConnection: close\r\n\r\n%s", status, body);
+    close(fd);
+    expect_result(p, err, 0);
+}
+
+TEST(deletion_from_a_bucket_succeeds_only_if_the_object_is_gone)
+{
+    char url[64];
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    struct sockaddr_in address = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &(socklen_t){ sizeof address }), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    snprintf(url, sizeof url, "http://127.0.0.1:%d/bucket", ntohs(address.sin_port));
+    pool p = open_pool(url);
+    expect_delete(&p, listener, 204, "", MESH_OK);
+    expect_delete(&p, listener, 404, "<Code>NoSuchKey</Code>", MESH_OK);
+    expect_delete(&p, listener, 404, "<Code>NoSuchBucket</Code>", MESH_IO);
+    expect_delete(&p, listener, 403, "<Code>AccessDenied</Code>", MESH_IO);
+    store_cold_workers_destroy(&p.workers);
+    close(listener);
+    assert_int_equal(unlinkat(p.fd, "key", 0), 0);
     close_pool(&p);
 }
