@@ -78,9 +78,10 @@ TEST_WITH(idle_user_becomes_away, terminal_setup_tty, terminal_teardown)
     talk_chat_set_active(d->chat, f->now);
     talk_chat_flush(d->chat);
     take(f);
-    assert_int_equal(f->n_requests, 2);
-    assert_int_equal(f->requests[0]->state->state, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
-    assert_int_equal(f->requests[1]->read->seq, 2);
+    assert_int_equal(f->n_requests, 3);
+    assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_ACK);
+    assert_int_equal(f->requests[1]->state->state, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
+    assert_int_equal(f->requests[2]->read->seq, 2);
     assert_int_equal(talk_chat_turn(d->chat, f->now), f->now + TALK_CHAT_AWAY_MS);
 }
 
