@@ -22,10 +22,12 @@ class Types {
 
   constructor(document) {
     this.schemas = document.components.schemas;
-    // Collect the interface names in protocol.d.ts. Response types reuse these interfaces where possible, because the
-    // interfaces say which fields are always present.
+    // Response types reuse the interfaces of protocol.d.ts that say which fields are always present. The others stay
+    // type aliases, which unlike interfaces are assignable to Record<string, unknown>.
     const protocol = readFileSync(new URL('protocol.d.ts', CLIENT), 'utf8');
-    this.shared = new Set([...protocol.matchAll(/^export interface (\w+)/gm)].map(([, name]) => name));
+    const withRequiredField = protocol.matchAll(/^export interface (\w+) \{\n(?: .*\n)*? {2}\w+:/gm);
+    this.shared = new Set([...withRequiredField].map(([, name]) => name));
+    this.shared.add('ChatRules'); // the interface leaves out what only a request can contain
   }
 
   // Merges a schema with those that it references or combines.

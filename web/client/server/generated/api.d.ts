@@ -5,52 +5,52 @@ export interface Requests {
   /** Get the server properties that a client needs before login. */
   'about': {
     request: { as?: string; asName?: string; strict?: boolean };
-    response: protocol.AboutServer & IgnoredData & { type: "about" };
+    response: AboutServerData & IgnoredData & { type: "about" };
   };
   /** Exchange the one-time code of a login link for a token. */
   'account.code': {
     request: { code: string; clientMsgId?: string; device?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Account & IgnoredData & { type: "account" };
+    response: AccountData & IgnoredData & { type: "account" };
   };
   /** Sign up with a password. */
   'account.create': {
     request: { user: string; password: string; device?: string; name?: string; tenant?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Account & IgnoredData & { type: "account" };
+    response: AccountData & IgnoredData & { type: "account" };
   };
   /** Delete the account. */
   'account.delete': {
     request: { password?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Log in with a password and get a token. */
   'account.login': {
     request: { user: string; password: string; device?: string; tenant?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Account & IgnoredData & { type: "account" };
+    response: AccountData & IgnoredData & { type: "account" };
   };
   /** Revoke the tokens of one device, or of all devices. */
   'account.logout': {
     request: { device?: string; all?: boolean; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Change the password. */
   'account.password': {
     request: { password?: string; newPassword: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Set who can see the user's online status and last seen time. */
   'audience': {
     request: { online?: ShownFields; lastSeen?: ShownFields; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Block a user, or unblock them. */
   'block': {
     request: { user: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the blocked users, ordered by user ID. */
   'blocks': {
     request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.BlockList & IgnoredData & { type: "blocks" };
+    response: BlockListData & IgnoredData & { type: "blocks" };
   };
   /** Get the public profile of a user. */
   'card': {
@@ -60,12 +60,12 @@ export interface Requests {
   /** Replace the user's avatar, locale and time zone. */
   'card.set': {
     request: { avatar?: string; locale?: string; zone?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Look up a list of user IDs and get the profiles of the registered ones. */
   'cards': {
     request: { users: Array<string>; as?: string; asName?: string; strict?: boolean };
-    response: protocol.CardList & IgnoredData & { type: "cards" };
+    response: CardListData & IgnoredData & { type: "cards" };
   };
   /** Add members to a group. */
   'chat.add': {
@@ -75,12 +75,12 @@ export interface Requests {
   /** Accept or decline a message request from a non-contact. */
   'chat.answer': {
     request: { chat: string; verdict: "none" | "accept" | "decline"; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Archive a chat until a new message arrives, or unarchive it. */
   'chat.archive': {
     request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Ban or mute a user in a group or channel, or lift the ban. */
   'chat.ban': {
@@ -110,7 +110,7 @@ export interface Requests {
   /** Send a custom event to the viewers of a chat. It is not stored and may be lost. */
   'chat.event': {
     request: { chat: string; name: string; data?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Get the summary of one chat, including its metadata. */
   'chat.get': {
@@ -120,7 +120,7 @@ export interface Requests {
   /** Import message history from another system, in order. */
   'chat.import': {
     request: { chat: string; messages: Array<OldMessageFields>; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Imported & IgnoredData & { type: "chat.import" };
+    response: ImportedData & IgnoredData & { type: "chat.import" };
   };
   /** Create an invite link, optionally with an expiry time and a use limit. */
   'chat.invite': {
@@ -145,17 +145,17 @@ export interface Requests {
   /** List the tenant's chats, paginated: pass `next` of a page as `after`. */
   'chat.list': {
     request: { after?: string; limit?: number; kind?: "any" | "group" | "direct" | "channel"; as?: string; asName?: string; strict?: boolean };
-    response: protocol.ChatPage & IgnoredData & { type: "chat.list" };
+    response: ChatPageData & IgnoredData & { type: "chat.list" };
   };
   /** Mute a chat until `until_ms`; 0 unmutes it. */
   'chat.mute': {
     request: { chat: string; untilMs?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Select which posts of a channel notify the subscriber. */
   'chat.notify': {
     request: { chat: string; notify: "none" | "all" | "mentions"; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Get the name and size of a chat before joining it. Only POST is accepted, to keep invite links out of URLs. */
   'chat.peek': {
@@ -165,7 +165,7 @@ export interface Requests {
   /** Pin a chat to the top of the chat list, or unpin it. */
   'chat.pin': {
     request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Remove members from a group. */
   'chat.remove': {
@@ -185,17 +185,17 @@ export interface Requests {
   /** Replace the user's private tags of a chat, by which `chats` can filter. */
   'chat.tag': {
     request: { chat: string; tags?: Array<string>; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Revoke an invite link. */
   'chat.uninvite': {
     request: { chat: string; inviteId: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Mark a chat as unread, or clear that mark. */
   'chat.unread': {
     request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Change the name or avatar of a group. */
   'chat.update': {
@@ -205,27 +205,27 @@ export interface Requests {
   /** List the user's chats, ordered by their latest message, newest first. */
   'chats': {
     request: { before?: number; limit?: number; unread?: boolean; kind?: "any" | "group" | "direct" | "channel"; archived?: boolean; noArchived?: boolean; tag?: string; pageToken?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.ChatList & IgnoredData & { type: "chats" };
+    response: ChatListData & IgnoredData & { type: "chats" };
   };
   /** List the servers that a client can connect to, best first. */
   'connect': {
     request: { region?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Edges & IgnoredData & { type: "connect" };
+    response: EdgesData & IgnoredData & { type: "connect" };
   };
   /** Add a user to the contact list. */
   'contact.add': {
     request: { user: string; name?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Remove a user from the contact list. */
   'contact.remove': {
     request: { user: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the user's contacts, ordered by user ID. */
   'contacts': {
     request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.ContactList & IgnoredData & { type: "contacts" };
+    response: ContactListData & IgnoredData & { type: "contacts" };
   };
   /** Get a signed URL for downloading an attachment. */
   'download': {
@@ -235,12 +235,12 @@ export interface Requests {
   /** Save the draft of a message and sync it to all of the user's devices. */
   'draft': {
     request: { chat: string; body?: string; replyTo?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Get the current summaries of up to 100 chats, with exact unread counts. */
   'heads': {
     request: { chats: Array<string>; as?: string; asName?: string; strict?: boolean };
-    response: protocol.ChatList & IgnoredData & { type: "chats" };
+    response: ChatListData & IgnoredData & { type: "chats" };
   };
   /** List the messages of a chat, paginated: the newest, or those before, after or around a message. */
   'history': {
@@ -275,47 +275,47 @@ export interface Requests {
   /** Check that the server is reachable and get its current time. */
   'ping': {
     request: { as?: string; asName?: string; strict?: boolean };
-    response: protocol.Pong & IgnoredData & { type: "pong" };
+    response: PongData & IgnoredData & { type: "pong" };
   };
   /** Set the user's display name. */
   'profile': {
     request: { name: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the devices registered for push notifications, and the delivery results. */
   'pushes': {
     request: { chat?: string; seq?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.PushList & IgnoredData & { type: "pushes" };
+    response: PushListData & IgnoredData & { type: "pushes" };
   };
   /** Mark all messages of a chat up to `seq` as read. */
   'read': {
     request: { chat: string; seq: number; known?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Mark all chats as read. */
   'read.all': {
     request: { as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Report a message to the operator. */
   'report': {
     request: { chat: string; seq: number; reason?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Close the report of a message. */
   'report.resolve': {
     request: { chat: string; seq: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the open reports of the tenant, paginated: pass `next` of a page as `after`. */
   'reports': {
     request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.ReportList & IgnoredData & { type: "reports" };
+    response: ReportListData & IgnoredData & { type: "reports" };
   };
   /** Search the messages of one chat or of all chats, paginated: pass `next` of a page as `after`. */
   'search': {
     request: { query: string; chat?: string; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.SearchResults & IgnoredData & { type: "search" };
+    response: SearchResultsData & IgnoredData & { type: "search" };
   };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
@@ -325,22 +325,22 @@ export interface Requests {
   /** Replace the user's settings. */
   'settings': {
     request: { hideRead?: boolean; requests?: boolean; push?: PushSettingsFields; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Set the user's status message. */
   'status': {
     request: { show?: "auto" | "away" | "busy" | "invisible"; text?: string; untilMs?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Start or stop the user's typing indicator in a chat. */
   'typing': {
     request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Get the total numbers of unread messages and mentions in all of the user's chats. */
   'unread': {
     request: { as?: string; asName?: string; strict?: boolean };
-    response: protocol.UnreadTotals & IgnoredData & { type: "unread" };
+    response: UnreadTotalsData & IgnoredData & { type: "unread" };
   };
   /** Get a signed URL for uploading a file, which a message can then attach. */
   'upload': {
@@ -350,52 +350,52 @@ export interface Requests {
   /** Ban a user from the tenant, permanently or until a time, or lift the ban. */
   'user.ban': {
     request: { user: string; untilMs?: number; reason?: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the users who are banned from the tenant, paginated: pass `next` of a page as `after`. */
   'user.bans': {
     request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.TenantBanList & IgnoredData & { type: "user.bans" };
+    response: TenantBanListData & IgnoredData & { type: "user.bans" };
   };
   /** Erase everything that a user has written. Repeating the request returns the progress. */
   'user.erase': {
     request: { user: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Erased & IgnoredData & { type: "user.erased" };
+    response: ErasedData & IgnoredData & { type: "user.erased" };
   };
   /** Get the progress of erasing a user. */
   'user.erased': {
     request: { user: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Erased & IgnoredData & { type: "user.erased" };
+    response: ErasedData & IgnoredData & { type: "user.erased" };
   };
   /** Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`. */
   'user.export': {
     request: { user: string; after?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Exported & IgnoredData & { type: "user.export" };
+    response: ExportedData & IgnoredData & { type: "user.export" };
   };
   /** List the tenant's users, paginated: pass `next` of a page as `after`. */
   'user.list': {
     request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.UserPage & IgnoredData & { type: "users" };
+    response: UserPageData & IgnoredData & { type: "users" };
   };
   /** Get the current presence of up to 200 users. */
   'user.presence': {
     request: { users: Array<string>; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Presence & IgnoredData & { type: "presence" };
+    response: PresenceData & IgnoredData & { type: "presence" };
   };
   /** Revoke the tokens issued to a user so far: all of them, those of one device, or a single one. */
   'user.revoke': {
     request: { user: string; device?: string; jti?: string; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Find users by the start of their name. Requires the setting `edge.user_search`. */
   'user.search': {
     request: { prefix: string; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
-    response: protocol.UserPage & IgnoredData & { type: "users" };
+    response: UserPageData & IgnoredData & { type: "users" };
   };
   /** Create a user or update their name and profile. Omitted fields keep their values. */
   'user.set': {
     request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
-    response: protocol.Done & IgnoredData & { type: "done" };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the delivery and read receipts of a message, ordered by user ID. */
   'who': {
@@ -405,14 +405,42 @@ export interface Requests {
 }
 
 export interface Webhooks {
-  events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; metadata?: Record<string, any>; era?: string; truncated?: boolean; channel?: boolean; members?: Array<protocol.Member>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left"; kind?: string; user?: string; reason?: string; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any>; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean }> };
-  before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status"; text?: string; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any>; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean } };
+  events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; metadata?: Record<string, any>; era?: string; truncated?: boolean; channel?: boolean; members?: Array<protocol.Member>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left"; kind?: string; user?: string; reason?: string; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any>; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean }> };
+  before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status"; text?: string; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any>; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean } };
 }
 
+type AboutServerData = { accounts?: boolean; loginOnly?: boolean };
+type AccountData = { user?: string; token?: string; untilMs?: number };
 type AttachmentFields = { ref: string; name?: string; contentType?: string; size?: number; width?: number; height?: number; preview?: boolean };
+type BlockListData = { users?: Array<string>; hasMore?: boolean };
+type CardListData = { cards?: Array<protocol.CardShown> };
+type ChannelNoticeData = { reason?: "news" | "mention" | "roster"; name?: string; lastSeq?: number; count?: number; role?: "none" | "owner" | "admin" | "member"; memberCount?: number; mentionSeq?: number; chatDeleted?: boolean };
+type ChatListData = { chats?: Array<protocol.Summary>; hasMore?: boolean; next?: number; nextPageToken?: string };
+type ChatPageData = { chats?: Array<ListedChatData>; next?: string };
+type ContactListData = { contacts?: Array<protocol.Contact>; hasMore?: boolean };
+type DoneData = { neverCame?: boolean };
+type EdgeData = { url?: string; region?: string };
+type EdgesData = { edges?: Array<EdgeData> };
+type ErasedData = { user?: string; beganMs?: number; chats?: number; left?: number; done?: boolean };
+type ExportedData = { user?: string; state?: protocol.StateChanges; messages?: Array<protocol.Message>; next?: string; ban?: TenantBanData; profile?: protocol.CardShown };
+type ForwardedData = { sender?: string; senderName?: string; tsMs?: number };
 type IgnoredData = { ignoredFields?: Array<string>; ignoredMore?: number };
+type ImportedData = { chat?: string; messages?: Array<protocol.Sent>; warning?: string };
+type ListedChatData = { chat?: string; kind?: "group" | "direct"; channel?: boolean; name?: string; memberCount?: number; creator?: string; createdMs?: number; metadata?: Record<string, any> };
 type MessageAtFields = { chat: string; seq: number };
 type OldMessageFields = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: Record<string, any> };
+type OpenReportData = { chat?: string; seq?: number; message?: protocol.Message; reporters?: Array<ReporterData> };
+type PongData = { inboxHead?: number; serverTimeMs?: number };
+type PresenceData = { users?: Array<protocol.PersonNow> };
+type PushFateData = { tsMs?: number; device?: string; platform?: "none" | "apns" | "fcm" | "web"; verdict?: "none" | "sent" | "held" | "dropped" | "removed"; reason?: string; untilMs?: number };
+type PushListData = { devices?: Array<protocol.RungDevice>; fates?: Array<PushFateData>; why?: string; untilMs?: number };
 type PushSettingsFields = { zone?: string; locale?: string; previews?: boolean; quiet?: Array<QuietHoursFields> };
 type QuietHoursFields = { from?: number; to?: number };
+type ReportListData = { reports?: Array<OpenReportData>; next?: string };
+type ReporterData = { user?: string; tsMs?: number; reason?: string };
+type SearchResultsData = { messages?: Array<protocol.Message>; next?: string; incomplete?: boolean };
 type ShownFields = { to?: "known" | "contacts" | "nobody"; except?: Array<string> };
+type TenantBanData = { user?: string; untilMs?: number; reason?: string; tsMs?: number };
+type TenantBanListData = { bans?: Array<TenantBanData>; next?: string };
+type UnreadTotalsData = { unread?: number; mentions?: number; chats?: number; approximate?: boolean };
+type UserPageData = { users?: Array<protocol.CardShown>; next?: string };
