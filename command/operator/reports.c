@@ -1,9 +1,9 @@
 /* Lists and resolves reported messages, for `parley reports` and the console. */
 #include "command/operator/reports.h"
 
-#include <inttypes.h>
 #include <string.h>
 
+#include "command/operator/json.h"
 #include "mesh/fault.h"
 #include "mesh/wire.h"
 
@@ -103,71 +103,45 @@ cmd_reports_result cmd_reports_resolve(cmd_operator *op, const cmd_view *view, u
 
 /* ---- JSON ---- */
 
-typedef struct json_list {
-    mesh_buf *out;
-    size_t count;
+typedef struct report_list {
+    json_t *items;
     bool more;
-} json_list;
-
-/* Appends `before`, then the bytes as a JSON string. Invalid UTF-8 is passed through; the program that reads the JSON
- * replaces it. */
-static void put_bytes(mesh_buf *out, const char *before, const uint8_t *text, size_t size)
-{
-    mesh_buf_printf(out, "%s\"", before);
-    for (size_t i = 0; i < size; i++) {
-        if (text[i] < 0x20 || text[i] == '"' || text[i] == '\\') {
-            mesh_buf_printf(out, "\\u%04x", text[i]);
-        } else {
-            mesh_buf_put(out, &text[i], 1);
-        }
-    }
-    mesh_buf_puts(out, "\"");
-}
-
-static void put_string(mesh_buf *out, const char *before, const char *text)
-{
-    put_bytes(out, before, (const uint8_t *)text, strlen(text));
-}
+} report_list;
 
 static bool put_item(void *arg, const Mesh__ReportItem *item)
 {
-    json_list *list = arg;
-    mesh_buf *out = list->out;
+    report_list *list = arg;
     const Mesh__Entry *entry = item->entry;
-    if (list->count == CMD_REPORTS_JSON_MAX) {
+    if (json_array_size(list->items) == CMD_REPORTS_JSON_MAX) {
         list->more = true;
         return false;
     }
-    put_string(out, list->count++ > 0 ? ",{\"chat\":" : "{\"chat\":", entry->chat);
-    mesh_buf_printf(out, ",\"seq\":%" PRIu64 ",\"ts_ms\":%" PRIu64, entry->seq, entry->ts_ms);
-    put_string(out, ",\"sender\":", entry->sender);
-    put_bytes(out, ",\"body\":", entry->body.data, entry->body.len);
-    mesh_buf_puts(out, ",\"files\":[");
+    json_t *files = json_array(), *reporters = json_array();
     for (size_t i = 0; i < entry->n_attachments; i++) {
-        put_string(out, i > 0 ? "," : "", entry->attachments[i]->name);
+        json_array_append_new(files, json_string(entry->attachments[i]->name));
     }
-    mesh_buf_puts(out, "],\"reporters\":[");
     for (size_t i = 0; i < item->n_complaints; i++) {
-        put_string(out, i > 0 ? ",{\"user\":" : "{\"user\":", item->complaints[i]->user);
-        put_string(out, ",\"reason\":", item->complaints[i]->reason);
-        mesh_buf_printf(out, ",\"ts_ms\":%" PRIu64 "}", item->complaints[i]->ts_ms);
+        json_array_append_new(reporters,
+                              json_pack("{ss ss sI}", "user", item->complaints[i]->user, "reason",
+                                        item->complaints[i]->reason, "ts_ms", (json_int_t)item->complaints[i]->ts_ms));
     }
-    mesh_buf_puts(out, "]}");
+    json_t *report =
+        json_pack("{ss sI sI ss so so so}", "chat", entry->chat, "seq", (json_int_t)entry->seq, "ts_ms",
+                  (json_int_t)entry->ts_ms, "sender", entry->sender, "body",
+                  cmd_json_stringn(entry->body.data, entry->body.len), "files", files, "reporters", reporters);
+    json_array_append_new(list->items, report);
     return true;
 }
 
 void cmd_reports_json(cmd_operator *op, const cmd_view *view, mesh_buf *out)
 {
-    json_list list = { .out = out };
-    mesh_buf unavailable = { 0 };
-    mesh_buf_puts(out, "{\"reports\":[");
+    report_list list = { .items = json_array() };
+    json_t *unavailable = json_array();
     for (uint32_t shard = 0; shard < cmd_view_shards(view) && !list.more; shard++) {
         if (cmd_reports_list(op, view, shard, put_item, &list) != CMD_REPORTS_OK) {
-            mesh_buf_printf(&unavailable, "%s%u", unavailable.size > 0 ? "," : "", shard);
+            json_array_append_new(unavailable, json_integer(shard));
         }
     }
-    mesh_buf_printf(out, "],\"more\":%s,\"unavailable\":[", list.more ? "true" : "false");
-    mesh_buf_put(out, unavailable.data, unavailable.size);
-    mesh_buf_puts(out, "]}\n");
-    mesh_buf_fini(&unavailable);
+    json_t *root = json_pack("{so sb so}", "reports", list.items, "more", list.more, "unavailable", unavailable);
+    cmd_json_put(&root, out);
 }

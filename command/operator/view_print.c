@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "command/node/upgrade.h"
+#include "command/operator/json.h"
 #include "command/operator/view.h"
 
 /* ---- text ---- */
@@ -141,70 +142,56 @@ void cmd_view_text(const cmd_view *view, mesh_buf *out)
     mesh_buf_puts(out, cmd_view_problems(view) == 0 ? "green\n" : "");
 }
 
-/* ---- JSON (names and problem texts never need escaping) ---- */
+/* ---- JSON ---- */
 
-static void json_node(const cmd_node_view *n, mesh_buf *out)
+static json_t *node_to_json(const cmd_node_view *n)
 {
-    mesh_buf_printf(out,
-                    "{\"name\":\"%s\",\"role\":\"%s\",\"up\":%s,\"version\":\"%s\",\"uptime_s\":%" PRIu64
-                    ",\"started_ms\":%" PRIu64 ",\"epoch\":%" PRIu64,
-                    n->node->name, mesh_role_name(n->node->role), n->up ? "true" : "false", n->version, n->uptime_s,
-                    n->started_ms, n->epoch);
-    mesh_buf_printf(out, ",\"commit\":\"%s\"", n->commit_id);
-    if (n->node->role == MESH_ROUTER) {
-        mesh_buf_printf(out, ",\"live\":%s", n->in_ring ? "true" : "false");
-    }
-    if (n->node->admin[0] != '\0') {
-        char at[MESH_ADMIN_MAX + 16];
-        mesh_buf_printf(out, ",\"admin\":\"%s\"", admin(n->node, at));
-    }
-    mesh_buf_puts(out, "}");
+    char at[MESH_ADMIN_MAX + 16];
+    json_t *live = n->node->role == MESH_ROUTER ? json_boolean(n->in_ring) : NULL;
+    json_t *address = n->node->admin[0] != '\0' ? cmd_json_string(admin(n->node, at)) : NULL;
+    return json_pack("{ss ss sb so sI sI sI so so* so*}", "name", n->node->name, "role", mesh_role_name(n->node->role),
+                     "up", n->up, "version", cmd_json_string(n->version), "uptime_s", (json_int_t)n->uptime_s,
+                     "started_ms", (json_int_t)n->started_ms, "epoch", (json_int_t)n->epoch, "commit",
+                     cmd_json_string(n->commit_id), "live", live, "admin", address);
 }
 
-static void json_shard(const cmd_view *view, uint32_t shard, mesh_buf *out)
+static json_t *shard_to_json(const cmd_view *view, uint32_t shard)
 {
     const cmd_shard_view *s = cmd_view_shard(view, shard);
-    const char *comma = "";
-    mesh_buf_printf(out,
-                    "{\"shard\":%u,\"leader\":\"%s\",\"term\":%" PRIu64
-                    ",\"stores\":%u,\"voters\":%u,\"slots\":%" PRIu64 ",\"members\":[",
-                    shard, s->leader != MESH_NO_PEER ? cmd_view_node(view, s->leader)->node->name : "", s->term,
-                    s->stores, s->voters, s->slots);
+    const char *leader = s->leader != MESH_NO_PEER ? cmd_view_node(view, s->leader)->node->name : "";
+    json_t *members = json_array();
     for (size_t i = 0; i < cmd_view_nodes(view); i++) {
         const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
         if (n->node->role == MESH_STORE && n->node->shard == shard) {
-            mesh_buf_printf(out,
-                            "%s{\"node\":\"%s\",\"role\":\"%s\",\"last\":%" PRIu64 ",\"commit\":%" PRIu64
-                            ",\"applied\":%" PRIu64 ",\"lag\":%" PRIu64 "}",
-                            comma, n->node->name, role_name(n->role), n->last, n->commit, n->applied, n->lag);
-            comma = ",";
+            json_t *member = json_pack("{ss ss sI sI sI sI}", "node", n->node->name, "role", role_name(n->role), "last",
+                                       (json_int_t)n->last, "commit", (json_int_t)n->commit, "applied",
+                                       (json_int_t)n->applied, "lag", (json_int_t)n->lag);
+            json_array_append_new(members, member);
         }
     }
-    mesh_buf_puts(out, "]}");
+    return json_pack("{si ss sI si si sI so}", "shard", (int)shard, "leader", leader, "term", (json_int_t)s->term,
+                     "stores", (int)s->stores, "voters", (int)s->voters, "slots", (json_int_t)s->slots, "members",
+                     members);
 }
 
 void cmd_view_json(const cmd_view *view, mesh_buf *out)
 {
-    const char *comma = "";
-    mesh_buf_printf(out, "{\"green\":%s,\"epoch\":%" PRIu64 ",\"nodes\":[",
-                    cmd_view_problems(view) == 0 ? "true" : "false", cmd_view_epoch(view));
+    json_t *nodes = json_array(), *shards = json_array(), *problems = json_array();
     for (size_t i = 0; i < cmd_view_nodes(view); i++) {
         const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
         if (n->node->role != MESH_OPERATOR) {
-            mesh_buf_puts(out, comma);
-            json_node(n, out);
-            comma = ",";
+            json_array_append_new(nodes, node_to_json(n));
         }
     }
-    mesh_buf_puts(out, "],\"shards\":[");
     for (size_t i = 0; i < cmd_view_shards(view); i++) {
-        mesh_buf_puts(out, i > 0 ? "," : "");
-        json_shard(view, (uint32_t)i, out);
+        json_array_append_new(shards, shard_to_json(view, (uint32_t)i));
     }
-    mesh_buf_printf(out, "],\"level\":%" PRIu64 ",\"awaits_finalize\":%s,\"problems\":[", cmd_view_level(view),
-                    cmd_view_awaits_finalize(view) ? "true" : "false");
     for (size_t i = 0; i < cmd_view_problems(view); i++) {
-        mesh_buf_printf(out, "%s\"%s\"", i > 0 ? "," : "", cmd_view_problem(view, i));
+        json_array_append_new(problems, cmd_json_string(cmd_view_problem(view, i)));
     }
-    mesh_buf_puts(out, "]}\n");
+    json_t *root = json_pack("{sb sI so so sI sb so}", "green", cmd_view_problems(view) == 0, "epoch",
+                             (json_int_t)cmd_view_epoch(view), "nodes", nodes, "shards", shards, "level",
+                             (json_int_t)cmd_view_level(view), "awaits_finalize", cmd_view_awaits_finalize(view),
+                             "problems", problems);
+    cmd_json_put(&root, out);
 }

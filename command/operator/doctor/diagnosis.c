@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "command/operator/json.h"
 #include "command/operator/view.h"
 #include "mesh/num.h"
 
@@ -49,16 +50,6 @@ const char *cmd_diagnosis_node(const cmd_diagnosis *d, size_t node)
 
 static const char *const severity_names[CMD_SEVERITIES] = { "ok", "warning", "problem" };
 
-/* Appends `text`, replacing each control character with "?". The text contains values from other nodes, so it is not
- * safe to print to a terminal unchanged. */
-static void put_escaped(const char *text, bool json, mesh_buf *out)
-{
-    for (const char *p = text; *p != '\0'; p++) {
-        mesh_buf_puts(out, json && (*p == '"' || *p == '\\') ? "\\" : "");
-        mesh_buf_put(out, (unsigned char)*p < ' ' || *p == 0x7f ? "?" : p, 1);
-    }
-}
-
 void cmd_diagnosis_add(cmd_diagnosis *d, cmd_severity severity, const char *format, ...)
 {
     char text[FINDING_SIZE];
@@ -66,14 +57,19 @@ void cmd_diagnosis_add(cmd_diagnosis *d, cmd_severity severity, const char *form
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    mesh_buf *out = &d->findings[severity];
-    if (d->json) {
-        mesh_buf_printf(out, "{\"severity\":\"%s\",\"check\":\"%s\",\"text\":\"", severity_names[severity], d->check);
-    } else {
-        mesh_buf_printf(out, "%-8s %-13s", severity_names[severity], d->check);
+    /* The text contains values from other nodes, so it is not safe to print to a terminal unchanged. */
+    for (char *p = text; *p != '\0'; p++) {
+        if ((unsigned char)*p < ' ' || *p == 0x7f) {
+            *p = '?';
+        }
     }
-    put_escaped(text, d->json, out);
-    mesh_buf_puts(out, d->json ? "\"}," : "\n");
+    size_t at = 0;
+    for (size_t i = severity; i < CMD_SEVERITIES; i++) {
+        at += d->counts[i];
+    }
+    json_t *finding =
+        json_pack("{ss ss so}", "severity", severity_names[severity], "check", d->check, "text", cmd_json_string(text));
+    json_array_insert_new(d->findings, at, finding);
     d->counts[severity]++;
 }
 
@@ -150,51 +146,42 @@ static const struct {
     { "certificates", cmd_check_certificates, NULL },
 };
 
-static size_t findings(const cmd_diagnosis *d)
-{
-    return d->counts[CMD_OK] + d->counts[CMD_WARNING] + d->counts[CMD_PROBLEM];
-}
-
-static void print_report(const cmd_diagnosis *d, mesh_buf *out)
+static void print_report(const cmd_diagnosis *d, bool json, mesh_buf *out)
 {
     size_t problems = d->counts[CMD_PROBLEM], warnings = d->counts[CMD_WARNING];
-    if (d->json) {
-        mesh_buf_printf(out, "{\"problems\":%zu,\"warnings\":%zu,\"findings\":[", problems, warnings);
-    } else {
-        mesh_buf_printf(out, "%zu problem%s, %zu warning%s\n", problems, problems == 1 ? "" : "s", warnings,
-                        warnings == 1 ? "" : "s");
+    if (json) {
+        json_t *root =
+            json_pack("{si si sO}", "problems", (int)problems, "warnings", (int)warnings, "findings", d->findings);
+        cmd_json_put(&root, out);
+        return;
     }
-    for (int severity = CMD_PROBLEM; severity >= CMD_OK; severity--) {
-        if (d->counts[severity] > 0) {
-            mesh_buf_put(out, d->findings[severity].data, d->findings[severity].size);
-        }
-    }
-    if (d->json) {
-        /* Remove the comma after the last finding. There is always a finding, because the cluster check adds one. */
-        out->size--;
-        mesh_buf_puts(out, "]}\n");
+    mesh_buf_printf(out, "%zu problem%s, %zu warning%s\n", problems, problems == 1 ? "" : "s", warnings,
+                    warnings == 1 ? "" : "s");
+    for (size_t i = 0; i < json_array_size(d->findings); i++) {
+        const char *severity, *check, *text;
+        json_unpack(json_array_get(d->findings, i), "{ss ss ss}", "severity", &severity, "check", &check, "text",
+                    &text);
+        mesh_buf_printf(out, "%-8s %-13s%s\n", severity, check, text);
     }
 }
 
 cmd_severity cmd_diagnosis_run(const cmd_diagnosis_input *in, bool json, mesh_buf *out)
 {
-    cmd_diagnosis d = { .in = in, .n_nodes = mesh_conf_nodes(in->conf), .json = json };
+    cmd_diagnosis d = { .in = in, .n_nodes = mesh_conf_nodes(in->conf), .findings = json_array() };
     bool any_facts = false;
     for (size_t i = 0; i < d.n_nodes; i++) {
         any_facts = any_facts || cmd_diagnosis_find(in->facts[i].text, "clock_ms") != NULL;
     }
     /* If no node has reported facts, run only the first check, because the others have nothing to examine. */
     for (size_t i = 0; i < (any_facts ? sizeof checks / sizeof *checks : 1); i++) {
-        size_t before = findings(&d);
+        size_t before = json_array_size(d.findings);
         d.check = checks[i].name;
         checks[i].run(&d);
-        if (findings(&d) == before && checks[i].passed != NULL) {
+        if (json_array_size(d.findings) == before && checks[i].passed != NULL) {
             cmd_diagnosis_add(&d, CMD_OK, "%s", checks[i].passed);
         }
     }
-    print_report(&d, out);
-    for (size_t i = 0; i < CMD_SEVERITIES; i++) {
-        mesh_buf_fini(&d.findings[i]);
-    }
+    print_report(&d, json, out);
+    json_decref(d.findings);
     return d.counts[CMD_PROBLEM] > 0 ? CMD_PROBLEM : d.counts[CMD_WARNING] > 0 ? CMD_WARNING : CMD_OK;
 }

@@ -24,10 +24,9 @@ typedef enum cmd_severity { CMD_OK, CMD_WARNING, CMD_PROBLEM, CMD_SEVERITIES } c
 typedef struct cmd_diagnosis {
     const cmd_diagnosis_input *in;
     size_t n_nodes;
-    bool json;
     const char *check; /* name of the running check */
     size_t counts[CMD_SEVERITIES];
-    mesh_buf findings[CMD_SEVERITIES]; /* formatted */
+    struct json_t *findings; /* an array, with the most severe first */
 } cmd_diagnosis;
 
 /* Runs all checks and appends the report as text or as one line of JSON. Returns the highest severity. */

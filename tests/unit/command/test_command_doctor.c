@@ -89,6 +89,13 @@ TEST_WITH(values_from_nodes_are_escaped, setup, teardown)
                                               "\"check\":\"keys\",\"text\":\"e0 cannot use f: \\\"\\\\?\"},"));
 }
 
+TEST_WITH(invalid_utf8_from_a_node_is_replaced, setup, teardown)
+{
+    world *w = *state;
+    report(w, 0, CLOCK "unusable.f=caf\xe9\n");
+    assert_non_null(strstr(diagnose(w, true), "\"e0 cannot use f: caf\xef\xbf\xbd\""));
+}
+
 TEST_WITH(token_key_is_compared_with_its_file_and_with_this_host, setup, teardown)
 {
     world *w = *state;
