@@ -179,10 +179,12 @@ fuzz:
 
 # Injects random faults into a cluster on isolated hosts for CHAOS_SECONDS (600). CHAOS_SEED repeats a run's random choices.
 chaos: $(B)/parley
+	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/live/chaos.mjs
 
 # Upgrades a cluster and `parley serve` under load from the version in tests/live/previous, goes back, and finalizes.
 upgrade: $(B)/parley
+	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade_serve.test.mjs
 

@@ -218,7 +218,7 @@ start_node_file() { # JOBS HANDLER FILE
 run_node() { # JOBS DIRECTORY…
     local jobs=$1 files
     shift
-    scripts/npm-install.sh "${@/#/tests/}"
+    scripts/npm-install.sh tests/http "${@/#/tests/}" # tests/lib uses the packages of tests/http
     mapfile -t files < <(node_files "$@")
     run_node_files "$jobs" "${files[@]}"
 }
@@ -259,7 +259,7 @@ run_files() {
         if [[ $file == *.c ]]; then
             start_program "$file"
         else
-            scripts/npm-install.sh "$(cut -d / -f 1,2 <<<"$file")" "${file%/*}"
+            scripts/npm-install.sh tests/http "$(cut -d / -f 1,2 <<<"$file")" "${file%/*}"
             node+=("$file")
         fi
     done
@@ -298,10 +298,7 @@ for stage in "$@"; do
         ;;
     files) run_files ;;
     random) run_random ;;
-    live-long | client-long)
-        scripts/npm-install.sh tests/http # for tests/lib/storage.mjs
-        run_node 1 "${stage%-long}/long"
-        ;;
+    live-long | client-long) run_node 1 "${stage%-long}/long" ;;
     nodes) run_node "$NODE_JOBS" "${node_dirs[@]}" ;;
     scripts | live | push | http | web | client) run_node "$NODE_JOBS" "$stage" ;;
     corpus) # replays the corpus of each fuzz target without fuzzing

@@ -22,6 +22,7 @@ bench-peers: $(B)/parley
 
 # Prints the figures of cold storage in docs/operations/performance.md.
 bench-cold: $(B)/parley
+	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/cold.mjs
 
 $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libparley.a
