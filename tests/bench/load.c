@@ -11,12 +11,24 @@
 #include "mesh/fault.h"
 
 #define READ_US 50000
+#define RETRY_US 20000     /* retry delay if the error specifies none */
+#define TIMEOUT_US 6000000 /* retry delay if there is no response */
 
 void load_init(load *l, driver *d, unsigned pairs, unsigned window)
 {
     *l = (load){ .d = d, .n = pairs, .window = window, .body = LOAD_BODY, .rand = { 1 } };
     l->pairs = mesh_alloc(pairs * sizeof *l->pairs);
     l->marked = mesh_alloc(pairs * sizeof *l->marked);
+}
+
+void load_init_retrying(load *l, driver *d, unsigned pairs, unsigned pause_ms)
+{
+    load_init(l, d, pairs, 0);
+    l->retrying = true;
+    l->pause_us = (uint64_t)pause_ms * 1000;
+    for (unsigned i = 0; i < pairs; i++) { /* staggers the senders */
+        l->pairs[i].due_us = mesh_clock_us() + l->pause_us * i / pairs;
+    }
 }
 
 void load_fini(load *l)
@@ -56,31 +68,73 @@ static void send_one(load *l, unsigned i, uint64_t now)
     driver_send(l->d, driver_get(l->d, 2 * i), NULL, driver_get(l->d, 2 * i + 1)->user, body);
 }
 
+/* Sends the pair's current message with its idempotency key, and returns the request ID. */
+static uint64_t attempt(load *l, unsigned i, uint64_t now)
+{
+    pair *p = &l->pairs[i];
+    driver_conn *c = driver_get(l->d, 2 * i);
+    char body[64], id[64];
+    (void)snprintf(id, sizeof id, "%s-%" PRIu64, c->user, p->sent);
+    (void)snprintf(body, sizeof body, "%016" PRIx64 " %016" PRIx64, p->sent_us[p->sent % LOAD_TIMES], p->sent);
+    p->due_us = now + TIMEOUT_US;
+    return driver_send_as(l->d, c, id, driver_get(l->d, 2 * i + 1)->user, body);
+}
+
+static void send_due(load *l, uint64_t now, bool only_retries)
+{
+    for (unsigned i = 0; l->retrying && i < l->n; i++) {
+        pair *p = &l->pairs[i];
+        if (now >= p->due_us && p->answered < p->sent) {
+            l->retries++;
+            (void)attempt(l, i, now);
+        } else if (now >= p->due_us && !only_retries) {
+            p->sent_us[++p->sent % LOAD_TIMES] = now;
+            p->first_id = attempt(l, i, now);
+        }
+    }
+}
+
+/* Returns true if request `id` was an attempt to send a message that has since been acked. */
+static bool is_late(const pair *p, uint64_t id)
+{
+    return p->answered == p->sent || id < p->first_id;
+}
+
 static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *sent)
 {
-    (void)id;
     (void)sent;
     load *l = arg;
     if (c->index >= 2 * l->n) {
         return; /* the client is not one of the load's senders or recipients */
     }
     pair *p = &l->pairs[c->index / 2];
+    if (l->retrying) {
+        if (is_late(p, id)) {
+            return;
+        }
+        p->due_us = mesh_clock_us() + l->pause_us;
+    }
     note(&l->answers, p->sent_us[++p->answered % LOAD_TIMES]);
     if (l->by_answer) {
         mark(l, c->index / 2);
     }
 }
 
-/* Schedules a retry of a message that the edge rejected as busy. Retries require a window of 1, because otherwise a
- * later message could overtake the rejected one. */
+/* Schedules a retry. A load with a window retries only what the edge rejected as busy. That requires a window of 1,
+ * because otherwise a later message could overtake the rejected one. */
 static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error *error)
 {
-    (void)id;
     load *l = arg;
     if (c->index >= 2 * l->n && (error->code == FAULT_BUSY || l->others_may_fail)) {
         return; /* the client is not one of the load's senders or recipients */
     }
     pair *p = &l->pairs[c->index / 2];
+    if (l->retrying && error->retry == CLIENT__RETRY__RETRY_SAME) {
+        if (c->index % 2 == 0 && !is_late(p, id)) {
+            p->due_us = mesh_clock_us() + (error->after_ms > 0 ? error->after_ms * 1000u : RETRY_US);
+        }
+        return;
+    }
     if (error->code != FAULT_BUSY || l->window != 1 || !l->by_answer) {
         fprintf(stderr, "bench: client %s: error %u %s\n", c->user, error->code, error->message);
         exit(1);
@@ -154,6 +208,7 @@ static bool on_turn(void *arg, uint64_t now)
     while (l->per_s > 0 && (double)l->paced < (double)(now - l->begin_us) * l->per_s / 1e6) {
         send_one(l, (unsigned)(l->paced++ % l->n), now);
     }
+    send_due(l, now, false);
     return l->done == NULL || !l->done(l->done_arg);
 }
 
@@ -170,13 +225,11 @@ void load_run(load *l, double seconds)
         mark(l, i);
     }
     on_turn(l, l->begin_us);
-    driver_run(l->d, &handler, l, l->begin_us + (uint64_t)(seconds * 1e6), l->per_s > 0 ? 500 : 0);
+    driver_run(l->d, &handler, l, l->begin_us + (uint64_t)(seconds * 1e6), l->per_s > 0 ? 500 : l->retrying ? 1000 : 0);
 }
 
-static bool all_arrived(void *arg, uint64_t now)
+static bool all_arrived(const load *l)
 {
-    (void)now;
-    const load *l = arg;
     for (unsigned i = 0; i < l->n; i++) {
         if (l->pairs[i].arrived != l->pairs[i].sent || l->pairs[i].answered != l->pairs[i].sent) {
             return false;
@@ -185,22 +238,23 @@ static bool all_arrived(void *arg, uint64_t now)
     return true;
 }
 
-static bool not_all_arrived(void *arg, uint64_t now)
+static bool on_settling_turn(void *arg, uint64_t now)
 {
-    return !all_arrived(arg, now);
+    send_due(arg, now, true);
+    return !all_arrived(arg);
 }
 
 /* Waits until every message has been acked and delivered. */
 void load_settle(load *l)
 {
     driver_handler quiet = handler;
-    quiet.turn = not_all_arrived;
-    driver_run(l->d, &quiet, l, mesh_clock_us() + 10u * 1000000, 1000);
+    quiet.turn = on_settling_turn;
+    driver_run(l->d, &quiet, l, mesh_clock_us() + (l->retrying ? 30u : 10u) * 1000000, 1000);
     l->n_marked = 0;
     for (unsigned i = 0; i < l->n; i++) {
         l->pairs[i].marked = false;
     }
-    if (!all_arrived(l, 0)) {
+    if (!all_arrived(l)) {
         fprintf(stderr, "bench: some messages were not acked or delivered\n");
         exit(1);
     }

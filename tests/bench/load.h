@@ -1,6 +1,6 @@
 /* Load in 1:1 chats: client 2i sends to client 2i + 1. The sender either keeps a fixed number of messages in flight
- * (the window) or sends at a fixed rate. Each body holds a sequence number and the send time. The run aborts unless
- * every message arrives once and in order. */
+ * (the window), sends at a fixed rate, or sends one message at a time with retries. Each body holds a sequence number
+ * and the send time. The run aborts unless every message arrives once and in order. */
 #ifndef TESTS_BENCH_LOAD_H
 #define TESTS_BENCH_LOAD_H
 
@@ -16,6 +16,8 @@ typedef struct pair {
     uint64_t sent, arrived, answered;
     bool marked;
     uint64_t again_us;            /* when to retry a rejected message; 0 if there is none */
+    uint64_t due_us;              /* with retries: the time of the next attempt or message */
+    uint64_t first_id;            /* with retries: the request ID of the current message's first attempt */
     uint64_t sent_us[LOAD_TIMES]; /* send times of recent messages, by sequence number */
 } pair;
 
@@ -41,6 +43,9 @@ typedef struct load {
     /* state for sending at a fixed rate */
     uint64_t begin_us, paced;
     double per_s;
+    /* state for sending with retries */
+    bool retrying;
+    uint64_t pause_us, retries;
     load_times arrivals, answers;
     /* Optional callback. The run ends when it returns true. */
     bool (*done)(void *arg);
@@ -48,6 +53,9 @@ typedef struct load {
 } load;
 
 void load_init(load *l, driver *d, unsigned pairs, unsigned window); /* the driver is borrowed */
+/* A light load that survives node failures. Each sender waits pause_ms between an ack and its next message. It retries
+ * with the same client_msg_id after a retryable error or a timeout. Latency counts from the first attempt. */
+void load_init_retrying(load *l, driver *d, unsigned pairs, unsigned pause_ms);
 void load_fini(load *l);
 /* returns a driver with all clients connected */
 driver *load_driver(const cluster *c, const char *prefix, unsigned pairs);

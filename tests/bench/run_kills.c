@@ -7,17 +7,19 @@
 #include "mesh/clock.h"
 #include "mesh/rand.h"
 #include "tests/bench/bench.h"
-#include "tests/bench/trickle.h"
+#include "tests/bench/load.h"
 
 #define PAIRS 24
 #define PAUSE_MS 50
 #define KILLS_MAX 64
+#define FAILOVER_MAX_S 30
 #define WHOLE_US (60u * 1000000) /* time limit for a restarted node to recover */
 
 typedef struct run {
     cluster c;
     driver *d;
-    trickle *t;
+    load l;
+    uint64_t sent_before[PAIRS]; /* messages that each pair had sent before the last kill */
     mesh_rand rand;
     double s[KILLS_MAX]; /* failover time of each kill */
     unsigned n;
@@ -29,8 +31,8 @@ static void begin(run *r, const bench_options *options, const cluster_plan *plan
     cluster_start_as(&r->c, options, plan);
     r->d = cluster_driver(&r->c, "k", 2 * PAIRS);
     driver_connect(r->d, 0, 2 * PAIRS);
-    r->t = trickle_new(r->d, PAIRS, PAUSE_MS);
-    trickle_run(r->t, 1);
+    load_init_retrying(&r->l, r->d, PAIRS, PAUSE_MS);
+    load_run(&r->l, 1);
 }
 
 static int by_size(const void *a, const void *b)
@@ -41,16 +43,56 @@ static int by_size(const void *a, const void *b)
 
 static void end(run *r, const char *p50, const char *max)
 {
-    uint64_t retries;
-    uint64_t messages = trickle_settle(r->t, &retries);
+    load_settle(&r->l);
     qsort(r->s, r->n, sizeof *r->s, by_size);
     result_put(p50, r->s[r->n / 2], "s");
     result_put(max, r->s[r->n - 1], "s");
     printf("    %u kills, fastest %.2f s; %llu messages, each acked and delivered once; %llu retries\n", r->n, r->s[0],
-           (unsigned long long)messages, (unsigned long long)retries);
-    trickle_destroy(&r->t);
+           (unsigned long long)r->l.arrived, (unsigned long long)r->l.retries);
+    load_fini(&r->l);
     driver_destroy(&r->d);
     cluster_stop(&r->c);
+}
+
+static bool any_acked(void *arg)
+{
+    const run *r = arg;
+    for (unsigned i = 0; i < PAIRS; i++) {
+        if (r->l.pairs[i].answered > r->sent_before[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool all_served(void *arg)
+{
+    const run *r = arg;
+    for (unsigned i = 0; i < PAIRS; i++) {
+        if (r->l.pairs[i].answered <= r->sent_before[i] || r->l.pairs[i].arrived <= r->sent_before[i]) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Kills the node, and records the time until the messages that were first sent after the kill satisfy `recovered`. */
+static void measure_kill(run *r, unsigned node, bool (*recovered)(void *arg))
+{
+    uint64_t at = mesh_clock_us();
+    cluster_kill(&r->c, node);
+    for (unsigned i = 0; i < PAIRS; i++) {
+        r->sent_before[i] = r->l.pairs[i].sent;
+    }
+    r->l.done = recovered;
+    r->l.done_arg = r;
+    load_run(&r->l, FAILOVER_MAX_S);
+    r->l.done = NULL;
+    if (!recovered(r)) {
+        fprintf(stderr, "bench: no failover within %d s of killing %s\n", FAILOVER_MAX_S, r->c.nodes[node].name);
+        exit(1);
+    }
+    r->s[r->n++] = (double)(mesh_clock_us() - at) / 1e6;
 }
 
 /* Restarts the node and keeps up the load until the cluster is healthy. */
@@ -64,9 +106,9 @@ static void restore(run *r, unsigned node)
             fprintf(stderr, "bench: %s did not recover\n", r->c.nodes[node].name);
             exit(1);
         }
-        trickle_run(r->t, 0.2);
+        load_run(&r->l, 0.2);
     }
-    trickle_run(r->t, 0.3 + (double)mesh_rand_below(&r->rand, 400) / 1e3);
+    load_run(&r->l, 0.3 + (double)mesh_rand_below(&r->rand, 400) / 1e3);
 }
 
 void figure_leader_kill(const bench_options *options)
@@ -76,14 +118,11 @@ void figure_leader_kill(const bench_options *options)
     begin(&r, options, &plan);
     for (unsigned kills = options->quick ? 5 : 50; r.n < kills;) {
         unsigned leader = cluster_leader(&r.c, 0);
-        trickle_run(r.t, 0.1);
+        load_run(&r.l, 0.1);
         if (leader == BENCH_NODES) {
             continue;
         }
-        uint64_t at = mesh_clock_us();
-        cluster_kill(&r.c, leader);
-        trickle_mark(r.t);
-        r.s[r.n++] = (double)(trickle_until_acked(r.t) - at) / 1e6;
+        measure_kill(&r, leader, any_acked);
         restore(&r, leader);
     }
     end(&r, "leader_kill_p50", "leader_kill_max");
@@ -100,10 +139,7 @@ void figure_router_kill(const bench_options *options)
         if (strcmp(r.c.nodes[node].role, "router") != 0) {
             continue;
         }
-        uint64_t at = mesh_clock_us();
-        cluster_kill(&r.c, node);
-        trickle_mark(r.t);
-        r.s[r.n++] = (double)(trickle_until_all(r.t) - at) / 1e6;
+        measure_kill(&r, node, all_served);
         restore(&r, node);
     }
     end(&r, "router_kill_p50", "router_kill_max");

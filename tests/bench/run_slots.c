@@ -9,11 +9,12 @@
 #include "command/node/data.h"
 #include "mesh/clock.h"
 #include "tests/bench/bench.h"
-#include "tests/bench/trickle.h"
+#include "tests/bench/load.h"
 
 #define PAIRS 100
 #define PAUSE_MS 330 /* about 300 messages/s */
 #define LIMIT_US (1200u * 1000000)
+#define SAMPLES 1000000  /* more than the messages that can be sent within LIMIT_US */
 #define PROBE_PAUSE_MS 5 /* pause between messages in the chat whose slot moves */
 
 /* Starts to move slots to shard 1. `option` is --count or --slots. */
@@ -37,7 +38,7 @@ static pid_t move(const cluster *c, const char *option, const char *value)
     return pid;
 }
 
-static void run_until_moved(trickle *t, pid_t mover)
+static void run_until_moved(load *l, pid_t mover)
 {
     uint64_t begun = mesh_clock_us();
     int status = 0;
@@ -47,7 +48,7 @@ static void run_until_moved(trickle *t, pid_t mover)
             status = -1;
             break;
         }
-        trickle_run(t, 0.1);
+        load_run(l, 0.1);
     }
     if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         fprintf(stderr, "bench: moving the slots failed or timed out\n");
@@ -62,27 +63,27 @@ void figure_slots_move(const bench_options *options)
     cluster_start_as(&c, options, &plan);
     driver *d = cluster_driver(&c, "m", 2 * PAIRS);
     driver_connect(d, 0, 2 * PAIRS);
-    trickle *t = trickle_new(d, PAIRS, PAUSE_MS);
-    trickle_run(t, 2);
-    trickle_take_latency(t);
-    trickle_run(t, options->quick ? 5 : 20);
-    double before = trickle_latency(t, 99);
+    load l;
+    load_init_retrying(&l, d, PAIRS, PAUSE_MS);
+    load_run(&l, 2);
+    load_take_latency(&l, SAMPLES);
+    load_run(&l, options->quick ? 5 : 20);
+    double before = load_latency(&l, 99);
     unsigned slots = options->quick ? 64 : 512;
-    trickle_take_latency(t);
+    load_take_latency(&l, SAMPLES);
     uint64_t begun = mesh_clock_us();
     char count[16];
     (void)snprintf(count, sizeof count, "%u", slots);
-    run_until_moved(t, move(&c, "--count", count));
+    run_until_moved(&l, move(&c, "--count", count));
     double seconds = (double)(mesh_clock_us() - begun) / 1e6;
     result_put("slots_move_p99_before", before, "ms");
-    result_put("slots_move_p99", trickle_latency(t, 99), "ms");
+    result_put("slots_move_p99", load_latency(&l, 99), "ms");
     result_put("slots_move_per_s", slots / seconds, "slots/s");
-    double worst = trickle_latency(t, 100);
-    uint64_t retries;
-    uint64_t messages = trickle_settle(t, &retries);
+    double worst = load_latency(&l, 100);
+    load_settle(&l);
     printf("    %u slots in %.1f s; worst %.0f ms; %llu messages, each acked and delivered once; %llu retries\n", slots,
-           seconds, worst, (unsigned long long)messages, (unsigned long long)retries);
-    trickle_destroy(&t);
+           seconds, worst, (unsigned long long)l.arrived, (unsigned long long)l.retries);
+    load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);
 }
@@ -146,23 +147,24 @@ static void measure_pause(const bench_options *options, const char *name, uint64
     fill_slot(&c, slot, messages);
     driver *d = cluster_driver(&c, prefix, 2);
     driver_connect(d, 0, 2);
-    trickle *t = trickle_new(d, 1, PROBE_PAUSE_MS);
-    trickle_run(t, 1);
-    trickle_take_latency(t);
-    uint64_t begun = mesh_clock_us(), retries;
-    run_until_moved(t, move(&c, "--slots", range));
+    load l;
+    load_init_retrying(&l, d, 1, PROBE_PAUSE_MS);
+    load_run(&l, 1);
+    load_take_latency(&l, SAMPLES);
+    uint64_t begun = mesh_clock_us();
+    run_until_moved(&l, move(&c, "--slots", range));
     double copy_s = seconds_since(begun);
-    trickle_run(t, 1);
-    uint64_t sent = trickle_settle(t, &retries);
-    result_put(name, trickle_latency(t, 100), "ms");
+    load_run(&l, 1);
+    load_settle(&l);
+    result_put(name, load_latency(&l, 100), "ms");
     while (cluster_counted(&c, "parley_store_slot_leaving") > 0 && mesh_clock_us() - begun < LIMIT_US) {
         (void)usleep(100000);
     }
     printf("    %llu messages: moved after %.1f s, deleted after %.1f s; %llu sent meanwhile, p99 %.0f ms\n",
-           (unsigned long long)messages, copy_s, seconds_since(begun), (unsigned long long)sent,
-           trickle_latency(t, 99));
+           (unsigned long long)messages, copy_s, seconds_since(begun), (unsigned long long)l.arrived,
+           load_latency(&l, 99));
     (void)fflush(stdout);
-    trickle_destroy(&t);
+    load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);
 }
