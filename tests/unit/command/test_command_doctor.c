@@ -37,7 +37,7 @@ static int setup(void **state)
         w->metrics[i] = "";
         report(w, i, CLOCK);
     }
-    w->in = (cmd_diagnosis_input){ w->conf, w->metrics, w->facts, "" };
+    w->in = (cmd_diagnosis_input){ w->conf, w->metrics, w->facts, "", NULL };
     return 0;
 }
 
