@@ -60,6 +60,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_DISK_FULL "disk_full"
 /* cold, unavailable: the cold store is down, or the block that the request needs cannot be read */
 #define FAULT_DETAIL_COLD "cold"
+#define FAULT_DETAIL_FETCHING "fetching" /* unavailable: the cold block has not arrived yet */
 /* denied: the chat already has regular messages, so history cannot be imported */
 #define FAULT_DETAIL_BEGUN "begun"
 /* conflict, not_found: the chat ID belongs to a deleted direct chat */

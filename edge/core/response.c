@@ -221,6 +221,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_VIEWER, "report: is available to non-members once the operator completes the upgrade with "
                                "`parley cluster finalize`" },
         { FAULT_DETAIL_COLD, "Older messages are in cold storage, which cannot be read now. Retry the same request." },
+        { FAULT_DETAIL_FETCHING, "Older messages are being fetched from cold storage. Retry the same request." },
         { FAULT_DETAIL_SLOW, "This chat is in slow mode. Wait before you send another message." },
         { FAULT_DETAIL_POSTS, "This channel is receiving too many posts. Try again shortly." },
         { FAULT_DETAIL_BANS, "user: the chat has 10,000 bans and mutes, which is the limit" },
@@ -259,6 +260,8 @@ static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
     } else if (code == FAULT_RATE_LIMITED && detail[0] != '\0') {
         const char *limit = strcmp(fault->detail, FAULT_DETAIL_SLOW) == 0 ? "slow_mode" : "channel_posts";
         edge_session_chat_limited(ctx->turn, ctx->core, ctx->session, ctx->id, fault->after_ms, detail, limit);
+    } else if (strcmp(fault->detail, FAULT_DETAIL_COLD) == 0 || strcmp(fault->detail, FAULT_DETAIL_FETCHING) == 0) {
+        edge_session_cold_unavailable(ctx->turn, ctx->core, ctx->session, ctx->id, detail);
     } else if (detail[0] != '\0' || fault->place > 0) {
         edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, code, detail, fault->place);
     } else {

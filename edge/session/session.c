@@ -309,6 +309,12 @@ void edge_session_refuse(const mesh_turn *turn, edge_core *core, edge_session *s
     put_error(turn, core, s, id, fault, after_ms, detail, "");
 }
 
+void edge_session_cold_unavailable(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                                   const char *detail)
+{
+    put_error(turn, core, s, id, FAULT_UNAVAILABLE, 0, detail, "cold_storage");
+}
+
 void edge_session_chat_limited(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t after_ms,
                                const char *detail, const char *chat_limit)
 {

@@ -280,6 +280,9 @@ void edge_session_error_after(const mesh_turn *turn, edge_core *core, edge_sessi
 /* Queues an error event with both a retry delay and a message. */
 void edge_session_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                          uint32_t after_ms, const char *detail);
+/* Sends FAULT_UNAVAILABLE, marked so that the client knows that only old messages are affected. */
+void edge_session_cold_unavailable(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
+                                   const char *detail);
 /* Sends FAULT_RATE_LIMITED for a limit that applies to one chat. chat_limit is the value of Error.chat_limit. */
 void edge_session_chat_limited(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t after_ms,
                                const char *detail, const char *chat_limit);

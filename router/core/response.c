@@ -139,11 +139,13 @@ void router_response_fail(const mesh_turn *turn, router_core *core, router_reque
 
 static void wait_for_cold(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
 {
+    static char fetching[] = FAULT_DETAIL_FETCHING;
     if (!router_retry_cold(turn, core, req, response->fault)) {
         Mesh__Fault fault = *response->fault;
         Mesh__Msg unavailable = *response;
         fault.code = FAULT_UNAVAILABLE;
         fault.after_ms = mesh_fault_get(FAULT_UNAVAILABLE)->after_ms;
+        fault.detail = fault.detail[0] != '\0' ? fault.detail : fetching;
         unavailable.fault = &fault;
         finish(turn, core, req, &unavailable);
     }

@@ -183,6 +183,27 @@ TEST(segment_is_rewritten_when_half_dead_or_after_rewrite_days)
     }
 }
 
+TEST(replica_without_a_cold_store_replays_the_log_to_the_same_rows)
+{
+    world w = start((sim_conf){ .seed = 16, .replicas = 3 }, 0);
+    const char *late = strcmp(sim_leader(w.s, 0), "store1") == 0 ? "store2" : "store1";
+    sim_kill(w.s, late);
+    add_segment(&w);
+    add_segment(&w);
+    assert_int_equal(answered(read_entry(&w, 2))->state, OP_DONE); /* only the leader has the block in its cache */
+    recall_entry(&w, 2);
+    unsigned gets = w.bucket->jobs[STORE_COLD_GET];
+    w.bucket->conf.enabled = false;
+    sim_start(w.s, late);
+    WITHIN(w.s, 10000, sim_replicas_in_sync(w.s, late));
+    sim_run(w.s, 1000);
+    sim_check_replicas(w.s);
+    assert_int_equal(sim_switches_at(w.s, late) + sim_disk_quarantines_at(w.s, late), 0);
+    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets);
+    assert_int_equal(sim_cold_blocks(w.s), 1);
+    end(&w);
+}
+
 /* ---- failures ---- */
 
 TEST(slow_fetch_is_shared_and_serves_the_retry)
@@ -194,6 +215,7 @@ TEST(slow_fetch_is_shared_and_serves_the_retry)
     read_entry(&w, 2);
     const sim_op *page = answered(read_entry(&w, 3));
     assert_int_equal(page->code, FAULT_UNAVAILABLE);
+    assert_string_equal(page->answer->error->chat_limit, "cold_storage");
     assert_in_range(page->answered - page->asked, 150, 250);
     w.bucket->faults.hanging = false;
     sim_run(w.s, page->answer->error->after_ms);
