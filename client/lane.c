@@ -23,6 +23,7 @@ static bool is_read_only(Client__Request__BodyCase kind)
 {
     switch ((int)kind) {
     case CLIENT__REQUEST__BODY_HISTORY:
+    case CLIENT__REQUEST__BODY_SEARCH:
     case CLIENT__REQUEST__BODY_CHATS:
     case CLIENT__REQUEST__BODY_MEMBERS:
     case CLIENT__REQUEST__BODY_WHO:
@@ -53,6 +54,12 @@ static const char *string_field(const ProtobufCMessage *body, const char *name)
     return field ? *(char *const *)((const char *)body + field->offset) : "";
 }
 
+static uint64_t seq_field(const ProtobufCMessage *body)
+{
+    const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(body->descriptor, "seq");
+    return field ? *(const uint64_t *)((const char *)body + field->offset) : 0;
+}
+
 client_lane client_lane_of(const Client__Request *request)
 {
     if (is_read_only(request->body_case)) {
@@ -63,7 +70,9 @@ client_lane client_lane_of(const Client__Request *request)
     const char *chat = string_field(body, "chat");
     if (chat[0]) {
         bool direct = strncmp(chat, DIRECT_PREFIX, strlen(DIRECT_PREFIX)) == 0;
-        return lane(direct ? CLIENT_LANE_DIRECT : CLIENT_LANE_GROUP, chat);
+        client_lane of_chat = lane(direct ? CLIENT_LANE_DIRECT : CLIENT_LANE_GROUP, chat);
+        of_chat.seq = seq_field(body);
+        return of_chat;
     }
     if (request->body_case == CLIENT__REQUEST__BODY_SEND) {
         return lane(CLIENT_LANE_USER, request->send->to);
@@ -92,13 +101,20 @@ void client_lanes_clear(client_lanes *lanes, size_t requests)
     *lanes = (client_lanes){ .keys = lanes->keys, .room = room };
 }
 
-/* Inserts the key. Returns false if it was already present. */
-static bool put(client_lanes *lanes, uint64_t key)
+/* Returns the index of the key, or else of the free slot for it. */
+static size_t find(const client_lanes *lanes, uint64_t key)
 {
     size_t i = key & (lanes->room - 1);
     while (lanes->keys[i] != 0 && lanes->keys[i] != key) {
         i = (i + 1) & (lanes->room - 1);
     }
+    return i;
+}
+
+/* Inserts the key. Returns false if it was already present. */
+static bool put(client_lanes *lanes, uint64_t key)
+{
+    size_t i = find(lanes, key);
     bool fresh = lanes->keys[i] == 0;
     lanes->keys[i] = key;
     return fresh;
@@ -108,6 +124,10 @@ bool client_lanes_enter(client_lanes *lanes, client_lane lane)
 {
     if (lane.kind == CLIENT_LANE_NONE) {
         return true;
+    }
+    uint64_t message = lane.key ^ lane.seq;
+    if (lane.seq != 0 && (lane.cold || lanes->keys[find(lanes, message)] != 0)) {
+        return put(lanes, message);
     }
     bool alone = lane.kind == CLIENT_LANE_ALL || lane.limited;
     bool first = put(lanes, lane.key) && !(lane.kind == CLIENT_LANE_ALL ? lanes->any : lanes->all);

@@ -27,6 +27,8 @@ typedef struct client_lane {
      * for the other user's ID, so a message in either lane can overtake a stuck message in the other. */
     bool stuck;
     bool limited; /* the request was rate limited; later ones wait, since they would be rejected too */
+    bool cold;    /* it waits for cold storage; if it has a `seq`, it blocks only requests for the same message */
+    uint64_t seq; /* the message that the request refers to, or 0 */
     uint64_t key; /* hash of the chat or user ID; all CLIENT_LANE_ALL requests share one key */
 } client_lane;
 

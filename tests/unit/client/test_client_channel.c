@@ -291,6 +291,34 @@ TEST_WITH(slow_mode_delays_only_its_own_chat, setup, client_teardown)
     assert_string_equal(f->requests[0]->send->body, "third");
 }
 
+TEST_WITH(change_that_waits_for_cold_storage_delays_only_its_own_message, setup, client_teardown)
+{
+    fixture *f = *state;
+    Client__Error error = CLIENT__ERROR__INIT;
+    Client__Event event = CLIENT__EVENT__INIT;
+    Client__MessageDelete change = CLIENT__MESSAGE_DELETE__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    uint64_t second;
+    change.chat = (char *)CHAT;
+    change.seq = 2;
+    request.body_case = CLIENT__REQUEST__BODY_MESSAGE_DELETE;
+    request.message_delete = &change;
+    assert_int_equal(client_session_request(f->s, &request, &event.id), MESH_OK);
+    assert_int_equal(client_session_request(f->s, &request, &second), MESH_OK);
+    assert_int_equal(client_session_send(f->s, CHAT, NULL, NULL, "new", NULL), MESH_OK);
+    take(f);
+    error.code = FAULT_UNAVAILABLE;
+    error.retry = CLIENT__RETRY__RETRY_SAME;
+    error.after_ms = 1000;
+    error.chat_limit = (char *)"cold_storage";
+    event.body_case = CLIENT__EVENT__BODY_ERROR;
+    event.error = &error;
+    input(f, &event);
+    take(f);
+    assert_int_equal(f->n_requests, 1);
+    assert_string_equal(f->requests[0]->send->body, "new");
+}
+
 TEST_WITH(a_long_rate_limit_of_the_user_delays_all_chats, setup, client_teardown)
 {
     fixture *f = *state;
