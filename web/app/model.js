@@ -319,7 +319,7 @@ export class Model {
       else timeline.replace(messages, hasMore);
     } catch (error) {
       timeline.failLoad(); // for example, the user has left the chat
-      if (timeline === this.timeline && /** @type {Error} */ (error).name === 'offline')
+      if (timeline === this.timeline && ['offline', 'unavailable'].includes(/** @type {Error} */ (error).name))
         this.#recordMissing(where, 0, true);
     }
     this.changed();

@@ -63,6 +63,8 @@ export class Engine {
   #callbacks = new Map();
   /** @type {Map<number, number>} Request key -> time at which the query times out. */
   #deadlines = new Map();
+  /** @type {Set<number>} The queries that fail instead of waiting for cold storage. */
+  #skippingCold = new Set();
   #isEnding = false;
   #hasAsyncListener = false; // true once any message listener has returned a promise
   /** @type {Promise<unknown> | undefined} The promise of the message listener that is running. */
@@ -82,7 +84,7 @@ export class Engine {
     this.#messages = new Messages(options.rows, this.#cache, options.user, options.keep, (ms) =>
       this.#expiry.schedule(ms),
     );
-    this.#history = new History(this.#messages, this.#cache, (fields) => this.#fetchPage(fields));
+    this.#history = new History(this.#messages, this.#cache, this.#fetchPage.bind(this));
     const shared = { update: this.#update.bind(this), ask: this.ask.bind(this), show: this.#emitUpdates.bind(this) };
     this.#listing = new Listing({ ...options, ...shared, cache: this.#cache });
     this.#hints = new Hints({ ...options, ...shared, focusFields: (chat) => this.#channels.focusFields(chat) });
@@ -96,7 +98,7 @@ export class Engine {
       keep: this.#persist.bind(this),
       request: this.#request.bind(this),
       emitChanged: this.#emitChanged.bind(this),
-      find: async (chat, seq) => (await this.#messages.get([{ chat, seq }]))[0] ?? this.#history.again(chat, seq),
+      find: async (chat, seq) => (await this.#messages.get([{ chat, seq }]))[0] ?? this.#history.again(chat, seq, true),
       written: (chat) => this.#hints.written(chat),
       confirmed: (item, answer) => this.#channels.confirmed(item, answer),
     });
@@ -285,6 +287,7 @@ export class Engine {
     const answer = this.#callbacks.get(key);
     this.#callbacks.delete(key);
     this.#deadlines.delete(key);
+    this.#skippingCold.delete(key);
     answer?.(frame);
   }
 
@@ -295,7 +298,8 @@ export class Engine {
    * @param {Frame} frame
    */
   #delayed(key, frame) {
-    const end = this.#deadlines.get(key) ?? Infinity;
+    const isSkipped = frame.chatLimit === 'cold_storage' && this.#skippingCold.has(key);
+    const end = isSkipped ? 0 : (this.#deadlines.get(key) ?? Infinity);
     if (frame.retry !== 'same' || this.#options.clock.now() + frame.afterMs < end)
       return this.#mutations.delayed(key, frame);
     this.#update((session) => session.forget(key));
@@ -609,7 +613,7 @@ export class Engine {
   }
 
   /** @param {string} type @param {Record<string, any>} fields @param {number} [ms] @returns {Promise<any>} */
-  ask(type, fields, ms = QUERY_TIMEOUT_MS) {
+  ask(type, fields, ms = QUERY_TIMEOUT_MS, skipsCold = false) {
     return new Promise((done, fail) => {
       if (this.#isClosed) return fail(new ParleyError({ name: 'closed', message: 'the client was closed' }));
       const { clock } = this.#options;
@@ -621,9 +625,11 @@ export class Engine {
         else done(answer);
       });
       this.#deadlines.set(key, clock.now() + ms);
+      if (skipsCold) this.#skippingCold.add(key);
       timer = clock.set(() => {
         this.#callbacks.delete(key);
         this.#deadlines.delete(key);
+        this.#skippingCold.delete(key);
         this.#update((session) => session.forget(key));
         fail(new ParleyError({ name: 'offline', message: `no response within ${ms} ms` }));
       }, ms);
@@ -631,12 +637,13 @@ export class Engine {
   }
 
   /** @param {Record<string, any>} fields @returns {Promise<import('./protocol.js').Page>} */
-  #fetchPage(fields) {
+  #fetchPage(fields, skipsCold = false) {
     const phase = this.#driver?.phase;
     return this.ask(
       'history',
       fields,
       phase === 'online' ? QUERY_TIMEOUT_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS,
+      skipsCold,
     );
   }
 

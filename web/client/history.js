@@ -25,8 +25,8 @@ export class History {
   /**
    * @param {import('./messages.js').Messages} messages
    * @param {import('./chat_cache.js').ChatCache} cache
-   * @param {(fields: Record<string, any>) => Promise<import('./protocol.js').Page>} ask Fetches a page. Rejects with
-   *   `offline` if there is no response.
+   * @param {(fields: Record<string, any>, skipsCold?: boolean) => Promise<import('./protocol.js').Page>} ask Fetches a
+   *   page. Rejects with `offline` if there is no response. With `skipsCold`, it does not wait for slow cold storage.
    */
   constructor(messages, cache, ask) {
     this.#messages = messages;
@@ -69,12 +69,13 @@ export class History {
         const edge = record?.head ? record.from : 0;
         if (after !== undefined || (before !== undefined && (!edge || before < edge)))
           return await this.#remote({ chat, before, after, limit });
+        const skipsCold = local.messages.length > 0; // old messages must not hold up the recent ones
         if (i === PAGES_MAX) {
           const rest = { chat, before: edge || undefined, limit: limit - local.messages.length, messagesOnly: true };
-          const older = await this.#remote(rest);
+          const older = await this.#remote(rest, skipsCold);
           return { ...older, messages: [...older.messages, ...local.messages] };
         }
-        const page = await this.#ask({ chat, before: edge || undefined, limit: i === 0 ? limit : PAGE_MAX });
+        const page = await this.#ask({ chat, before: edge || undefined, limit: i === 0 ? limit : PAGE_MAX }, skipsCold);
         await this.#messages.storePage(page, edge);
         from = 'server';
         local = await this.#messages.read(chat, { before, after, limit });
@@ -94,7 +95,7 @@ export class History {
     /** @type {Found} */
     const local = { messages: [...older.messages, ...newer.messages], hasMore: older.hasMore, from: 'device' };
     if (older.isComplete && newer.isComplete) return local;
-    return this.#remote({ chat, around: seq, limit }).catch((error) => {
+    return this.#remote({ chat, around: seq, limit }, local.messages.length > 0).catch((error) => {
       if (local.messages.length > 0 && isOffline(error)) return local;
       throw error;
     });
@@ -106,9 +107,10 @@ export class History {
    * @param {Record<string, any>} fields
    * @returns {Promise<Found>}
    */
-  async #remote(fields) {
+  async #remote(fields, skipsCold = false) {
     // The server treats `after: 0` as absent, so request the start of the chat with `fromStart` instead.
-    const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields);
+    const request = fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields;
+    const page = await this.#ask(request, skipsCold);
     const { after, around, thread, messagesOnly, before = 0 } = fields;
     // In a channel, a page of older messages that was requested without other options may extend the locally stored
     // range. Those messages can then be read offline.
@@ -121,7 +123,7 @@ export class History {
     if (messages.length > 0 || entries.length === 0 || !page.hasMore)
       return { messages, hasMore: page.hasMore ?? false, from: 'server' };
     const next = fields.after === undefined ? { before: entries[0].seq } : { after: entries[entries.length - 1].seq };
-    return this.#remote({ ...fields, around: undefined, messagesOnly: true, ...next });
+    return this.#remote({ ...fields, around: undefined, messagesOnly: true, ...next }, skipsCold);
   }
 
   /**
@@ -159,8 +161,8 @@ export class History {
    * @param {string} chat
    * @param {number} seq
    */
-  async again(chat, seq) {
-    await this.#remote({ chat, after: seq - 1, limit: 1 });
+  async again(chat, seq, skipsCold = false) {
+    await this.#remote({ chat, after: seq - 1, limit: 1 }, skipsCold);
     return (await this.#messages.get([{ chat, seq }]))[0];
   }
 }

@@ -641,8 +641,10 @@ export declare class Accounts {
   remove(token: string, password: string): Promise<void>;
 }
 
-/** A page of `searchServer`. The search is complete if `next` is absent. */
+/** A page of `searchServer`. It is the last one if `next` is absent. */
 export interface SearchPage {
+  /** Present if this page skipped old messages, because cold storage is unavailable. */
+  incomplete?: boolean;
   messages: Message[];
   next?: string;
 }

@@ -323,7 +323,7 @@ export interface ChannelsOptions
   extends Pick<MutationsOptions, 'clock' | 'emit' | 'cache' | 'messages' | 'keep' | 'show' | 'emitChanged'> {
   user: string;
   ask: Ask;
-  fetchPage: (fields: Record<string, Json>) => Promise<Page>;
+  fetchPage: (fields: Record<string, Json>, skipsCold?: boolean) => Promise<Page>;
   /** Stores entries and emits what they changed. */
   store: (entries: StoredMessage[], emitMessages: () => boolean) => Promise<void>;
   /** Fetches a message again and emits it as changed. */

@@ -251,6 +251,7 @@ export class Mutations {
     } catch (error) {
       if (this.#isClosed) return;
       if (!isOffline(error)) return this.#reject(item, errorData(/** @type {ErrorData} */ (error)));
+      this.#letOthersPass(item, /** @type {{chatLimit?: string}} */ (error).chatLimit);
       return void clock.set(() => this.#sendWithMentions(item), LOOKUP_RETRY_MS);
     }
     await keep({ put: [rowOf(item, item)] });
@@ -271,7 +272,13 @@ export class Mutations {
       this.#notify();
     }
     const item = this.#outbox.find(id);
-    if (!chatLimit || item?.type !== 'send') return;
+    if (item) this.#letOthersPass(item, chatLimit);
+  }
+
+  /** @param {OutboxItem} item @param {string} [chatLimit] From the error that delays the item. */
+  #letOthersPass(item, chatLimit) {
+    const isPassable = item.type === 'send' ? chatLimit : chatLimit === 'cold_storage' && item.fields.seq;
+    if (!isPassable) return;
     this.#outbox.slow(item);
     this.#scheduleSend();
   }

@@ -31,13 +31,15 @@ const LAST_WRITE_WINS = {
 const valueKeyOf = ({ type, fields }) =>
   LAST_WRITE_WINS[type] &&
   [type.replace(/^contact\..*/, 'contact'), ...LAST_WRITE_WINS[type].map((name) => fields[name])].join(' ');
+/** @param {OutboxItem} item */
+const subjectOf = ({ type, fields }) => fields.seq ?? type;
 
 export class Outbox {
   /** @type {OutboxItem[]} */
   items = [];
   /** @type {Set<OutboxItem>} Items returned by next() that have no result yet. */
   #inFlight = new Set();
-  /** @type {WeakSet<OutboxItem>} Messages that wait for their chat's rate limit, such as slow mode. */
+  /** @type {WeakSet<OutboxItem>} Items that wait for their chat's rate limit, or for cold storage. */
   #slowed = new WeakSet();
   #directOf;
 
@@ -79,7 +81,8 @@ export class Outbox {
 
   /**
    * Marks a message as delayed by its chat's rate limit, such as slow mode. Later messages to that chat still wait
-   * for it, but other requests, such as an edit or leaving the chat, may be sent first.
+   * for it, but other requests, such as an edit or leaving the chat, may be sent first. Likewise, a change that waits
+   * for cold storage delays only the later changes to the same message.
    * @param {OutboxItem} item
    */
   slow(item) {
@@ -90,12 +93,12 @@ export class Outbox {
   next() {
     /** @type {Set<string>} */
     const taken = new Set(
-      [...this.#inFlight].map((item) => `${this.#slowed.has(item) ? 'send ' : ''}${this.#lane(item)}`),
+      [...this.#inFlight].map((item) => `${this.#slowed.has(item) ? `${subjectOf(item)} ` : ''}${this.#lane(item)}`),
     );
     const out = [];
     for (const item of this.items) {
       const lane = this.#lane(item);
-      if (item.sent || item.error || taken.has(lane) || taken.has(`${item.type} ${lane}`)) continue;
+      if (item.sent || item.error || taken.has(lane) || taken.has(`${subjectOf(item)} ${lane}`)) continue;
       taken.add(lane);
       this.#inFlight.add(item);
       out.push(item);

@@ -234,8 +234,8 @@ export class RequestMethods extends ChannelMethods {
    * @returns {Promise<import('./index.js').SearchPage>}
    */
   async searchServer(words, options = {}) {
-    const { messages = [], next } = await this.#client.call('ask', 'search', { ...options, query: words });
-    return { messages, next };
+    const { messages = [], next, incomplete } = await this.#client.call('ask', 'search', { ...options, query: words });
+    return { messages, next, ...(incomplete && { incomplete }) };
   }
   /**
    * @param {string} chat

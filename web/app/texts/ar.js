@@ -440,6 +440,7 @@ export default {
   findsWords: 'اكتب كلمة أو أحرفها الأولى بأي لغة.',
   nothingHere: 'لا توجد نتائج في هذه المحادثة.',
   noResults: 'لا توجد نتائج.',
+  searchIncomplete: 'يتعذر البحث في بعض الرسائل الأقدم حاليًا.',
   nothingYet: 'لا توجد نتائج في الرسائل الحديثة.',
   searchedDevice: 'شمل البحث رسائل هذا الجهاز فقط، وسيُستكمل عند عودة الاتصال.',
   foundCount: (n, orMore) => (n === 0 ? 'لا رسائل' : `${count(n, MESSAGES)}${orMore ? ' أو أكثر' : ''}`),

@@ -425,6 +425,7 @@ export default {
   findsWords: 'Type a word or its first letters, in any language.',
   nothingHere: 'No results in this chat.',
   noResults: 'No results.',
+  searchIncomplete: 'Some older messages cannot be searched right now.',
   nothingYet: 'No results in recent messages.',
   searchedDevice: 'Only the messages on this device were searched. The search continues when you’re back online.',
   foundCount: (/** @type {number} */ n, /** @type {boolean} */ orMore) =>

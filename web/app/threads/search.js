@@ -33,7 +33,7 @@ let foundChats = [];
 let foundFor = ''; // the scope and words of the search that produced the current results
 let problem = '';
 /** Progress of the search on the server. `after` is its cursor, and `count` the number of its results so far. */
-let remote = { isBusy: false, isDone: true, isOffline: false, after: '', count: 0 };
+let remote = { isBusy: false, isDone: true, isOffline: false, isIncomplete: false, after: '', count: 0 };
 let timer = 0;
 
 const scope = () => (isHere ? model.openId : '');
@@ -88,9 +88,10 @@ async function searchServer() {
       mine.isOffline = !model.client.connection.live;
       if (mine.isOffline) break;
       const options = { limit: PAGE, ...(scope() && { chat: scope() }), ...(mine.after && { after: mine.after }) };
-      const { messages, next = '' } = await model.client.searchServer(words.trim(), options);
+      const { messages, next = '', incomplete } = await model.client.searchServer(words.trim(), options);
       if (mine !== remote) return;
       Object.assign(mine, { after: next, isDone: !next, count: mine.count + messages.filter(isListed).length });
+      mine.isIncomplete ||= Boolean(incomplete);
       merge(messages);
       model.changed();
     }
@@ -108,7 +109,7 @@ async function search() {
   if (wanted() === foundFor) return;
   foundFor = wanted();
   const hasWords = /[^\s\p{P}\p{C}]/u.test(words);
-  const mine = { isBusy: hasWords, isDone: !hasWords, isOffline: false, after: '', count: 0 };
+  const mine = { isBusy: hasWords, isDone: !hasWords, isOffline: false, isIncomplete: false, after: '', count: 0 };
   remote = mine;
   limit = PAGE;
   problem = '';
@@ -228,7 +229,7 @@ export function searchPanel() {
       <input id="find" type="search" placeholder=${t.search} aria-label=${t.searchFor} autocomplete="off" enterkeyhint="search" .value=${live(words)}
         @input=${(/** @type {Event} */ e) => setQuery({ words: /** @type {HTMLInputElement} */ (e.target).value })}>
       <fieldset ?hidden=${!chat}><legend class="said">${t.where}</legend>${choice(false, t.inAll)}${choice(true, t.inThis)}</fieldset>
-      <p id="find-count" class="note" role="status">${count()}</p><p class="problem" role="alert">${problem}</p>
+      <p id="find-count" class="note" role="status">${count()}</p><p class="problem" role="alert">${problem || (remote.isIncomplete ? t.searchIncomplete : '')}</p>
     </form>
     <div class="inside"><ul class="results" aria-label=${t.found}>${foundChats.map(chatFound)}${repeat(found.slice(0, limit), ({ chat: id, seq }) => `${id} ${seq}`, drawn)}</ul>${rest()}</div>`;
 }

@@ -91,17 +91,28 @@ export class Feed {
     return setReactions(this.#id, reactions);
   }
 
+  /**
+   * Resolves with undefined if the entries are unavailable, because new posts must not wait for cold storage.
+   * @param {number} after
+   */
+  #fetchAfter(after) {
+    return this.#options.fetchPage({ chat: this.#id, after, limit: BEHIND_MAX }, true).catch((error) => {
+      if (error.chatLimit !== 'cold_storage') throw error;
+      return undefined;
+    });
+  }
+
   /** @param {number} head */
   async #fetch(head) {
     const { cache, fetchPage, apply, restart } = this.#options;
     const chat = this.#id;
     const known = this.#lastSeq;
     this.#mustAsk = false;
-    const page = await fetchPage(head ? { chat, after: head, limit: BEHIND_MAX } : { chat, limit: 1 });
-    const { messages = [], lastSeq = 0 } = page;
+    const page = head ? await this.#fetchAfter(head) : undefined;
+    const { messages = [], lastSeq = 0 } = page ?? (await fetchPage({ chat, limit: 1 }));
     this.#lastSeq = this.#lastSeq === known ? lastSeq : Math.max(this.#lastSeq, lastSeq);
     if (cache.get(chat)?.head !== head || lastSeq === head) return;
-    if (head === 0 || lastSeq - head > BEHIND_MAX || messages.length === 0) return restart(chat, lastSeq);
+    if (!page || lastSeq - head > BEHIND_MAX || messages.length === 0) return restart(chat, lastSeq);
     await apply(messages.map((entry) => ({ ...entry, asOf: lastSeq })));
   }
 }
