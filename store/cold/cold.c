@@ -222,7 +222,11 @@ static mesh_ms run_daily(store_cold *cold)
     cold->completed_at = failed ? cold->completed_at : cx->now.mono;
     cold->daily_at = cx->now.mono + (failed ? STORE_COLD_RETRY_PASS_MS : 0);
     /* On a new day all slots are due again, so that one that keeps failing does not hold up the others. */
-    failed &&today == cold->daily_day ? store_cold_pass_rewind(cold->daily) : store_cold_pass_destroy(&cold->daily);
+    if (failed && today == cold->daily_day) {
+        store_cold_pass_rewind(cold->daily);
+    } else {
+        store_cold_pass_destroy(&cold->daily);
+    }
     return cold->daily_at;
 }
 

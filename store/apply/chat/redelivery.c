@@ -109,8 +109,8 @@ bool store_redelivery_step(store_fsm *fsm, store_chat *chat)
     }
     uint64_t from = mesh_max(mesh_max(chat->redelivery_seq, chat->expired_seq + 1), first_missed(chat));
     uint64_t next = repeat_changes(fsm, chat, from);
-    store_cold_miss_clear(
-        fsm); /* entries that are already cold predate the second shard, which has no copies of them */
+    /* Entries that are already cold predate the second shard, which has no copies of them. */
+    store_cold_miss_clear(fsm);
     chat->redelivered = next > chat->head_seq;
     chat->redelivery_seq = chat->redelivered ? 0 : next;
     if (chat->redelivered && chat->expired_seq > 0 && !chat->deleted) {
