@@ -37,7 +37,7 @@ static int setup(void **state)
         w->metrics[i] = "";
         report(w, i, CLOCK);
     }
-    w->in = (cmd_diagnosis_input){ w->conf, w->metrics, w->facts, "" };
+    w->in = (cmd_diagnosis_input){ w->conf, w->metrics, w->facts, "", NULL };
     return 0;
 }
 
@@ -87,6 +87,13 @@ TEST_WITH(values_from_nodes_are_escaped, setup, teardown)
     report(w, 0, CLOCK "unusable.f=\"\\\x1b\nsetting.\nno newline");
     assert_non_null(strstr(diagnose(w, true), "{\"problems\":1,\"warnings\":0,\"findings\":[{\"severity\":\"problem\","
                                               "\"check\":\"keys\",\"text\":\"e0 cannot use f: \\\"\\\\?\"},"));
+}
+
+TEST_WITH(invalid_utf8_from_a_node_is_replaced, setup, teardown)
+{
+    world *w = *state;
+    report(w, 0, CLOCK "unusable.f=caf\xe9\n");
+    assert_non_null(strstr(diagnose(w, true), "\"e0 cannot use f: caf\xef\xbf\xbd\""));
 }
 
 TEST_WITH(token_key_is_compared_with_its_file_and_with_this_host, setup, teardown)
