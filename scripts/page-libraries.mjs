@@ -3,6 +3,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
+import { gzipSync } from 'node:zlib';
 
 /**
  * One row per library. Versions are pinned in web/app/package.json.
@@ -33,23 +34,40 @@ function writeLicences(name, files) {
   writeFileSync(join(out, 'lib', `${name}.LICENSE.txt`), texts.join('\n\n'));
 }
 
+/** Bundles a module with the packages that it imports from `resolveDir`. Returns the files that went into the bundle. */
+async function writeBundle(contents, resolveDir, outfile) {
+  const { metafile } = await esbuild.build({
+    stdin: { contents, resolveDir },
+    absWorkingDir: packages,
+    outfile,
+    bundle: true,
+    format: 'esm',
+    minify: true,
+    charset: 'utf8',
+    metafile: true,
+  });
+  return Object.keys(metafile.inputs);
+}
+
 async function addLibrary(name, { bundle = '', copy = {} }) {
   const used = Object.values(copy).map((file) => join(modules, file));
   for (const [to, from] of Object.entries(copy)) cpSync(join(modules, from), join(out, 'lib', to));
-  if (bundle) {
-    const { metafile } = await esbuild.build({
-      stdin: { contents: bundle, resolveDir: packages },
-      absWorkingDir: packages,
-      outfile: join(out, 'lib', `${name}.js`),
-      bundle: true,
-      format: 'esm',
-      minify: true,
-      charset: 'utf8',
-      metafile: true,
-    });
-    used.push(...Object.keys(metafile.inputs));
-  }
+  if (bundle) used.push(...(await writeBundle(bundle, packages, join(out, 'lib', `${name}.js`))));
   writeLicences(name, used);
+}
+
+/**
+ * Replaces the SDK's imports of its encryption libraries, which are pinned in web/package.json, with a bundle. The
+ * WebAssembly module has 8 MB, so it is compressed here and not at every start of an edge (edge/http/http_static.h).
+ */
+async function addEncryption() {
+  const folder = join(out, 'client/encryption');
+  const imports = join(folder, 'libraries.js');
+  writeLicences('encryption', await writeBundle(read(imports), resolve('web'), imports));
+  const wasm = 'pkg/matrix_sdk_crypto_wasm_bg.wasm';
+  const bytes = readFileSync(join('web/node_modules/@matrix-org/matrix-sdk-crypto-wasm', wasm));
+  mkdirSync(join(folder, 'pkg'));
+  writeFileSync(join(folder, `${wasm}+gzip`), gzipSync(bytes));
 }
 
 /** Returns the names of the icons in use: the string literals in `icon(…)` calls and in `icon: …` properties. */
@@ -102,5 +120,6 @@ async function addPreloads() {
 
 mkdirSync(join(out, 'lib'), { recursive: true });
 await Promise.all(Object.entries(LIBRARIES).map(([name, library]) => addLibrary(name, library)));
+await addEncryption();
 addIcons();
 await addPreloads();

@@ -20,6 +20,7 @@ if ! cmp -s "$lock" "$packages/built.json"; then
     }
     cp "$lock" "$packages/built.json"
 fi
+scripts/npm-install.sh web # the libraries of @parley/client/encryption
 
 new=$(mktemp -d build/web.XXXXXX)
 trap 'rm -rf "$new"' EXIT
@@ -37,8 +38,10 @@ cp "$packages/node_modules/lit-html/LICENSE" "$new/lit/LICENSE.txt"
 
 node scripts/page-libraries.mjs "$packages" "$new"
 
-# Prepend the manifest for the offline cache (a version, and the hash of each file) to the service worker.
-mapfile -t kept < <(cd "$new" && find app client lib lit -regextype egrep -regex '.*\.(js|json|css|svg|png)' ! -name 'node*' ! -name 'package*' | sort)
+# Prepend the manifest for the offline cache (a version, and the hash of each file) to the service worker. It omits the
+# encryption libraries, which only users with encrypted chats download.
+mapfile -t kept < <(cd "$new" && find app client lib lit -regextype egrep -regex '.*\.(js|json|css|svg|png)' ! -name 'node*' ! -name 'package*' \
+    ! -path client/encryption/libraries.js | sort)
 node - "$new" index.html icon.svg manifest.webmanifest "${kept[@]}" <<'END'
 const { createHash } = require('node:crypto');
 const { readFileSync, writeFileSync } = require('node:fs');

@@ -22,13 +22,14 @@
 
 #define PATH_LENGTH_MAX 256
 #define STORAGE_MAX 256
+#define PRECOMPRESSED "+gzip"
 #define GZIP (MAX_WBITS + 16) /* windowBits value that selects the gzip format */
 
 typedef struct web_file {
     char *path; /* URL path, such as "/chat.js" */
     const char *type;
     char etag[40]; /* includes the quotes */
-    mesh_buf bytes;
+    mesh_buf bytes;   /* empty for a precompressed file */
     mesh_buf gzipped; /* gzip-compressed bytes; empty if compression saves too little */
 } web_file;
 
@@ -43,12 +44,13 @@ struct edge_http_static {
 };
 
 /* Appends the security headers. `storage` is an additional origin that the web app may use for file uploads and
- * downloads, or is empty. */
+ * downloads, or is empty. End-to-end encryption needs WebAssembly, and blob: URLs for decrypted files. */
 static void put_security(mesh_buf *out, const char *storage)
 {
     mesh_buf_printf(out,
                     "Content-Security-Policy: default-src 'self'; connect-src 'self' ws: wss:%s; "
-                    "img-src 'self' data:%s; media-src 'self'%s; object-src 'none'; "
+                    "script-src 'self' 'wasm-unsafe-eval'; "
+                    "img-src 'self' data: blob:%s; media-src 'self' blob:%s; object-src 'none'; "
                     "base-uri 'none'; form-action 'self'; frame-ancestors 'none'\r\n"
                     "X-Content-Type-Options: nosniff\r\n"
                     "Referrer-Policy: no-referrer\r\n"
@@ -66,6 +68,7 @@ static const struct {
     { ".css", "text/css; charset=utf-8" },
     { ".json", "application/json" },
     { ".webmanifest", "application/manifest+json" },
+    { ".wasm", "application/wasm" },
     { ".svg", "image/svg+xml" },
     { ".png", "image/png" },
     { ".ico", "image/x-icon" },
@@ -113,10 +116,10 @@ static const char *type_of(const char *path)
 
 static bool name_served(const char *name)
 {
-    if (name[0] == '.') {
+    if (name[0] == '.' || name[0] == '+') {
         return false;
     }
-    for (const char *p = name; *p; p++) {
+    for (const char *p = name; *p && strcmp(p, PRECOMPRESSED) != 0; p++) {
         if (!isalnum((unsigned char)*p) && !strchr("._-", *p)) {
             return false;
         }
@@ -146,14 +149,21 @@ static void compress_file(web_file *file)
 static void describe_file(web_file *file, const char *path)
 {
     uint8_t hash[16];
-    compress_file(file);
     crypto_generichash(hash, sizeof hash, file->bytes.data, file->bytes.size, NULL, 0);
     file->etag[0] = '"';
     sodium_bin2hex(file->etag + 1, 33, hash, sizeof hash);
     file->etag[33] = '"';
     file->etag[34] = '\0';
     file->path = mesh_strdup(path);
-    file->type = type_of(path);
+    char *suffix = strstr(file->path, PRECOMPRESSED);
+    if (suffix != NULL && strcmp(suffix, PRECOMPRESSED) == 0) {
+        *suffix = '\0';
+        file->gzipped = file->bytes;
+        mesh_buf_init(&file->bytes);
+    } else {
+        compress_file(file);
+    }
+    file->type = type_of(file->path);
 }
 
 static mesh_err read_file(edge_http_static *http, int fd, size_t size, const char *path)
@@ -381,7 +391,7 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
                         const edge_http_static_client *asker, edge_http_static_reply *reply)
 {
     mesh_buf *out = &reply->head;
-    bool gzipped = file->gzipped.size > 0 && edge_http_head_accepts_gzip(head);
+    bool gzipped = file->gzipped.size > 0 && (file->bytes.size == 0 || edge_http_head_accepts_gzip(head));
     const mesh_buf *body = gzipped ? &file->gzipped : &file->bytes;
     char etag[sizeof file->etag];
     snprintf(etag, sizeof etag, gzipped ? "%.33s-z\"" : "%s", file->etag); /* each encoding has its own ETag */

@@ -7,15 +7,18 @@
  *
  * Files are loaded into memory at startup and looked up by exact name. Requests never reach the file system, so path
  * traversal is impossible. The web app has about 80 files, so browsers get them with gzip and keep-alive. All other
- * responses close the connection. Every response has the security headers. */
+ * responses close the connection. Every response has the security headers.
+ *
+ * A file named NAME+gzip is already compressed, which saves time and memory at startup. It is served as NAME, always
+ * with gzip. The suffix is not ".gz" because release 0.1.0 must skip such a file, or it would exceed its size limit. */
 #ifndef EDGE_HTTP_STATIC_H
 #define EDGE_HTTP_STATIC_H
 
 #include "edge/core/api_request.h"
 #include "edge/http/http_head.h"
 
-#define EDGE_HTTP_STATIC_FILES_MAX 256
-#define EDGE_HTTP_STATIC_BYTES_MAX (4u * 1024 * 1024) /* total size of all files */
+#define EDGE_HTTP_STATIC_FILES_MAX 512
+#define EDGE_HTTP_STATIC_BYTES_MAX (8u * 1024 * 1024) /* total size of all files */
 #define EDGE_HTTP_STATIC_DEPTH_MAX 8
 
 typedef struct edge_http_static edge_http_static;

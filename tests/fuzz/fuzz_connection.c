@@ -153,7 +153,7 @@ static void start(void)
     edge.conf = mesh_conf_new();
     edge_ws_conf ws = { .uv = &edge.uv, .core = edge.core, .out = edge.out, .release = on_release };
     if (uv_loop_init(&edge.uv) != 0 || mesh_ip_filter_parse("192.0.2.1", &edge.proxies) != MESH_OK ||
-        edge_ws_new(&ws, &edge.ws) != MESH_OK || edge_http_static_new("web", &edge.http) != MESH_OK ||
+        edge_ws_new(&ws, &edge.ws) != MESH_OK || edge_http_static_new("web/console", &edge.http) != MESH_OK ||
         mesh_conf_set(edge.conf, "media.dir", fuzz_dir()) != MESH_OK || atexit(remove_files) != 0 ||
         mesh_conf_set(edge.conf, "media.free_min_mib", "1") != MESH_OK ||
         edge_media_new(edge.conf, &edge.media) != MESH_OK) {

@@ -96,7 +96,7 @@ static edge_under_test *start(void)
     e.core = edge_core_new(&conf, mesh_clock_now());
     e.addresses = edge_conn_limit_new(100, &NO_PROXIES);
     edge_ws_conf ws = { .uv = &e.uv, .core = e.core, .out = e.out, .release = on_release, .release_arg = &e };
-    if (edge_ws_new(&ws, &e.ws) != MESH_OK || edge_http_static_new("web", &e.http) != MESH_OK) {
+    if (edge_ws_new(&ws, &e.ws) != MESH_OK || edge_http_static_new("web/console", &e.http) != MESH_OK) {
         abort();
     }
     e.conns = edge_http_conns_new(&(edge_http_conn_conf){ .uv = &e.uv,

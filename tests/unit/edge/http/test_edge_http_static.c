@@ -135,7 +135,8 @@ TEST_WITH(content_security_policy_allows_the_bucket, web_setup, web_teardown)
     edge_http_static_allow(w->http, "https://s3.example:9000/bucket");
     expect(w, "GET / HTTP/1.1", "HTTP/1.1 200 ", "connect-src 'self' ws: wss: https://s3.example:9000; ");
     expect(w, "GET / HTTP/1.1", "HTTP/1.1 200 ",
-           "img-src 'self' data: https://s3.example:9000; media-src 'self' https://s3.example:9000; object-src 'none'");
+           "img-src 'self' data: blob: https://s3.example:9000; media-src 'self' blob: https://s3.example:9000; "
+           "object-src 'none'");
     expect(w, "GET /none HTTP/1.1", "HTTP/1.1 404 ", "connect-src 'self' ws: wss:; ");
 }
 
@@ -208,6 +209,20 @@ TEST_WITH(static_files_are_compressed, web_setup, web_teardown)
     edge_http_static_destroy(&w.http);
     unlink(path);
     rmdir(dir);
+}
+
+TEST_WITH(precompressed_file_is_served_without_its_suffix, web_setup, web_teardown)
+{
+    web *w = *state;
+    put_file(w->dir, "code.wasm+gzip", "packed");
+    put_file(w->dir, "code+gzip.txt", "no");
+    edge_http_static_destroy(&w->http);
+    assert_int_equal(edge_http_static_new(w->dir, &w->http), MESH_OK);
+    assert_int_equal(edge_http_static_files(w->http), 3);
+    expect(w, "GET /code.wasm HTTP/1.1\r\nAccept-Encoding: gzip", "HTTP/1.1 200 ", "\r\n\r\npacked");
+    expect(w, "GET /code.wasm HTTP/1.1", "HTTP/1.1 200 ",
+           "Content-Type: application/wasm\r\nContent-Length: 6\r\nContent-Encoding: gzip\r\n");
+    expect(w, "GET /code.wasm+gzip HTTP/1.1", "HTTP/1.1 404 ", "not found");
 }
 
 TEST_WITH(health_is_public_and_metrics_are_local_only, web_setup, web_teardown)
