@@ -36,13 +36,21 @@ before(async () => {
 after(() => server?.stop());
 
 test('the docs show each JavaScript example verbatim and link to the other languages', () => {
-  const pages = ['quick-start.md', 'guides/custom-clients.md', 'guides/example-backend.md'].map(doc).join('\n');
+  const guides = ['custom-clients', 'example-backend', 'encryption'].map((name) => `guides/${name}.md`);
+  const pages = ['quick-start.md', ...guides].map(doc).join('\n');
   for (const file of readdirSync('examples').filter((name) => !/^websocket|\.c$/.test(name))) {
     assert.ok(pages.includes(`/examples/${file})`), `no page links to examples/${file}`);
     if (kind(file) !== 'mjs') continue;
     const listing = `\`\`\`js\n${readFileSync(`examples/${file}`, 'utf8')}\`\`\``;
     assert.ok(pages.includes(listing), `no page shows the current examples/${file}`);
   }
+});
+
+test('encrypted.mjs prints what its guide shows', async (t) => {
+  const fresh = await startServer();
+  t.after(() => fresh.stop());
+  const output = await example('encrypted.mjs', fresh.url, fresh.token('ann'), fresh.token('bob'));
+  assert.equal(output, /```text\n([^`]+)```/.exec(doc('guides/encryption.md'))[1]);
 });
 
 // Converts a frame shown in the docs to a regular expression in which … matches any text.
