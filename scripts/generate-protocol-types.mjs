@@ -34,8 +34,10 @@ const REQUIRED = {
   CardShown: ['user'],
   ChatState: ['chat'],
   Contact: ['user'],
+  DeviceKeys: ['id'],
   Invite: ['chat', 'invite_id'],
   InviteList: ['chat'],
+  KeyDirectory: ['user'],
   Link: ['url', 'ref'],
   Member: ['user', 'role'],
   MemberList: ['chat'],
@@ -79,6 +81,22 @@ const OVERRIDES = {
   'Message.expires_ms': { doc: 'When the message disappears. The client then marks it as `deleted`, even offline.' },
   'Message.notice': { doc: 'Present only in protocol frames. The application receives the `notice` event instead.' },
   'Sent.durable': { type: "'disk' | 'quorum'" },
+};
+
+const UNDECRYPTABLE = {
+  name: 'undecryptable',
+  type: "'locked' | 'waiting' | 'no_key' | 'invalid'",
+  doc: 'Why the content is missing. The event `changed` follows if it becomes readable.',
+};
+/** Fields that the SDK adds when it decrypts. */
+const ADDED = {
+  Attachment: [{ name: 'key', type: 'string', doc: 'The key of an encrypted file. Download it with `file()`.' }],
+  Message: [
+    { name: 'encrypted', type: 'bool', doc: 'The message is end-to-end encrypted.' },
+    { name: 'unverified_sender', type: 'bool', doc: "Its key is not proven to come from one of the sender's devices." },
+    UNDECRYPTABLE,
+  ],
+  Quote: [UNDECRYPTABLE],
 };
 
 const COMMENT_ABOVE = '(?<above>(?:^ *//.*\\n)*)';
@@ -130,7 +148,7 @@ function comment(text, indent) {
 /** @param {Definition} definition */
 function declaration({ name, isEnum, members }) {
   if (isEnum) return [`export type ${name} =`, `${members.map((value) => `  | '${value.name}'`).join('\n')};`];
-  const fields = members.flatMap(({ name: field, type, repeated, doc }) => [
+  const fields = [...members, ...(ADDED[name] ?? [])].flatMap(({ name: field, type, repeated, doc }) => [
     ...comment(doc, '  '),
     `  ${camel(field)}${REQUIRED[name]?.includes(field) ? '' : '?'}: ${SCALARS[type] ?? type}${repeated ? '[]' : ''};`,
   ]);

@@ -110,6 +110,7 @@ const rules = {
   ),
   join: access,
   read: access,
+  encrypted: oneOf('on'),
   grow: oneOf('on', 'off'),
   listSubscribers: oneOf('on', 'off'),
   slowS: integer(0, 86400),
@@ -171,9 +172,10 @@ export const ASYNCHRONOUS = {
   createGroup: {
     name: optional(text),
     members: optional(list(user)),
-    options: options({ history: oneOf('all', 'from_join'), metadata: record }),
+    options: options({ history: oneOf('all', 'from_join'), metadata: record, encrypted: flag }),
   },
-  createDirect: { user },
+  createDirect: { user, options: options({ encrypted: flag }) },
+  encryptChat: { chat: id },
   rename: { chat: id, name: text },
   setMetadata: { chat: id, metadata: record },
   getChat: { chat: id },
@@ -217,8 +219,9 @@ export const ASYNCHRONOUS = {
   upload: {
     where: (value, name) => object({ chat: id, to: user }, CHAT_OR_USER)({ chat: value?.chat, to: value?.to }, name),
     file: any,
-    options: options({ name: text, contentType: text, onProgress: callback, signal: record }),
+    options: options({ name: text, contentType: text, onProgress: callback, signal: record, encrypt: flag }),
   },
+  file: { chat: id, seq, ref: id },
   fileUrl: { chat: id, seq, ref: id },
   history: { chat: id, options: history },
   search: { words: text, options: options({ chat: id, limit: seq }) },
@@ -260,6 +263,22 @@ export const ACCOUNTS = {
   remove: { token: id, password: text },
 };
 
+/** @type {Signatures} The methods of `client.encryption`. */
+export const ENCRYPTION = {
+  unlock: { key: text },
+  reset: { key: optional(id) },
+  removeDevice: { id },
+  answerApproval: { id, accept: boolean },
+  identity: { user, chat: optional(id) },
+  verify: { user, identity: id },
+};
+
+export const ENCRYPTION_OPTIONS = object({
+  recoveryKey: is('a string, a function or false', (value) => value === false || /string|function/.test(typeof value)),
+  required: flag,
+  lazy: flag,
+});
+
 const CLIENT_OPTIONS = object({
   url: any,
   user: any,
@@ -268,16 +287,17 @@ const CLIENT_OPTIONS = object({
   storage: callback,
   keep: is('a positive integer or Infinity', (value) => value === Infinity || (Number.isInteger(value) && value > 0)),
   region: text,
+  encryption: is('the result of encryption()', (value) => typeof value.attach === 'function'),
   name: text,
 });
 
 /**
- * Throws a TypeError if the options of the Client constructor are invalid.
- * @param {import('./index.js').Options} given
+ * Throws a TypeError if the options of the Client constructor, or those that `check` describes, are invalid.
+ * @param {object} given
  */
-export function checkOptions(given) {
+export function checkOptions(given, check = CLIENT_OPTIONS) {
   try {
-    CLIENT_OPTIONS(given, 'options');
+    check(given, 'options');
   } catch (error) {
     throw new TypeError(/** @type {Error} */ (error).message);
   }

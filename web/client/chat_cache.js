@@ -66,12 +66,41 @@ export class ChatCache {
   #direct = new Map();
   #me = newMe();
   #isMeChanged = false;
+  /**
+   * @type {Set<string>} The IDs of encrypted chats, and `to USER` for the direct ones. Not even a resync removes any,
+   * so a server cannot turn encryption off.
+   */
+  #encrypted = new Set();
+  /** @type {string[]} The part of #encrypted that is not persisted yet. */
+  #newlyEncrypted = [];
+  onEncrypted = () => {};
 
-  /** @param {ChatRecord[]} chats @param {Me} me */
-  load(chats, me) {
+  /** @param {ChatRecord[]} chats @param {Me} me @param {string[]} [encrypted] */
+  load(chats, me, encrypted) {
+    this.#encrypted = new Set(encrypted);
     for (const chat of chats) this.#chats.set(chat.id, chat);
     for (const { id, kind, peer } of chats) if (kind === 'direct' && peer) this.#direct.set(peer, id);
     this.#me = me;
+    // Release 0.1.0 stores the rules without understanding them.
+    for (const { id, rules, encrypted } of chats) if (rules?.encrypted === 'on' && !encrypted) this.markEncrypted(id);
+  }
+
+  get hasEncrypted() {
+    return this.#encrypted.size > 0;
+  }
+  /** @param {{chat?: string, to?: string}} where */
+  isEncrypted({ chat, to = '' }) {
+    return this.#encrypted.has(chat ?? `to ${to}`);
+  }
+  /** @param {string | undefined} id @param {string} [peer] The other user of a direct chat. */
+  markEncrypted(id, peer = this.#chats.get(id ?? '')?.peer) {
+    for (const key of [id, peer && `to ${peer}`]) {
+      if (!key || this.#encrypted.has(key)) continue;
+      this.#encrypted.add(key);
+      this.#newlyEncrypted.push(key);
+    }
+    if (id && this.#chats.has(id) && !this.#chats.get(id)?.encrypted) this.edit(id);
+    this.onEncrypted();
   }
 
   /** Empties the cache before a resync. */
@@ -117,6 +146,7 @@ export class ChatCache {
    */
   edit(id) {
     const chat = { ...(this.#chats.get(id) ?? newChat(id)) };
+    if (this.#encrypted.has(id)) chat.encrypted = true;
     this.#chats.set(id, chat);
     this.#dirty.add(id);
     this.#changed.add(id);
@@ -155,6 +185,7 @@ export class ChatCache {
   begin(id, { type, fields }) {
     const isDirect = fields.kind === 'direct' || Boolean(fields.to);
     if (isDirect) this.setPeer(id, fields.to ?? fields.members?.[0]);
+    if (fields.encrypted) this.markEncrypted(id);
     if ((this.#chats.get(id)?.order ?? 0) > 0 || (!isDirect && type !== 'chat.create')) return;
     const chat = this.edit(id);
     chat.order = 1; // a chat is listed only if its `order` is above 0
@@ -178,6 +209,7 @@ export class ChatCache {
 
   /** @param {import('./protocol.js').Summary} summary @param {string} me @param {boolean} [isBehind] */
   applySummary(summary, me, isBehind) {
+    if (summary.encrypted) this.markEncrypted(summary.chat, summary.peer);
     const chat = this.edit(summary.chat);
     applySummary(chat, summary, me, isBehind);
     // The server reports a block or unblock before it has updated the direct chat, so this summary may not show the
@@ -229,6 +261,8 @@ export class ChatCache {
   takeDirtyRows() {
     /** @type {import('./internal.js').Put[]} */
     const rows = [...this.#dirty].map((id) => [`c/${id}`, this.#chats.get(id)]);
+    for (const id of this.#dirty) if (this.#encrypted.has(id)) this.markEncrypted(id); // its peer may be known by now
+    for (const key of this.#newlyEncrypted.splice(0)) rows.push([`e/chat/${key}`, key]);
     this.#dirty.clear();
     return [...rows, ['k/me', this.#me]];
   }

@@ -81,6 +81,9 @@ export function asDeleted(message) {
     editedMs,
     reactions,
     metadata,
+    encrypted,
+    unverifiedSender,
+    undecryptable,
     ...rest
   } = message;
   return { ...rest, ...(rest.kind === 'renamed' && { off: true }), deleted: true };
@@ -101,9 +104,19 @@ export function changeMessage(message, entry, me) {
   if (message.deleted) return { ...message, asOf };
   if (entry.kind === 'deleted' || entry.deleted) return { ...asDeleted(message), asOf };
   if (entry.kind === 'edited') {
-    const { metadata, ...rest } = message;
+    // Only its author can change an encrypted message, whatever the server says.
+    if (message.encrypted && !(entry.encrypted && entry.sender === message.sender)) return { ...message, asOf };
+    const { metadata, undecryptable, unverifiedSender, ...rest } = message;
     return {
       ...rest,
+      ...(entry.undecryptable && { undecryptable: entry.undecryptable }),
+      ...(entry.unverifiedSender && { unverifiedSender: true }),
+      // An encrypted edit repeats the whole content, so it replaces a message that was unreadable.
+      ...(undecryptable && {
+        contentType: entry.contentType,
+        attachments: entry.attachments,
+        forwarded: entry.forwarded,
+      }),
       ...(entry.metadata && { metadata: entry.metadata }),
       body: entry.body,
       editedMs: entry.editedMs,
@@ -148,7 +161,10 @@ function changeQuote(reply, entry) {
   if (quote?.seq !== entry.refSeq || !quote?.sender || entry.users?.length) return reply;
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
   if (quote.deleted || (!deleted && (entry.kind !== 'edited' || entry.off))) return reply;
-  return { ...reply, quote: { ...quote, deleted, body: deleted ? '' : quoteBody(entry.body ?? '') } };
+  if (!deleted && reply.encrypted && !entry.encrypted) return reply;
+  const { undecryptable, ...rest } = quote;
+  const reason = entry.undecryptable && { undecryptable: entry.undecryptable };
+  return { ...reply, quote: { ...rest, ...reason, deleted, body: deleted ? '' : quoteBody(entry.body ?? '') } };
 }
 
 /**
@@ -368,7 +384,8 @@ export function applyState(chat, state, now = Infinity) {
   // The server sends no inbox entry when the user leaves or rejoins a direct chat, so fetch the chat again.
   if (Boolean(state.left) !== Boolean(chat.own.left)) chat.outdated = true;
   const { draft, draftReplyTo } = chat.own;
-  chat.own = isStaleDraft(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
+  // The draft of an encrypted chat exists only on this device.
+  chat.own = chat.encrypted || isStaleDraft(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
   chat.own = { mentions: 0, ...chat.own };
   chat.request = state.request ?? false;
   chat.seen = Math.max(chat.seen, state.readCount ?? 0);
@@ -420,6 +437,7 @@ export function toPublicChat(record, items, contacts) {
     id: chat.id,
     kind: chat.kind,
     channel: chat.channel ?? false,
+    ...(chat.encrypted && { encrypted: true }),
     notify: [chat.notify, chat.rules?.notify].find((one) => one === 'all' || one === 'mentions') ?? 'all',
     title: chat.kind === 'direct' ? contactName || chat.peerName || chat.peer : chat.name || chat.id,
     peer: chat.peer,

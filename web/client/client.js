@@ -3,6 +3,8 @@
 // render synchronously. It inherits the methods that only build a request from request_methods.js.
 import { addressOf } from './address.js';
 import { ASYNCHRONOUS, checkArguments, checkOptions, invalid, SYNCHRONOUS } from './arguments.js';
+import { ChatFiles } from './chat_files.js';
+import { EncryptionMethods } from './encrypted.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
 import { Files } from './files.js';
@@ -61,10 +63,12 @@ export class BaseClient extends RequestMethods {
   pending = [];
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
+  encryption = new EncryptionMethods((method, ...args) => this.#call('encryption', method, ...args));
   #options;
   #platform;
   #tab;
   #files;
+  #attachments;
   /** @type {LocalEngine | SharedEngine | null} */
   #link = null;
   /**
@@ -109,10 +113,13 @@ export class BaseClient extends RequestMethods {
       throw new TypeError('user: must be 1 to 255 printable ASCII characters without spaces');
     if (typeof token !== 'function') throw new TypeError('token: must be a function that returns a token');
     checkOptions(options);
-    this.#options = { ...options, url };
+    const encryption = /** @type {import('./encryption/internal.js').Provider | undefined} */ (options.encryption);
+    this.#options = { ...options, url, encryption };
     this.#platform = platform;
     this.#tab = platform.newId();
     this.#files = new Files(url, (type, fields) => this.#call('ask', type, fields), platform.put);
+    const isEncrypted = ({ chat = '', to = '' }) => (this.chat(chat) ?? this.directWith(to))?.encrypted;
+    this.#attachments = new ChatFiles(this.#files, { call: this.#call.bind(this), isEncrypted }, encryption);
   }
 
   get user() {
@@ -248,6 +255,8 @@ export class BaseClient extends RequestMethods {
         broken(error);
       },
       isProgram: !isPage(),
+      encryption: this.#options.encryption,
+      copyFile: (from, file, where) => this.#attachments.copy(from, file, where),
     });
     try {
       await engine.start();
@@ -277,11 +286,12 @@ export class BaseClient extends RequestMethods {
    * Replaces the local state with a snapshot of the engine.
    * @param {import('./internal.js').Snapshot} snapshot
    */
-  #onSnapshot({ connection, chats, pending, me, presence }) {
+  #onSnapshot({ connection, chats, pending, me, presence, encryption }) {
     this.#chats.clear();
     this.presence = new Map(presence.map((person) => [person.user, person]));
     this.#sendScreen();
     this.#onEvent('me', me);
+    if (encryption) this.#onEvent('encryption', encryption); // absent if the leader tab runs release 0.1.0
     this.#onEvent('pending', pending);
     this.#onEvent('chats', chats);
     this.#onEvent('connection', connection);
@@ -294,6 +304,7 @@ export class BaseClient extends RequestMethods {
     // Skip the event if an engine snapshot has already reported this connection state.
     if (event === 'connection' && value === this.connection) return;
     if (event === 'connection') this.connection = value;
+    if (event === 'encryption') Object.assign(this.encryption, { error: undefined }, value);
     if (event === 'me') this.me = value;
     if (event === 'pending') this.pending = value;
     if (event === 'presence') for (const person of value) this.presence.set(person.user, person);
@@ -394,6 +405,7 @@ export class BaseClient extends RequestMethods {
     // that it is reported as an unhandled rejection if the caller ignores the promise.
     if (!this.#wasConnected)
       return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
+    if (type === 'chat.create' && this.#options.encryption?.required) fields = { ...fields, encrypted: true };
     return markHandled(
       this.#call('write', type, fields, id).catch((error) => Promise.reject(Object.assign(error, { id }))),
     );
@@ -415,7 +427,11 @@ export class BaseClient extends RequestMethods {
    * @param {import('./index.js').UploadOptions} [options]
    */
   upload(where, file, options = {}) {
-    return this.#files.upload(where, file, options);
+    return this.#attachments.upload(where, file, options);
+  }
+  /** @param {string} chat @param {number} seq @param {string} ref */
+  file(chat, seq, ref) {
+    return this.#attachments.download({ chat, seq }, ref);
   }
   /** @param {string} chat @param {number} seq @param {string} ref */
   fileUrl(chat, seq, ref) {

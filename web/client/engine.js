@@ -7,6 +7,7 @@ import { Channels } from './channels/channels.js';
 import { readsLog } from './channels/records.js';
 import { ChatCache, newMe } from './chat_cache.js';
 import { isDisplayed } from './chats.js';
+import { decryptResponse, NoCipher } from './encrypted.js';
 import { OptimisticUpdates } from './optimistic.js';
 import { ParleyError, report } from './errors.js';
 import { deadlineOf, ExpiryTimer, withoutExpired } from './expiry.js';
@@ -52,6 +53,8 @@ export class Engine {
   #hints;
   #mutations;
   #channels;
+  /** @type {import('./encryption/internal.js').Cipher} */
+  #cipher = new NoCipher(this.#cache);
   /** @type {ConnectionDriver | null} */
   #driver = null;
   /** @type {import('./internal.js').Cursor | null} */
@@ -86,7 +89,7 @@ export class Engine {
     );
     this.#history = new History(this.#messages, this.#cache, this.#fetchPage.bind(this));
     const shared = { update: this.#update.bind(this), ask: this.ask.bind(this), show: this.#emitUpdates.bind(this) };
-    this.#listing = new Listing({ ...options, ...shared, cache: this.#cache });
+    this.#listing = new Listing({ ...options, ...shared, ask: this.query.bind(this), cache: this.#cache });
     this.#hints = new Hints({ ...options, ...shared, focusFields: (chat) => this.#channels.focusFields(chat) });
     this.#mutations = new Mutations({
       ...options,
@@ -98,13 +101,15 @@ export class Engine {
       keep: this.#persist.bind(this),
       request: this.#request.bind(this),
       emitChanged: this.#emitChanged.bind(this),
-      find: async (chat, seq) => (await this.#messages.get([{ chat, seq }]))[0] ?? this.#history.again(chat, seq, true),
+      cipher: () => this.#cipher,
+      find: (chat, seq) => this.find(chat, seq, true),
       written: (chat) => this.#hints.written(chat),
       confirmed: (item, answer) => this.#channels.confirmed(item, answer),
     });
     this.#channels = new Channels({
       ...options,
       ...shared,
+      ask: this.query.bind(this),
       cache: this.#cache,
       messages: this.#messages,
       keep: this.#persist.bind(this),
@@ -129,15 +134,44 @@ export class Engine {
     this.#device = device;
     this.#cursor = cursor;
     this.#failedAt = failedAt;
-    this.#cache.load(await rows.range('c/', 'c0'), me);
+    this.#cache.load(await rows.range('c/', 'c0'), me, await rows.range('e/chat/', 'e/chat0'));
     this.#expiry.skewMs = skewMs;
     await this.#messages.expire(this.#expiry.now);
     await this.#listing.load();
     this.#mutations.load(await rows.range('o/', 'o0'));
+    this.#cipher = (await this.#attachCipher()) ?? this.#cipher;
     const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
     this.#update((session, now) => session.connect(now));
     this.#buildIndex();
+  }
+
+  #attachCipher() {
+    const { encryption, rows } = this.#options;
+    return encryption?.attach({
+      ...this.#options,
+      login: this.#device,
+      store: rows.database && `${rows.database} keys `,
+      cache: this.#cache,
+      messages: this.#messages,
+      ask: this.ask.bind(this),
+      find: (chat, seq) => this.find(chat, seq, true),
+      fetchPage: this.#fetchPage.bind(this),
+      show: this.#emitUpdates.bind(this),
+      emitChanged: this.#emitChanged.bind(this),
+      failed: this.#break.bind(this),
+      isOnline: () => this.#driver?.online ?? false,
+      isCurrent: this.#isCurrent.bind(this),
+      resume: () => this.#mutations.resume(),
+    });
+  }
+
+  /** @param {string} [id] */
+  #isCurrent(id) {
+    if (!this.#connection.live || this.#inbox.length > 0) return false;
+    if (!id) return this.#listing.isComplete && !this.#isDraining;
+    const chat = this.#cache.get(id);
+    return chat !== undefined && chat.memberCount > 0 && !chat.unavailable && !chat.outdated;
   }
 
   async #expire() {
@@ -171,6 +205,7 @@ export class Engine {
       pending,
       me: this.#cache.me(items),
       presence: [...this.#hints.presence.values()],
+      encryption: this.#cipher.status,
     };
   }
 
@@ -244,6 +279,7 @@ export class Engine {
     this.#listing.close();
     this.#expiry.close();
     this.#channels.close();
+    this.#cipher.close?.();
     for (const answer of this.#callbacks.values())
       answer({ type: 'error', name: 'closed', message: 'the client was closed' });
     await this.#options.rows.close();
@@ -262,6 +298,7 @@ export class Engine {
 
   /** @param {import('./internal.js').Action} action */
   #act(action) {
+    if (action.do === 'welcome' || action.do === 'inbox') this.#cipher.received?.(action.frame);
     switch (action.do) {
       case 'attempt':
         return void this.#persist({ put: [['k/attempt', action.attempt]] });
@@ -350,6 +387,7 @@ export class Engine {
       await this.#persist({}); // persist recent mutations before the program exits
       const error = reason();
       if (error) this.#mutations.abandon(error);
+      if (error) this.#cipher.abandon?.(error);
     }, 0);
   }
 
@@ -415,7 +453,7 @@ export class Engine {
       return this.#applyEntries(this.#inbox.splice(0, n).map(({ type: _, ...entry }) => /** @type {any} */ (entry)));
     }
     const frame = /** @type {Frame} */ (this.#inbox.shift());
-    if (type === 'resync') return this.#resync(frame);
+    if (type === 'resync') return this.#resync(await decryptResponse(this.#cipher, this.#cache, frame));
     if (type === 'state') return this.#applyState(frame);
     this.#connection = { ...this.#connection, live: this.#connection.state === 'online' };
     this.#emitConnection();
@@ -427,7 +465,8 @@ export class Engine {
       await this.#channels.applyNotices(entries);
       return void (await this.#emitMessages(entries));
     }
-    await this.#store(entries, () => this.#emitMessages(entries));
+    const plain = await this.#cipher.decrypt(entries);
+    if (!this.#isClosed) await this.#store(plain, () => this.#emitMessages(plain));
   }
 
   /**
@@ -534,6 +573,7 @@ export class Engine {
 
   /** @param {Frame} frame */
   async #resync({ era, inboxSeq = 0, chats, hasMore, nextPageToken }) {
+    if (this.#isClosed) return;
     this.#cache.clear();
     this.#listing.restart({ chats, hasMore, nextPageToken });
     this.#cursor = { era, inboxSeq, stateSeq: 0 };
@@ -636,10 +676,33 @@ export class Engine {
     });
   }
 
+  /**
+   * Like ask(), but decrypts the messages in the response.
+   * @param {string} type @param {Record<string, any>} fields @param {number} [ms]
+   */
+  async query(type, fields, ms, skipsCold = false) {
+    return decryptResponse(this.#cipher, this.#cache, await this.ask(type, fields, ms, skipsCold), fields.chat);
+  }
+
+  /**
+   * Returns a message from the device or the server, with the user's confirmed changes.
+   * @param {string} chat @param {number} seq
+   */
+  async find(chat, seq, skipsCold = false) {
+    const found = (await this.#messages.get([{ chat, seq }]))[0] ?? (await this.#history.again(chat, seq, skipsCold));
+    return this.#optimistic.show(found ? [found] : [], []).at(0);
+  }
+
+  /** @param {string} method @param {any[]} args */
+  encryption(method, ...args) {
+    this.#rejectIfClosed();
+    return this.#cipher.call(method, args);
+  }
+
   /** @param {Record<string, any>} fields @returns {Promise<import('./protocol.js').Page>} */
   #fetchPage(fields, skipsCold = false) {
     const phase = this.#driver?.phase;
-    return this.ask(
+    return this.query(
       'history',
       fields,
       phase === 'online' ? QUERY_TIMEOUT_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS,
@@ -690,6 +753,7 @@ export class Engine {
    * @param {boolean} on
    */
   typing(chat, on) {
+    if (on) this.#cipher.typing?.(chat);
     const { show, untilMs = 0 } = this.#cache.me(this.#mutations.items).status;
     const isHidden = show === 'invisible' && (untilMs === 0 || untilMs > this.#options.clock.wall());
     this.#hints.typing(chat, on && !isHidden && !readsLog(this.#cache.get(chat)));
@@ -715,6 +779,7 @@ export class Engine {
   async erase() {
     this.#isErased = true;
     await this.close();
+    await this.#cipher.erase?.();
     await this.#options.rows.erase();
     this.#options.emit('erased', undefined);
   }

@@ -43,6 +43,32 @@ function errorOf({ status, text }) {
   }
 }
 
+/** @param {Blob | Uint8Array} file @param {{name?: string, contentType?: string}} options */
+export function describeFile(file, { name, contentType }) {
+  const size = file instanceof Uint8Array ? file.byteLength : file?.size;
+  if (typeof size !== 'number') throw new TypeError(`upload: expected a File, Blob or Buffer, got ${file}`);
+  const type = contentType || /** @type {Blob} */ (file).type || 'application/octet-stream';
+  return { name: name ?? /** @type {File} */ (file).name ?? '', contentType: type, size };
+}
+
+/**
+ * Repeats a query of an upload while the client is offline, until the time `end`.
+ * @template T
+ * @param {() => Promise<T>} query
+ * @param {AbortSignal} [signal]
+ */
+export async function untilOnline(query, signal, end = performance.now() + RETRY_FOR_MS) {
+  for (;;) {
+    try {
+      return await query();
+    } catch (error) {
+      if (/** @type {Error} */ (error).name !== 'offline' || performance.now() >= end) throw error;
+    }
+    await sleep(BACKOFF_BASE_MS, signal);
+    signal?.throwIfAborted();
+  }
+}
+
 export class Files {
   #server;
   #ask;
@@ -68,13 +94,13 @@ export class Files {
    * @returns {Promise<import('./protocol.js').Attachment>}
    */
   async upload({ chat, to }, file, { name, contentType, signal, onProgress = () => {} }) {
-    const size = file instanceof Uint8Array ? file.byteLength : file?.size;
-    if (typeof size !== 'number') throw new TypeError(`upload: expected a File, Blob or Buffer, got ${file}`);
-    const type = contentType || /** @type {Blob} */ (file).type || 'application/octet-stream';
+    const description = describeFile(file, { name, contentType });
+    const { size, contentType: type } = description;
     const end = performance.now() + RETRY_FOR_MS;
     for (let isFirst = true; ; isFirst = false) {
       signal?.throwIfAborted();
-      const link = await this.#link({ chat, to, contentType: type, size }, end, signal);
+      /** @type {Link} */
+      const link = await untilOnline(() => this.#ask('upload', { chat, to, contentType: type, size }), signal, end);
       const headers = { 'Content-Type': type, ...(link.writeOnce && { 'If-None-Match': '*' }) };
       const answer = await this.#send(httpUrlOf(this.#server, link.url), file, {
         headers,
@@ -82,22 +108,8 @@ export class Files {
         signal,
         onProgress: (sent) => onProgress({ sent, size }),
       });
-      if (answer.status < 300 || (link.writeOnce && answer.status === EXISTS))
-        return { ref: link.ref, name: name ?? /** @type {File} */ (file).name ?? '', contentType: type, size };
+      if (answer.status < 300 || (link.writeOnce && answer.status === EXISTS)) return { ref: link.ref, ...description };
       if (answer.status !== DENIED || !isFirst) throw errorOf(answer);
-    }
-  }
-
-  /** @param {Record<string, any>} fields @param {number} end @param {AbortSignal} [signal] @returns {Promise<Link>} */
-  async #link(fields, end, signal) {
-    for (;;) {
-      try {
-        return await this.#ask('upload', fields);
-      } catch (error) {
-        if (/** @type {Error} */ (error).name !== 'offline' || performance.now() >= end) throw error;
-      }
-      await sleep(BACKOFF_BASE_MS, signal);
-      signal?.throwIfAborted();
     }
   }
 
@@ -149,6 +161,14 @@ export class Files {
       clearTimeout(timer);
       signal?.removeEventListener('abort', stop);
     }
+  }
+
+  /** @param {string} chat @param {number} seq @param {string} ref */
+  async download(chat, seq, ref) {
+    const offline = () => Promise.reject(new ParleyError({ name: 'offline', message: 'the download failed' }));
+    const response = await fetch(await this.url(chat, seq, ref)).catch(offline);
+    if (!response.ok) throw errorOf({ status: response.status, text: await response.text() });
+    return response.blob().catch(offline);
   }
 
   /** @param {string} chat @param {number} seq @param {string} ref @returns {Promise<string>} */

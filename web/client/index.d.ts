@@ -110,6 +110,10 @@ export type ErrorName =
   | 'outbox_full'
   | 'wrong_user'
   | 'no_token'
+  | 'wrong_recovery_key'
+  | 'locked'
+  | 'no_keys'
+  | 'identity_changed'
   | 'malformed'
   | 'unknown_type'
   | 'too_big'
@@ -278,6 +282,8 @@ export interface UploadOptions {
   contentType?: string;
   /** Reports the bytes sent so far. The count restarts from 0 when the upload is retried. */
   onProgress?: (progress: { sent: number; size: number }) => void;
+  /** Pass false for the avatar of an encrypted group, which is not encrypted. */
+  encrypt?: boolean;
   /** Aborts the upload. */
   signal?: AbortSignal;
 }
@@ -333,8 +339,10 @@ export interface Me {
   contacts: Record<string, string>;
 }
 
-/** The result of `encryption()`. Its members are private. */
-export type EncryptionProvider = import('./encryption/internal.js').Provider;
+/** The result of `encryption()`. */
+export interface EncryptionProvider {
+  readonly required: boolean;
+}
 
 export interface EncryptionStatus {
   /** A `locked` device needs the recovery key, the approval of another device, or a reset. */
@@ -350,6 +358,8 @@ export interface EncryptionDevice {
   current: boolean;
   /** False for a locked device, which receives no keys. */
   approved: boolean;
+  /** When the device last fetched keys, in ms since the Unix epoch. */
+  usedMs: number;
 }
 export interface Identity {
   user: string;
@@ -389,7 +399,7 @@ export interface Encryption extends Readonly<EncryptionStatus> {
   /** Accepts a request, or confirms that the emoji match. `false` cancels the approval. */
   answerApproval(id: string, accept: boolean): Promise<void>;
   /** Returns the identity of this user, or of a member of one of the user's encrypted chats. */
-  identity(user: string): Promise<Identity>;
+  identity(user: string, chat?: string): Promise<Identity>;
   /** Records that the identity was compared with its owner. Rejects with `conflict` if the user has another one. */
   verify(user: string, identity: string): Promise<void>;
 }

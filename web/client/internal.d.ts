@@ -14,6 +14,7 @@ import type {
 } from './protocol.js';
 import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Options, Pending } from './index.js';
 import type { ChatCache } from './chat_cache.js';
+import type { Cipher, Provider } from './encryption/internal.js';
 import type { Engine } from './engine.js';
 import type { Messages } from './messages.js';
 import type { OptimisticUpdates } from './optimistic.js';
@@ -21,7 +22,7 @@ import type { Session } from './session.js';
 
 /** A JSON value that the client does not type further. */
 // biome-ignore lint/suspicious/noExplicitAny: its shape depends on the key or request type, and callers need no casts
-type Json = any;
+export type Json = any;
 
 /** A protocol frame with camelCase field names. */
 export interface Frame {
@@ -83,6 +84,8 @@ export interface Batch {
 }
 /** An ordered key-value store. Values are never modified in place. */
 export interface Rows {
+  /** If the rows are in IndexedDB, the database's name. */
+  readonly database?: string;
   get(keys: string[]): Promise<Json[]>;
   /** Returns the first `limit` values with from ≤ key < to. */
   range(from: string, to: string, limit?: number): Promise<Json[]>;
@@ -102,6 +105,7 @@ export interface ChatRecord {
   id: string;
   kind: 'group' | 'direct';
   channel?: boolean;
+  encrypted?: boolean;
   /** In a channel, which posts notify the user. If absent, the channel's default applies. */
   notify?: Notify;
   name: string;
@@ -165,6 +169,7 @@ export interface Snapshot {
   pending: Pending[];
   me: Me;
   presence: Events['presence'];
+  encryption: Events['encryption'];
 }
 /** What one tab displays. */
 export interface Screen {
@@ -261,6 +266,9 @@ export interface EngineOptions {
   idle?: () => Promise<void>;
   /** True outside browsers, where no user sees the connection state. */
   isProgram?: boolean;
+  encryption?: Provider;
+  /** Uploads a message's attachment again, for another chat. */
+  copyFile: (from: MessageAt, file: Attachment, where: { chat?: string; to?: string }) => Promise<Attachment>;
 }
 export interface SessionOptions {
   /** If omitted, a token for any user is accepted. */
@@ -305,6 +313,7 @@ export interface MutationsOptions {
   messages: Messages;
   optimistic: OptimisticUpdates;
   isOnline: () => boolean;
+  cipher: () => Cipher;
   /** Writes to storage. */
   keep: (batch: Batch) => Promise<void>;
   /** Sends a frame and returns its request key. */

@@ -24,6 +24,10 @@ const EVENTS = new Set([
   'readBy',
   'presence',
   'me',
+  'encryption',
+  'approval',
+  'identity',
+  'recipients',
   'error',
 ]);
 const STUCK_WARNING =

@@ -42,6 +42,11 @@ export class Listing {
     ];
   }
 
+  get isComplete() {
+    const { cache } = this.#options;
+    return !this.#rest && !cache.isIncomplete && cache.outdated.length === 0;
+  }
+
   /**
    * Starts a new list.
    * @param {import('./protocol.js').ChatList} page The first page, from a resync.

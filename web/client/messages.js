@@ -5,7 +5,8 @@
 // range come from older pages that the user viewed; edits and deletions are applied to them too. A message's `asOf`
 // is the seq of the last entry that has been applied to it.
 //
-// The rows `x/` list the disappearing messages by time (expiry.js). Such a row may outlive its message.
+// The rows `x/` list the disappearing messages by time (expiry.js), and the rows `u/` list the messages that lack a
+// decryption key. Such rows may outlive their messages.
 import {
   addsUser,
   applyEntry,
@@ -38,6 +39,11 @@ const rowOf = (chat, seq) => `m/${chat}/${padded(seq)}`;
 const quoteOf = (chat, quoted, reply) => `q/${chat}/${padded(quoted)}/${padded(reply)}`;
 /** @param {{ms: number, chat: string, seq: number}} timer */
 const timerOf = ({ ms, chat, seq }) => `x/${padded(ms)}/${chat}/${seq}`;
+/** @param {{chat: string, seq: number}} place */
+const unreadableOf = ({ chat, seq }) => `u/${chat}/${padded(seq)}`;
+/** @param {StoredMessage | null} [message] */
+const lacksKey = (message) =>
+  message?.kind === 'text' && [message, message.quote].some((part) => (part?.undecryptable ?? 'invalid') !== 'invalid');
 
 // A batch of writes that is not stored yet. Its read methods return the stored rows with these writes applied.
 class Changes {
@@ -335,6 +341,7 @@ export class Messages {
   /** @param {Changes} changes */
   async #write({ put, clear, purge }) {
     for (const [key, row] of put) {
+      if (key.startsWith('m/') && lacksKey(row)) put.set(unreadableOf(row), { chat: row.chat, seq: row.seq });
       if (!key.startsWith('m/') || deadlineOf(row) === Infinity) continue;
       const timer = { ms: deadlineOf(row), chat: row.chat, seq: row.seq };
       put.set(timerOf(timer), timer);
@@ -474,6 +481,21 @@ export class Messages {
   async get(places) {
     const rows = await this.#rows.get(places.map(({ chat, seq }) => rowOf(chat, seq)));
     return rows.filter(Boolean).map(toPublicMessage);
+  }
+
+  /**
+   * Lists the messages that lack a key for their text or quote, in the order of their seqs.
+   * @returns {Promise<import('./protocol.js').MessageAt[]>}
+   */
+  unreadable() {
+    return this.serialize(async () => {
+      const places = await this.#rows.range('u/', 'u0');
+      const rows = await this.#rows.get(places.map(({ chat, seq }) => rowOf(chat, seq)));
+      const solved = places.filter((_, i) => !lacksKey(rows[i]));
+      if (solved.length > 0) await this.#rows.write({ put: solved.map((place) => [unreadableOf(place), undefined]) });
+      const all = [...rows, ...this.#cache.ids.map((id) => this.#cache.get(id)?.last)].filter(lacksKey);
+      return [...new Map(all.map((one) => [unreadableOf(one), one])).values()].sort((a, b) => a.seq - b.seq);
+    });
   }
 
   /** @param {string} words @param {{chat?: string, limit?: number}} [options] */

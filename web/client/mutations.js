@@ -1,6 +1,7 @@
 // Sends the user's changes (mutations) reliably, from the API call to the final result. Owned by engine.js.
 //
 //    write() -> outbox row -> session -> response or inbox entry, whichever arrives first
+import { backoff } from './backoff.js';
 import { lengthOf } from './codec.js';
 import { isChange } from './optimistic.js';
 import { isOffline, ParleyError } from './errors.js';
@@ -28,6 +29,10 @@ const LOOKUP_RETRY_MS = 1000;
 const RESYNC_WAIT_MS = 10000;
 // close() waits for a mutation that is due for a retry only if the retry delay is shorter than this.
 const SOON_MS = 5000;
+// Reasons why an item cannot be encrypted yet. The first kind ends by itself, and the second needs a user's action.
+const KEYS_CHANGING = /^(stale_keys|stale_device|waiting|crashed|closed|replaced)$/;
+const KEYS_MISSING = /^(locked|no_keys|identity_changed)$/;
+const HOLD_BASE_MS = 20;
 
 // Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leave|role|rules|join|convert|ban))$/;
@@ -53,6 +58,8 @@ export class Mutations {
   #delays = new Map();
   /** @type {WeakSet<Record<string, any>>} The `fields` of the items whose entries are being stored. */
   #arriving = new WeakSet();
+  /** @type {Map<OutboxItem, () => void>} Items that wait for keys -> the function that ends the current pause. */
+  #held = new Map();
   #lastItem = 0;
   #isSendScheduled = false;
   /** @type {unknown} The timer of a throttled `pending` event. */
@@ -113,6 +120,7 @@ export class Mutations {
   /** Rejects all promises. Unsent mutations stay in storage. */
   close() {
     this.#isClosed = true;
+    this.resume();
     this.#options.clock.clear(this.#resyncTimer);
     if (this.#throttleTimer) this.#emitPending();
     this.abandon({ name: 'closed', message: 'the client was closed before the server confirmed the request', code: 0 });
@@ -222,14 +230,79 @@ export class Mutations {
     }
   }
 
+  /**
+   * Sends an item, encrypted if its chat requires that. Each attempt encrypts again, for the current devices.
+   * @param {OutboxItem} item
+   */
+  async #request(item, attempt = 0) {
+    const { cipher, keep, cache } = this.#options;
+    const preparing = cipher().prepare(item, async (fields) => {
+      item.fields = fields;
+      if (this.#isWanted(item)) await keep({ put: [rowOf(item, item)] });
+    });
+    if (!preparing) return this.#transmit(item, item.fields, attempt);
+    const { fields, error } = await preparing.then(
+      (fields) => ({ fields, error: undefined }),
+      (error) => ({ fields: null, error }),
+    );
+    this.#held.delete(item);
+    if (!this.#isWanted(item)) return void this.#delays.delete(item.id);
+    if (error) return this.#notPrepared(item, error, attempt);
+    if (this.#delays.delete(item.id)) this.#notify();
+    if (fields) return this.#transmit(item, fields, attempt);
+    this.#finish(item, { type: 'done' });
+    keep({ put: cache.takeDirtyRows() });
+  }
+
   /** @param {OutboxItem} item */
-  #request(item) {
+  #isWanted(item) {
+    return !this.#isClosed && this.#outbox.isBusy(item);
+  }
+
+  /** @param {OutboxItem} item @param {ErrorData} error @param {number} attempt */
+  #notPrepared(item, error, attempt) {
+    if (isOffline(error) || KEYS_CHANGING.test(error.name)) return void this.#hold(item, attempt);
+    const reported = this.#delays.get(item.id)?.name;
+    this.#delays.delete(item.id);
+    if (!KEYS_MISSING.test(error.name)) return this.#reject(item, errorData(error));
+    this.#delays.set(item.id, { ...errorData(error), afterMs: SOON_MS });
+    if (item.type === 'send') this.#outbox.slow(item);
+    if (reported !== error.name) this.#scheduleSend();
+    this.#hold(item, attempt);
+  }
+
+  /**
+   * Prepares an item again after a pause. It can be cancelled meanwhile.
+   * @param {OutboxItem} item
+   * @param {number} attempt
+   */
+  async #hold(item, attempt) {
+    const { clock } = this.#options;
+    await new Promise((/** @type {import('./internal.js').Resolve} */ done) => {
+      const timer = clock.set(done, backoff(attempt, HOLD_BASE_MS, SOON_MS));
+      /** @type {any} */ (timer)?.unref?.();
+      this.#held.set(item, done);
+    });
+    if (this.#isWanted(item)) return void this.#request(item, attempt + 1);
+    this.#held.delete(item);
+    this.#delays.delete(item.id);
+  }
+
+  /** Ends the pause of all items that wait for keys. */
+  resume() {
+    for (const wake of this.#held.values()) wake();
+  }
+
+  /** @param {OutboxItem} item @param {Record<string, any>} fields @param {number} attempt */
+  #transmit(item, fields, attempt) {
     const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
     let key = 0;
-    key = this.#options.request({ ...item.fields, type: item.type, ...id }, (frame) => {
+    key = this.#options.request({ ...fields, type: item.type, ...id }, (frame) => {
       this.#sending.delete(key);
       this.#delays.delete(item.id);
-      this.#finish(item, frame);
+      const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
+      if (hasText && this.#options.cipher().recover?.(fields, frame.name)) this.#hold(item, attempt);
+      else this.#finish(item, frame);
     });
     // Record the request key only if the item is still in flight. The session may already have rejected it
     // synchronously.
@@ -242,11 +315,10 @@ export class Mutations {
    * @param {OutboxItem} item
    */
   async #sendWithMentions(item) {
-    const { find, optimistic, keep, clock } = this.#options;
+    const { find, keep, clock } = this.#options;
     const { keepMentions: _, ...fields } = item.fields;
     try {
-      const found = await find(fields.chat, fields.seq);
-      const [message] = optimistic.show(found ? [found] : [], []);
+      const message = await find(fields.chat, fields.seq);
       item.fields = { ...fields, mentions: message?.mentions, mentionAll: message?.mentionAll };
     } catch (error) {
       if (this.#isClosed) return;
@@ -413,11 +485,12 @@ export class Mutations {
   /** @param {string} id */
   async cancel(id) {
     const item = this.#outbox.find(id);
-    if (!item || item.sent || this.#outbox.isBusy(item)) return false;
+    if (!item || item.sent || (this.#outbox.isBusy(item) && !this.#held.has(item))) return false;
     this.#outbox.remove(item);
     await this.#options.keep({ put: [rowOf(item)] });
     this.#settle(id, ({ fail }) => fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })));
     this.#changed(item);
+    this.send();
     return true;
   }
 }

@@ -26,10 +26,11 @@ function after(message, { type, fields, atMs }) {
     chat: message.chat,
     seq: 1,
     kind: KINDS[type],
-    sender: 'me',
+    sender: message.sender,
+    encrypted: message.encrypted,
     editedMs: atMs,
   };
-  const { asOf, ...now } = changeMessage({ ...message }, entry, 'me');
+  const { asOf, ...now } = changeMessage({ ...message }, entry, message.sender);
   return now;
 }
 

@@ -24,6 +24,8 @@ export interface Attachment {
   height?: number;
   /** this is a thumbnail of the preceding attachment */
   preview?: boolean;
+  /** The key of an encrypted file. Download it with `file()`. */
+  key?: string;
 }
 
 export interface MessageAt {
@@ -46,6 +48,126 @@ export interface UnreadTotals {
 export type ChatKind =
   | 'group'
   | 'direct';
+
+/** The response to `keys.set`. */
+export interface KeysVersion {
+  /** the directory's new version */
+  version?: LongNumber;
+}
+
+/** A page of key directories, of at most 512 KiB. */
+export interface KeyDirectories {
+  /** the chat's epoch, for `send`; of several pages, use the first page's */
+  epoch?: LongNumber;
+  /** one directory per user */
+  members?: KeyDirectory[];
+  next?: string;
+}
+
+/** A user's public keys. */
+export interface KeyDirectory {
+  user: string;
+  /** changes whenever the directory does; 0 if the user has no keys */
+  version?: LongNumber;
+  /** the version equals the one in `known`, so the keys are omitted */
+  unchanged?: boolean;
+  /** the public cross-signing keys */
+  identity?: string;
+  /** at most 10 devices and one dehydrated device */
+  devices?: DeviceKeys[];
+  /** only without `chat`: the encrypted secrets */
+  sealed?: string;
+  /** only without `chat`: changes when the server's data is restored from a backup */
+  era?: LongNumber;
+}
+
+/** A device in a key directory. A query with `chat` returns only id and keys. */
+export interface DeviceKeys {
+  /** ID of the encryption device */
+  id: string;
+  /** the device's signed public keys */
+  keys?: string;
+  /** the encrypted private state, if this is the dehydrated device */
+  dehydrated?: string;
+  /** the highest counter that the device has sent in `keys.sync` */
+  counter?: number;
+  /** number of messages in the device's mailbox */
+  waiting?: number;
+  /** the `hello.device` under which the device was added */
+  login?: string;
+  /** time at which the device was added or last sent a counter */
+  usedMs?: number;
+}
+
+/** Identifies an encryption device. */
+export interface DeviceAddress {
+  user?: string;
+  /** ID of the encryption device */
+  device?: string;
+}
+
+/** The response to `keys.claim`. */
+export interface KeysClaimed {
+  /** omits unknown devices, devices without a key, and users who are not members */
+  keys?: ClaimedKey[];
+}
+
+/** A key for starting an Olm session with a device. */
+export interface ClaimedKey {
+  user?: string;
+  /** ID of the encryption device */
+  device?: string;
+  /** the device's oldest one-time key, or else its fallback key */
+  key?: string;
+}
+
+/** The response to `keys.send`. */
+export interface KeysSent {
+  /** users whose directory has another version, or who are not members */
+  changed?: string[];
+  /** devices whose mailbox is full and refused a message */
+  full?: DeviceAddress[];
+}
+
+/** The response to `keys.sync`. */
+export interface KeysMailbox {
+  /** at most 100, oldest first */
+  messages?: MailboxMessage[];
+  /** ID of the last of these messages, for `ack`, `after` and `drained` */
+  last?: LongNumber;
+  /** number of the device's unclaimed one-time keys */
+  count?: number;
+  /** version of the caller's directory */
+  version?: LongNumber;
+  /** number of messages in the dehydrated device's mailbox */
+  dehydratedWaiting?: number;
+}
+
+/** A to-device message in a mailbox. */
+export interface MailboxMessage {
+  /** ID of the user who sent it */
+  sender?: string;
+  /** the `chat` of `keys.send` */
+  chat?: string;
+  /** the message as it was sent */
+  body?: string;
+}
+
+/** An encrypted Megolm key. */
+export interface BackupKey {
+  /** ID of the Megolm session, 1 to 64 bytes of printable ASCII */
+  session?: string;
+  /** the first message index that the key decrypts */
+  index?: number;
+  /** the key, encrypted with the backup key */
+  data?: string;
+}
+
+/** The response to `keys.restore`. */
+export interface KeysRestored {
+  /** the keys that the backup contains */
+  keys?: BackupKey[];
+}
 
 /** A page of search results. */
 export interface SearchResults {
@@ -346,6 +468,8 @@ export interface Quote {
   deleted?: boolean;
   /** time at which the quoted message disappears; 0 if it has no timer */
   expiresMs?: number;
+  /** Why the content is missing. The event `changed` follows if it becomes readable. */
+  undecryptable?: 'locked' | 'waiting' | 'no_key' | 'invalid';
 }
 
 export interface Forwarded {
@@ -468,6 +592,12 @@ export interface Message {
   apps?: string[];
   /** for the kind removed: the chat was deleted, so discard its messages */
   chatDeleted?: boolean;
+  /** The message is end-to-end encrypted. */
+  encrypted?: boolean;
+  /** Its key is not proven to come from one of the sender's devices. */
+  unverifiedSender?: boolean;
+  /** Why the content is missing. The event `changed` follows if it becomes readable. */
+  undecryptable?: 'locked' | 'waiting' | 'no_key' | 'invalid';
 }
 
 /** Response to `history`. */

@@ -1,4 +1,5 @@
 // The methods of Client that send a mutation or a query through the engine. They are declared in index.d.ts.
+import { invalid } from './arguments.js';
 import { ChannelMethods } from './channels/methods.js';
 import { ParleyError } from './errors.js';
 
@@ -71,15 +72,20 @@ export class RequestMethods extends ChannelMethods {
   /**
    * @param {string} name
    * @param {string[]} members
-   * @param {{history?: 'all' | 'from_join', metadata?: import('./protocol.js').Metadata}} [options]
+   * @param {{history?: 'all' | 'from_join', metadata?: import('./protocol.js').Metadata, encrypted?: boolean}} [options]
    * @returns {Promise<Sent>}
    */
-  createGroup(name, members, { history, metadata } = {}) {
-    return this.#client.write('chat.create', { kind: 'group', name, members, history, ...(metadata && { metadata }) });
+  createGroup(name, members, { history, metadata, encrypted } = {}) {
+    const options = { history, metadata, encrypted: encrypted || undefined };
+    return this.#client.write('chat.create', { kind: 'group', name, members, ...options });
   }
-  /** @param {string} user @returns {Promise<Sent>} */
-  createDirect(user) {
-    return this.#client.write('chat.create', { kind: 'direct', members: [user] });
+  /** @param {string} user @param {{encrypted?: boolean}} [options] @returns {Promise<Sent>} */
+  createDirect(user, { encrypted } = {}) {
+    return this.#client.write('chat.create', { kind: 'direct', members: [user], encrypted: encrypted || undefined });
+  }
+  /** @param {string} chat @returns {Promise<Sent>} */
+  encryptChat(chat) {
+    return this.#client.write('chat.rules', { chat, encrypted: 'on' });
   }
   /** @param {string} chat @param {string} name @returns {Promise<Sent>} */
   rename(chat, name) {
@@ -91,7 +97,7 @@ export class RequestMethods extends ChannelMethods {
   }
   /** @param {string} chat @returns {Promise<import('./protocol.js').Summary>} */
   getChat(chat) {
-    return this.#client.call('ask', 'chat.get', { chat });
+    return this.#client.call('query', 'chat.get', { chat });
   }
   /**
    * @param {string} chat
@@ -99,6 +105,7 @@ export class RequestMethods extends ChannelMethods {
    * @returns {Promise<Sent>}
    */
   setPicture(chat, picture) {
+    if (picture?.key) return Promise.reject(invalid('setPicture: upload the avatar with `encrypt: false`'));
     return this.#client.write('chat.update', picture ? { chat, picture } : { chat, noPicture: true });
   }
   /** @param {string} chat @param {string[]} members @returns {Promise<Sent>} */
@@ -234,6 +241,9 @@ export class RequestMethods extends ChannelMethods {
    * @returns {Promise<import('./index.js').SearchPage>}
    */
   async searchServer(words, options = {}) {
+    // The server cannot search an encrypted chat, and must not learn the words.
+    const { chat = '', limit } = options;
+    if (this.#client.chat(chat)?.encrypted) return { messages: await this.search(words, { chat, limit }) };
     const { messages = [], next, incomplete } = await this.#client.call('ask', 'search', { ...options, query: words });
     return { messages, next, ...(incomplete && { incomplete }) };
   }
@@ -268,7 +278,7 @@ export class RequestMethods extends ChannelMethods {
   }
   /** @param {import('./index.js').ChatFilter} filter @returns {Promise<import('./protocol.js').ChatList>} */
   filterChats({ archived, ...filter }) {
-    return this.#client.call('ask', 'chats', { ...filter, archived, noArchived: archived === false });
+    return this.#client.call('query', 'chats', { ...filter, archived, noArchived: archived === false });
   }
   /**
    * @param {string} prefix

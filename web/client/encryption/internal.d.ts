@@ -1,1 +1,151 @@
-export type Provider = object;
+// Types shared by the modules of end-to-end encryption. They are not part of the public API.
+import type { EncryptionStatus, ErrorData } from '../index.js';
+import type {
+  Ask,
+  ChannelsOptions,
+  EngineOptions,
+  Frame,
+  InnerEvents,
+  Json,
+  MutationsOptions,
+  OutboxItem,
+} from '../internal.js';
+import type { Attachment, Message } from '../protocol.js';
+import type { Attachments } from './device/attachments.js';
+import type { Device } from './device/device.js';
+import type { Identities } from './device/identities.js';
+import type { EncryptionOptions } from './index.js';
+
+type Fields = Record<string, Json>;
+/** Replaces the fields of an outbox item, and stores it. */
+export type Rewrite = (fields: Fields) => Promise<void>;
+
+export interface Provider {
+  required: boolean;
+  attach(engine: Omit<CipherContext, 'options'>): Promise<Cipher>;
+  files(): Promise<typeof import('./files.js')>;
+}
+
+/** What the engine calls. A client without encryption implements only the required members. */
+export interface Cipher {
+  readonly status: EncryptionStatus;
+  /** Returns the entries without ciphertext. */
+  decrypt(entries: Message[]): Promise<Message[]>;
+  /** Resolves with the fields to send, or with null if the item stays on the device. Undefined sends it unchanged. */
+  prepare(item: OutboxItem, rewrite: Rewrite): Promise<Fields | null> | undefined;
+  /** Runs a method of `client.encryption`. */
+  call(method: string, args: Json[]): Promise<Json>;
+  /** Handles the server's error for these fields. Returns true if the item should be prepared again. */
+  recover?(fields: Fields, error: string): boolean;
+  /** Sees `welcome` and each inbox frame on arrival, before it is stored. */
+  received?(frame: Frame): void;
+  /** Shares the chat's key ahead of the message. */
+  typing?(chat: string): void;
+  /** Rejects the calls that wait for a connection. */
+  abandon?(error: ErrorData): void;
+  close?(): void;
+  erase?(): Promise<void>;
+}
+
+/** What the engine provides. */
+export interface CipherContext
+  extends Pick<EngineOptions, 'user' | 'rows' | 'clock' | 'emit' | 'newId' | 'copyFile'>,
+    Pick<ChannelsOptions, 'cache' | 'messages' | 'show' | 'emitChanged' | 'fetchPage' | 'failed'>,
+    Pick<MutationsOptions, 'isOnline' | 'find'> {
+  options: EncryptionOptions;
+  /** The `device` of `hello`. */
+  login: string;
+  /** The prefix of the library's IndexedDB names. Without it, the keys stay in memory. */
+  store?: string;
+  /** Its responses are not decrypted. */
+  ask(type: string, fields: Fields, ms?: number): Promise<Json>;
+  /** True if the cache is up to date on this chat, or without `chat` on all chats. */
+  isCurrent(chat?: string): boolean;
+  /** Retries the outbox items that wait for keys. */
+  resume(): void;
+}
+
+export interface Thread {
+  device: Device;
+  attachments: Attachments;
+  stop(): void;
+}
+
+/** What the device calls. Arguments and results may cross a worker's boundary. */
+export interface Host {
+  ask: Ask;
+  login(): Promise<string>;
+  load(key: string): Promise<Json>;
+  /** Rejects if another tab has taken over. */
+  save(key: string, value: Json): Promise<void>;
+  /** Resolves the option `recoveryKey`. */
+  key(): Promise<string | false | undefined>;
+  emit<E extends 'identity' | 'recipients' | 'approval'>(event: E, detail: InnerEvents[E]): Promise<void>;
+  report(status: EncryptionStatus): Promise<void>;
+  keysArrived(sessions: string[]): Promise<void>;
+}
+
+export interface Secrets {
+  /** The public cross-signing keys, as the directory has them. */
+  identity: string;
+  /** The private cross-signing keys. */
+  bundle: Json;
+  /** The private backup keys, newest first. This and the later fields exist only with a recovery key. */
+  backups?: string[];
+  dehydration?: string;
+  /** The fields above, encrypted with the recovery key. */
+  sealed?: string;
+  /** The recovery key, on the device that generated it. */
+  generated?: string;
+}
+
+/** The row `e/device`. A difference in `key`, `era` or `counter` reveals a wipe, a restore or a rollback. */
+export interface DeviceState {
+  device?: string;
+  key?: string;
+  era?: string;
+  counter: number;
+  secrets?: Secrets;
+  /** A registration whose outcome is not known yet. */
+  next?: { device: string; secrets?: Secrets };
+}
+
+export interface DeviceContext {
+  user: string;
+  store?: string;
+  host: Host;
+  identities: Identities;
+  state: DeviceState;
+  save(change: Partial<DeviceState>): Promise<void>;
+}
+
+export type UserDirectory = import('../protocol.js').KeyDirectory;
+export type OwnDirectory = UserDirectory & Required<Pick<UserDirectory, 'devices'>>;
+
+export interface LibraryRequest {
+  id?: string;
+  type: number;
+  body: string;
+  event_type?: string;
+}
+
+export interface Payload extends Pick<Message, 'body' | 'contentType' | 'metadata' | 'forwarded'> {
+  from: string;
+  /** The message's `clientMsgId`. An edit has its target's `seq` instead. */
+  id?: string;
+  seq?: number;
+  files?: Attachment[];
+}
+export interface Ciphertext {
+  chat: string;
+  sender: string;
+  session: string;
+  ciphertext: string;
+}
+export interface Decrypted {
+  payload?: Payload;
+  unverified?: boolean;
+  reason?: Message['undecryptable'];
+  /** True if fetchKeys() may improve the result. */
+  needsKeys?: boolean;
+}

@@ -43,6 +43,10 @@ export class IndexedRows {
     return new IndexedRows(db, name, fence);
   }
 
+  get database() {
+    return this.#name;
+  }
+
   /** @param {string[]} keys @returns {Promise<any[]>} */
   async get(keys) {
     const store = this.#db.transaction(STORE).objectStore(STORE);

@@ -1,0 +1,70 @@
+// Transfers the files of messages through files.js, and encrypts them if their chat is encrypted.
+import { noOption } from './encrypted.js';
+import { ParleyError } from './errors.js';
+import { describeFile, untilOnline } from './files.js';
+
+/**
+ * @typedef {import('./protocol.js').Attachment} Attachment
+ * @typedef {import('./protocol.js').MessageAt} MessageAt
+ * @typedef {{chat?: string, to?: string}} Where
+ */
+
+export class ChatFiles {
+  #files;
+  #client;
+  #encryption;
+
+  /**
+   * @param {import('./files.js').Files} files
+   * @param {Pick<import('./internal.js').ClientCalls, 'call'> & {isEncrypted: (where: Where) => unknown}} client
+   * @param {import('./encryption/internal.js').Provider} [encryption]
+   */
+  constructor(files, client, encryption) {
+    this.#files = files;
+    this.#client = client;
+    this.#encryption = encryption;
+  }
+
+  async #crypto() {
+    if (!this.#encryption) throw noOption();
+    return this.#encryption.files();
+  }
+
+  /** @param {Where} where @param {AbortSignal} [signal] */
+  async #isEncrypted(where, signal) {
+    if (!this.#encryption) return this.#client.isEncrypted(where);
+    return untilOnline(() => this.#client.call('encryption', 'destination', where), signal);
+  }
+
+  /**
+   * @param {Where} where
+   * @param {Blob | Uint8Array} file
+   * @param {import('./index.js').UploadOptions} options
+   * @returns {Promise<Attachment>}
+   */
+  async upload(where, file, options) {
+    const { encrypt = true, signal, onProgress } = options;
+    const description = describeFile(file, options);
+    if (!encrypt || !(await this.#isEncrypted(where, signal))) return this.#files.upload(where, file, options);
+    const { bytes, key } = await (await this.#crypto()).encryptFile(file);
+    const { ref } = await this.#files.upload(where, bytes, { signal, onProgress });
+    return { ref, ...description, key };
+  }
+
+  /** @param {MessageAt} place @param {string} ref @returns {Promise<Blob>} */
+  async download({ chat, seq }, ref) {
+    /** @type {import('./protocol.js').Message | undefined} */
+    const message = await this.#client.call('find', chat, seq);
+    const attachment = message?.attachments?.find((one) => one.ref === ref);
+    if (!attachment) throw new ParleyError({ name: 'not_found', message: `the message has no readable file ${ref}` });
+    const file = await this.#files.download(chat, seq, ref);
+    return attachment.key ? (await this.#crypto()).decryptFile(file, attachment) : file;
+  }
+
+  /** @param {MessageAt} from @param {Attachment} attachment @param {Where} where @returns {Promise<Attachment>} */
+  async copy(from, { key, ...attachment }, { chat, to }) {
+    if (!key && /^https?:/.test(attachment.ref)) return attachment; // in the application's own storage
+    const file = await this.download(from, attachment.ref);
+    return { ...attachment, ...(await this.upload({ chat, to }, file, attachment)) };
+  }
+}

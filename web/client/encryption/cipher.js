@@ -1,0 +1,128 @@
+// Connects end-to-end encryption to the engine: reacts to its frames, and routes its calls.
+import { Incoming } from './incoming.js';
+import { Keyring } from './keyring.js';
+import { Outgoing } from './outgoing.js';
+import { recoveryKeyOf } from './random.js';
+import { deleteStores } from './stores.js';
+
+/** @typedef {import('./internal.js').Cipher} Interface */
+
+const PREPARE_MS = 5000; // while the user types, the chat's session is checked this often
+
+/** @implements {Interface} */
+export class Cipher {
+  #context;
+  #keyring;
+  #incoming;
+  #outgoing;
+  #prepared = { chat: '', atMs: 0 };
+
+  /** @param {import('./internal.js').CipherContext} context */
+  constructor(context) {
+    this.#context = context;
+    this.#keyring = new Keyring(context, {
+      keys: (sessions) => this.#incoming.keysArrived(sessions),
+      ready: () => {
+        this.#incoming.retry();
+        context.resume();
+      },
+    });
+    this.#incoming = new Incoming(context, this.#keyring);
+    this.#outgoing = new Outgoing(context, this.#keyring);
+    context.cache.onEncrypted = () => this.#keyring.start();
+    if (!context.options.lazy || context.cache.hasEncrypted) this.#keyring.start();
+  }
+
+  get status() {
+    return this.#keyring.status;
+  }
+
+  /** @param {import('../internal.js').Frame} frame */
+  received({ type, chat, kind, keys, chatEncrypted }) {
+    if (type === 'welcome' || type === 'resync') this.#keyring.check();
+    if (type === 'welcome' && this.status.state === 'ready') this.#incoming.retry();
+    if (type === 'resync') this.#refresh(); // it may have skipped changes of membership
+    if (type === 'state' && keys) this.#keyring.update();
+    if (chatEncrypted) this.#context.cache.markEncrypted(chat);
+    if (/^(added|removed|left)$/.test(kind) && this.#context.cache.isEncrypted({ chat })) this.#refresh(chat);
+  }
+
+  /** @param {string} [chat] */
+  #refresh(chat) {
+    if (this.status.state === 'ready') this.#keyring.use((device) => device.refresh(chat)).catch(() => {});
+  }
+
+  /** @param {string} chat */
+  typing(chat) {
+    const atMs = this.#context.clock.now();
+    const isRecent = chat === this.#prepared.chat && atMs < this.#prepared.atMs + PREPARE_MS;
+    if (isRecent || !this.#context.isOnline() || !this.#context.cache.isEncrypted({ chat })) return;
+    this.#prepared = { chat, atMs };
+    this.#keyring.use((device) => device.prepare(chat)).catch(() => {}); // the send reports any problem
+  }
+
+  /** @type {Interface['decrypt']} */
+  decrypt(entries) {
+    return this.#incoming.decrypt(entries);
+  }
+  /** @type {Interface['prepare']} */
+  prepare(item, rewrite) {
+    return this.#outgoing.prepare(item, rewrite);
+  }
+
+  /** @param {Record<string, any>} fields @param {string} error */
+  recover({ chat, to, epoch }, error) {
+    const { cache } = this.#context;
+    const id = chat ?? cache.directWith(to);
+    if (error === 'stale_keys') this.#refresh(id);
+    else if (error === 'encryption_required' && !epoch) cache.markEncrypted(id, to);
+    else return false;
+    return true;
+  }
+
+  /** @type {Interface['call']} */
+  async call(method, [first, second]) {
+    const keyring = this.#keyring;
+    switch (method) {
+      case 'loaded':
+        return keyring.loaded();
+      case 'destination':
+        return this.#outgoing.destination(first);
+      case 'unlock':
+        return keyring.use((device) => device.unlock(first.replace(/\s/g, '')));
+      case 'reset': {
+        const fallback = this.#context.options.recoveryKey === false ? false : undefined;
+        return keyring.use((device) => device.reset(first ? recoveryKeyOf(first) : fallback));
+      }
+      case 'identity':
+        return keyring.use((device) => device.identity(first, second ? [second] : this.#chatsWith(first)));
+      case 'verify':
+        await keyring.use((device) => device.verify(first, this.#chatsWith(first), second));
+        return this.#context.resume();
+      default:
+        return keyring.use((device) => /** @type {any} */ (device)[method](first, second));
+    }
+  }
+
+  /**
+   * Returns the encrypted chats that a user may be in.
+   * @param {string} user
+   */
+  #chatsWith(user) {
+    const { cache } = this.#context;
+    const groups = cache.ids.filter((id) => cache.get(id)?.kind === 'group');
+    return [cache.directWith(user) ?? '', ...groups].filter((chat) => cache.isEncrypted({ chat }));
+  }
+
+  /** @param {import('../index.js').ErrorData} error */
+  abandon(error) {
+    this.#keyring.abandon(error);
+  }
+  close() {
+    this.#incoming.close();
+    this.#keyring.close();
+  }
+  async erase() {
+    if (this.#context.store) await deleteStores(this.#context.store);
+  }
+}

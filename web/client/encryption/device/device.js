@@ -1,0 +1,409 @@
+// The life of an encryption device: its registration, unlocking, replacement and removal. In a browser, it runs in a
+// worker. Call one method at a time, except for decrypt().
+import { isOffline, ParleyError } from '../../errors.js';
+import { matrix } from '../libraries.js';
+import { newRecoveryKey, randomText } from '../random.js';
+import { deleteStores } from '../stores.js';
+import { Approvals } from './approvals.js';
+import { fetchOwn, staleDevice, updateOwn } from './directory.js';
+import { userIdOf } from './format.js';
+import { Identities } from './identities.js';
+import { Megolm } from './megolm.js';
+import { Olm } from './olm.js';
+import { backUp, dehydrate, dehydratedReader, restore } from './recovery.js';
+import { createSecrets, openSecrets } from './secrets.js';
+
+/**
+ * @typedef {import('../internal.js').Ciphertext} Ciphertext
+ * @typedef {import('../internal.js').OwnDirectory} OwnDirectory
+ * @typedef {import('../internal.js').Secrets} Secrets
+ */
+
+const DEHYDRATED_WAITING = 500; // the dehydrated device is replaced when its mailbox has this many messages
+const CHECKED_MAX = 10000;
+
+const locked = () => new ParleyError({ name: 'locked', message: 'this device is locked; unlock or approve it first' });
+
+export class Device {
+  #host;
+  /** @type {import('../internal.js').DeviceState} */
+  #state = { counter: 0 };
+  /** @type {import('../internal.js').DeviceContext} */
+  #context;
+  /** @type {{olm: Olm, megolm: Megolm, approvals: Approvals} | undefined} */
+  #current;
+  #isRegistered = false;
+  #hasRecovery = false;
+  /** @type {string | undefined} The identity that this device has held since it started. */
+  #heldIdentity;
+  /** @type {import('../../index.js').ErrorData | undefined} */
+  #error;
+  /** @type {Set<string>} Sessions whose sender's keys were reloaded, because the sender seemed unverified. */
+  #checked = new Set();
+
+  /** @param {import('../internal.js').Host} host */
+  constructor(host) {
+    this.#host = host;
+    this.#context = {
+      host,
+      user: '',
+      state: this.#state,
+      identities: new Identities(host),
+      save: (change) => host.save('device', { ...Object.assign(this.#state, change) }),
+    };
+  }
+
+  /**
+   * Loads the library and the stored device. Needs no connection.
+   * @param {string} user
+   * @param {string} [store] The prefix of the IndexedDB names. Without it, the keys stay in memory.
+   */
+  async open(user, store) {
+    await matrix.initAsync();
+    Object.assign(this.#context, { user, store });
+    Object.assign(this.#state, await this.#host.load('device'));
+    if (!store || !this.#state.device) return;
+    await this.#context.save({}); // fails in a tab that is no longer the leader
+    const olm = await Olm.open(this.#state.device, this.#context).catch(() => {}); // check() replaces a damaged store
+    if (olm) this.#use(olm);
+  }
+
+  /** @param {Olm} olm */
+  #use(olm) {
+    this.#current?.olm.machine.close();
+    this.#current = { olm, megolm: new Megolm(olm, () => this.sync()), approvals: new Approvals(olm) };
+    this.#checked.clear();
+    olm.machine.registerRoomKeyUpdatedCallback((keys) =>
+      this.#host.keysArrived(keys.map(({ sessionId }) => sessionId)),
+    );
+  }
+  get #registered() {
+    if (!this.#current || !this.#isRegistered) throw locked();
+    return this.#current;
+  }
+  get #unlocked() {
+    if (!this.#state.secrets) throw locked();
+    return this.#registered;
+  }
+
+  #report() {
+    const state = this.#isRegistered && this.#state.secrets ? 'ready' : 'locked';
+    if (state === 'ready') this.#heldIdentity = this.#state.secrets?.identity;
+    return this.#host.report({ state, recovery: this.#hasRecovery, ...(this.#error && { error: this.#error }) });
+  }
+
+  // ---- registration ----
+
+  /** Compares the device with the server. Continues as this device if that is safe, and otherwise replaces or locks it. */
+  async check() {
+    const state = this.#state;
+    const own = await fetchOwn(this.#host);
+    const listed = own.devices.find(({ id }) => id === state.device);
+    const isIntact = state.era === own.era && state.key === this.#current?.olm.key;
+    this.#hasRecovery = Boolean(own.sealed);
+    this.#isRegistered = listed !== undefined && isIntact && (listed.counter ?? 0) <= state.counter;
+    await this.#reviewSecrets(own);
+    if (!own.identity) await this.#register(own, state.secrets ?? (await this.#newSecrets(await this.#host.key())));
+    else if (!state.secrets) await this.#unlockWithOption(own);
+    else if (!this.#isRegistered) await this.#register(own, state.secrets);
+    await (this.#isRegistered ? this.sync() : this.#report());
+  }
+
+  /**
+   * Forgets the secrets after a removal, or a reset on another device.
+   * @param {OwnDirectory} own
+   */
+  async #reviewSecrets({ devices, era, identity }) {
+    const { next, secrets, ...state } = this.#state;
+    // A registration has succeeded, but its response was lost.
+    if (next && devices.some(({ id }) => id === next.device)) return this.#context.save({ secrets: next.secrets });
+    // After a rollback, the server lists a later device of the same installation.
+    const login = await this.#host.login();
+    const isRemoved = era === state.era && !devices.some((one) => one.id === state.device || one.login === login);
+    if (secrets && (isRemoved || (identity && identity !== secrets.identity)))
+      await this.#context.save({ secrets: undefined, next: undefined });
+  }
+
+  /** @param {OwnDirectory} own */
+  async #unlockWithOption(own) {
+    // A device that is removed while it runs must not undo that at once.
+    const key = own.sealed && own.identity !== this.#heldIdentity && (await this.#host.key());
+    if (!key) return;
+    const secrets = await openSecrets(own, key).catch(({ name, message, code }) => {
+      this.#error = { name, message, code };
+    });
+    if (secrets) await this.#register(own, secrets);
+  }
+
+  /** @param {string | false} [key] Omit it to generate one. @returns {Promise<Secrets>} */
+  async #newSecrets(key) {
+    const generated = key === undefined ? newRecoveryKey() : undefined;
+    return { ...(await createSecrets(this.#context.user, key || generated, this.#state.secrets?.backups)), generated };
+  }
+
+  /**
+   * Becomes a new device. It inherits the Megolm keys, but no Olm state, which may have been used already.
+   * @param {OwnDirectory} own
+   * @param {Secrets} [secrets] Omit them for a device that waits for approval.
+   */
+  async #register(own, secrets) {
+    const { save, store } = this.#context;
+    const olm = await Olm.open(randomText(9), this.#context);
+    try {
+      await save({ next: { device: olm.id, secrets } });
+      if (secrets) await olm.machine.importSecretsBundle(matrix.SecretsBundle.from_json(secrets.bundle));
+      const upload = await olm.firstUpload();
+      await this.#copyKeysTo(olm);
+      await this.#publish(olm, own.identity, secrets, [upload]);
+    } catch (error) {
+      olm.machine.close();
+      throw error;
+    }
+    this.#use(olm);
+    this.#isRegistered = true;
+    this.#hasRecovery = Boolean(secrets?.sealed);
+    await save({ device: olm.id, key: olm.key, era: own.era, counter: 0, secrets, next: undefined });
+    if (store) await deleteStores(store, olm.id);
+  }
+
+  /** @param {Olm} successor */
+  async #copyKeysTo(successor) {
+    const old = this.#current?.olm;
+    if (!old) return;
+    if (old.key === this.#state.key) await old.peek(old.id, (events) => old.receive(events));
+    await successor.machine.importExportedRoomKeys(await old.machine.exportRoomKeys(() => true), () => {});
+  }
+
+  /**
+   * Publishes devices, a new dehydrated device and, if it is new, the identity. One request does all of this, so that
+   * senders never find the user without a device.
+   * @param {Olm} olm
+   * @param {string | undefined} expected The identity that the server must still have.
+   * @param {Secrets | undefined} secrets
+   * @param {{id: string}[]} devices
+   */
+  async #publish(olm, expected, secrets, devices) {
+    const isNew = secrets !== undefined && secrets.identity !== expected;
+    const old = isNew ? this.#state.secrets : secrets;
+    const readDehydrated = old?.sealed ? dehydratedReader(olm, old) : undefined;
+    const put = secrets?.sealed ? [...devices, await dehydrate(olm, secrets)] : devices;
+    await updateOwn(this.#host, async (own) => {
+      if (own.devices.some(({ id }) => id === put[0].id)) return undefined; // an earlier attempt has succeeded
+      if (own.identity !== expected) throw staleDevice();
+      const drained = await readDehydrated?.(own);
+      const isBackedUp = await this.#backUp(olm, old);
+      if (isNew) {
+        const { identity, sealed } = secrets;
+        return { identity, sealed, put, drained, clearBackup: Boolean(own.sealed) && !(sealed && old?.sealed) };
+      }
+      if (isBackedUp) return { put, drained };
+      return devices.length > 0 ? { put: devices } : undefined; // the old dehydrated device keeps its keys
+    });
+  }
+
+  /**
+   * Returns false if the server refuses the keys. A full backup is reported, but stops nothing else.
+   * @param {Olm} olm
+   * @param {Secrets} [secrets]
+   */
+  async #backUp(olm, secrets) {
+    this.#error = undefined;
+    await backUp(olm, secrets).catch((error) => {
+      if (!error.code || isOffline(error)) throw error;
+      this.#error = { name: error.name, message: error.message, code: error.code };
+    });
+    return !this.#error;
+  }
+
+  /** Processes the mailbox, and updates the backup. @returns {Promise<void>} */
+  async sync() {
+    if (!this.#isRegistered) return this.check();
+    const { olm, approvals } = this.#registered;
+    const waiting = await olm.sync();
+    await approvals.advance();
+    const { secrets } = this.#state;
+    if (!secrets) await this.#adoptSecrets(olm);
+    else if ((await this.#backUp(olm, secrets)) && secrets.sealed && waiting >= DEHYDRATED_WAITING)
+      await this.#publish(olm, secrets.identity, secrets, []);
+    await this.#report();
+  }
+
+  /**
+   * Stores the cross-signing keys once an approving device has sent them.
+   * @param {Olm} olm
+   */
+  async #adoptSecrets({ machine, directory }) {
+    const own = await fetchOwn(this.#host);
+    await directory.load([own]); // the library drops private keys that do not match this identity
+    const bundle = await machine.exportSecretsBundle().catch(() => {});
+    if (bundle && own.identity && !own.sealed)
+      await this.#context.save({ secrets: { identity: own.identity, bundle: bundle.to_json() } });
+  }
+
+  /**
+   * Publishes an identity whose only device is the dehydrated one. Returns false if the user has an identity.
+   * @param {string} key
+   */
+  async provision(key) {
+    const secrets = await this.#newSecrets(key);
+    const olm = await Olm.open('provision', this.#context);
+    try {
+      await olm.machine.importSecretsBundle(matrix.SecretsBundle.from_json(secrets.bundle));
+      await this.#publish(olm, undefined, secrets, []);
+      return true;
+    } catch (error) {
+      if (/** @type {Error} */ (error).name !== 'stale_device') throw error;
+      return false;
+    } finally {
+      olm.machine.close();
+    }
+  }
+
+  // ---- the methods of `client.encryption` ----
+
+  async recoveryKey() {
+    return this.#state.secrets?.generated;
+  }
+
+  /** @param {string} key */
+  async unlock(key) {
+    const own = await fetchOwn(this.#host);
+    const secrets = await openSecrets(own, key);
+    if (!this.#isRegistered || this.#state.secrets?.identity !== own.identity) await this.#register(own, secrets);
+    await this.sync();
+  }
+
+  /** @param {string | false} [key] */
+  async reset(key) {
+    const own = await fetchOwn(this.#host);
+    await this.#reviewSecrets(own);
+    const secrets = await this.#newSecrets(key);
+    await this.#register(own, secrets);
+    await this.sync();
+    return key || secrets.generated;
+  }
+
+  /** @returns {Promise<import('../../index.js').EncryptionDevice[]>} */
+  async devices() {
+    const own = await fetchOwn(this.#host);
+    return this.#withDirectory(async ({ machine, directory }) => {
+      await directory.load([own]);
+      const known = await machine.getUserDevices(await userIdOf(own.user));
+      return own.devices
+        .filter(({ dehydrated }) => !dehydrated)
+        .map(({ id, usedMs = 0 }) => ({
+          id,
+          usedMs,
+          current: id === this.#state.device,
+          approved: known.get(new matrix.DeviceId(id))?.isCrossSignedByOwner() ?? false,
+        }));
+    });
+  }
+
+  /** @param {string} id */
+  async removeDevice(id) {
+    await updateOwn(this.#host, ({ devices }) =>
+      devices.some((device) => device.id === id && !device.dehydrated) ? { remove: [id] } : undefined,
+    );
+    await this.refresh(); // the chats' epochs may not have changed yet
+    await this.check();
+  }
+
+  async requestApproval() {
+    const own = await fetchOwn(this.#host);
+    if (this.#state.secrets) throw new ParleyError({ name: 'invalid', message: 'this device is already unlocked' });
+    if (own.sealed) throw new ParleyError({ name: 'invalid', message: 'the user has a recovery key; call unlock()' });
+    if (!this.#isRegistered) await this.#register(own);
+    await this.sync();
+    return this.#registered.approvals.request();
+  }
+
+  /** @param {string} id @param {boolean} accept */
+  async answerApproval(id, accept) {
+    await this.#registered.approvals.answer(id, accept);
+    await this.sync();
+  }
+
+  /** @param {string} user @param {string[]} chats The chats that the user may be in. */
+  identity(user, chats) {
+    return this.#withDirectory(async ({ directory }) => {
+      directory.loaded.delete(user);
+      if (user === this.#context.user) await directory.loadOwn();
+      for (const chat of chats)
+        if (!directory.loaded.get(user)?.version) await directory.querySenders([{ chat, sender: user }]);
+      return this.#context.identities.get(user);
+    });
+  }
+
+  /** @param {string} user @param {string[]} chats @param {string} identity */
+  async verify(user, chats, identity) {
+    if ((await this.identity(user, chats)).identity !== identity)
+      throw new ParleyError({ name: 'conflict', message: `this is not the current identity of ${user}` });
+    await this.#context.identities.put({ user, identity, verified: true, changed: false });
+  }
+
+  /**
+   * Public keys need a machine to check their signatures. A device that was never unlocked uses a temporary one.
+   * @template T
+   * @param {(olm: Olm) => Promise<T>} read
+   */
+  async #withDirectory(read) {
+    if (this.#current) return read(this.#current.olm);
+    const olm = await Olm.open('temporary', { ...this.#context, store: undefined });
+    return read(olm).finally(() => olm.machine.close());
+  }
+
+  // ---- messages ----
+
+  /** @param {string} [chat] */
+  async refresh(chat) {
+    this.#current?.megolm.refresh(chat);
+  }
+  /** @param {string} chat */
+  async prepare(chat) {
+    await this.#unlocked.megolm.prepare(chat);
+  }
+  /** @param {string} chat @param {import('../internal.js').Payload} payload */
+  async encrypt(chat, payload) {
+    return this.#unlocked.megolm.encrypt(chat, payload);
+  }
+
+  /**
+   * Decrypts without the network, so that it never waits for another method.
+   * @param {Ciphertext[]} messages
+   * @returns {Promise<import('../internal.js').Decrypted[]>}
+   */
+  async decrypt(messages) {
+    const current = this.#current;
+    const results = [];
+    for (const message of messages) {
+      const result = (await current?.megolm.decrypt(message)) ?? { reason: 'no_key' };
+      const isUnchecked = result.unverified && !this.#checked.has(message.session);
+      results.push({ ...result, needsKeys: isUnchecked || result.reason === 'no_key' });
+    }
+    return current === this.#current ? results : this.decrypt(messages);
+  }
+
+  /**
+   * Fetches what decrypt() lacks. A key is durable before its message is accepted, so the mailbox or the backup has it.
+   * @param {Ciphertext[]} messages
+   */
+  async fetchKeys(messages) {
+    const { olm } = this.#unlocked;
+    const select = async (/** @type {string | undefined} */ reason) => {
+      const results = await this.decrypt(messages);
+      return messages.filter((_, i) => results[i].needsKeys && results[i].reason === reason);
+    };
+    if ((await select('no_key')).length > 0) await this.sync();
+    await restore(olm, new Map((await select('no_key')).map(({ session, chat }) => [session, chat])));
+    const unverified = await select(undefined);
+    await olm.directory.querySenders(unverified);
+    if (this.#checked.size > CHECKED_MAX) this.#checked.clear();
+    for (const { session } of unverified) this.#checked.add(session);
+  }
+
+  async close() {
+    this.#current?.olm.machine.close();
+    this.#current = undefined;
+  }
+}

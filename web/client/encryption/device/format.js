@@ -1,0 +1,76 @@
+// Converts between parley's IDs and keys and the Matrix forms that the library expects.
+import { base64url, matrix } from '../libraries.js';
+
+export const ONE_TIME_KEY = 'signed_curve25519';
+
+// Matrix IDs exclude characters that parley allows. The hashed IDs are signed, so this mapping must never change.
+/** @param {string} id */
+const hashOf = async (id) =>
+  base64url.encode(new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(id))));
+/** @param {string} user */
+export const addressOf = async (user) => `@${await hashOf(user)}:parley`;
+/**
+ * The library frees some of its arguments, so use each result for one call only.
+ * @param {string} user
+ */
+export const userIdOf = async (user) => new matrix.UserId(await addressOf(user));
+/** @param {string} chat */
+export const roomIdOf = async (chat) => new matrix.RoomId(`!${await hashOf(chat)}:parley`);
+
+/**
+ * Returns the key fields of `keys.set` and `keys.sync` for one of the library's uploads.
+ * @param {Record<string, any>} upload
+ */
+export function uploadOf(upload) {
+  const split = (keys = {}) => Object.entries(keys).map((entry) => JSON.stringify(Object.fromEntries([entry])));
+  return { oneTimeKeys: split(upload.one_time_keys), fallbackKey: split(upload.fallback_keys)[0] };
+}
+
+/**
+ * Splits a list into parts whose total weight is at most `limit`.
+ * @template T
+ * @param {T[]} items
+ * @param {number} limit
+ * @param {(item: T) => number} [weigh]
+ */
+export function batches(items, limit, weigh = () => 1) {
+  /** @type {T[][]} */
+  const parts = [];
+  let room = 0;
+  for (const item of items) {
+    if (weigh(item) > room) {
+      parts.push([]);
+      room = limit;
+    }
+    parts[parts.length - 1].push(item);
+    room -= weigh(item);
+  }
+  return parts;
+}
+
+/**
+ * Passes other users' data to the library. One malformed item fails a whole call, so the items are then passed singly.
+ * @template T
+ * @param {T[]} items
+ * @param {(some: T[]) => Promise<unknown>} load
+ */
+export async function loadValid(items, load) {
+  if (items.length === 0) return;
+  await load(items).catch(async () => {
+    for (const item of items) await load([item]).catch(() => {});
+  });
+}
+
+/**
+ * Parses untrusted JSON. Returns an empty object for anything but an object.
+ * @param {string} [text]
+ * @returns {Record<string, any>}
+ */
+export function objectOf(text = '') {
+  try {
+    const value = JSON.parse(text);
+    return value && typeof value === 'object' && !Array.isArray(value) ? value : {};
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,211 @@
+// One OlmMachine and its exchange with the server. The library does no I/O: it returns Matrix requests, which this
+// module performs as `keys.*` requests.
+import { matrix } from '../libraries.js';
+import { Directory, staleDevice, updateOwn } from './directory.js';
+import { addressOf, batches, loadValid, objectOf, ONE_TIME_KEY, uploadOf, userIdOf } from './format.js';
+
+/**
+ * @typedef {import('../internal.js').DeviceContext} DeviceContext
+ * @typedef {import('../internal.js').LibraryRequest} LibraryRequest
+ * @typedef {{chat?: string, members: string[]}} Audience The users that a request may reach, and the chat that allows it.
+ */
+
+const { KeysUpload, KeysQuery, KeysClaim, ToDevice, SignatureUpload } = matrix.RequestType;
+const CLAIM_DEVICES = 250;
+const SEND_BYTES = 200 * 1024; // below the server's 256 KiB
+const SYNC_ROUNDS = 60; // enough for a full mailbox; the limit keeps a flood from blocking sends
+const FULL_STOCK = 50; // the number of one-time keys that the library keeps on the server
+
+export class Olm {
+  /**
+   * Opens a stored device, or creates it.
+   * @param {string} id
+   * @param {DeviceContext} context
+   */
+  static async open(id, context) {
+    const { user, store } = context;
+    const device = new matrix.DeviceId(id);
+    const machine = await matrix.OlmMachine.initialize(await userIdOf(user), device, store && store + id);
+    machine.roomKeyRequestsEnabled = false;
+    machine.roomKeyForwardingEnabled = false;
+    return new Olm(id, machine, context);
+  }
+
+  /** @param {string} id @param {matrix.OlmMachine} machine @param {DeviceContext} context */
+  constructor(id, machine, context) {
+    this.id = id;
+    this.key = machine.identityKeys.ed25519.toBase64();
+    this.machine = machine;
+    this.context = context;
+    this.directory = new Directory(machine, context);
+  }
+
+  /** Generates a new device's public keys, for `keys.set`. If that request fails, discard the device. */
+  async firstUpload() {
+    await this.receive('[]', 0);
+    const [request] = (await this.machine.outgoingRequests()).filter(({ type }) => type === KeysUpload);
+    const upload = JSON.parse(request.body);
+    await this.#respond(request, { one_time_key_counts: { [ONE_TIME_KEY]: FULL_STOCK } });
+    return { id: this.id, keys: JSON.stringify(upload.device_keys), ...uploadOf(upload) };
+  }
+
+  /** @param {string} events To-device events. @param {number} [stock] The one-time keys left on the server. */
+  receive(events, stock = FULL_STOCK) {
+    // Without the last argument, the library neither creates nor rotates the fallback key.
+    const counts = new Map([[ONE_TIME_KEY, stock]]);
+    return this.machine.receiveSyncChanges(events, new matrix.DeviceLists(), counts, new Set());
+  }
+
+  /**
+   * Empties the mailbox and performs the library's requests.
+   * @returns {Promise<number>} The number of messages that wait for the dehydrated device.
+   */
+  async sync() {
+    let page = await this.#syncRequest({});
+    for (let round = 0; round < SYNC_ROUNDS; round++) {
+      if (page.version !== this.directory.loaded.get(this.context.user)?.version) await this.directory.loadOwn();
+      await this.receive(await this.#eventsOf(page.messages), page.count ?? 0);
+      for (const request of await this.machine.outgoingRequests()) await this.submit(request);
+      if (!page.messages?.length) break;
+      page = await this.#syncRequest({ ack: page.last });
+    }
+    return page.dehydratedWaiting ?? 0;
+  }
+
+  /**
+   * Reads any of the user's mailboxes without deleting from it. Returns the ID of the last message.
+   * @param {string} device
+   * @param {(events: string) => Promise<unknown>} receive
+   * @param {string} [after]
+   * @returns {Promise<string | undefined>}
+   */
+  async peek(device, receive, after) {
+    const { messages, last } = await this.context.host.ask('keys.sync', { device, after }).catch((error) => {
+      if (error.name !== 'not_found') throw error;
+      return {}; // another login has just replaced the device
+    });
+    if (!messages?.length) return after;
+    await receive(await this.#eventsOf(messages));
+    return this.peek(device, receive, last);
+  }
+
+  /** @param {{sender: string, chat?: string, body: string}[]} [messages] */
+  async #eventsOf(messages = []) {
+    // The library checks a key's sender on arrival, so it needs the sender's identity first.
+    const isNew = (/** @type {string} */ user) => user !== this.context.user && !this.directory.loaded.has(user);
+    await this.directory.querySenders(messages.filter(({ sender }) => isNew(sender)));
+    const events = messages.map(async ({ sender, body }) => {
+      const { type, content } = objectOf(body);
+      return { type, content, sender: await addressOf(sender) };
+    });
+    return JSON.stringify(await Promise.all(events));
+  }
+
+  /**
+   * The counter is saved first. A higher counter on the server therefore proves that the storage was rolled back.
+   * @param {Record<string, any>} fields
+   */
+  async #syncRequest(fields) {
+    const { host, state, save } = this.context;
+    await save({ counter: state.counter + 1 });
+    return host.ask('keys.sync', { device: this.id, counter: state.counter, ...fields }).catch((error) => {
+      throw error.name === 'not_found' || error.name === 'conflict' ? staleDevice() : error;
+    });
+  }
+
+  /**
+   * Performs a request that concerns only the user's own devices.
+   * @param {LibraryRequest | undefined} request
+   */
+  async submit(request) {
+    switch (request?.type) {
+      case KeysQuery:
+        return this.directory.loadOwn(request.id);
+      case ToDevice:
+        return void (await this.send(request, { members: [this.context.user] }));
+      case SignatureUpload:
+        return this.#publishSignatures(request);
+      case KeysUpload: {
+        const { count = 0 } = await this.#syncRequest(uploadOf(JSON.parse(request.body)));
+        return this.#respond(request, { one_time_key_counts: { [ONE_TIME_KEY]: count } });
+      }
+    }
+  }
+
+  /**
+   * Starts Olm sessions with the devices that have none.
+   * @param {Audience} audience
+   */
+  async connect({ chat, members }) {
+    const request = await this.machine.getMissingSessions(await Promise.all(members.map(userIdOf)));
+    if (!request) return;
+    const wanted = await byUser(JSON.parse(request.body).one_time_keys, members);
+    const all = wanted.flatMap(({ user, devices }) => devices.map(([device]) => ({ user, device })));
+    const claims = batches(all, CLAIM_DEVICES).map((devices) => this.context.host.ask('keys.claim', { chat, devices }));
+    const claimed = (await Promise.all(claims)).flatMap(({ keys = [] }) => keys);
+    await loadValid(claimed, async (some) => {
+      /** @type {Record<string, object>} */
+      const keys = {};
+      for (const { user, device, key } of some) {
+        const address = await addressOf(user);
+        keys[address] = { ...keys[address], [device]: JSON.parse(key) };
+      }
+      await this.machine.markRequestAsSent(request.id, KeysClaim, JSON.stringify({ one_time_keys: keys }));
+    });
+  }
+
+  /**
+   * Delivers to-device messages. Returns true if a recipient's devices have changed meanwhile.
+   * @param {LibraryRequest} request
+   * @param {Audience} audience
+   */
+  async send(request, { chat, members }) {
+    const type = request.event_type;
+    // No client uses the library's notices that a key was withheld, and they would fill mailboxes.
+    const users = type === 'm.room_key.withheld' ? [] : await byUser(JSON.parse(request.body).messages, members);
+    const all = users.map(({ user, devices }) => ({
+      user,
+      version: this.directory.loaded.get(user)?.version,
+      messages: devices.map(([device, content]) => ({ device, body: JSON.stringify({ type, content }) })),
+    }));
+    const parts = batches(all, SEND_BYTES, ({ messages }) => messages.reduce((sum, { body }) => sum + body.length, 0));
+    const responses = await Promise.all(parts.map((to) => this.context.host.ask('keys.send', { chat, to })));
+    await this.#respond(request, {});
+    return responses.some(({ changed }) => changed?.length);
+  }
+
+  /**
+   * Adds the identity's signature to a device that was approved.
+   * @param {LibraryRequest} request
+   */
+  async #publishSignatures(request) {
+    const me = await addressOf(this.context.user);
+    const signed = JSON.parse(request.body)[me] ?? {};
+    await updateOwn(this.context.host, ({ devices }) => {
+      const put = devices
+        .filter(({ id }) => Object.hasOwn(signed, id))
+        .map(({ id, keys }) => {
+          const device = objectOf(keys);
+          const signatures = { [me]: { ...device.signatures?.[me], ...signed[id].signatures[me] } };
+          return { id, keys: JSON.stringify({ ...device, signatures }) };
+        });
+      return put.length > 0 ? { put } : undefined;
+    });
+    await this.#respond(request, {});
+  }
+
+  /** @param {LibraryRequest} request @param {object} response */
+  async #respond({ id, type }, response) {
+    if (id) await this.machine.markRequestAsSent(id, type, JSON.stringify(response));
+  }
+}
+
+/**
+ * Selects the members' entries from one of the library's maps of users to devices.
+ * @param {Record<string, object>} byAddress
+ * @param {string[]} members
+ */
+async function byUser(byAddress, members) {
+  const all = members.map(async (user) => ({ user, devices: Object.entries(byAddress[await addressOf(user)] ?? {}) }));
+  return (await Promise.all(all)).filter(({ devices }) => devices.length > 0);
+}

@@ -1,0 +1,57 @@
+// Encrypts and decrypts files in the tab that transfers them. WebAssembly never releases memory, so files have their own
+// worker, which stops when it is idle.
+import { invalid } from '../arguments.js';
+import { ParleyError } from '../errors.js';
+import { startThread } from './thread.js';
+
+const FILE_BYTES = 25 * 1024 * 1024;
+const IDLE_MS = 5000;
+// A blob URL has the page's origin, so a type that can run scripts, such as SVG or HTML, must not reach a Blob.
+const SAFE_TYPE = /^(image\/(png|jpeg|gif|webp|avif|bmp)|(audio|video)\/[a-z0-9.-]+)(?=;|$)/i;
+
+/** @type {import('./internal.js').Thread | undefined} */
+let thread;
+let jobs = 0;
+/** @type {any} */
+let idleTimer;
+
+function stop() {
+  thread?.stop();
+  thread = undefined;
+}
+
+/** @template T @param {(attachments: import('./internal.js').Thread['attachments']) => Promise<T>} job */
+async function run(job) {
+  clearTimeout(idleTimer);
+  thread ??= startThread({});
+  jobs++;
+  try {
+    return await job(thread.attachments);
+  } finally {
+    if (--jobs === 0) idleTimer = setTimeout(stop, IDLE_MS);
+    idleTimer?.unref?.();
+  }
+}
+
+/** @param {Blob | Uint8Array} file */
+async function bytesOf(file) {
+  const size = file instanceof Uint8Array ? file.byteLength : file.size;
+  if (size <= FILE_BYTES) return file instanceof Uint8Array ? file : new Uint8Array(await file.arrayBuffer());
+  const message = `the file has ${size} bytes; the limit in an encrypted chat is ${FILE_BYTES}`;
+  throw new ParleyError({ name: 'too_big', message, code: 102 });
+}
+
+/** @param {Blob | Uint8Array} file */
+export async function encryptFile(file) {
+  const bytes = await bytesOf(file);
+  return run((attachments) => attachments.encrypt(bytes));
+}
+
+/** @param {Blob} file @param {import('../protocol.js').Attachment} attachment */
+export async function decryptFile(file, { key = '', contentType = '' }) {
+  const bytes = await bytesOf(file);
+  const plain = await run((attachments) => attachments.decrypt(bytes, key)).catch(({ message }) => {
+    throw invalid(`cannot decrypt the file: ${message}`);
+  });
+  return new Blob([plain], { type: SAFE_TYPE.exec(contentType)?.[0] ?? 'application/octet-stream' });
+}

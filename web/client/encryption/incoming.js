@@ -1,0 +1,216 @@
+// Decrypts inbox entries, history pages and chat summaries before the engine stores them. An unreadable message is stored
+// with its reason, so it does not block the inbox, and is fetched again when its key may have arrived.
+import { backoff } from '../backoff.js';
+import { ENCRYPTED_TYPE, isCiphertext, withoutCiphertext } from '../encrypted.js';
+import { isNoAccess } from '../errors.js';
+import { quoteBody } from '../text.js';
+import { contentOf, withPayload } from './payload.js';
+
+/** @typedef {import('../protocol.js').Message} Message */
+
+const KEY_WAIT_MS = 2000;
+const LOAD_WAIT_MS = 15000; // a starting device gets longer, once, so that a bot receives its backlog decrypted
+const RETRY_BASE_MS = 100;
+const RETRY_CAP_MS = 10000;
+const PAGE = 200;
+
+/** @param {Message} entry @returns {import('./internal.js').Ciphertext} */
+function ciphertextOf({ chat, sender, body = '' }) {
+  const [session, ciphertext = ''] = body.split('.');
+  return { chat, sender, session, ciphertext };
+}
+
+/** @param {Message} [message] */
+const reasonsOf = (message) => `${message?.undecryptable} ${message?.quote?.undecryptable}`;
+
+export class Incoming {
+  #context;
+  #keyring;
+  /** @type {Set<string>} The sessions of messages that had no key. */
+  #missing = new Set();
+  /** @type {Promise<boolean> | undefined} */
+  #loading;
+  /** @type {any} */
+  #timer;
+  #attempts = 0;
+  #isRetrying = false;
+  #isClosed = false;
+
+  /** @param {import('./internal.js').CipherContext} context @param {import('./keyring.js').Keyring} keyring */
+  constructor(context, keyring) {
+    this.#context = context;
+    this.#keyring = keyring;
+  }
+
+  /** @param {Message[]} entries */
+  async decrypt(entries) {
+    const plain = await this.#decryptBodies(entries);
+    const result = await Promise.all(plain.map((entry) => this.#withQuote(entry, plain)));
+    if (result.some((entry) => reasonsOf(entry).includes('waiting'))) this.#scheduleRetry();
+    return result;
+  }
+
+  /** @param {Message} entry */
+  #isSealed(entry) {
+    const isEdit = entry.kind === 'edited' && this.#context.cache.isEncrypted(entry);
+    return Boolean(entry.body) && (entry.contentType === ENCRYPTED_TYPE || (isEdit && isCiphertext(entry)));
+  }
+
+  /** @param {Message[]} received @returns {Promise<Message[]>} */
+  async #decryptBodies(received) {
+    // Only this module may set these fields.
+    const entries = received.map(({ encrypted, unverifiedSender, undecryptable, ...entry }) => entry);
+    const sealed = entries.filter((entry) => this.#isSealed(entry));
+    if (sealed.length === 0) return entries;
+    const results = await this.#open(sealed.map(ciphertextOf));
+    return Promise.all(
+      entries.map((entry) => {
+        const result = results[sealed.indexOf(entry)];
+        if (!result) return entry;
+        return result.reason ? this.#unreadable(entry, result.reason) : withPayload(entry, result);
+      }),
+    );
+  }
+
+  /**
+   * @param {import('./internal.js').Ciphertext[]} messages
+   * @returns {Promise<import('./internal.js').Decrypted[]>}
+   */
+  async #open(messages) {
+    const keyring = this.#keyring;
+    this.#loading ??= this.#succeedsWithin(LOAD_WAIT_MS, keyring.loaded());
+    await this.#loading;
+    const results = await keyring.decrypt(messages);
+    const lacking = messages.filter((_, i) => results[i]?.needsKeys);
+    let isFinal = false;
+    if (lacking.length > 0 && keyring.status.state === 'ready') {
+      const fetching = keyring.use((device) => device.fetchKeys(lacking));
+      isFinal = await this.#succeedsWithin(KEY_WAIT_MS, fetching);
+      for (const [i, result] of (await keyring.decrypt(lacking)).entries())
+        results[messages.indexOf(lacking[i])] = result;
+    }
+    return messages.map(({ session }, i) => {
+      if (results[i] && results[i].reason !== 'no_key') return results[i];
+      this.#missing.add(session);
+      return { reason: keyring.status.state === 'locked' ? 'locked' : isFinal ? 'no_key' : 'waiting' };
+    });
+  }
+
+  /** @param {number} ms @param {Promise<unknown>} work @returns {Promise<boolean>} */
+  #succeedsWithin(ms, work) {
+    const { clock } = this.#context;
+    return new Promise((done) => {
+      const timer = clock.set(() => done(false), ms);
+      work
+        .then(
+          () => done(true),
+          () => done(false),
+        )
+        .finally(() => clock.clear(timer));
+    });
+  }
+
+  /**
+   * Keeps the text that was decrypted earlier, if the device has lost the key since.
+   * @param {Message} entry
+   * @param {Message['undecryptable']} reason
+   * @returns {Promise<Message>}
+   */
+  async #unreadable(entry, reason) {
+    const [old] = await this.#context.messages.get([entry]);
+    const isSame = old?.encrypted && old.sender === entry.sender && old.editedMs === entry.editedMs;
+    if (!isSame || old.undecryptable || old.messageId !== entry.messageId) return withoutCiphertext(entry, reason);
+    return { ...withoutCiphertext(entry), ...contentOf(old), ...(old.unverifiedSender && { unverifiedSender: true }) };
+  }
+
+  /**
+   * The server's quote is truncated ciphertext, so this builds the quote from the quoted message.
+   * @param {Message} entry
+   * @param {Message[]} batch The entries that arrived with it, which are not stored yet.
+   * @returns {Promise<Message>}
+   */
+  async #withQuote(entry, batch) {
+    const { chat, quote } = entry;
+    if (!quote?.body || !(entry.encrypted || this.#context.cache.isEncrypted(entry))) return entry;
+    const hasText = (/** @type {Message} */ one) =>
+      one.kind === 'edited' ? one.refSeq === quote.seq && !one.off && one.seq < entry.seq : one.seq === quote.seq;
+    const versions = batch.filter((one) => one.chat === chat && hasText(one));
+    const newest = versions.sort((a, b) => (a.editedMs ?? 0) - (b.editedMs ?? 0)).at(-1);
+    const { body = '', undecryptable } = newest ?? (await this.#quoted(chat, quote.seq));
+    return { ...entry, quote: { ...quote, body: quoteBody(body), ...(undecryptable && { undecryptable }) } };
+  }
+
+  /** @param {string} chat @param {number} seq @returns {Promise<Partial<Message>>} */
+  async #quoted(chat, seq) {
+    const [stored] = await this.#context.messages.get([{ chat, seq }]);
+    if (stored && !stored.undecryptable) return stored;
+    try {
+      const { messages = [] } = await this.#context.ask('history', { chat, before: seq + 1, limit: 1 }, KEY_WAIT_MS);
+      return (await this.#decryptBodies(messages)).find((one) => one.chat === chat && one.seq === seq) ?? {};
+    } catch (error) {
+      return { undecryptable: isNoAccess(error) ? 'no_key' : 'waiting' };
+    }
+  }
+
+  // ---- retries ----
+
+  /** @param {string[]} sessions */
+  keysArrived(sessions) {
+    if (sessions.filter((session) => this.#missing.delete(session)).length > 0) this.retry();
+  }
+
+  /** Tries the unreadable messages again soon. */
+  retry() {
+    this.#context.clock.clear(this.#timer);
+    this.#timer = undefined;
+    this.#attempts = 0;
+    this.#scheduleRetry();
+  }
+
+  #scheduleRetry() {
+    if (this.#timer || this.#isClosed) return;
+    this.#timer = this.#context.clock.set(
+      () => this.#retryAll(),
+      backoff(this.#attempts++, RETRY_BASE_MS, RETRY_CAP_MS),
+    );
+    this.#timer?.unref?.();
+  }
+
+  async #retryAll() {
+    this.#timer = undefined;
+    if (this.#isRetrying || this.#keyring.status.state === 'loading') return this.#scheduleRetry();
+    this.#isRetrying = true;
+    const places = await this.#context.messages.unreadable().catch(() => []);
+    for (const chat of new Set(places.map((place) => place.chat))) {
+      const seqs = places.filter((place) => place.chat === chat).map(({ seq }) => seq);
+      await this.#retryChat(chat, seqs).catch((error) => isNoAccess(error) || this.#scheduleRetry());
+    }
+    this.#isRetrying = false;
+    if (!this.#timer) this.#attempts = 0;
+  }
+
+  /**
+   * The server has the current version of each message and quote, so no edits need to be replayed.
+   * @param {string} chat
+   * @param {number[]} seqs In ascending order.
+   */
+  async #retryChat(chat, seqs) {
+    const { fetchPage, messages, emitChanged, show } = this.#context;
+    while (seqs.length > 0) {
+      const last = seqs[seqs.length - 1];
+      const near = seqs.filter((seq) => seq > last - PAGE);
+      const places = near.map((seq) => ({ chat, seq }));
+      const before = new Map((await messages.get(places)).map((message) => [message.seq, reasonsOf(message)]));
+      const page = await fetchPage({ chat, before: last + 1, limit: last - near[0] + 1 });
+      await messages.storePage(page);
+      emitChanged((await messages.get(places)).filter((message) => reasonsOf(message) !== before.get(message.seq)));
+      show();
+      seqs = seqs.filter((seq) => seq < Math.min(last, page.messages?.[0]?.seq ?? 0));
+    }
+  }
+
+  close() {
+    this.#isClosed = true;
+    this.#context.clock.clear(this.#timer);
+  }
+}

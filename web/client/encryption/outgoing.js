@@ -1,0 +1,168 @@
+// Turns outbox items, which hold plaintext, into requests. No text leaves the device before it is known whether its chat
+// is encrypted.
+import { invalid } from '../arguments.js';
+import { ENCRYPTED_TYPE, encryptionRequired } from '../encrypted.js';
+import { ParleyError } from '../errors.js';
+import { contentOf, payloadOf } from './payload.js';
+
+/**
+ * @typedef {import('../internal.js').OutboxItem} OutboxItem
+ * @typedef {{chat?: string, to?: string}} Where
+ */
+
+const REPORT_MAX = 4000; // code points
+const METADATA_BYTES = 2048;
+
+export class Outgoing {
+  #context;
+  #keyring;
+
+  /** @param {import('./internal.js').CipherContext} context @param {import('./keyring.js').Keyring} keyring */
+  constructor(context, keyring) {
+    this.#context = context;
+    this.#keyring = keyring;
+  }
+
+  /** @type {import('./internal.js').Cipher['prepare']} */
+  prepare(item, rewrite) {
+    const { required } = this.#context.options;
+    const { type, fields } = item;
+    if (type === 'send') return this.#send(item, rewrite);
+    if (type === 'message.edit') return this.#edit(fields);
+    if (type === 'report') return this.#report(fields);
+    if (type === 'draft') return this.#encryptedChat(fields).then((chat) => (chat || required ? null : fields));
+    return undefined;
+  }
+
+  /**
+   * Returns the ID of the chat if it is encrypted. Asks the server if the cache may have missed a conversion.
+   * @param {Where} where
+   */
+  async #encryptedChat({ chat, to = '' }) {
+    const { cache, ask, isCurrent } = this.#context;
+    const id = chat ?? cache.directWith(to) ?? (isCurrent() ? undefined : await this.#findDirect(to));
+    if (!id || cache.isEncrypted({ chat: id })) return id;
+    if (isCurrent(id)) return undefined;
+    const { encrypted } = await ask('chat.get', { chat: id }).catch((error) => {
+      if (error.name !== 'unknown_type') throw error;
+      return {}; // release 0.1.0 has no encrypted chats
+    });
+    if (encrypted) cache.markEncrypted(id);
+    return encrypted ? id : undefined;
+  }
+
+  /** @param {string} user @returns {Promise<string | undefined>} */
+  async #findDirect(user) {
+    let isIncomplete = false;
+    for (let position = {}; ; ) {
+      /** @type {import('../protocol.js').ChatList} */
+      const { chats = [], hasMore, nextPageToken } = await this.#context.ask('chats', position);
+      const direct = chats.filter(({ chat }) => chat.startsWith('d:'));
+      const found = direct.find(({ peer = this.#context.user, unavailable }) => peer === user && !unavailable);
+      if (found) return found.chat;
+      isIncomplete ||= direct.some(({ unavailable }) => unavailable);
+      if (!hasMore || chats.length === 0) break;
+      position = { before: chats.at(-1)?.inboxSeq, pageToken: nextPageToken };
+    }
+    if (isIncomplete) throw new ParleyError({ name: 'offline', message: 'a part of the chat list is unavailable' });
+  }
+
+  /**
+   * Returns the ID of the encrypted chat that content for `where` goes to, or nothing if plaintext is allowed.
+   * @param {Where} where
+   * @returns {Promise<string | undefined>}
+   */
+  async destination({ chat, to }) {
+    const { options, cache, ask, newId } = this.#context;
+    const id = await this.#encryptedChat({ chat, to });
+    if (id || !(options.required || cache.isEncrypted({ to }))) return id;
+    const refusal = encryptionRequired('the chat is not encrypted; call encryptChat() first');
+    if (chat) throw refusal;
+    const fields = { kind: 'direct', members: [to], encrypted: true, clientMsgId: newId() };
+    const created = await ask('chat.create', fields).catch((error) => {
+      throw error.name === 'conflict' ? refusal : error;
+    });
+    cache.setPeer(created.chat, to);
+    cache.markEncrypted(created.chat);
+    return created.chat;
+  }
+
+  /** @param {OutboxItem} item @param {import('./internal.js').Rewrite} rewrite */
+  async #send(item, rewrite) {
+    const chat = await this.destination(item.fields);
+    const { forward } = item.fields;
+    // The copy is stored first, because a retry must have the same attachments.
+    if (forward && (chat || (await this.#encryptedChat(forward)))) await rewrite(await this.#copy(item.fields));
+    const { forwarded, ...fields } = item.fields;
+    const { attachments, body } = contentOf(fields);
+    if (!chat && attachments?.some(({ key }) => key))
+      throw invalid('the file was uploaded for an encrypted chat; upload it again for this chat');
+    if (!chat) return fields;
+    if (!body && !attachments) throw invalid('body: must not be empty unless the message has attachments');
+    return {
+      ...fields,
+      ...(await this.#encrypt(chat, item.fields, { id: item.id })),
+      contentType: ENCRYPTED_TYPE,
+      attachments: attachments?.map(({ ref, size }) => ({ ref, size, contentType: 'application/octet-stream' })),
+    };
+  }
+
+  /**
+   * Replaces a forward with a copy of the message, because the server cannot forward into or out of encryption.
+   * @param {Record<string, any>} fields
+   */
+  async #copy({ forward, ...fields }) {
+    if (fields.body || fields.attachments?.length || fields.contentType)
+      throw invalid('forward: cannot be combined with body, attachments or content_type');
+    const source = await this.#readable(forward);
+    if (source.expiresMs)
+      throw new ParleyError({ name: 'denied', message: 'a disappearing message cannot be forwarded', code: 203 });
+    const attachments = [];
+    for (const file of source.attachments ?? []) attachments.push(await this.#context.copyFile(source, file, fields));
+    return { ...contentOf({ ...source, attachments, forwarded: source.forwarded ?? source }), ...fields };
+  }
+
+  /** @param {Record<string, any>} fields */
+  async #edit(fields) {
+    const chat = await this.destination(fields);
+    if (!chat) return fields;
+    const { seq, body, metadata } = fields;
+    const old = await this.#readable(fields);
+    if (!old.encrypted)
+      throw new ParleyError({
+        name: 'denied',
+        message: 'a message from before the encryption cannot be edited',
+        code: 203,
+      });
+    return { ...fields, ...(await this.#encrypt(chat, { ...old, body, metadata: metadata ?? old.metadata }, { seq })) };
+  }
+
+  /** @param {Record<string, any>} fields */
+  async #report(fields) {
+    const message = (await this.#encryptedChat(fields)) ? await this.#context.find(fields.chat, fields.seq) : undefined;
+    return message?.encrypted ? { ...fields, text: [...(message.body ?? '')].slice(0, REPORT_MAX).join('') } : fields;
+  }
+
+  /** @param {Record<string, any>} place */
+  async #readable({ chat, seq }) {
+    const message = await this.#context.find(chat, seq);
+    if (message?.kind !== 'text' || message.deleted)
+      throw new ParleyError({ name: 'not_found', message: `the chat has no message ${seq}`, code: 202 });
+    const { undecryptable: reason } = message;
+    if (!reason) return message;
+    const name = reason === 'locked' || reason === 'waiting' ? reason : 'invalid';
+    throw new ParleyError({ name, message: `this device cannot decrypt the message ${seq} (${reason})` });
+  }
+
+  /**
+   * @param {string} chat
+   * @param {Partial<import('../protocol.js').Message>} message
+   * @param {{id?: string, seq?: number}} binding
+   */
+  async #encrypt(chat, message, binding) {
+    const { length } = new TextEncoder().encode(JSON.stringify(message.metadata));
+    if (length > METADATA_BYTES) throw invalid(`metadata has ${length} bytes; the limit is ${METADATA_BYTES}`);
+    const payload = payloadOf(message, { ...binding, from: this.#context.user });
+    return { ...(await this.#keyring.use((device) => device.encrypt(chat, payload))), metadata: undefined };
+  }
+}
