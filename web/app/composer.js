@@ -9,6 +9,7 @@ import { html, live, nothing } from './lit.js';
 import { model } from './model.js';
 import { isWide, openPanel } from './open.js';
 import { postingRestriction } from './people.js';
+import { isEditable } from './roles.js';
 import { isNearEnd } from './scroll.js';
 import { $, showError, showToast } from './text.js';
 import { emojiButton, expandShortcode } from './text/emoji.js';
@@ -274,7 +275,7 @@ function pressed(chat, e) {
   const endsWord = e.isComposing || e.keyCode === IME_KEY_CODE;
   const own = e.key === 'ArrowUp' && $('text').value === '' && !model.edits.has(chat.id) && lastOwn();
   if (endsWord || handleSuggestionKey(e)) return;
-  if (own) edit(chat, own);
+  if (own && isEditable(chat, own)) edit(chat, own);
   else if (e.key === 'Escape' && $('about')) cancel(chat);
   else if (isSendKey(e)) submit(chat);
   else return;

@@ -3,6 +3,7 @@ import { openSearch } from './threads/search.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { composerBar, composer } from './composer.js';
+import { lockSign } from './encryption/start.js';
 import { openChatMenu } from './menus.js';
 import { messageList } from './message.js';
 import { model } from './model.js';
@@ -80,6 +81,7 @@ function head(chat) {
       @click=${() => openPanel(model.panel === 'group' ? '' : 'group')}>${name}</button>`
         : name
     }</h2><span id="chat-detail" class="state ${style}" role="status">${detail(chat)}</span></div>
+    ${lockSign(chat)}
     <button id="find-here" class="quiet" type="button" title=${t.search} aria-label=${t.searchHere} @click=${() => openSearch(true)}>${icon('search')}</button>
     <button id="chat-menu" class="quiet" type="button" title=${t.options} aria-label=${t.chatOptions} aria-haspopup="menu"
       @click=${(/** @type {Event} */ e) => openChatMenu(chat, /** @type {Element} */ (e.currentTarget))}>${icon('ellipsis-vertical')}</button>
@@ -135,6 +137,7 @@ export function conversation() {
     ${head(chat)}${pinned(chat)}
     <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${timeline.isPaused ? EARLIER : nothing}${canRead(chat) ? messageList(chat) : nothing}${model.isEndMissing ? END_MISSING : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
+    ${model.encryption.value?.chatNotices(chat)}
     ${composerBar(chat) ?? html`${unknownPeerWarning(chat)}${composer(chat)}`}
   </main>`;
 }

@@ -95,6 +95,7 @@ function describeRules(rules = {}, endsTimer = false) {
       .map(([, what]) => what);
   const roles = /** @type {const} */ (['member', 'admin', 'owner']).filter((role) => doing(role).length > 0);
   const lines = roles.map((role) => t.may(t.allowed[role], doing(role)));
+  if (rules.encrypted === 'on') lines.push(t.encryptedRule);
   if (rules.disappearS) lines.push(t.timerRule(formatDuration(rules.disappearS)));
   if (endsTimer) lines.push(t.timerOff);
   if (rules.slowS) lines.push(t.slowRule(formatDuration(rules.slowS)));
@@ -123,9 +124,10 @@ export function formatSize(bytes) {
   }).format(value);
 }
 
-/** @param {Pick<Message, 'body' | 'deleted' | 'expiresMs' | 'attachments'>} message */
-export function textOf({ deleted, expiresMs, body, attachments = [] }) {
+/** @param {Pick<Message, 'body' | 'deleted' | 'expiresMs' | 'attachments' | 'undecryptable'>} message */
+export function textOf({ deleted, expiresMs, body, attachments = [], undecryptable }) {
   if (deleted && expiresMs) return t.disappeared;
+  if (undecryptable && !deleted) return t.undecryptable[undecryptable];
   return deleted
     ? t.deleted
     : plainText(body ?? '') ||

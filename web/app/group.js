@@ -48,7 +48,7 @@ const SIDE = 256; // size of the group photo, in px
 /** @param {string} id */
 async function choosePicture(id) {
   const square = await cropSquare(await pickImage(), SIDE);
-  const file = await model.client.upload({ chat: id }, square, { name: '' });
+  const file = await model.client.upload({ chat: id }, square, { name: '', encrypt: false });
   await model.client.setPicture(id, { ...file, width: SIDE, height: SIDE });
 }
 /**

@@ -1,4 +1,5 @@
 // The chat list: pinned chats first, then by latest activity. Archived chats are in a separate view.
+import { lockSign } from './encryption/start.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { model } from './model.js';
@@ -59,7 +60,7 @@ function row(chat, isStop) {
     ${avatarOf(chat, state)}
     <div class="middle"><div class="title" dir="auto">${name}</div><div class="preview" dir="auto">${preview(chat)}</div></div>
     <div class="side"><time>${chat.last?.tsMs ? formatTimestamp(chat.last.tsMs) : ''}</time><div class="signs">
-      ${isMuted(chat) ? sign(icon('bell-off'), t.muted) : nothing}${chat.pinned ? sign(icon('pin'), t.pinned) : nothing}
+      ${lockSign(chat)}${isMuted(chat) ? sign(icon('bell-off'), t.muted) : nothing}${chat.pinned ? sign(icon('pin'), t.pinned) : nothing}
       ${chat.mentions ? html`<span class="badge" role="img" aria-label=${t.mentionsYou}>@</span>` : nothing}${badge(chat)}
     </div></div></button></li>`;
 }

@@ -1,5 +1,6 @@
 // Login state: login by link or form (form.js), logout, and password changes. The login persists across reloads and is
 // shared with new tabs. A tab that is logged in as a different user keeps its own login.
+import { encryption } from '../client/encryption/index.js';
 import { newId } from '../client/id.js';
 import { Client } from '../client/index.js';
 import { request } from './accounts.js';
@@ -91,7 +92,13 @@ let used = '';
 
 /** @param {Login} login */
 const clientOf = ({ user, token }) =>
-  new Client({ url, user, token: () => (used = loginOf(user)?.token ?? token), name: 'page' });
+  new Client({
+    url,
+    user,
+    token: () => (used = loginOf(user)?.token ?? token),
+    name: 'page',
+    encryption: isSecureContext ? encryption({ lazy: true }) : undefined,
+  });
 
 // ---- login links ----
 

@@ -9,6 +9,7 @@ import { startUnread } from './channels/unread.js';
 import { resizeTextarea, startDrafts } from './composer.js';
 import { offlineNote, startConnection } from './connection.js';
 import { conversation, renderKeepingScroll } from './conversation.js';
+import { startEncryption } from './encryption/start.js';
 import { startFiles } from './media/files.js';
 import { hideForm, showForm } from './form.js';
 import { html, render } from './lit.js';
@@ -37,7 +38,7 @@ const IDLE_MS = 5 * 60000; // the user counts as idle after this long without in
 
 const page =
   () => html`${offlineNote()}<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
-  <nav class="sidebar" aria-label=${t.chats}>${profileHeader()}${newChatForm()}${chatList()}</nav>${conversation()}${panel()}
+  <nav class="sidebar" aria-label=${t.chats}>${profileHeader()}${model.encryption.value?.sidebarNotice()}${newChatForm()}${chatList()}</nav>${conversation()}${panel()}
   <p id="notice" class="notice" role="status">${toastText}</p></div>`;
 
 function draw() {
@@ -114,6 +115,7 @@ async function start(login) {
   startPresence();
   startNotifications();
   startFiles();
+  startEncryption(model);
   startDrafts();
   startThreads();
   startModeration();

@@ -4,13 +4,14 @@ import { edit, reply } from './composer.js';
 import { openSearch } from './threads/search.js';
 import { openThread } from './threads/thread.js';
 import { canSetTimer, openTimerMenu } from './disappearing.js';
+import { encryptionItem } from './encryption/start.js';
 import { canSetRetention, openRetentionMenu } from './retention.js';
 import { model } from './model.js';
 import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
 import { peopleItems, postingRestriction } from './people.js';
 import { openConfirm, openList, openMenu, openPrompt } from './popup.js';
-import { isAdminOrOwner, isPermitted } from './roles.js';
+import { isAdminOrOwner, isEditable, isPermitted } from './roles.js';
 import { $, showError, showToast } from './text.js';
 import { hasReactors, moreReactionsItem, showReactors } from './text/reactions.js';
 import { t } from './texts.js';
@@ -126,10 +127,11 @@ function remove(chat, { seq, sender }, at) {
  * @param {Message} message
  * @param {Element} at
  */
-function report({ chat, seq }, at) {
+function report({ chat, seq, encrypted }, at) {
   const send = (/** @type {string} */ reason) =>
     model.client.report(chat, seq, reason).then(() => showToast(t.reported), showError);
-  openPrompt({ at, title: t.reportTo }, { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX }, send);
+  const note = () => (encrypted ? t.reportReveals : '');
+  openPrompt({ at, title: t.reportTo }, { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX, note }, send);
 }
 
 /**
@@ -192,13 +194,15 @@ export function openMessageMenu(at, seq, how = {}) {
       { label: t.copyAddress, icon: 'link', run: () => copyLink(chat.id, seq) },
       isMine &&
         !message.forwarded &&
+        isEditable(chat, message) &&
         isPermitted(chat, 'post') && { label: t.edit, icon: 'pencil', run: () => edit(chat, message) },
       isPermitted(chat, 'pin') && {
         label: isPinned ? t.unpin : t.pin,
         icon: isPinned ? 'pin-off' : 'pin',
         run: () => client.pin(chat.id, seq, !isPinned).catch(showError),
       },
-      !message.expiresMs && { label: t.forward, icon: 'forward', run: () => forward(message, at) },
+      !message.expiresMs &&
+        !message.undecryptable && { label: t.forward, icon: 'forward', run: () => forward(message, at) },
       !model.thread.find(seq) &&
         (hasThread || canReply(chat)) && {
           label: hasThread ? t.allReplies : t.replyInThread,
@@ -267,6 +271,7 @@ export function openChatMenu(chat, at, how = {}) {
       canSetRetention(chat) && { label: t.keepAsk, icon: 'history', run: () => openRetentionMenu(chat, at) },
     chat.kind === 'direct' &&
       canSetTimer(chat) && { label: `${t.disappearing}…`, icon: 'timer', run: () => openTimerMenu(chat, at) },
+    encryptionItem(model, chat),
     {
       label: archived ? t.unarchive : t.archive,
       icon: 'archive',

@@ -3,6 +3,7 @@ import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
 import { attachments, attachmentDeps } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
+import { trustMark } from './encryption/start.js';
 import { cancelUpload, discardUpload, restoreFiles, threadKey, uploadOf, uploading } from './media/files.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
@@ -132,6 +133,7 @@ const bubble = ({
   classes,
   seq,
   sender,
+  trust,
   forwarded,
   quote,
   text,
@@ -143,7 +145,7 @@ const bubble = ({
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" data-seq=${seq ?? nothing}>${sender}${forwarded}${quote}${text}${attachments}${below}${link}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" data-seq=${seq ?? nothing}>${sender}${trust}${forwarded}${quote}${text}${attachments}${below}${link}<div
   class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
@@ -158,7 +160,14 @@ function stored(chat, message, isNext, root) {
   const isMine = sender === me;
   const isAction = message.contentType === 'text/x-irc-action';
   const isForMe = !isMine && (message.mentionAll || message.mentions?.includes(me));
-  const classes = [isMine && 'mine', isForMe && 'for-me', isAction && 'action', deleted && 'deleted', isNext && 'next'];
+  const isPlaceholder = Boolean(deleted || message.undecryptable);
+  const classes = [
+    isMine && 'mine',
+    isForMe && 'for-me',
+    isAction && 'action',
+    isPlaceholder && 'deleted',
+    isNext && 'next',
+  ];
   const time = editedMs ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine ? markOf(chat, seq) : '';
   const withMark = `${expiresMs ? MARK_SPACE : ''}${time}${mark ? MARK_SPACE : ''}`;
@@ -169,7 +178,7 @@ function stored(chat, message, isNext, root) {
     !isNext &&
     chat.kind === 'group' &&
     html`${avatar({ id: sender, name: names.of(sender) })}<div class="sender hue-${hue(sender)}" title=${sender}>${names.of(sender)}</div>`;
-  if (deleted)
+  if (isPlaceholder)
     return bubble({
       classes,
       seq,
@@ -186,6 +195,7 @@ function stored(chat, message, isNext, root) {
     mark,
     sender: from || undefined,
     expiresMs,
+    trust: trustMark(chat, message),
     forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(call(forwarded.sender ?? ''))}</div>`,
     quote: quote && quote.seq !== root ? quoted(quote) : undefined,
     text: body(idOf(message), message.body ?? '', {
@@ -274,7 +284,7 @@ function draw(chat, line, root) {
     case 'new':
       return html`<div class="first-new">${t.newMessages}</div>`;
     case 'event':
-      return html`<div class="event" data-seq=${line.message.seq}>${describe(line.message, model.names, model.me, chat.channel)}</div>`;
+      return html`<div class="event" data-seq=${line.message.seq}>${describe(line.message, model.names, model.me, chat.channel)}${trustMark(chat, line.message)}</div>`;
     case 'readBy':
       return html`<div class="read-by">${t.readBy(line.count)}</div>`;
     case 'pending':
@@ -349,6 +359,6 @@ export function messageList(chat) {
 export function messageRows(chat, all, root = 0) {
   const buttons = hoverBarKey(chat);
   const look = (/** @type {import('./lines.js').Line} */ line) =>
-    guard([buttons, root, ...rowDeps(chat, line)], () => draw(chat, line, root));
+    guard([buttons, root, chat.encrypted, ...rowDeps(chat, line)], () => draw(chat, line, root));
   return repeat(all, (/** @type {import('./lines.js').Line} */ { key }) => key, look);
 }

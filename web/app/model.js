@@ -4,6 +4,7 @@ import { Drafts } from './drafts.js';
 import { Members } from './members.js';
 import { Names, sanitizeName } from './names.js';
 import { storage } from './storage.js';
+import { importModule, OnDemand } from './text/on_demand.js';
 import { t } from './texts.js';
 import { PAGE, Timeline } from './timeline.js';
 import { Unsent } from './unsent.js';
@@ -76,6 +77,8 @@ export class Model {
   /** @type {Map<string, {seq: number, text: string, isChanged?: boolean}>} Chat ID -> the edit in progress. */
   edits = new Map();
   unsent = new Unsent(this);
+  /** @type {OnDemand<import('./encryption/ui.js').EncryptionUi>} */
+  encryption = new OnDemand(async (query) => new (await importModule('../encryption/ui.js', query)).EncryptionUi(this));
   /** @type {Callback[]} */
   #views = [];
   #isDue = false;
@@ -89,6 +92,9 @@ export class Model {
   }
   get chat() {
     return this.openId ? this.client.chat(this.openId) : undefined;
+  }
+  get hasEncryptedChat() {
+    return this.client.chats.some(({ encrypted }) => encrypted);
   }
   /** Returns a loaded message of the open chat or of its open thread. */
   find(/** @type {number} */ seq) {
@@ -429,6 +435,19 @@ export class Model {
   clearStorage() {
     this.drafts.clear();
     this.unsent.clearStorage();
+    this.encryption.value?.recovery.clearStorage();
+  }
+
+  /**
+   * Returns a URL for an attachment, which is decrypted if necessary.
+   * @param {Pick<Message, 'chat' | 'seq' | 'attachments'>} message Without `attachments`, it must be loaded.
+   * @param {string} ref
+   */
+  async fileUrl({ chat, seq, attachments = this.find(seq)?.attachments }, ref) {
+    if (!attachments?.find((file) => file.ref === ref)?.key) return this.client.fileUrl(chat, seq, ref);
+    const ui = await this.encryption.load();
+    if (!ui) throw new Error(t.problems.offline);
+    return ui.files.url(chat, seq, ref);
   }
 
   /**

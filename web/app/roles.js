@@ -13,6 +13,13 @@ export const isAdminOrOwner = ({ kind, role }) => kind === 'group' && (role === 
  */
 export const isPermitted = ({ kind, role, rules }, action) =>
   kind === 'direct' || RANKS[role] <= RANKS[rules[action] ?? 'admin'];
+/**
+ * Returns false for a message whose text is unreadable, or was sent before its chat was encrypted.
+ * @param {Chat} chat
+ * @param {import('../client/index.js').Message} message
+ */
+export const isEditable = (chat, { encrypted, undecryptable }) =>
+  !chat.encrypted || Boolean(encrypted && !undecryptable);
 /** @param {Chat} chat */
 export const isSubscriber = ({ channel, role }) => channel && role === 'member';
 /**

@@ -66,6 +66,8 @@ export interface BubbleParts {
   time: string;
   seq?: number;
   sender?: Content;
+  /** The mark of an unencrypted message or an unverified sender. */
+  trust?: Content;
   forwarded?: Content;
   quote?: Content;
   attachments?: Content;

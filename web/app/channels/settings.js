@@ -89,5 +89,5 @@ export function settingsSection(chat) {
   return html`<section aria-labelledby="access-title"><h3 id="access-title">${t.accessTitle}</h3>
     ${isAdminOrOwner(chat) ? slowMode(chat) : nothing}${isOwner ? access(chat, 'join') : nothing}${isOwner && channel ? [access(chat, 'read'), subscriberList(chat)] : nothing}
     <button id="public-link" class="plain wide" type="button" ?hidden=${!isPublic} @click=${() => copyLink(linkTo({ chat: id }))}>${t.copyPublicLink}</button>
-    <button id="convert" class="plain wide" type="button" aria-haspopup="menu" ?hidden=${!isOwner} @click=${(/** @type {Event} */ e) => confirmConvert(chat, e)}>${channel ? t.toGroup : t.toChannel}</button></section>`;
+    <button id="convert" class="plain wide" type="button" aria-haspopup="menu" ?hidden=${!isOwner || chat.encrypted} @click=${(/** @type {Event} */ e) => confirmConvert(chat, e)}>${channel ? t.toGroup : t.toChannel}</button></section>`;
 }

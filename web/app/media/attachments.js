@@ -198,6 +198,7 @@ export function attachments(files, at) {
  * @param {string} url
  */
 const isDownloadable = (url) =>
+  url.startsWith('blob:') ||
   fetch(url).then(
     ({ ok, body }) => body?.cancel().then(() => ok) ?? ok,
     () => false,
@@ -246,7 +247,7 @@ function setSource(element, url) {
 async function load(element, failed) {
   const { chat = '', at, ref = '' } = element.dataset;
   try {
-    const url = await model.client.fileUrl(chat, Number(at), ref);
+    const url = await model.fileUrl({ chat, seq: Number(at) }, ref);
     if (element.dataset.ref !== ref) return;
     if (url === failed) return onError(element, ref, url);
     const isImage = element instanceof HTMLImageElement;
@@ -286,8 +287,8 @@ export function observeImages() {
  * @param {Attachment} file
  * @param {{chat: string, seq: number}} at
  */
-export async function save({ ref, name = '' }, { chat, seq }) {
-  const href = await model.client.fileUrl(chat, seq, ref);
+export async function save({ ref, name = '' }, at) {
+  const href = await model.fileUrl(at, ref);
   Object.assign(document.createElement('a'), { href, download: name, target: '_blank', rel: 'noopener' }).click();
 }
 

@@ -82,7 +82,7 @@ class Viewer {
   async show(item, file = item.file) {
     Object.assign(this, { item, url: '', hasFailed: false });
     this.draw();
-    const url = await model.client.fileUrl(item.message.chat, item.message.seq, file.ref).catch(() => '');
+    const url = await model.fileUrl(item.message, file.ref).catch(() => '');
     if (item !== this.item) return;
     Object.assign(this, { url, hasFailed: !url, shown: file });
     this.draw();

@@ -1,5 +1,6 @@
 // Starts direct chats: the input above the chat list, and the menu with "New chat", "New group" and "New channel".
 import { followLink, isAppLink } from '../channels/links.js';
+import { withEncryption } from '../encryption/start.js';
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
 import { model } from '../model.js';
@@ -22,31 +23,41 @@ export function startChat(user) {
   if (isKnown(user)) messageUser(user);
   else if (missing.has(user))
     openUnknownUser(user); // warns that the ID does not exist and suggests similar users
-  else
-    openConfirm({ title: t.startAsk(user), text: `${t.neverSeen([user])} ${t.checkId}`, action: t.start }, () =>
-      openUnknownUser(user),
-    );
+  else confirmUnknown(user, () => openUnknownUser(user));
 }
+
+/** @param {string} user */
+function startEncryptedChat(user) {
+  const start = () => withEncryption(model, (ui) => ui.startDirect(user));
+  if (isKnown(user)) start();
+  else confirmUnknown(user, start);
+}
+
+/** @param {string} user @param {() => void} start */
+const confirmUnknown = (user, start) =>
+  openConfirm({ title: t.startAsk(user), text: `${t.neverSeen([user])} ${t.checkId}`, action: t.start }, start);
 
 /**
  * Creates a PeopleBox (an input that suggests users) that starts chats. It also accepts an invite or profile link.
  * @param {{id: string, list: string, placeholder: string, isInline?: boolean}} options
  */
-function chatBox(options) {
+function chatBox(options, start = startChat) {
+  // A link would open an unencrypted chat.
+  const isOwnText = (/** @type {string} */ text) => start === startChat && isAppLink(text);
   /** @type {PeopleBox} */
   const box = new PeopleBox({
     ...options,
     label: t.startWith,
     isLeftOut: (user) => user === model.me && box.text.trim() !== user,
-    isOwnText: isAppLink,
+    isOwnText,
     take: (user) => {
       $('popup').close();
-      startChat(user);
+      start(user);
     },
   });
   const submit = (/** @type {Event} */ e) => {
     e.preventDefault();
-    if (!isAppLink(box.text)) return;
+    if (!isOwnText(box.text)) return;
     $('popup').close();
     followLink(box.text);
     box.clear();
@@ -54,10 +65,13 @@ function chatBox(options) {
   return { box, submit };
 }
 
-function openNewChat() {
-  const { box, submit } = chatBox({ id: 'pick-who', list: 'pick-list', placeholder: t.nameOrId, isInline: true });
+function openNewChat(title = t.newDirect, start = startChat) {
+  const { box, submit } = chatBox(
+    { id: 'pick-who', list: 'pick-list', placeholder: t.nameOrId, isInline: true },
+    start,
+  );
   openPopup(
-    { title: t.newDirect },
+    { title },
     () => html`<form class="picker" @submit=${submit}><div class="new">${box.view()}</div>
       <p class="problem" role="alert">${box.problem}</p>
       <div class="actions"><button class="plain" type="button" @click=${() => $('popup').close()}>${t.cancel}</button></div></form>`,
@@ -69,6 +83,11 @@ const openKinds = () =>
     { label: t.newDirect, icon: 'message-square', run: openNewChat },
     { label: t.newGroup, icon: 'users', run: () => openNewGroup('group') },
     { label: t.newChannel, icon: 'megaphone', run: () => openNewGroup('channel') },
+    isSecureContext && {
+      label: t.newEncrypted,
+      icon: 'lock',
+      run: () => openNewChat(t.newEncrypted, startEncryptedChat),
+    },
     { label: t.copyProfileLink, icon: 'link', run: copyProfileLink },
   ]);
 

@@ -18,6 +18,8 @@ export function openNewGroup(kind) {
   const label = isChannel ? t.channelName : t.groupName;
   const memberNames = () => [model.me, ...picker.chosen].map((user) => model.names.publicOf(user)).join(', ');
   let isBusy = false;
+  let encrypted = false;
+  const encryptBox = html`<label class="encrypt"><input type="checkbox" @change=${() => (encrypted = !encrypted)}>${t.encrypted}</label>`;
 
   /** @param {HTMLElement} form */
   async function create(form) {
@@ -34,7 +36,7 @@ export function openNewGroup(kind) {
       await createAndOpen(async () => {
         const sent = await (isChannel
           ? client.createChannel(name, picker.chosen)
-          : client.createGroup(name, picker.chosen));
+          : client.createGroup(name, picker.chosen, encrypted ? { encrypted } : {}));
         if (isShown()) $('popup').close();
         return sent;
       });
@@ -55,7 +57,7 @@ export function openNewGroup(kind) {
     () => html`<form class="picker" @submit=${submit}>
       ${isChannel ? html`<p class="note">${t.channelHelp}</p>` : nothing}
       <input id="pick-name" dir="auto" aria-label=${label} placeholder=${isChannel ? label : t.optional(label)} autocomplete="off" ?required=${isChannel} @input=${limitTo(TITLE_MAX)}>
-      ${picker.view()}
+      ${picker.view()}${isSecureContext && !isChannel ? encryptBox : nothing}
       <div class="actions"><button class="plain" type="button" @click=${() => $('popup').close()}>${t.cancel}</button>
         <button id="pick-create" type="submit" aria-disabled=${isBusy}>${t.begin}</button></div></form>`,
   );

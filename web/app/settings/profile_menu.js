@@ -79,7 +79,8 @@ function openContacts(at) {
 }
 
 /**
- * Logs out. That erases all local data, so it asks for confirmation if there are unsent messages.
+ * Logs out. That erases all local data, so it asks for confirmation if there are unsent messages or an unsaved
+ * recovery key.
  * @param {Element} at
  * @param {Task} how
  */
@@ -89,8 +90,13 @@ export function leave(at, how = logOut) {
     await stopNotifying().catch(() => {});
     await how().catch(showError);
   };
-  if (unsent === 0) return run();
-  openMenu({ at, title: unsentText(unsent) }, [{ label: t.logOutAnyway, run, isDanger: true }]);
+  const recovery = model.encryption.value?.recovery;
+  const title = [unsent > 0 && unsentText(unsent), recovery?.isUnsaved && t.keyUnsaved].filter(Boolean).join(' ');
+  if (!title) return run();
+  openMenu({ at, title }, [
+    recovery?.isUnsaved && { label: t.showKey, run: () => recovery.show().catch(showError) },
+    { label: t.logOutAnyway, run, isDanger: true },
+  ]);
 }
 
 /** @param {Element} at */

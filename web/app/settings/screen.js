@@ -1,5 +1,6 @@
 // The settings screen: a modal dialog with a list of sections next to the open section. A phone shows either the list
 // or the section.
+import { withEncryption } from '../encryption/start.js';
 import { icon } from '../icons.js';
 import { html, render, repeat } from '../lit.js';
 import { hasPassword } from '../login.js';
@@ -17,7 +18,7 @@ import { profile } from './profile.js';
 
 /**
  * A section's optional `load` runs when the section opens, and fetches the data that it shows.
- * @typedef {{id: keyof typeof t.sections, icon: string, view: () => unknown, load?: () => Promise<void>}} Section
+ * @typedef {{id: keyof typeof t.sections, icon: string, view: () => unknown, load?: () => Promise<unknown>}} Section
  * @type {Section[]}
  */
 const SECTIONS = [
@@ -25,6 +26,12 @@ const SECTIONS = [
   { id: 'privacy', icon: 'lock', view: privacy },
   { id: 'notifications', icon: 'bell', view: notifications },
   { id: 'devices', icon: 'monitor-smartphone', view: devices, load: loadDevices },
+  {
+    id: 'encryption',
+    icon: 'shield-check',
+    view: () => model.encryption.value?.settings.view(),
+    load: () => withEncryption(model, (ui) => ui.settings.load()),
+  },
   { id: 'theme', icon: 'sun-moon', view: theme },
   { id: 'language', icon: 'languages', view: language },
   { id: 'account', icon: 'key-round', view: account },

@@ -108,8 +108,9 @@ async function searchServer() {
 async function search() {
   if (wanted() === foundFor) return;
   foundFor = wanted();
-  const hasWords = /[^\s\p{P}\p{C}]/u.test(words);
-  const mine = { isBusy: hasWords, isDone: !hasWords, isOffline: false, isIncomplete: false, after: '', count: 0 };
+  // The server cannot search an encrypted chat, and the query would reveal some of its words.
+  const asksServer = !(isHere && model.chat?.encrypted) && /[^\s\p{P}\p{C}]/u.test(words);
+  const mine = { isBusy: asksServer, isDone: !asksServer, isOffline: false, isIncomplete: false, after: '', count: 0 };
   remote = mine;
   limit = PAGE;
   problem = '';
@@ -120,7 +121,7 @@ async function search() {
         .slice(0, CHATS);
   clearTimeout(timer);
   await searchDevice(true);
-  if (hasWords && mine === remote) timer = window.setTimeout(searchServer, TYPING_MS);
+  if (asksServer && mine === remote) timer = window.setTimeout(searchServer, TYPING_MS);
 }
 
 function showMore() {

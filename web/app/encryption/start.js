@@ -1,0 +1,52 @@
+// The part of end-to-end encryption that loads with the app. The rest (ui.js) loads when the user needs it.
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { showError, showToast } from '../text.js';
+import { t } from '../texts.js';
+
+/** @typedef {import('../model.js').Model} Model */
+/** @typedef {import('../../client/index.js').Chat} Chat */
+
+/** @param {Model} model */
+export function startEncryption(model) {
+  const load = () => model.encryption.value || model.encryption.load().then((ui) => ui && model.changed());
+  model.onChange(() => model.hasEncryptedChat && load());
+}
+
+/**
+ * @param {Model} model
+ * @param {(ui: import('./ui.js').EncryptionUi) => unknown} run
+ */
+export const withEncryption = (model, run) =>
+  model.encryption
+    .load()
+    .then((ui) => (ui ? run(ui) : showToast(t.problems.offline)))
+    .catch(showError);
+
+/** Returns the item for the chat's menu. @param {Model} model @param {Chat} chat */
+export function encryptionItem(model, chat) {
+  if (!isSecureContext || chat.role === 'none' || chat.request) return undefined;
+  if (chat.encrypted)
+    return { label: t.compareAsk, icon: 'shield-check', run: () => withEncryption(model, (ui) => ui.compare(chat)) };
+  const run = () => withEncryption(model, (ui) => ui.startDirect(chat.peer));
+  return chat.kind === 'direct' && { label: t.encryptAsk, icon: 'lock', run };
+}
+
+/** @param {Chat} chat */
+export const lockSign = ({ encrypted }) =>
+  encrypted
+    ? html`<span class="sign" role="img" aria-label=${t.encrypted} title=${t.encrypted}>${icon('lock')}</span>`
+    : nothing;
+
+/**
+ * Marks a message of an encrypted chat that the server could have read or forged.
+ * @param {Chat} chat
+ * @param {import('../../client/index.js').Message} message
+ */
+export function trustMark(chat, { kind, deleted, encrypted, undecryptable, unverifiedSender }) {
+  if (!chat.encrypted || kind !== 'text' || deleted || undecryptable || (encrypted && !unverifiedSender))
+    return nothing;
+  return encrypted
+    ? html`<div class="trust" title=${t.unverifiedHelp}>${icon('shield-alert')} ${t.unverifiedSender}</div>`
+    : html`<div class="trust">${icon('lock-open')} ${t.notEncrypted}</div>`;
+}

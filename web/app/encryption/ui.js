@@ -1,0 +1,67 @@
+// The user interface of end-to-end encryption. The SDK holds all keys; these modules only display and ask.
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { createAndOpen } from '../open.js';
+import { openConfirm } from '../popup.js';
+import { showError } from '../text.js';
+import { t } from '../texts.js';
+import { showApproval } from './approval.js';
+import { button } from './dialog.js';
+import { DecryptedFiles } from './files.js';
+import { Identities } from './identities.js';
+import { Recovery } from './recovery.js';
+import { EncryptionSettings } from './settings.js';
+
+/** @typedef {import('../../client/index.js').Chat} Chat */
+/** @typedef {{text: string, action?: string, run?: () => unknown}} Notice */
+
+const actionOf = (/** @type {Notice} */ { action, run }) => (action && run ? button(action, run) : nothing);
+
+export class EncryptionUi {
+  #model;
+
+  /** @param {import('../model.js').Model} model */
+  constructor(model) {
+    this.#model = model;
+    this.recovery = new Recovery(model);
+    this.identities = new Identities(model);
+    this.files = new DecryptedFiles(model);
+    this.settings = new EncryptionSettings(model, this.recovery);
+    model.client.on('approval', (approval) => showApproval(model.client.encryption, approval));
+  }
+
+  /** Renders what this device needs above the chat list, unless the open chat already shows it. */
+  sidebarNotice() {
+    const notice = this.#model.hasEncryptedChat && !this.#model.chat?.encrypted && this.recovery.notice();
+    return notice
+      ? html`<div class="offer">${icon('lock')}<p role="status">${notice.text}</p><div>${actionOf(notice)}</div></div>`
+      : nothing;
+  }
+
+  /** Renders the notices above the composer. @param {Chat} chat */
+  chatNotices(chat) {
+    if (!chat.encrypted) return nothing;
+    return [this.recovery.notice() ?? [], this.identities.notices(chat)]
+      .flat()
+      .map((notice) => html`<div class="doubt"><p role="status">${notice.text}</p>${actionOf(notice)}</div>`);
+  }
+
+  /** @param {Chat} chat */
+  compare(chat) {
+    return this.#model.client.encryption.state === 'locked' ? this.recovery.unlock() : this.identities.choose(chat);
+  }
+
+  /** Opens an encrypted chat with a user. Two users have only one direct chat, so an existing one is converted. */
+  async startDirect(/** @type {string} */ user) {
+    const { client, names } = this.#model;
+    const old = client.directWith(user);
+    if (!old || old.encrypted) return createAndOpen(() => client.createDirect(user, { encrypted: true }));
+    const convert = async () => {
+      if (old.role === 'none') await client.createDirect(user); // rejoins the chat
+      return client.encryptChat(old.id);
+    };
+    openConfirm({ title: t.encryptWith(names.of(user)), text: t.encryptEffect, action: t.turnOn }, () =>
+      createAndOpen(convert).catch(showError),
+    );
+  }
+}
