@@ -118,6 +118,16 @@ async function addPreloads() {
   writeFileSync(join(out, 'index.html'), page);
 }
 
+/** Blanks the JSDoc blocks, which browsers do not need. The line numbers in stack traces still match the source. */
+function removeJsDoc() {
+  for (const file of readdirSync(out, { recursive: true, encoding: 'utf8' })) {
+    if (!/^(app|client)\/.*\.js$/.test(file)) continue;
+    const code = read(out, file).replace(/^ *\/\*\*.*?\*\//gms, (block) => block.replace(/.+/g, ''));
+    writeFileSync(join(out, file), code);
+  }
+}
+
+removeJsDoc();
 mkdirSync(join(out, 'lib'), { recursive: true });
 await Promise.all(Object.entries(LIBRARIES).map(([name, library]) => addLibrary(name, library)));
 await addEncryption();
