@@ -103,12 +103,14 @@ export class ChatCache {
     this.onEncrypted();
   }
 
-  /** Empties the cache before a resync. */
+  /** Empties the cache before a resync, except for the drafts that the server does not have. */
   clear() {
+    const drafts = [...this.#chats.values()].filter(({ encrypted, own }) => encrypted && own.draft);
     this.#chats.clear();
     this.#dirty.clear();
     this.#changed.clear();
     this.#direct.clear();
+    for (const { id, own } of drafts) this.edit(id).own = { chat: id, draft: own.draft, draftReplyTo: own.draftReplyTo };
     this.#me = newMe();
     this.#isMeChanged = true;
   }

@@ -131,6 +131,8 @@ export type ErrorName =
   | 'too_many_members'
   | 'too_many_chats'
   | 'unsupported'
+  | 'stale_keys'
+  | 'encryption_required'
   | 'rate_limited'
   | 'busy'
   | 'unavailable'

@@ -261,6 +261,7 @@ export class Mutations {
 
   /** @param {OutboxItem} item @param {ErrorData} error @param {number} attempt */
   #notPrepared(item, error, attempt) {
+    this.#letOthersPass(item, /** @type {{chatLimit?: string}} */ (error).chatLimit);
     if (isOffline(error) || KEYS_CHANGING.test(error.name)) return void this.#hold(item, attempt);
     const reported = this.#delays.get(item.id)?.name;
     this.#delays.delete(item.id);
