@@ -86,11 +86,15 @@ test('a locked device gives the reason, and reads and sends after it is unlocked
   const changed = record(laptop, 'changed');
   await assert.rejects(laptop.encryption.unlock(newRecoveryKey()), { name: 'wrong_recovery_key' });
   await laptop.encryption.unlock(` ${await bob.encryption.recoveryKey()} `);
+  await laptop.history(chat, { messagesOnly: true }); // this page may overtake the client's own retry
   await eventually(() => changed.some(({ quote }) => quote?.body === 'early'));
   assert.equal((await read(ann, await sending)).body, 'later');
 
   const devices = await laptop.encryption.devices();
-  assert.deepEqual(devices.map(({ approved }) => approved), [true, true]);
+  assert.deepEqual(
+    devices.map(({ approved }) => approved),
+    [true, true],
+  );
   await laptop.encryption.removeDevice(devices.find(({ current }) => !current).id);
   await eventually(() => bob.encryption.state === 'locked');
   assert.equal(await bob.encryption.recoveryKey(), undefined);

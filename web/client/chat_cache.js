@@ -110,7 +110,8 @@ export class ChatCache {
     this.#dirty.clear();
     this.#changed.clear();
     this.#direct.clear();
-    for (const { id, own } of drafts) this.edit(id).own = { chat: id, draft: own.draft, draftReplyTo: own.draftReplyTo };
+    for (const { id, own } of drafts)
+      this.edit(id).own = { chat: id, draft: own.draft, draftReplyTo: own.draftReplyTo };
     this.#me = newMe();
     this.#isMeChanged = true;
   }

@@ -41,9 +41,11 @@ const quoteOf = (chat, quoted, reply) => `q/${chat}/${padded(quoted)}/${padded(r
 const timerOf = ({ ms, chat, seq }) => `x/${padded(ms)}/${chat}/${seq}`;
 /** @param {{chat: string, seq: number}} place */
 const unreadableOf = ({ chat, seq }) => `u/${chat}/${padded(seq)}`;
+/** @param {StoredMessage} message */
+const reasonsOf = ({ undecryptable, quote }) => [undecryptable, quote?.undecryptable];
 /** @param {StoredMessage | null} [message] */
 const lacksKey = (message) =>
-  message?.kind === 'text' && [message, message.quote].some((part) => (part?.undecryptable ?? 'invalid') !== 'invalid');
+  message?.kind === 'text' && reasonsOf(message).some((reason) => reason && reason !== 'invalid');
 
 // A batch of writes that is not stored yet. Its read methods return the stored rows with these writes applied.
 class Changes {
@@ -101,6 +103,8 @@ class Changes {
 }
 
 export class Messages {
+  /** @type {(messages: Message[]) => void} Receives the unreadable messages that a history page has updated. */
+  onDecrypted = () => {};
   #rows;
   #cache;
   #me;
@@ -384,6 +388,7 @@ export class Messages {
         if ((old[i]?.asOf ?? 0) > asOf) return;
         const now = later.reduce((one, entry) => applyToMessage(one, entry, this.#me), { ...message, asOf });
         changes.put.set(rowOf(page.chat, message.seq), now);
+        if (lacksKey(old[i]) && reasonsOf(old[i]).join() !== reasonsOf(now).join()) changes.replace(old[i], now);
         const last = this.#cache.get(page.chat)?.last;
         if (last?.seq === now.seq && (last?.asOf ?? 0) <= now.asOf) this.#cache.edit(page.chat).last = now;
         if (message.quote) changes.put.set(quoteOf(page.chat, message.quote.seq, message.seq), message.seq);
@@ -391,6 +396,7 @@ export class Messages {
       if (before !== undefined) this.#extend(page, before);
       await this.#dropExpired(page.chat, page.oldestAvailable ?? 1, changes);
       await this.#write(changes);
+      if (changes.changed.size > 0) this.onDecrypted([...changes.changed.values()].map(toPublicMessage));
     });
   }
 

@@ -20,8 +20,8 @@ function ciphertextOf({ chat, sender, body = '' }) {
   return { chat, sender, session, ciphertext };
 }
 
-/** @param {Message} [message] */
-const reasonsOf = (message) => `${message?.undecryptable} ${message?.quote?.undecryptable}`;
+/** @param {Message} message */
+const isWaiting = ({ undecryptable, quote }) => undecryptable === 'waiting' || quote?.undecryptable === 'waiting';
 
 export class Incoming {
   #context;
@@ -40,13 +40,14 @@ export class Incoming {
   constructor(context, keyring) {
     this.#context = context;
     this.#keyring = keyring;
+    context.messages.onDecrypted = context.emitChanged;
   }
 
   /** @param {Message[]} entries */
   async decrypt(entries) {
     const plain = await this.#decryptBodies(entries);
     const result = await Promise.all(plain.map((entry) => this.#withQuote(entry, plain)));
-    if (result.some((entry) => reasonsOf(entry).includes('waiting'))) this.#scheduleRetry();
+    if (result.some(isWaiting)) this.#scheduleRetry();
     return result;
   }
 
@@ -195,15 +196,14 @@ export class Incoming {
    * @param {number[]} seqs In ascending order.
    */
   async #retryChat(chat, seqs) {
-    const { fetchPage, messages, emitChanged, show } = this.#context;
+    const { fetchPage, messages, show } = this.#context;
     while (seqs.length > 0) {
       const last = seqs[seqs.length - 1];
       const near = seqs.filter((seq) => seq > last - PAGE);
-      const places = near.map((seq) => ({ chat, seq }));
-      const before = new Map((await messages.get(places)).map((message) => [message.seq, reasonsOf(message)]));
       const page = await fetchPage({ chat, before: last + 1, limit: last - near[0] + 1 });
       await messages.storePage(page);
-      emitChanged((await messages.get(places)).filter((message) => reasonsOf(message) !== before.get(message.seq)));
+      // The page does not replace a message that has changed during the request.
+      if ((await messages.get(page.messages ?? [])).some(isWaiting)) this.#scheduleRetry();
       show();
       seqs = seqs.filter((seq) => seq < Math.min(last, page.messages?.[0]?.seq ?? 0));
     }

@@ -132,6 +132,8 @@ export class Megolm {
    * @returns {Promise<import('../internal.js').Decrypted>}
    */
   async decrypt({ chat, sender, session, ciphertext }) {
+    // A malformed ID would make `keys.restore` fail for the other messages of the page too.
+    if (!/^[A-Za-z0-9+/]{43}$/.test(session)) return { reason: 'invalid' };
     const event = JSON.stringify({
       type: 'm.room.encrypted',
       event_id: '$unused',

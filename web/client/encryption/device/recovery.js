@@ -48,7 +48,7 @@ export async function restore({ machine, context }, wanted) {
       const chat = wanted.get(session);
       if (!key || !chat) continue;
       const rooms = new Map([[await roomIdOf(chat), new Map([[session, key]])]]);
-      await machine.importBackedUpRoomKeys(rooms, () => {}, BACKUP_VERSION);
+      await machine.importBackedUpRoomKeys(rooms, () => {}, BACKUP_VERSION).catch(() => {}); // skips a malformed key
     }
   }
 }
