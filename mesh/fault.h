@@ -39,6 +39,8 @@ typedef enum mesh_fault {
     FAULT_TOO_MANY_MEMBERS = 301,
     FAULT_TOO_MANY_CHATS = 302,
     FAULT_UNSUPPORTED = 303, /* not configured, such as a push service without a key */
+    FAULT_STALE_KEYS = 304,  /* the message was encrypted for an outdated set of members or devices */
+    FAULT_ENCRYPTION_REQUIRED = 305,
     /* temporary conditions */
     FAULT_RATE_LIMITED = 400,
     FAULT_BUSY = 401,        /* a queue is full; the client should back off */
@@ -102,6 +104,13 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */
 #define FAULT_DETAIL_BANS "bans"       /* invalid: the chat has too many bans */
 #define FAULT_DETAIL_INVITES "invites" /* invalid: the chat has too many invite links */
+/* End-to-end encryption */
+#define FAULT_DETAIL_UNENCRYPTED "unencrypted" /* invalid, conflict: the request assumes that the chat is encrypted */
+#define FAULT_DETAIL_ENCRYPT_HISTORY "encrypt_history"     /* invalid: only a from_join group can be encrypted */
+#define FAULT_DETAIL_ENCRYPTED_SIZE "encrypted_size"       /* too_many_members: more than MESH_ENCRYPTED_GROUP_MAX */
+#define FAULT_DETAIL_ENCRYPTED_EDIT "encrypted_edit"       /* denied: the message to edit is not encrypted */
+#define FAULT_DETAIL_ENCRYPTED_FORWARD "encrypted_forward" /* denied, encryption_required */
+#define FAULT_DETAIL_ENCRYPTED_IMPORT "encrypted_import"   /* encryption_required */
 
 typedef struct mesh_fault_info {
     mesh_fault code;

@@ -158,6 +158,9 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
             mesh_buf_puts(&text, "cold\n    dir = \"cold\"\n");
         }
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
+        if (plan->one_process && !plan->restored) {
+            mesh_buf_puts(&text, "    encrypt_chats = anyone\n");
+        }
         /* The generated config is stricter than the built-in defaults. The defaults stay lenient so that existing
          * installations keep working. */
         if (!plan->lenient) {

@@ -56,6 +56,10 @@ static bool print_item(void *arg, const Mesh__ReportItem *item)
         print_time(complaint->ts_ms);
         printf("  %s  ", complaint->user);
         print_text((const uint8_t *)complaint->reason, strlen(complaint->reason));
+        if (complaint->text[0] != '\0') {
+            fputs("  unverified text: ", stdout);
+            print_text((const uint8_t *)complaint->text, strlen(complaint->text));
+        }
         putchar('\n');
     }
     return true;

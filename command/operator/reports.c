@@ -121,9 +121,10 @@ static bool put_item(void *arg, const Mesh__ReportItem *item)
         json_array_append_new(files, json_string(entry->attachments[i]->name));
     }
     for (size_t i = 0; i < item->n_complaints; i++) {
-        json_array_append_new(reporters,
-                              json_pack("{ss ss sI}", "user", item->complaints[i]->user, "reason",
-                                        item->complaints[i]->reason, "ts_ms", (json_int_t)item->complaints[i]->ts_ms));
+        const char *text = item->complaints[i]->text;
+        json_array_append_new(reporters, json_pack("{ss ss ss* sI}", "user", item->complaints[i]->user, "reason",
+                                                   item->complaints[i]->reason, "text", text[0] != '\0' ? text : NULL,
+                                                   "ts_ms", (json_int_t)item->complaints[i]->ts_ms));
     }
     json_t *report =
         json_pack("{ss sI sI ss so so so}", "chat", entry->chat, "seq", (json_int_t)entry->seq, "ts_ms",

@@ -132,6 +132,7 @@ static Client__OpenReport *report_of(mesh_arena *arena, const Mesh__ReportItem *
         reporter->user = edge_client_event_bare(item->complaints[i]->user);
         reporter->ts_ms = item->complaints[i]->ts_ms;
         reporter->reason = item->complaints[i]->reason;
+        reporter->text = item->complaints[i]->text;
     }
     return report;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "edge/common/unicode.h"
+#include "edge/handler/encrypted.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/metadata.h"
 #include "edge/handler/moderation.h"
@@ -125,6 +126,9 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     to.channel = create->channel;
     to.grow = !direct && !create->channel && mesh_conf_int(ctx->core->conf, "edge.grow_groups") != 0;
     to.history = (Mesh__HistoryRule)create->history;
+    if (!edge_encrypted_accept_create(ctx, create, &to)) {
+        return;
+    }
     if (s->name != NULL) {
         to.user_name = s->name;
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "edge/common/unicode.h"
+#include "edge/handler/encrypted.h"
 #include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/metadata.h"
@@ -71,7 +72,9 @@ void edge_handle_message_edit(const edge_ctx *ctx, const Client__MessageEdit *ed
     to.body = (ProtobufCBinaryData){ strlen(edit->body), (uint8_t *)edit->body };
     to.mention_all = edit->mention_all;
     to.limit_ms = limit_ms(ctx->core, ctx->session, "edge.edit_s");
-    change(ctx, edit->chat, edit->client_msg_id, &to);
+    if (edge_encrypted_accept_edit(ctx, edit, &to)) {
+        change(ctx, edit->chat, edit->client_msg_id, &to);
+    }
 }
 
 void edge_handle_message_delete(const edge_ctx *ctx, const Client__MessageDelete *remove)
@@ -162,7 +165,8 @@ void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
     all.pin = (Mesh__Role)rules->pin;
     all.post = (Mesh__Role)rules->post;
     all.keep_days = rules->keep_days;
-    if (!edge_handle_channel_rules(ctx, rules, &all) || !put_timer(ctx, rules, &all)) {
+    if (!edge_handle_channel_rules(ctx, rules, &all) || !put_timer(ctx, rules, &all) ||
+        !edge_encrypted_accept_rules(ctx, rules, &all)) {
         return;
     }
     to.op = MESH__EDIT_OP__EDIT_RULES;

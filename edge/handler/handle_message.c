@@ -6,6 +6,7 @@
 
 #include "edge/common/unicode.h"
 #include "edge/handler/chat_filter.h"
+#include "edge/handler/encrypted.h"
 #include "edge/handler/handle_edit.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/metadata.h"
@@ -120,6 +121,9 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
     const char *error = edge_handle_message(ctx, send, &to, &fault);
     if (error != NULL) {
         edge_ctx_error(ctx, fault, error);
+        return;
+    }
+    if (!edge_encrypted_accept_send(ctx, send, &to)) {
         return;
     }
     if (s->name != NULL) {

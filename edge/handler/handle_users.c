@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "edge/handler/encrypted.h"
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/handle_push.h"
 #include "edge/handler/handle_state.h"
@@ -100,6 +101,9 @@ void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
     to.chat = chat;
     to.seq = report->seq;
     to.reason = report->reason;
+    if (!edge_encrypted_accept_report(ctx, report, &to)) {
+        return;
+    }
     MESH_MSG(msg, REPORT, report, &to);
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_DONE);
 }

@@ -381,6 +381,14 @@ void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on
     }
 }
 
+static bool is_encrypted(const Mesh__Msg *msg)
+{
+    if (is_of_chat(msg) || is_event(msg) || profile_text(msg) != NULL) {
+        return false;
+    }
+    return (is_change(msg) ? msg->change->epoch : msg->send->epoch) != 0;
+}
+
 /* Whether text is a valid replacement for the body of msg. */
 static bool is_valid_text(const Mesh__Msg *msg, const char *text)
 {
@@ -423,6 +431,10 @@ static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_hel
         report_error(core, result.text, turn->now);
         return rejected;
     case EDGE_VERDICT_CHANGE:
+        if (is_encrypted(unpack(held, turn->arena))) {
+            result.kind = EDGE_VERDICT_ALLOW; /* the webhook has seen no text, so it has nothing to replace */
+            break;
+        }
         /* This error does not count towards opening the circuit breaker, because a user can cause it on purpose. For
          * example, the text of a forwarded message cannot be changed. */
         if (!is_valid_text(unpack(held, turn->arena), result.text)) {

@@ -66,3 +66,12 @@ bool edge_policy_allows_timer(const edge_ctx *ctx)
     }
     return true;
 }
+
+bool edge_policy_allows_encryption(const edge_ctx *ctx)
+{
+    if (is_restricted(ctx->session, MESH_TENANT_BACKEND_ENCRYPTS, 1)) {
+        edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may turn on end-to-end encryption.");
+        return false;
+    }
+    return true;
+}

@@ -19,5 +19,6 @@ bool edge_policy_allows_rename(const edge_ctx *ctx);
 bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction);
 bool edge_policy_allows_event(const edge_ctx *ctx);
 bool edge_policy_allows_timer(const edge_ctx *ctx);
+bool edge_policy_allows_encryption(const edge_ctx *ctx);
 
 #endif

@@ -98,6 +98,7 @@ static const struct {
     { &client__contact_add__descriptor, "name", MESH_NAME_BYTES(MESH_USER_NAME_MAX) },
     { &client__user_set__descriptor, "name", MESH_NAME_BYTES(MESH_USER_NAME_MAX) },
     { &client__draft__descriptor, "body", MESH_DRAFT_MAX },
+    { &client__report__descriptor, "text", MESH_REPORT_TEXT_MAX },
     { &client__report__descriptor, "reason", EDGE_REASON_MAX },
     { &client__status__descriptor, "text", MESH_NAME_BYTES(MESH_STATUS_MAX) },
     { &client__shown__descriptor, "except", MESH_EXCEPT_MAX },

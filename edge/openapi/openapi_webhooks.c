@@ -54,6 +54,7 @@ static const char EVENT_FIELDS[] =
     FIELD("kind", "string", "For the type `message`: the kind of the entry, such as text or edited.") ","
     FIELD("user", "string", "For the other types: ID of the user that the event is about.") ","
     FIELD("reason", "string", "For the type `reported`: the reason that the user gave.") ","
+    FIELD("text", "string", "For the type `reported`: the unverified text of an encrypted message.") ","
     FIELD("reply_to", "integer", "seq of the message that this one replies to.") ","
     FIELD("imported", "boolean", "The message is imported history and has its original timestamp.");
 static const char BEFORE_FIELDS[] =
@@ -61,6 +62,7 @@ static const char BEFORE_FIELDS[] =
              "\"enum\":[\"text\",\"edited\",\"renamed\",\"created\",\"profile\",\"status\"]") ","
     FIELD("text", "string", "For the kind `status`: the status text.") ","
     FIELD("to", "string", "ID of the recipient of a direct message.") ","
+    FIELD("encrypted", "boolean", "The content is end-to-end encrypted, so there is no body to check or replace.") ","
     FIELD("reply_to", "integer", "seq of the message that this one replies to.") ","
     FIELD("forward", "object", "The chat and seq of the message to forward.");
 static const char VERDICT_FIELDS[] =

@@ -123,6 +123,7 @@ static Client__ChatRules *rules(mesh_arena *arena, const Mesh__Rules *from)
     to->post = (Client__Role)from->post;
     to->keep_days = from->keep_days;
     to->disappear_s = from->disappear_s;
+    to->encrypted = from->encrypted ? CLIENT__SWITCH__SWITCH_ON : CLIENT__SWITCH__SWITCH_NONE;
     to->join = (Client__Access)from->join;
     to->read = (Client__Access)from->read;
     to->grow = (Client__Switch)from->grow;
@@ -306,6 +307,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->by_admin = entry->by_admin;
     out->name = entry->name;
     out->chat_deleted = entry->chat_deleted;
+    out->chat_encrypted = mesh_content_announces_encryption(entry);
     out->chat_kind = (Client__ChatKind)entry->chat_kind;
     if (form == EDGE_FORM_FULL) {
         put_more(arena, entry, out);
@@ -340,6 +342,7 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
             edge_client_event_message_for(arena, s, from->last, chat->last);
         }
         chat->unread = from->unread;
+        chat->encrypted = from->encrypted;
         chat->read_seq = from->read_seq;
         chat->member_count = from->member_count;
         chat->role = (Client__Role)from->role;

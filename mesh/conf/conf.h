@@ -139,6 +139,7 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_UPLOADS, /* uploads, in MiB */
     /* Policies; each is 0 or 1 */
     MESH_TENANT_BACKEND_CREATES,  /* only the backend may create chats */
+    MESH_TENANT_BACKEND_ENCRYPTS, /* only the backend may turn on end-to-end encryption */
     MESH_TENANT_CHANGE_NAME,      /* users may change their display name */
     MESH_TENANT_EMOJI_ONLY,       /* a reaction must be an emoji */
     MESH_TENANT_CUSTOM_EVENTS,    /* users may send custom events */

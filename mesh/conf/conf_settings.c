@@ -83,6 +83,8 @@ const mesh_setting mesh_conf_settings[] = {
         "their rule."),
     { "edge.create_chats", EDGE, RELOADED, MESH_SETTING_CREATORS, "anyone", 0, 0,
       "Who may create chats, including direct chats: anyone, or only your backend." },
+    { "edge.encrypt_chats", EDGE, RELOADED, MESH_SETTING_CREATORS, "backend", 0, 0,
+      "Who may turn on end-to-end encryption, which bypasses moderation: anyone, or only your backend." },
     { "edge.change_name", EDGE, RELOADED, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether users may change their own display name: on or off. Your backend can always change it." },
     { "edge.reactions", EDGE, RELOADED, MESH_SETTING_REACTIONS, "any", 0, 0,
@@ -331,6 +333,7 @@ const size_t mesh_conf_settings_count = sizeof mesh_conf_settings / sizeof *mesh
 
 const char *const mesh_conf_new_settings[] = { "cluster.list_subscribers",
                                                "edge.disappearing_messages",
+                                               "edge.encrypt_chats",
                                                "cold.dir",
                                                "cold.s3_url",
                                                "cold.s3_region",

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "mesh/id.h"
+#include "mesh/msg/content_check.h"
 
 /* The put_* helpers omit empty and zero values. */
 static void put_text(json_t *to, const char *name, const char *text, size_t size)
@@ -120,6 +121,7 @@ static void put_rules(json_t *to, const Mesh__Rules *from)
     put_role(rules, "post", from->post);
     put_number(rules, "keep_days", from->keep_days);
     put_number(rules, "disappear_s", from->disappear_s);
+    put_string(rules, "encrypted", from->encrypted ? "on" : "");
     put_choice(rules, "join", from->join, "members", "anyone");
     put_choice(rules, "read", from->read, "members", "anyone");
     put_choice(rules, "grow", from->grow, "on", "off");
@@ -229,6 +231,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_true(event, "deleted", entry->deleted);
     put_true(event, "system", entry->system);
     put_true(event, "chat_deleted", entry->chat_deleted);
+    put_true(event, "chat_encrypted", mesh_content_announces_encryption(entry));
     put_true(event, "channel", entry->channel);
     return event;
 }
@@ -246,6 +249,7 @@ static json_t *event_of_news(const Mesh__HookJob *job, const Mesh__HookNews *new
     put_number(event, "seq", news->seq);
     put_number(event, "ts_ms", news->ts_ms);
     put_string(event, "reason", news->reason);
+    put_string(event, "text", news->text);
     if (news->kind == MESH__HOOK_KIND__HOOK_REPORTED || news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED) {
         put_about(event, job, news->seq);
     }
@@ -288,7 +292,7 @@ static void put_members(json_t *to, Mesh__Member *const *members, size_t n)
 static void remove_large_fields(json_t *object)
 {
     static const char *const names[] = { "body",      "metadata", "attachments", "mentions", "quote",
-                                         "reactions", "users",    "user_names",  "members" };
+                                         "reactions", "users",    "user_names",  "members",  "text" };
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         json_object_del(object, names[i]);
     }
@@ -321,6 +325,14 @@ void mesh_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
 
 /* ---- moderation webhook ---- */
 
+static void put_body_to_check(json_t *payload, ProtobufCBinaryData body, bool encrypted)
+{
+    put_true(payload, "encrypted", encrypted);
+    if (!encrypted) {
+        put_text(payload, "body", (const char *)body.data, body.len);
+    }
+}
+
 static json_t *moderation_of_send(const Mesh__Send *send)
 {
     json_t *payload = json_object();
@@ -330,7 +342,7 @@ static json_t *moderation_of_send(const Mesh__Send *send)
     put_string(payload, "to", send->peer[0] != '\0' ? mesh_qid_bare(send->peer) : "");
     put_string(payload, "client_msg_id", send->client_msg_id);
     put_string(payload, "content_type", send->content_type);
-    put_text(payload, "body", (const char *)send->body.data, send->body.len);
+    put_body_to_check(payload, send->body, send->epoch != 0);
     put_metadata(payload, send->metadata);
     put_attachments(payload, send->attachments, send->n_attachments);
     put_number(payload, "reply_to", send->reply_to);
@@ -353,7 +365,7 @@ static json_t *moderation_of_edit(const Mesh__Change *change)
     put_string(payload, "sender_name", change->user_name);
     put_string(payload, "client_msg_id", change->client_msg_id);
     put_number(payload, "ref_seq", change->seq);
-    put_text(payload, "body", (const char *)change->body.data, change->body.len);
+    put_body_to_check(payload, change->body, change->epoch != 0);
     put_metadata(payload, change->metadata);
     put_users(payload, "mentions", change->mentions, change->n_mentions);
     put_true(payload, "mention_all", change->mention_all);

@@ -120,3 +120,15 @@ bool mesh_content_timer_valid(uint32_t disappear_s)
 {
     return disappear_s == 0 || (disappear_s >= MESH_DISAPPEAR_S_MIN && disappear_s <= MESH_DISAPPEAR_S_MAX);
 }
+
+bool mesh_content_is_ciphertext(const Mesh__Entry *message)
+{
+    return message->chat_encrypted && strcmp(message->content_type, MESH_CONTENT_ENCRYPTED) == 0;
+}
+
+bool mesh_content_announces_encryption(const Mesh__Entry *entry)
+{
+    return entry->chat_encrypted &&
+           (entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
+            entry->kind == MESH__ENTRY_KIND__ENTRY_RULES);
+}

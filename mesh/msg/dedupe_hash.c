@@ -23,12 +23,22 @@ uint64_t mesh_dedupe_hash_all(const mesh_hash_key *key, Mesh__Msg__BodyCase kind
     return hash;
 }
 
+/* A retry encrypts again, possibly for a later epoch. The hash records only that the request was encrypted. */
+static void omit_ciphertext(uint64_t *epoch, ProtobufCBinaryData *body)
+{
+    if (*epoch != 0) {
+        *epoch = 1;
+        *body = (ProtobufCBinaryData){ 0 };
+    }
+}
+
 static uint64_t hash_send(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_buf *scratch)
 {
     Mesh__Send content = *msg->send;
     Mesh__Forwarded from = MESH__FORWARDED__INIT;
     content.user_name = empty;
     content.peer = empty;
+    omit_ciphertext(&content.epoch, &content.body);
     if (content.forwarded != NULL) {
         from.chat = content.forwarded->chat;
         from.seq = content.forwarded->seq;
@@ -51,6 +61,7 @@ uint64_t mesh_dedupe_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_b
         Mesh__Change content = *msg->change;
         content.user_name = empty;
         content.limit_ms = 0; /* the edge adds this limit from its settings, so it may differ in a retry */
+        omit_ciphertext(&content.epoch, &content.body);
         return mesh_dedupe_hash_all(key, msg->body_case, &content, scratch);
     }
     default:

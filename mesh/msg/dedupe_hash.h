@@ -14,6 +14,7 @@
  * - the user's display name
  * - `peer`, because a retry may identify the same direct chat by its chat ID
  * - the content of a forwarded message
+ * - the ciphertext and epoch of an encrypted message
  * - values that the edge adds from its settings */
 uint64_t mesh_dedupe_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_buf *scratch);
 /* Hashes all fields of a request. */

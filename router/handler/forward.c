@@ -3,6 +3,7 @@
 #include "router/handler/forward.h"
 
 #include "mesh/alloc.h"
+#include "mesh/msg/content_check.h"
 #include "router/handler/chat_quota.h"
 #include "router/upstream/upstream.h"
 
@@ -58,13 +59,19 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
     return is_message && !entry->deleted && !entry->withheld ? entry : NULL;
 }
 
-/* A disappearing message cannot be forwarded, because the copy would outlive it. */
-static void reject_disappearing(const mesh_turn *turn, router_core *core, const router_request *req)
+/* Returns the fault detail that says why the message cannot be forwarded, or NULL. The copy of a disappearing message
+ * would outlive it, and ciphertext is readable only in its own chat. */
+static char *obstacle(const Mesh__Entry *entry)
 {
-    static char timer[] = FAULT_DETAIL_TIMER;
+    static char timer[] = FAULT_DETAIL_TIMER, encrypted[] = FAULT_DETAIL_ENCRYPTED_FORWARD;
+    return entry->expires_ms != 0 ? timer : mesh_content_is_ciphertext(entry) ? encrypted : NULL;
+}
+
+static void reject(const mesh_turn *turn, router_core *core, const router_request *req, char *detail)
+{
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_DENIED;
-    fault.detail = timer;
+    fault.detail = detail;
     MESH_MSG(response, FAULT, fault, &fault);
     router_upstream_respond(turn, core, req, &response);
 }
@@ -85,8 +92,8 @@ void router_forward_read(const mesh_turn *turn, router_core *core, const router_
     }
     Mesh__Msg *msg = (Mesh__Msg *)message;
     const Mesh__Entry *entry = readable(response, msg->send_more->forwarded->seq);
-    if (entry && entry->expires_ms != 0) {
-        reject_disappearing(turn, core, req);
+    if (entry && obstacle(entry)) {
+        reject(turn, core, req, obstacle(entry));
         return;
     }
     if (entry) {

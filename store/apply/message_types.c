@@ -116,16 +116,34 @@ static uint32_t append_level(const Mesh__Msg *msg)
     return n_marks > 0 ? STORE_GROUP_LEVEL_CONVERSATION : 0;
 }
 
+static uint32_t send_level(const Mesh__Msg *msg)
+{
+    return msg->send->epoch != 0 ? STORE_GROUP_LEVEL_V1 : 0;
+}
+
+static uint32_t change_level(const Mesh__Msg *msg)
+{
+    return msg->change->epoch != 0 ? STORE_GROUP_LEVEL_V1 : 0;
+}
+
+static uint32_t report_level(const Mesh__Msg *msg)
+{
+    return msg->report->text[0] != '\0' ? STORE_GROUP_LEVEL_V1 : 0;
+}
+
 static uint32_t chat_create_level(const Mesh__Msg *msg)
 {
+    if (msg->chat_create->encrypted) {
+        return STORE_GROUP_LEVEL_V1;
+    }
     return msg->chat_create->channel || msg->chat_create->grow ? STORE_GROUP_LEVEL_CHANNELS : 0;
 }
 
 static uint32_t chat_edit_level(const Mesh__Msg *msg)
 {
     const Mesh__Rules *rules = msg->chat_edit->rules;
-    if (rules != NULL &&
-        (rules->list_subscribers != MESH__SWITCH__SWITCH_NONE || rules->disappear_s != 0 || rules->no_disappear)) {
+    if (rules != NULL && (rules->list_subscribers != MESH__SWITCH__SWITCH_NONE || rules->disappear_s != 0 ||
+                          rules->no_disappear || rules->encrypted)) {
         return STORE_GROUP_LEVEL_V1;
     }
     bool is_new = rules != NULL && (rules->join != 0 || rules->read != 0 || rules->grow != 0 || rules->slow_s != 0 ||
@@ -153,10 +171,11 @@ static const store_message_type types[] = {
     /* Writes to a chat */
     [MESH__MSG__BODY_SEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
-        .content = store_validate_content_send, .uses_outbox = always },
+        .content = store_validate_content_send, .uses_outbox = always, .body_level = send_level },
     [MESH__MSG__BODY_SEND_MORE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
-        .content = store_validate_content_send_more, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
+        .content = store_validate_content_send_more, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
+        .body_level = send_level },
     [MESH__MSG__BODY_SEND_PAST] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_past, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
@@ -168,11 +187,12 @@ static const store_message_type types[] = {
         .content = store_validate_content_send_judged, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
     [MESH__MSG__BODY_CHANGE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
-        .content = store_validate_content_change, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
+        .content = store_validate_content_change, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
+        .body_level = change_level },
     [MESH__MSG__BODY_CHANGE_JUDGED] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
         .content = store_validate_content_change_judged, .level = STORE_GROUP_LEVEL_CONVERSATION,
-        .uses_outbox = always },
+        .uses_outbox = always, .body_level = change_level },
     [MESH__MSG__BODY_CHAT_CREATE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_create, .keyed = true,
         .validate = store_validate_chat_create, .content = store_validate_content_chat_create,
@@ -200,7 +220,7 @@ static const store_message_type types[] = {
         .validate = store_validate_chat_notify, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
     [MESH__MSG__BODY_REPORT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report, .keyed = true, .validate = store_validate_report,
-        .level = STORE_GROUP_LEVEL_CONVERSATION },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = report_level },
     [MESH__MSG__BODY_REPORT_DONE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report_done, .keyed = true,
         .validate = store_validate_report_done, .level = STORE_GROUP_LEVEL_CONVERSATION, .from_operator = true },

@@ -392,7 +392,8 @@ bool store_validate_expire(const Mesh__Msg *msg)
 bool store_validate_report(const Mesh__Msg *msg)
 {
     const Mesh__Report *m = msg->report;
-    return user_and_chat(msg->key, m->user, m->chat) && short_string(m->reason, REASON_MAX_BYTES);
+    return user_and_chat(msg->key, m->user, m->chat) && short_string(m->reason, REASON_MAX_BYTES) &&
+           short_string(m->text, 4 * (size_t)MESH_REPORT_TEXT_MAX);
 }
 
 bool store_validate_report_done(const Mesh__Msg *msg)

@@ -147,6 +147,9 @@ mesh_fault store_validate_content_chat_delete(const Mesh__Msg *msg)
 mesh_fault store_validate_content_chat_create(const Mesh__Msg *msg)
 {
     const Mesh__ChatCreate *m = msg->chat_create;
+    if (m->encrypted && m->kind == MESH__CHAT_KIND__CHAT_GROUP && m->history == MESH__HISTORY_RULE__HISTORY_ALL) {
+        return FAULT_INVALID;
+    }
     bool valid = mesh_content_metadata(m->metadata) && name_or_none(m->name, MESH_CHAT_NAME_MAX) &&
                  name_or_none(m->user_name, MESH_USER_NAME_MAX);
     return valid ? FAULT_NONE : FAULT_INVALID;

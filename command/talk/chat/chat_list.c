@@ -89,7 +89,7 @@ static void put_last(const talk_chat *chat, mesh_buf *line, const Client__Messag
     talk_term_sanitize(last->sender_name[0] ? last->sender_name : last->sender, NULL, line);
     if (last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
         mesh_buf_puts(line, ": ");
-        talk_term_truncate(last->deleted ? "(deleted)" : last->body, PREVIEW, line);
+        talk_term_truncate(last->deleted ? "(deleted)" : talk_chat_body(last), PREVIEW, line);
     }
 }
 

@@ -168,6 +168,8 @@ talk_pending *talk_chat_add_pending(talk_chat *chat, talk_pending_kind kind, uin
 void talk_chat_show(talk_chat *chat, const talk_room *room, const Client__Message *m, const char *mark);
 /* Appends a description of a non-text entry, such as "ann added bob". */
 void talk_chat_put_event(mesh_buf *line, const Client__Message *m);
+/* Returns the text of a message or edit, or a placeholder for ciphertext, which this client cannot decrypt. */
+const char *talk_chat_body(const Client__Message *m);
 /* Displays a message sent from this client, after the server has acknowledged it as stored. */
 void talk_chat_show_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent *sent);
 /* Updates `room->last_own` or `room->last_other` with the message's seq, depending on its sender. */

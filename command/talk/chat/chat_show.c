@@ -4,10 +4,21 @@
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 
 #define QUOTE 40 /* length of the quoted excerpt in a reply, in bytes */
 #define PLACE 30 /* maximum length of the chat name in the prompt, in bytes */
+
+static bool is_encrypted(const Client__Message *m)
+{
+    return strcmp(m->content_type, MESH_CONTENT_ENCRYPTED) == 0;
+}
+
+const char *talk_chat_body(const Client__Message *m)
+{
+    return is_encrypted(m) ? "(encrypted message)" : m->body;
+}
 
 static const char *author(const Client__Message *m)
 {
@@ -36,7 +47,7 @@ static void put_change(mesh_buf *line, const Client__Message *m)
         mesh_buf_printf(line, " to #%llu", seq);
     } else {
         mesh_buf_printf(line, " edited #%llu%s", seq, m->body[0] ? ": " : "");
-        talk_term_sanitize(m->body, "      ", line);
+        talk_term_sanitize(talk_chat_body(m), "      ", line);
     }
 }
 
@@ -143,6 +154,7 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
         mesh_buf_puts(line, " made a change that this client version cannot display");
         break;
     }
+    mesh_buf_puts(line, m->chat_encrypted ? " (this chat is end-to-end encrypted)" : "");
 }
 
 /* Appends the message number used by commands such as /reply and /edit. In a pipe the number is omitted, to keep the
@@ -164,7 +176,7 @@ static void put_context(const talk_chat *chat, mesh_buf *line, const Client__Mes
     }
     if (chat->conf.tty && m->quote != NULL) {
         mesh_buf_printf(line, " (to #%llu \"", (unsigned long long)m->quote->seq);
-        talk_term_truncate(m->quote->deleted ? "deleted" : m->quote->body, QUOTE, line);
+        talk_term_truncate(m->quote->deleted ? "deleted" : is_encrypted(m) ? "encrypted" : m->quote->body, QUOTE, line);
         mesh_buf_puts(line, "\")");
     }
 }
@@ -177,14 +189,14 @@ static void put_text(const talk_chat *chat, mesh_buf *line, const Client__Messag
     talk_term_sanitize(author(m), NULL, line);
     put_context(chat, line, m);
     mesh_buf_puts(line, action ? " " : ": ");
-    talk_term_sanitize(!m->deleted ? m->body : m->expires_ms ? "(disappeared)" : "(deleted)", "      ", line);
+    talk_term_sanitize(!m->deleted ? talk_chat_body(m) : m->expires_ms ? "(disappeared)" : "(deleted)", "      ", line);
     mesh_buf_puts(line, chat->conf.tty && m->edited_ms ? " (edited)" : "");
     if (chat->conf.tty && !m->deleted && m->expires_ms > m->ts_ms) {
         mesh_buf_puts(line, " (disappears after ");
         talk_chat_put_duration(line, m->expires_ms - m->ts_ms);
         mesh_buf_puts(line, ")");
     }
-    for (size_t i = 0; i < m->n_attachments; i++) {
+    for (size_t i = 0; i < m->n_attachments && !is_encrypted(m); i++) {
         if (m->attachments[i]->preview) {
             continue; /* This attachment is only a thumbnail of the previous one. */
         }

@@ -44,6 +44,7 @@ static void respond_preview(mesh_arena *arena, const store_chat *chat, Mesh__Rol
     summary->name = mesh_arena_strdup(arena, chat->name);
     summary->member_count = store_chat_displayed_size(chat);
     summary->channel = chat->channel;
+    summary->encrypted = chat->epoch != 0;
     summary->role = role;
     summary->rules = store_permissions_list(chat, arena);
     list->chats = mesh_arena_alloc(arena, sizeof *list->chats);

@@ -70,7 +70,7 @@ void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const 
     row.read_count = chat->head_count;
     row.posted_ms = take_cooldown(fsm, chat, user);
     insert(fsm, chat, user, &row, by);
-    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_JOINED, user, chat->head_seq, "");
+    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_JOINED, user, chat->head_seq, NULL);
 }
 
 void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
@@ -79,7 +79,7 @@ void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
     store_notices_leaving(fsm, chat, user, false);
     delete_row(fsm, chat, user);
     store_roster_log_removal(fsm, chat, user);
-    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_LEFT, user, chat->head_seq, "");
+    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_LEFT, user, chat->head_seq, NULL);
 }
 
 void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)

@@ -11,6 +11,7 @@
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/cold_select.h"
+#include "store/apply/chat/epoch.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/reply.h"
@@ -114,6 +115,7 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_EDITED;
     c->entry->body = request->body;
+    c->entry->content_type = request->epoch != 0 ? c->message->content_type : empty;
     c->entry->metadata = mesh_content_metadata_after(c->message->metadata, request->metadata);
     c->entry->mention_all = request->mention_all;
     c->entry->expires_ms = c->message->expires_ms;
@@ -341,6 +343,10 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     c.entry->ref_seq = request->seq;
     c.entry->chat = request->chat;
     mesh_fault fault = find(fsm, &c);
+    if (fault == FAULT_NONE && request->op == MESH__CHANGE_OP__CHANGE_EDIT &&
+        !store_epoch_allow_edit(fsm, c.chat, request, c.message, answer)) {
+        return;
+    }
     bool writes = request->op == MESH__CHANGE_OP__CHANGE_EDIT || request->op == MESH__CHANGE_OP__CHANGE_REACT;
     if (fault == FAULT_NONE && writes &&
         !store_bans_allow_write(fsm, fsm->arena, c.chat, request->user, fsm->stamp, answer)) {

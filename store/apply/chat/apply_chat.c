@@ -11,6 +11,7 @@
 #include "store/apply/chat/apply_rules.h"
 #include "store/apply/chat/convert.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/epoch.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/bans.h"
@@ -105,8 +106,9 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
          * such extra chat entries. */
         return FAULT_BUSY;
     }
+    uint32_t members_max = e->chat->epoch != 0 ? MESH_ENCRYPTED_GROUP_MAX : MESH_GROUP_MAX;
     mesh_fault fault = channel ? check_room(e, store_convert_staff(e->chat), STORE_STAFF_MAX)
-                               : check_room(e, e->chat->member_count, MESH_GROUP_MAX);
+                               : check_room(e, e->chat->member_count, members_max);
     return fault != FAULT_NONE ? fault
                                : store_chat_quota_check(fsm, e->request->user, (const char *const *)added, n, true);
 }
@@ -264,6 +266,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     store_receipts_change marks;
     if (e->n_users > 0) {
         store_receipts_chat_begin(fsm, e->chat, NULL, &marks);
+        store_epoch_advance(fsm, e->chat);
     }
     bool owner_leaves = false;
     for (size_t i = 0; i < e->n_users; i++) {
@@ -387,13 +390,18 @@ static void change_subscribers(store_fsm *fsm, const edit *e)
 static char *detail_of(const edit *e, mesh_fault fault)
 {
     static char joins[] = FAULT_DETAIL_JOINS, staff[] = FAULT_DETAIL_STAFF, owner[] = FAULT_DETAIL_OWNER,
-                rules[] = FAULT_DETAIL_RULES;
+                rules[] = FAULT_DETAIL_RULES, history[] = FAULT_DETAIL_ENCRYPT_HISTORY,
+                size[] = FAULT_DETAIL_ENCRYPTED_SIZE;
     const Mesh__ChatEdit *request = e->request;
+    bool encrypts = request->rules != NULL && request->rules->encrypted;
     if (fault == FAULT_INVALID && request->op == MESH__EDIT_OP__EDIT_ADD) {
         return joins;
     }
     if (fault == FAULT_INVALID && request->rules != NULL) {
-        return rules;
+        return encrypts ? history : rules;
+    }
+    if (fault == FAULT_TOO_MANY_MEMBERS && (encrypts || e->chat->epoch != 0)) {
+        return size;
     }
     if (fault == FAULT_TOO_MANY_MEMBERS && (e->chat->channel || e->grows)) {
         return staff;

@@ -7,6 +7,7 @@
 #include "store/apply/channel/roster.h"
 #include "store/apply/chat/app_members.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/epoch.h"
 #include "store/apply/chat/redelivery.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -37,6 +38,9 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
         store_direct_chat_add_member(fsm, chat, users[i], role, direct ? blocks[i] : 0);
     }
     chat->channel = create->channel;
+    if (create->encrypted) {
+        store_epoch_start(fsm, chat);
+    }
     if (create->grow && !direct && store_chat_is_open(chat)) {
         chat->grow = MESH__SWITCH__SWITCH_ON;
     }
@@ -62,13 +66,19 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
 }
 
 /* Responds to a request to create a chat that already exists. The ack describes the chat's first entry, or its last
- * entry if the first has expired. If the chat was deleted, the request fails. */
+ * entry if the first has expired. The request fails if the chat was deleted, or lacks the requested encryption. */
 static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__ChatCreate *create, Mesh__Msg *answer)
 {
     Mesh__Entry *first;
     if (chat->deleted) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
         answer->fault->detail = store_delete_chat_detail(chat);
+        return;
+    }
+    if (create->encrypted && chat->epoch == 0) {
+        static char unencrypted[] = FAULT_DETAIL_UNENCRYPTED;
+        store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
+        answer->fault->detail = unencrypted;
         return;
     }
     if (chat->expired_seq > 0) {
@@ -131,7 +141,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     store_chat *chat;
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
-    if (err == MESH_OK && (create->chosen_id || chat->deleted)) {
+    if (err == MESH_OK && (create->chosen_id || chat->deleted || (create->encrypted && chat->epoch == 0))) {
         respond_exists(fsm, chat, create, answer);
         return;
     }
@@ -153,8 +163,10 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
         return;
     }
     char **users = distinct_members(fsm, create, &n);
-    if (n > MESH_GROUP_MAX && !create->channel) {
+    if (n > (create->encrypted ? MESH_ENCRYPTED_GROUP_MAX : MESH_GROUP_MAX) && !create->channel) {
+        static char encrypted[] = FAULT_DETAIL_ENCRYPTED_SIZE;
         store_entry_respond_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
+        answer->fault->detail = create->encrypted ? encrypted : empty;
         return;
     }
     create_chat(fsm, create, hash, users, n, answer);

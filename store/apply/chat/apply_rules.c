@@ -7,6 +7,7 @@
 #include "mesh/msg/content_check.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/epoch.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/model/permissions.h"
@@ -82,6 +83,11 @@ static bool changes_timer(const store_chat *chat, const Mesh__Rules *rules)
     return wanted_disappear_s(chat, rules) != chat->disappear_s;
 }
 
+static bool encrypts(const store_chat *chat, const Mesh__Rules *rules)
+{
+    return rules->encrypted && chat->epoch == 0;
+}
+
 /* Returns true if the request changes who can get into the chat, or see its subscribers. */
 static bool changes_access(const store_chat *chat, const Mesh__Rules *rules)
 {
@@ -98,11 +104,12 @@ static bool changes_pace(const store_chat *chat, const Mesh__Rules *rules)
 }
 
 /* Returns true if the requested rules are valid for this chat. `read` can be set to `anyone` only in a channel. `grow`
- * converts a full group to a channel, and can be enabled only if new members see the whole history. */
+ * converts a full group to a channel, and can be enabled only if new members see the whole history. Encryption
+ * requires the opposite, so an encrypted group never becomes a channel. */
 static bool are_valid(const store_chat *chat, const Mesh__Rules *rules)
 {
     return rules->slow_s <= SLOW_S_MAX && (chat->channel || rules->read != MESH__ACCESS__ACCESS_ANYONE) &&
-           (store_chat_is_open(chat) || rules->grow != MESH__SWITCH__SWITCH_ON);
+           (store_chat_is_open(chat) ? !rules->encrypted : rules->grow != MESH__SWITCH__SWITCH_ON);
 }
 
 static void change_access_and_pace(store_fsm *fsm, store_chat *chat, const Mesh__Rules *rules)
@@ -119,7 +126,7 @@ static void change_access_and_pace(store_fsm *fsm, store_chat *chat, const Mesh_
     chat->slow_s = wanted_slow_s(chat, rules);
 }
 
-/* Checks a rule change in a direct chat. Either user may set the retention period and the timer, but no other rule. */
+/* Checks a rule change in a direct chat. Either user may set only the retention period, the timer and encryption. */
 static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (edit->rules == NULL) {
@@ -133,12 +140,13 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
     if (changes_access(chat, edit->rules) || changes_pace(chat, edit->rules)) {
         return FAULT_DENIED;
     }
-    *changes = wanted_days(chat, edit->rules) != chat->keep_days || changes_timer(chat, edit->rules);
+    *changes = wanted_days(chat, edit->rules) != chat->keep_days || changes_timer(chat, edit->rules) ||
+               encrypts(chat, edit->rules);
     return FAULT_NONE;
 }
 
 /* Checks a rule change in a group. The owner may change any rule. An admin may not change the retention period or
- * the rules `join`, `read`, `grow` and `list_subscribers`, nor change a rule to or from "owner only". */
+ * the rules `join`, `read`, `grow`, `encrypted` and `list_subscribers`, nor change a rule to or from "owner only". */
 static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (!store_permissions_manages(by)) {
@@ -146,6 +154,9 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
     }
     if (edit->rules == NULL || !are_valid(chat, edit->rules)) {
         return FAULT_INVALID;
+    }
+    if (encrypts(chat, edit->rules) && chat->member_count > MESH_ENCRYPTED_GROUP_MAX) {
+        return FAULT_TOO_MANY_MEMBERS;
     }
     *changes = changes_pace(chat, edit->rules) || changes_timer(chat, edit->rules);
     for (store_action a = 0; a < STORE_ACTIONS; a++) {
@@ -159,7 +170,8 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
         }
         *changes = true;
     }
-    if (wanted_days(chat, edit->rules) != chat->keep_days || changes_access(chat, edit->rules)) {
+    if (wanted_days(chat, edit->rules) != chat->keep_days || changes_access(chat, edit->rules) ||
+        encrypts(chat, edit->rules)) {
         *changes = true;
         return by->role == MESH__ROLE__ROLE_OWNER ? FAULT_NONE : FAULT_DENIED;
     }
@@ -217,6 +229,9 @@ void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__Chat
         chat->required_role[a] = next != MESH__ROLE__ROLE_NONE ? next : chat->required_role[a];
     }
     change_access_and_pace(fsm, chat, edit->rules);
+    if (edit->rules->encrypted) {
+        store_epoch_start(fsm, chat);
+    }
     entry->off = edit->rules->no_disappear && chat->disappear_s > 0;
     chat->disappear_s = wanted_disappear_s(chat, edit->rules);
     if (wanted_days(chat, edit->rules) != chat->keep_days) {

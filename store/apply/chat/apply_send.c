@@ -12,6 +12,7 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/disappear.h"
+#include "store/apply/chat/epoch.h"
 #include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/read_count.h"
 #include "store/apply/chat/receipts_chat.h"
@@ -104,7 +105,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
 {
     mesh_err err = store_chats_get(fsm->chats, send->chat, chat_p);
     if (err == MESH_NOT_FOUND) {
-        return send->reply_to != 0 ? FAULT_NOT_FOUND : create_direct(fsm, send, chat_p);
+        return send->reply_to != 0 || send->epoch != 0 ? FAULT_NOT_FOUND : create_direct(fsm, send, chat_p);
     }
     if (err != MESH_OK) {
         fsm->error = err;
@@ -174,6 +175,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
                                                             : find_chat(fsm, send, &chat, &enters);
     if (fault != FAULT_NONE) {
         reject(fsm, send, fault, answer);
+        return;
+    }
+    if (!store_epoch_allow_send(fsm, chat, send, answer)) {
         return;
     }
     const store_member *admin = store_admin_member(fsm, fsm->arena, chat, send->user);

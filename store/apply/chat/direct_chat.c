@@ -6,6 +6,7 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/roster.h"
+#include "store/apply/chat/epoch.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/notice.h"
@@ -65,6 +66,9 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
         chat->member_count++;
         chat->lowest_known = false;
         return;
+    }
+    if (last == NULL) { /* the chat is not in this user's list yet, so it has missed the changes of their devices */
+        store_epoch_advance(fsm, chat);
     }
     merge_oldest_spans(member);
     if (store_chat_join(chat, member->user, MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1, &member) == MESH_OK) {

@@ -10,6 +10,7 @@
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/epoch.h"
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
@@ -334,7 +335,7 @@ mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member
     }
     store_chat_save_member(chat, member, fsm->rows);
     if (notify_authors && member->hide % 2 == 0) {
-        store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_READ, member->user, seq, "");
+        store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_READ, member->user, seq, NULL);
     }
     if (notify_authors) {
         store_receipts_chat_end(fsm, chat, &change);
@@ -422,6 +423,10 @@ void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)
         /* The user has no receipts to update. For example, a direct chat may not exist yet, or this shard was restored
          * from a backup made before the user joined. */
         return;
+    }
+    if (marks->keys_changed && chat->epoch != 0 && !chat->deleted && store_direct_chat_is_listed(chat, member)) {
+        store_epoch_advance(fsm, chat);
+        store_chat_save(chat, fsm->rows);
     }
     if (marks->banned) { /* only sent after finalize, so it also applies if this shard's level has yet to rise */
         store_invite_rows_revoke_all(fsm, chat, marks->user);

@@ -50,6 +50,7 @@ static bool add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Repor
     list[at]->user = report->user;
     list[at]->ts_ms = fsm->stamp;
     list[at]->reason = report->reason;
+    list[at]->text = report->text;
     item->complaints = list;
     item->n_complaints = mesh_max(item->n_complaints, at + 1);
     return true;
@@ -249,7 +250,7 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     if (err == MESH_OK) {
         err = keep(fsm, chat, report, entry, &limit);
         /* Send the event even at a limit, because a backend that uses only the webhook never resolves reports. */
-        store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, report->reason);
+        store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, report);
     }
     if (err == MESH_OK && limit != NULL) {
         respond_error(fsm->arena, answer, FAULT_INVALID, limit);

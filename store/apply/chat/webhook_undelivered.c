@@ -91,7 +91,7 @@ static mesh_err report_member(store_fsm *fsm, const store_chat *chat, const stor
     row.user = (char *)(uintptr_t)user;
     row.seq = seq;
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_UNDELIVERED, user, seq, "");
+    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_UNDELIVERED, user, seq, NULL);
     return MESH_OK;
 }
 

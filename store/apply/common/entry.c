@@ -288,12 +288,17 @@ void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry 
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
 }
 
-void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
+uint64_t store_entry_next_id(store_fsm *fsm)
 {
     uint64_t id = fsm->stamp << 22 | (uint64_t)(fsm->shard & 1023) << 12;
     fsm->last_id = id > fsm->last_id ? id : fsm->last_id + 1;
+    return fsm->last_id;
+}
+
+void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
+{
     entry->seq = ++chat->head_seq;
-    entry->id = fsm->last_id;
+    entry->id = store_entry_next_id(fsm);
     bool past = entry->ts_ms != 0;
     entry->ts_ms = past ? entry->ts_ms : fsm->stamp;
     entry->count = chat->head_count + (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !past ? 1 : 0);
@@ -308,6 +313,7 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     entry->channel = chat->channel &&
                      (entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
                       entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES);
+    entry->chat_encrypted = chat->epoch != 0;
     if (fsm->api_key != NULL) {
         store_admin_mark_entry(fsm, chat, entry);
     }

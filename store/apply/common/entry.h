@@ -93,6 +93,8 @@ Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *s
  * It keeps that timestamp and is not counted. The caller saves the chat and its members. Pointers such as entry->users
  * must stay valid until the next Raft log entry. */
 void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry);
+/* Assigns a message ID. IDs increase within a shard, and a restore never reuses one. */
+uint64_t store_entry_next_id(store_fsm *fsm);
 /* Queues the entry for the outbox. It must stay valid until the next log entry. */
 void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry);
 

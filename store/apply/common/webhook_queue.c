@@ -240,14 +240,17 @@ bool store_webhook_queue_has_receiver(const store_fsm *fsm, const store_chat *ch
 }
 
 void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
-                               uint64_t seq, const char *reason)
+                               uint64_t seq, const Mesh__Report *report)
 {
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     row.kind = kind;
     row.user = (char *)(uintptr_t)user;
     row.seq = seq;
     row.ts_ms = fsm->stamp;
-    row.reason = (char *)(uintptr_t)reason;
+    if (report != NULL) {
+        row.reason = report->reason;
+        row.text = report->text;
+    }
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         store_key key;
         if (receives(fsm, i, chat, kind)) {

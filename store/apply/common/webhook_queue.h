@@ -49,10 +49,11 @@ typedef struct store_webhook_pending {
 
 MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
 /* Queue an event for the webhooks that subscribe to it. store_webhook_queue_entry handles chat entries, and
- * store_webhook_queue_event handles reads, reports, undelivered messages and subscribers who join or leave. */
+ * store_webhook_queue_event handles reads, reports, undelivered messages and subscribers who join or leave.
+ * `report` is NULL except for HOOK_REPORTED. */
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
-                               uint64_t seq, const char *reason);
+                               uint64_t seq, const Mesh__Report *report);
 /* Returns true if any webhook receives this kind of event from the chat. */
 bool store_webhook_queue_has_receiver(const store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind);
 

@@ -227,6 +227,7 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.bans = chat->n_bans;
     row.deleted = chat->deleted;
     row.purge_steps = chat->purge_steps;
+    row.epoch = chat->epoch;
     row.redelivered = chat->redelivered;
     row.redelivery_seq = chat->redelivery_seq;
     row.cold_seq = chat->cold_seq;
@@ -271,6 +272,7 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->n_bans = row->bans;
     chat->deleted = row->deleted;
     chat->purge_steps = row->purge_steps;
+    chat->epoch = row->epoch;
     chat->redelivered = row->redelivered;
     chat->redelivery_seq = row->redelivery_seq;
     chat->cold_seq = row->cold_seq;

@@ -96,6 +96,7 @@ typedef struct store_chat {
     char *picture;          /* file ref of the avatar; NULL if there is none */
     bool deleted;           /* the chat was deleted; see store/apply/chat/delete_chat.h */
     uint64_t purge_steps;
+    uint64_t epoch; /* 0 unless the chat is end-to-end encrypted; see store/apply/chat/epoch.h */
     /* A chat created below feature level 8 is scanned once, to send other shards the edits, deletions and expiries that
      * they missed (store/apply/chat/redelivery.h). True if that scan is finished or not needed. */
     bool redelivered;

@@ -40,6 +40,7 @@ Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
     mesh__rules__init(rules);
     rules->keep_days = chat->keep_days;
     rules->disappear_s = chat->disappear_s;
+    rules->encrypted = chat->epoch != 0;
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         return rules;
     }

@@ -151,7 +151,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
         for (size_t i = 0; i < chat->n_pinned; i++) {
             summary->pinned[i] = chat->pinned[i];
         }
-        bool has_rules = !direct || chat->keep_days > 0 || chat->disappear_s > 0;
+        bool has_rules = !direct || chat->keep_days > 0 || chat->disappear_s > 0 || chat->epoch != 0;
         summary->rules = has_rules ? store_permissions_list(chat, arena) : NULL;
         summary->picture = chat->picture_seq > 0 ? picture_of(chat, arena) : NULL;
     } else { /* a former member must not see a later name or the member count */
@@ -160,6 +160,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     const Store__SubscriberRow *row = member->subscriber ? store_subscriber_get(fsm, arena, chat, member->user) : NULL;
     summary->notify = row != NULL ? store_notices_setting(chat, row) : MESH__NOTIFY__NOTIFY_NONE;
     summary->channel = chat->channel;
+    summary->encrypted = chat->epoch != 0;
     summary->role = member->admin ? MESH__ROLE__ROLE_NONE : member->role;
     summary->inbox_seq = ask->inbox_seq;
     summary->imported_ms = ask->imported_ms;

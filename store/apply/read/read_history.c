@@ -335,7 +335,7 @@ static mesh_err fill_messages(view v, const Mesh__History *history, Mesh__Page *
  * text in v->bytes, because folding can make a text many times longer. */
 static bool is_match(view *v, store_search_text *search, const Mesh__Entry *entry)
 {
-    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted) {
+    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted || mesh_content_is_ciphertext(entry)) {
         return false;
     }
     store_search_text_clear(search);

@@ -93,6 +93,7 @@ void store_read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     list->read_by = chat->channel ? NULL : store_read_count(chat, arena);
     list->silent = by->request % 2 == 1 || by->subscriber;
     list->channel = chat->channel;
+    list->epoch = chat->epoch;
     answer->body_case = MESH__MSG__BODY_MEMBER_LIST;
     answer->member_list = list;
 }

@@ -339,6 +339,11 @@ static mesh_err append_unless_fenced(store_fsm *fsm, delivery *d, const Mesh__Re
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;
     }
+    if (d->entry->chat_encrypted && store_notice_budget_spent(fsm)) {
+        result->state = MESH__APPEND_STATE__APPEND_REFUSED; /* the entry may need a notice that cannot be skipped */
+        mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
+        return MESH_OK;
+    }
     err = to->update_only ? update_one(fsm, d, user, to->span_end, result) : append_one(fsm, d, user, to->prev, result);
     mesh_stats_add(fsm->stats, STORE_M_APPEND_GAPS, result->state == MESH__APPEND_STATE__APPEND_GAP ? 1 : 0);
     return err;

@@ -157,6 +157,17 @@ static void notify_name(store_fsm *fsm, const store_user *user, const char *chat
     }
 }
 
+/* Makes up for any change of the user's keys that the chat has missed (store/apply/chat/epoch.h). Unlike a name, this
+ * notice has no substitute, so it is never skipped. */
+static void notify_keys(store_fsm *fsm, const store_user *user, char *chat)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = chat;
+    marks.user = user->id;
+    marks.keys_changed = true;
+    store_notice_enqueue(fsm, &marks);
+}
+
 static bool names(const Mesh__Entry *entry, const char *user)
 {
     size_t i = 0;
@@ -186,6 +197,10 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
     }
     if (first) {
         notify_name(fsm, user, entry->chat);
+    }
+    if (entry->chat_encrypted && !position->encrypted) {
+        position->encrypted = true;
+        notify_keys(fsm, user, entry->chat);
     }
     if (entry->seq <= position->news_seq) {
         /* A newer update from the channel arrived before this entry. That update has already recorded whether the user

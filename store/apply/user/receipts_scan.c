@@ -1,7 +1,7 @@
 /* Sends an update to each of a user's chats: a read receipt, a delivery receipt, the user's setting for hiding read
- * receipts, the user's new name, or a ban. One Raft log entry handles one batch of chats. It then queues a notice in
- * the outbox, addressed to the same user, and that notice starts the next batch. The outbox is durable, so the scan
- * resumes after any crash. */
+ * receipts, the user's new name, changed keys, or a ban. One Raft log entry handles one batch of chats. It then queues
+ * a notice in the outbox, addressed to the same user, and that notice starts the next batch. The outbox is durable, so
+ * the scan resumes after any crash. */
 #include <stdio.h>
 #include <string.h>
 
@@ -24,7 +24,7 @@ static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *ch
 }
 
 /* Fills in `marks`, the update for one of the user's chats. `sweep` selects what to send: receipts, the setting that
- * hides read receipts, the user's new name, or a ban. Returns false if there is nothing to send. */
+ * hides read receipts, the user's new name, changed keys, or a ban. Returns false if there is nothing to send. */
 static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
                         Mesh__Marks *marks)
 {
@@ -35,6 +35,8 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
     marks->name = sweep->name;
     marks->named = sweep->named;
     marks->banned = sweep->banned && !mesh_id_is_direct(marks->to);
+    /* A user who has left or blocks a direct chat does not see its conversion, but remains a recipient of keys. */
+    marks->keys_changed = sweep->keys_changed && (position->encrypted || mesh_id_is_direct(marks->to));
     /* Send a delivery receipt if the chat's last entry is in the acked range of the inbox. If that entry is beyond the
      * range, the chat gets its receipt when the entry is acked. */
     if (sweep->from < position->inbox_seq && position->inbox_seq <= sweep->upto) {
@@ -53,13 +55,14 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
         }
         clear_marked_unread(fsm, user, marks->to);
     }
-    return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0 || marks->banned;
+    return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0 ||
+           marks->banned || marks->keys_changed;
 }
 
 static uint64_t estimate_work(const store_user *user, const Mesh__Sweep *sweep)
 {
     uint64_t chats = user->chats;
-    if (sweep->hide != 0 || sweep->named != 0 || sweep->read) {
+    if (sweep->hide != 0 || sweep->named != 0 || sweep->read || sweep->keys_changed) {
         return chats * STORE_WORK_NOTICE;
     }
     /* Each inbox entry causes at most one delivery receipt. */
@@ -118,4 +121,11 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
     if (sweep->hide != 0 && sweep->after[0] != '\0' && store_fsm_work(fsm) > prepaid_until) {
         store_fsm_charge_step(fsm, user->id, store_fsm_work(fsm) - prepaid_until);
     }
+}
+
+void store_receipts_scan_keys_changed(store_fsm *fsm, store_user *user)
+{
+    Mesh__Sweep sweep = MESH__SWEEP__INIT;
+    sweep.keys_changed = true;
+    store_receipts_scan(fsm, user, &sweep);
 }
