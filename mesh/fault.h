@@ -92,6 +92,11 @@ typedef enum mesh_fault {
 /* denied: either the requester is banned from the chat, or the request would add a banned user, who is named in
  * Fault.users */
 #define FAULT_DETAIL_BANNED "banned"
+#define FAULT_DETAIL_VERSION "version" /* conflict: the key directory has another version */
+#define FAULT_DETAIL_DRAINED "drained" /* conflict: the dehydrated device has unread messages */
+#define FAULT_DETAIL_COUNTER "counter" /* conflict: the encryption device has sent a higher counter */
+#define FAULT_DETAIL_DEVICE "device"   /* not_found: the encryption device is not in the directory */
+#define FAULT_DETAIL_BACKUP "backup"   /* invalid: the key backup is full */
 #define FAULT_DETAIL_CREATE "create"   /* denied: only the backend may create chats in this tenant */
 #define FAULT_DETAIL_MUTED "muted"     /* denied: the requester is muted in the chat */
 #define FAULT_DETAIL_RANK "rank"       /* denied: a higher rank imposed the ban */

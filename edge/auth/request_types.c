@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "mesh/msg/keys_request.h"
+
 #define ROW(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)                              \
     [CLIENT__REQUEST__BODY_##                                                                                          \
         TYPE] = { #member, EDGE_RIGHT_##PERMISSION, EDGE_REQUEST_##CLASS, flags, response, required, summary },
@@ -19,6 +21,10 @@ const edge_request_type *edge_request_types_get(uint32_t body)
 edge_right edge_request_types_permissions(const Client__Request *request)
 {
     edge_right permission = edge_request_types_get(request->body_case)->permission;
+    const char *keys_chat = mesh_keys_request_chat(request);
+    if (keys_chat != NULL && keys_chat[0] == '\0') {
+        return EDGE_RIGHT_OWN; /* only the caller's own devices are accessible */
+    }
     if (request->body_case != CLIENT__REQUEST__BODY_SEND) {
         return permission;
     }

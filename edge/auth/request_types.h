@@ -188,6 +188,21 @@ typedef enum edge_request_flag {
       "Register the device for push notifications. A request without fields unregisters it.")                          \
     X(PUSHES, pushes, edge_handle_pushes, READ, READ, 0, "pushes", "",                                                 \
       "List the devices registered for push notifications, and the delivery results.")                                 \
+    /* ---- End-to-end encryption ---- */                                                                              \
+    X(KEYS_SET, keys_set, edge_handle_keys_set, OWN, WRITE, 0, "keys_set", "",                                         \
+      "Change the user's key directory: the identity, the sealed secrets and the devices.")                            \
+    X(KEYS_QUERY, keys_query, edge_handle_keys_query, READ, READ, 0, "keys_query", "",                                 \
+      "Get the key directories of a chat's members. Without `chat`, get the user's own, which needs `manage`.")        \
+    X(KEYS_CLAIM, keys_claim, edge_handle_keys_claim, SEND, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "keys_claim", "",       \
+      "Claim one-time keys of a chat's devices. Without `chat`, claim the user's own, which needs `manage`.")          \
+    X(KEYS_SEND, keys_send, edge_handle_keys_send, SEND, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "keys_send", "",           \
+      "Send to-device messages to a chat's devices. Without `chat`, send to the user's own, which needs `manage`.")    \
+    X(KEYS_SYNC, keys_sync, edge_handle_keys_sync, OWN, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "keys_sync", "device",      \
+      "Read and acknowledge a device's mailbox, and upload one-time keys.")                                            \
+    X(KEYS_BACKUP, keys_backup, edge_handle_keys_backup, OWN, WRITE, 0, "done", "",                                    \
+      "Store encrypted message keys in the user's key backup.")                                                        \
+    X(KEYS_RESTORE, keys_restore, edge_handle_keys_restore, OWN, READ, 0, "keys_restore", "",                          \
+      "Get encrypted message keys from the user's key backup.")                                                        \
     /* ---- Accounts ---- */                                                                                           \
     X(ACCOUNT_CREATE, account_create, edge_login_sign_up, MANAGE, WRITE, EDGE_REQUEST_PUBLIC,                          \
       "account", "user password",                                                                                      \

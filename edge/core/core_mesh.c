@@ -128,6 +128,9 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     case MESH__MSG__BODY_UNREAD_TOTALS:
     case MESH__MSG__BODY_DIRECTORY_SCAN:
     case MESH__MSG__BODY_PRESENCE_QUERY:
+    case MESH__MSG__BODY_KEYS_MEMBERS:
+    case MESH__MSG__BODY_KEYS_PAGE:
+    case MESH__MSG__BODY_KEYS_WRITTEN:
     case MESH__MSG__BODY_STATE_PAGE:
     case MESH__MSG__BODY_DONE:
     case MESH__MSG__BODY_ATTACHED:

@@ -108,6 +108,9 @@ static int64_t part_of(int64_t value, unsigned n, unsigned all)
 static int64_t request_cost(const Mesh__Msg *msg)
 {
     size_t size = mesh_wire_size(msg);
+    if (msg->body_case == MESH__MSG__BODY_KEYS_WRITE) {
+        return EDGE_TOKEN_BUCKET_REQUEST + (int64_t)(size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_KEY_BYTES);
+    }
     size_t users = msg->body_case == MESH__MSG__BODY_CHAT_CREATE ? msg->chat_create->n_members
                    : msg->body_case == MESH__MSG__BODY_CHAT_EDIT ? msg->chat_edit->n_members
                    : msg->body_case == MESH__MSG__BODY_CARDS     ? msg->cards->n_users
@@ -158,6 +161,12 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
         break;
     case MESH__MSG__BODY_PRESENCE_QUERY:
         rows = answer->presence_query->n_rest == 0 ? answer->presence_query->n_found : 0;
+        break;
+    case MESH__MSG__BODY_KEYS_MEMBERS:
+        rows = answer->keys_members->n_users;
+        break;
+    case MESH__MSG__BODY_KEYS_PAGE:
+    case MESH__MSG__BODY_KEYS_WRITTEN:
         break;
     case MESH__MSG__BODY_CHAT_LIST:
         rows = EDGE_COST_CHAT_ROWS * answer->chat_list->n_chats;

@@ -30,6 +30,8 @@
  * the first 50 recipients are free. */
 #define EDGE_COST_ROWS 50
 
+/* This many bytes of a `keys.*` request cost as much as one message. Unlike text, a key has only one recipient. */
+#define EDGE_COST_KEY_BYTES 16384
 /* each chat in a chat list counts as this many rows, because it takes several reads */
 #define EDGE_COST_CHAT_ROWS 5
 /* A login costs as much as this many messages. The backlog of inbox entries that the client then receives is charged

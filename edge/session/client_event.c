@@ -493,6 +493,8 @@ void edge_client_event_state(mesh_arena *arena, unsigned features, Mesh__StateIt
             out->audience = audience(arena, item->audience);
         } else if (item->status != NULL) {
             out->status = status(arena, item->status);
+        } else if (item->keys) {
+            out->keys = true;
         }
     }
 }

@@ -28,6 +28,8 @@
 #include "store/apply/common/due_index.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/webhook_queue.h"
+#include "store/apply/encryption/key_members.h"
+#include "store/apply/encryption/key_requests.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/read/read_tenant.h"
@@ -53,6 +55,11 @@ static bool always(const Mesh__Msg *msg)
 static bool ack_has_receipts(const Mesh__Msg *msg)
 {
     return msg->inbox_ack->receipts;
+}
+
+static bool changes_directory(const Mesh__Msg *msg)
+{
+    return msg->keys_write->changes_max > 0;
 }
 
 static uint32_t attach_once_level(const Mesh__Msg *msg)
@@ -288,6 +295,15 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_ban, .keyed = true, .validate = store_validate_ban_set,
         .content = store_validate_content_ban_set, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
     [MESH__MSG__BODY_BANS] = { .kind = STORE_KIND_READ, .read = store_apply_ban_list, .validate = store_validate_bans },
+
+    /* Encryption keys */
+    [MESH__MSG__BODY_KEYS_MEMBERS] = {
+        .kind = STORE_KIND_READ, .read = store_key_members_read, .validate = store_key_members_validate },
+    [MESH__MSG__BODY_KEYS_READ] = {
+        .kind = STORE_KIND_READ, .read = store_key_requests_read, .validate = store_key_requests_validate },
+    [MESH__MSG__BODY_KEYS_WRITE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_key_requests_apply, .keyed = true,
+        .validate = store_key_requests_validate, .level = STORE_GROUP_LEVEL_V1, .uses_outbox = changes_directory },
 
     /* Slot moves */
     [MESH__MSG__BODY_SLOT_MOVE] = {

@@ -13,6 +13,7 @@
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/encryption/keyring.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -22,6 +23,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     fsm->entry.notice_work++;
     if (marks->purge_step > 0) {
         store_delete_chat_step(fsm, marks);
+    } else if (marks->keys_drop.len > 0) {
+        store_keyring_apply_notice(fsm, marks);
     } else if (marks->work > 0) {
         store_fsm_charge_step(fsm, marks->to, marks->work);
     } else if (marks->claim != NULL) {
@@ -43,7 +46,7 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 /* Applies the queued notices whose recipient is on this shard. The following kinds stay queued and go through the
  * outbox, even for a recipient on this shard:
  * - a notice that continues a long task, because the next step must wait for a later Raft log entry. The tasks are
- *   scanning a user's chats, erasing a user and deleting a chat.
+ *   scanning a user's chats, erasing a user, and deleting a chat or encryption keys.
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
  * - a notice about a channel, or about being blocked or unblocked, because it must pass through the user's router */
 static void apply_local(store_fsm *fsm)
@@ -52,7 +55,7 @@ static void apply_local(store_fsm *fsm)
     for (size_t i = 0; i < fsm->entry.n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
         if (marks->sweep == NULL && marks->erasing == NULL && marks->purge_step == 0 && marks->person[0] == '\0' &&
-            marks->channel_notice == NULL && store_fsm_owns_id(fsm, marks->to) &&
+            marks->channel_notice == NULL && marks->keys_drop.len == 0 && store_fsm_owns_id(fsm, marks->to) &&
             !store_blocks_leave_is_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);
         } else {

@@ -199,6 +199,9 @@ static bool check_notice(const Mesh__Marks *m, const char *to)
         return strcmp(m->to, to) == 0 && mesh_qid_chat_valid(to) && m->purge_at.len > 0 &&
                m->purge_at.len <= STORE_KEY_MAX;
     }
+    if (m->keys_drop.len > 0) {
+        return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && m->keys_drop.len <= STORE_KEY_MAX;
+    }
     if (m->claim != NULL) {
         return check_claim(m, to);
     }

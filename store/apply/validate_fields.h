@@ -1,4 +1,4 @@
-/* The bounds and field checks that validate.c and validate_user.c share. Private to these two files. */
+/* The bounds and field checks that the validators of node messages share. */
 #ifndef STORE_VALIDATE_FIELDS_H
 #define STORE_VALIDATE_FIELDS_H
 

@@ -383,6 +383,29 @@ void store_key_push_results(store_key *key, mesh_slot slot, const char *user)
     prefix(key, STORE_TABLE_PUSH_RESULT, slot, user);
 }
 
+void store_key_keyring(store_key *key, mesh_slot slot, const char *user)
+{
+    prefix(key, STORE_TABLE_KEYRING, slot, user);
+}
+
+void store_key_keyring_set(store_key *key, mesh_slot slot, const char *user, uint64_t set)
+{
+    numbered(key, STORE_TABLE_KEYRING, slot, user, set);
+}
+
+void store_key_keyring_row(store_key *key, mesh_slot slot, const char *user, uint64_t set, char kind, uint64_t number)
+{
+    store_key_keyring_set(key, slot, user, set);
+    put_bytes(key, &kind, 1);
+    put_number(key, number);
+}
+
+void store_key_keyring_backup(store_key *key, mesh_slot slot, const char *user, uint64_t set, const char *session)
+{
+    store_key_keyring_set(key, slot, user, set);
+    put_id(key, session);
+}
+
 void store_key_webhook(store_key *key, mesh_slot slot, const char *chat, const char *hook)
 {
     prefix(key, STORE_TABLE_WEBHOOK_QUEUE, slot, chat);

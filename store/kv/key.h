@@ -107,6 +107,11 @@ void store_key_person(store_key *key, mesh_slot slot, const char *user);
 void store_key_waiting(store_key *key, mesh_slot slot, const char *chat, uint64_t number);
 void store_key_pass(store_key *key, mesh_slot slot, const char *chat);
 void store_key_due(store_key *key, mesh_slot slot, uint64_t due_ms, const char *chat, uint64_t seq);
+/* Keys for a user's encryption keys (store/apply/encryption/keyring.h). */
+void store_key_keyring(store_key *key, mesh_slot slot, const char *user);
+void store_key_keyring_set(store_key *key, mesh_slot slot, const char *user, uint64_t set);
+void store_key_keyring_row(store_key *key, mesh_slot slot, const char *user, uint64_t set, char kind, uint64_t number);
+void store_key_keyring_backup(store_key *key, mesh_slot slot, const char *user, uint64_t set, const char *session);
 /* Keys for cold storage (store/apply/cold/). */
 void store_key_cold_block(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq);
 void store_key_cold_blocks(store_key *key, mesh_slot slot, const char *chat);

@@ -38,6 +38,7 @@
     X(INVITES,        'I',   MOVES,   NO_TEXT, 0,   false)      \
     X(USER_BAN,       'J',   MOVES,   TEXT,    0,   false)      \
     X(PEERS,          'K',   MOVES,   NO_TEXT, 0,   false)      \
+    X(KEYRING,        'L',   MOVES,   TEXT,    0,   false)      \
     X(PASS,           'N',   MOVES,   NO_TEXT, 0,   false)      \
     X(COOLDOWN,       'P',   MOVES,   NO_TEXT, 10,  false)      \
     X(REMOVAL,        'R',   MOVES,   NO_TEXT, 8,   false)      \

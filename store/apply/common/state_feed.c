@@ -134,6 +134,15 @@ store_state_item *store_state_feed_status(store_fsm *fsm, store_user *user)
     return item;
 }
 
+void store_state_feed_touch_keys(store_fsm *fsm, store_user *user)
+{
+    store_state_item *item = item_of(fsm, user, STORE_STATE_KEYS);
+    if (item != NULL) {
+        item->row.keys = true;
+        item->changed = true;
+    }
+}
+
 /* ---- blocked users and contacts ---- */
 
 static const char *person_name(char table, const char *person, char *out, size_t size)

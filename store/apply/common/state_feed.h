@@ -8,8 +8,8 @@
  *   'k' user, key name  -> mesh.StateItem
  *   'l' user, state_seq -> key name
  *
- * A key name is a chat ID, "settings", "audience", "status", '@' plus the ID of a user who is or was blocked, or '+'
- * plus the ID of a contact. The number of keys is already bounded by the per-user limits on chats, blocks
+ * A key name is a chat ID, "settings", "audience", "status", "keys", '@' plus the ID of a user who is or was blocked,
+ * or '+' plus the ID of a contact. The number of keys is already bounded by the per-user limits on chats, blocks
  * (STORE_USER_BLOCKS_MAX) and contacts (STORE_USER_CONTACTS_EVER), so the feed needs no limit of its own.
  *
  * While a Raft log entry is applied, items change only in memory. At the end of the log entry, store_state_feed_save
@@ -25,6 +25,7 @@
 #define STORE_STATE_SETTINGS "settings"
 #define STORE_STATE_AUDIENCE "audience"
 #define STORE_STATE_STATUS "status"
+#define STORE_STATE_KEYS "keys"
 #define STORE_STATE_PERSON '@'
 #define STORE_STATE_CONTACT '+'
 
@@ -56,6 +57,8 @@ store_state_item *store_state_feed_block(struct store_fsm *fsm, store_user *user
 store_state_item *store_state_feed_contact(struct store_fsm *fsm, store_user *user, const char *person);
 store_state_item *store_state_feed_audience(struct store_fsm *fsm, store_user *user);
 store_state_item *store_state_feed_status(struct store_fsm *fsm, store_user *user);
+/* Changes the item "keys", which has no content and only prompts the user's devices to send `keys.sync`. */
+void store_state_feed_touch_keys(struct store_fsm *fsm, store_user *user);
 
 /* Builds the key of the row in which `user` keeps state about `person`. `table` is STORE_STATE_PERSON for a block, or
  * STORE_STATE_CONTACT for a contact. An empty `person` gives the prefix of all such rows. */

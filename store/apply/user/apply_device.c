@@ -10,6 +10,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/encryption/key_directory.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
@@ -290,9 +291,10 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     store_revoked_tokens_add(user, msg->revoke, fsm->stamp);
-    /* Remove the push registrations of the affected devices, unless only a single token is revoked by its ID. */
+    /* Remove the affected devices' push registrations and encryption keys, unless only a single token is revoked. */
     if (msg->revoke->device[0] != '\0' || msg->revoke->jti[0] == '\0') {
         store_push_unregister(fsm, user, msg->revoke->device);
+        store_key_directory_revoke(fsm, user, msg->revoke->device);
     }
     store_placeholder_user_wake(user, fsm->rows);
     store_user_save(user, fsm->rows);

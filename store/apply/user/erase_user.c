@@ -8,6 +8,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/encryption/key_directory.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/account.h"
@@ -136,7 +137,7 @@ static void run_batch(store_fsm *fsm, store_user *user)
         }
         break;
     case STORE_ERASE_IN_INBOX:
-        if (store_inbox_drop(fsm, user, STORE_ERASE_INBOX)) {
+        if (store_keyring_erase_step(fsm, user->id) && store_inbox_drop(fsm, user, STORE_ERASE_INBOX)) {
             enter(user, STORE_ERASE_DONE);
         } else {
             schedule_next_batch(fsm, user);
@@ -207,6 +208,7 @@ static void begin(store_fsm *fsm, store_user *user)
     *user->erasing = (store_erasing){ .number = mesh_max(fsm->stamp, before + 1), .phase = STORE_ERASE_IN_CONTACTS };
     store_revoked_tokens_add(user, &all, fsm->stamp);
     store_push_drop(fsm, user);
+    store_key_directory_erase(fsm, user);
     store_user_drop_devices(user, fsm->rows);
     drop_settings(fsm, user);
     user->seen_ms = user->hidden_from_ms = user->hidden_until_ms = 0;

@@ -1,0 +1,32 @@
+/* Classifies and validates the `keys.*` requests. Stores receive them in the client's encoding, so edges and stores
+ * share these checks. */
+#ifndef MESH_KEYS_REQUEST_H
+#define MESH_KEYS_REQUEST_H
+
+#include <stdbool.h>
+
+#include "client.pb-c.h"
+#include "mesh/arena.h"
+
+/* Danger: these limits affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define MESH_KEYS_VALUE_BYTES 8192
+#define MESH_KEYS_PREKEY_BYTES 1024 /* a one-time or fallback key; MESH_KEYS_CLAIMS of them must fit in one message */
+#define MESH_KEYS_SESSION_BYTES 64
+#define MESH_KEYS_SEND_BYTES (256u * 1024)    /* all bodies of a `keys.send` */
+#define MESH_KEYS_REQUEST_BYTES (400u * 1024) /* a whole request, encoded as protobuf */
+#define MESH_KEYS_DEVICES 10                  /* per user, in addition to the dehydrated device */
+#define MESH_KEYS_USERS 200
+#define MESH_KEYS_CLAIMS 250
+#define MESH_KEYS_MESSAGES 1000
+#define MESH_KEYS_BATCH 100 /* one-time keys or backup keys in a request, and messages in a mailbox page */
+
+#define MESH_KEYS_ALL_DEVICES "*"
+
+/* Returns NULL for a valid `keys.*` request, and otherwise an error message, allocated from arena. */
+const char *mesh_keys_request_check(const Client__Request *request, mesh_arena *arena);
+/* Returns the request's `chat`, which may be empty, or NULL if it is not a `keys.*` request with that field. */
+const char *mesh_keys_request_chat(const Client__Request *request);
+/* Returns true if the request goes through the Raft log. */
+bool mesh_keys_request_is_write(const Client__Request *request);
+
+#endif

@@ -1,0 +1,15 @@
+/* A user's key backup: one encrypted Megolm key per session. After a change, the caller saves the keyring. */
+#ifndef STORE_KEY_BACKUP_H
+#define STORE_KEY_BACKUP_H
+
+#include "store/apply/encryption/keyring.h"
+
+#define STORE_KEY_BACKUP_MAX 200000 /* Danger: this limit affects how log entries are applied. */
+
+/* Stores the key, unless the session has one with a lower index. Returns false if the backup is full. */
+bool store_key_backup_put(store_keyring *ring, const Client__BackupKey *key);
+/* Returns NULL if the session has no key. The result borrows `session`. */
+Client__BackupKey *store_key_backup_get(const store_keyring *ring, char *session);
+void store_key_backup_clear(store_keyring *ring);
+
+#endif

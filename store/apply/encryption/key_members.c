@@ -1,0 +1,66 @@
+/* Lists the members of an encrypted chat. Both users of a direct chat always count as members, because the list must
+ * not reveal that one has left or has blocked the other. */
+#include "store/apply/encryption/key_members.h"
+
+#include <string.h>
+
+#include "mesh/msg/keys_request.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/direct_chat.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/validate_fields.h"
+
+bool store_key_members_validate(const Mesh__Msg *msg)
+{
+    const Mesh__KeysMembers *ask = msg->keys_members;
+    return mesh_qid_chat_valid(ask->chat) && strcmp(msg->key, ask->chat) == 0 && users_of(&ask->user, 1, ask->chat) &&
+           ask->n_users <= MESH_KEYS_USERS && users_of(ask->users, ask->n_users, ask->chat);
+}
+
+/* A former member may name the users who joined before the removal, to verify the senders of old messages. */
+static bool may_name(const store_chat *chat, const store_member *by, const store_member *member)
+{
+    return store_direct_chat_is_listed(chat, by) ||
+           (member->n_spans > 0 && member->spans[0].from <= store_member_end(by, chat->head_seq));
+}
+
+static void list_members(mesh_arena *arena, const store_chat *chat, const store_member *by,
+                         const Mesh__KeysMembers *ask, Mesh__KeysMembers *list)
+{
+    bool *named = mesh_arena_alloc(arena, chat->n_members + 1);
+    for (size_t i = 0; i < ask->n_users; i++) {
+        size_t after = store_chat_index_after(chat, ask->users[i]);
+        if (after > 0 && strcmp(chat->members[after - 1]->user, ask->users[i]) == 0) {
+            named[after - 1] = may_name(chat, by, chat->members[after - 1]);
+        }
+    }
+    list->users = mesh_arena_alloc(arena, MESH_KEYS_USERS * sizeof *list->users);
+    for (size_t i = 0; i < chat->n_members && list->n_users < MESH_KEYS_USERS; i++) {
+        if (ask->n_users > 0 ? named[i] : store_direct_chat_is_listed(chat, chat->members[i])) {
+            list->users[list->n_users++] = mesh_arena_strdup(arena, chat->members[i]->user);
+        }
+    }
+    list->epoch = store_direct_chat_is_listed(chat, by) ? chat->epoch : 0;
+}
+
+void store_key_members_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__KeysMembers *ask = msg->keys_members;
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, ask->chat, &chat);
+    const store_member *by = err == MESH_OK ? store_subscriber_lookup_requester(fsm, arena, chat, ask->user) : NULL;
+    if ((err != MESH_OK && err != MESH_NOT_FOUND) || fsm->error != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
+    if (by == NULL || chat->deleted || (ask->n_users == 0 && !store_direct_chat_is_listed(chat, by))) {
+        store_entry_respond_fault(arena, answer, by == NULL || chat->deleted ? FAULT_NOT_FOUND : FAULT_DENIED);
+        return;
+    }
+    answer->body_case = MESH__MSG__BODY_KEYS_MEMBERS;
+    answer->keys_members = mesh_arena_alloc(arena, sizeof *answer->keys_members);
+    mesh__keys_members__init(answer->keys_members);
+    if (chat->epoch != 0) {
+        list_members(arena, chat, by, ask, answer->keys_members);
+    }
+}

@@ -1,0 +1,347 @@
+/* Runs a client's request once for each user's keyring. Each run appends an encoded response, and the concatenation is
+ * the response for all users. */
+#include "store/apply/encryption/key_requests.h"
+
+#include <string.h>
+
+#include "mesh/msg/keys_request.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/encryption/key_backup.h"
+#include "store/apply/encryption/key_directory.h"
+#include "store/apply/encryption/mailbox.h"
+#include "store/apply/encryption/prekeys.h"
+#include "store/apply/validate_fields.h"
+
+#define MINUTE_MS 60000
+/* At this response size, further users are left for another step. Danger: this affects how log entries are applied. */
+#define RESULT_BYTES (256u * 1024)
+
+typedef struct call {
+    const Mesh__Keys *keys;
+    store_keyring ring; /* of the user who is being served */
+    mesh_buf response;
+    Mesh__Msg *answer;
+} call;
+
+static void reject(call *c, mesh_fault code, const char *detail)
+{
+    store_entry_respond_fault(c->ring.arena, c->answer, code);
+    c->answer->fault->detail = mesh_arena_strdup(c->ring.arena, detail);
+}
+
+static char *bare(char *qid)
+{
+    return qid + (mesh_qid_bare(qid) - qid);
+}
+
+static bool is_own(const call *c)
+{
+    return strcmp(c->ring.user, c->keys->user) == 0;
+}
+
+static bool is_served(const call *c, const char *user)
+{
+    return strcmp(mesh_qid_bare(c->ring.user), user) == 0;
+}
+
+/* Returns NULL and sets fsm->error if the user's row is unreadable. */
+static store_user *load_user(const call *c)
+{
+    store_user *user;
+    if (store_users_get(c->ring.fsm->users, c->ring.user, &user) != MESH_OK) {
+        c->ring.fsm->error = MESH_CORRUPT;
+        return NULL;
+    }
+    return user;
+}
+
+/* ---- the directory ---- */
+
+static void change_directory(call *c, store_user *user, const Client__KeysSet *set)
+{
+    Store__KeyringRow *row = &c->ring.row;
+    uint64_t now_ms = c->ring.fsm->stamp;
+    if (now_ms < row->window_ms || now_ms >= row->window_ms + MINUTE_MS) {
+        row->window_ms = now_ms;
+        row->changes = 0;
+    }
+    if (set->previous != row->version) {
+        reject(c, FAULT_CONFLICT, FAULT_DETAIL_VERSION);
+    } else if (store_key_directory_loses_keys(&c->ring, set)) {
+        reject(c, FAULT_CONFLICT, FAULT_DETAIL_DRAINED);
+    } else if (row->changes >= c->keys->changes_max) {
+        reject(c, FAULT_RATE_LIMITED, "");
+        c->answer->fault->after_ms = (uint32_t)(row->window_ms + MINUTE_MS - now_ms);
+    } else if (store_notice_budget_spent(c->ring.fsm)) {
+        reject(c, FAULT_BUSY, "");
+    } else {
+        row->changes++;
+        row->nonce = c->keys->nonce;
+        store_key_directory_set(&c->ring, user, set, c->keys->login);
+    }
+}
+
+static void serve_set(call *c, const Client__KeysSet *set)
+{
+    store_user *user = load_user(c);
+    bool is_retry = c->keys->nonce != 0 && c->keys->nonce == c->ring.row.nonce;
+    if (user != NULL && !is_retry) {
+        change_directory(c, user, set);
+    }
+    Client__KeysVersion response = CLIENT__KEYS_VERSION__INIT;
+    response.version = c->ring.row.version;
+    mesh_wire_pack(&response, &c->response);
+}
+
+static void serve_query(call *c, const Client__KeysQuery *query)
+{
+    bool own = query->chat[0] == '\0';
+    Client__KeyDirectory directory = CLIENT__KEY_DIRECTORY__INIT, *list = &directory;
+    directory.user = bare(c->ring.user);
+    directory.version = c->ring.row.version;
+    for (size_t i = 0; i < query->n_known && !own && !directory.unchanged; i++) {
+        directory.unchanged = query->known[i]->version == directory.version && is_served(c, query->known[i]->user);
+    }
+    if (!directory.unchanged) {
+        store_key_directory_read(&c->ring, own, &directory);
+    }
+    Client__KeyDirectories response = CLIENT__KEY_DIRECTORIES__INIT;
+    response.members = &list;
+    response.n_members = 1;
+    mesh_wire_pack(&response, &c->response);
+}
+
+/* ---- one-time keys and mailboxes ---- */
+
+static bool is_claimed(const call *c, const Client__KeysClaim *claim, const char *device)
+{
+    for (size_t i = 0; i < claim->n_devices; i++) {
+        if (strcmp(claim->devices[i]->device, device) == 0 && is_served(c, claim->devices[i]->user)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A device that is listed twice loses only one key. */
+static void serve_claim(call *c, const Client__KeysClaim *claim)
+{
+    for (size_t i = 0; i < c->ring.row.n_devices; i++) {
+        Store__KeyringDevice *device = c->ring.row.devices[i];
+        Client__ClaimedKey key = CLIENT__CLAIMED_KEY__INIT, *list = &key;
+        key.user = bare(c->ring.user);
+        key.device = device->id;
+        key.key = is_claimed(c, claim, device->id) ? store_prekeys_claim(&c->ring, device) : NULL;
+        if (key.key != NULL) {
+            Client__KeysClaimed response = CLIENT__KEYS_CLAIMED__INIT;
+            response.keys = &list;
+            response.n_keys = 1;
+            mesh_wire_pack(&response, &c->response);
+        }
+    }
+    if (c->ring.row.n_devices > 0) {
+        store_keyring_save(&c->ring);
+    }
+}
+
+/* Stores the recipient's messages for one device. Returns false if its mailbox refuses one. */
+static bool deliver(call *c, char *chat, const Client__KeysRecipient *to, Store__KeyringDevice *device)
+{
+    bool in_all = is_own(c) && !device->dehydrated;
+    Store__MailboxRow row = STORE__MAILBOX_ROW__INIT;
+    row.sender = bare(c->keys->user);
+    row.chat = chat;
+    for (size_t i = 0; i < to->n_messages; i++) {
+        const char *id = to->messages[i]->device;
+        bool addressed = strcmp(id, device->id) == 0 || (in_all && strcmp(id, MESH_KEYS_ALL_DEVICES) == 0);
+        row.body = to->messages[i]->body;
+        if (addressed && !store_mailbox_add(&c->ring, device, &row)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void send_to(call *c, char *chat, Client__KeysRecipient *to)
+{
+    Client__KeysSent response = CLIENT__KEYS_SENT__INIT;
+    response.changed = &to->user;
+    response.n_changed = to->version != 0 && to->version != c->ring.row.version ? 1 : 0;
+    response.full = mesh_arena_alloc(c->ring.arena, (c->ring.row.n_devices + 1) * sizeof *response.full);
+    for (size_t i = 0; i < c->ring.row.n_devices; i++) {
+        if (!deliver(c, chat, to, c->ring.row.devices[i])) {
+            Client__DeviceAddress *full = mesh_arena_alloc(c->ring.arena, sizeof *full);
+            client__device_address__init(full);
+            full->user = to->user;
+            full->device = c->ring.row.devices[i]->id;
+            response.full[response.n_full++] = full;
+        }
+    }
+    mesh_wire_pack(&response, &c->response);
+}
+
+static void serve_send(call *c, const Client__KeysSend *send)
+{
+    uint64_t last_id = c->ring.fsm->last_id; /* each stored message advances it */
+    for (size_t i = 0; i < send->n_to; i++) {
+        if (is_served(c, send->to[i]->user)) {
+            send_to(c, send->chat, send->to[i]);
+        }
+    }
+    store_user *user = c->ring.fsm->last_id != last_id ? load_user(c) : NULL;
+    if (user != NULL) {
+        store_keyring_save(&c->ring);
+        store_state_feed_touch_keys(c->ring.fsm, user);
+        store_fsm_expect_work(c->ring.fsm, STORE_WORK_NOTICE);
+    }
+}
+
+static void serve_sync(call *c, const Client__KeysSync *sync)
+{
+    Store__KeyringDevice *device = store_keyring_device(&c->ring, sync->device);
+    if (device == NULL) {
+        reject(c, FAULT_NOT_FOUND, FAULT_DETAIL_DEVICE);
+        return;
+    }
+    if (sync->counter > 0 && sync->counter < device->counter) {
+        reject(c, FAULT_CONFLICT, FAULT_DETAIL_COUNTER);
+        return;
+    }
+    if (sync->counter > 0) {
+        device->counter = sync->counter;
+        device->used_ms = c->ring.fsm->stamp;
+        store_mailbox_ack(&c->ring, device, sync->ack);
+        store_prekeys_upload(&c->ring, device, sync->one_time_keys, sync->n_one_time_keys, sync->fallback_key);
+        store_keyring_save(&c->ring);
+    }
+    const Store__KeyringDevice *dehydrated = store_keyring_dehydrated(&c->ring);
+    Client__KeysMailbox response = CLIENT__KEYS_MAILBOX__INIT;
+    store_mailbox_read(&c->ring, device, sync->after, &response);
+    response.count = store_prekeys_count(&c->ring, device);
+    response.version = c->ring.row.version;
+    response.dehydrated_waiting = dehydrated != NULL ? dehydrated->messages : 0;
+    mesh_wire_pack(&response, &c->response);
+}
+
+/* ---- the backup ---- */
+
+static void serve_backup(call *c, const Client__KeysBackup *backup)
+{
+    for (size_t i = 0; i < backup->n_keys; i++) {
+        if (!store_key_backup_put(&c->ring, backup->keys[i])) {
+            reject(c, FAULT_INVALID, FAULT_DETAIL_BACKUP);
+        }
+    }
+    if (backup->n_keys > 0) {
+        store_keyring_save(&c->ring);
+    }
+}
+
+static void serve_restore(call *c, const Client__KeysRestore *restore)
+{
+    Client__BackupKey *keys[MESH_KEYS_BATCH];
+    Client__KeysRestored response = CLIENT__KEYS_RESTORED__INIT;
+    response.keys = keys;
+    for (size_t i = 0; i < restore->n_sessions; i++) {
+        keys[response.n_keys] = store_key_backup_get(&c->ring, restore->sessions[i]);
+        response.n_keys += keys[response.n_keys] != NULL ? 1 : 0;
+    }
+    mesh_wire_pack(&response, &c->response);
+}
+
+/* ---- dispatch ---- */
+
+static void serve(call *c, const Client__Request *request)
+{
+    switch (request->body_case) {
+    case CLIENT__REQUEST__BODY_KEYS_SET:
+        serve_set(c, request->keys_set);
+        break;
+    case CLIENT__REQUEST__BODY_KEYS_QUERY:
+        serve_query(c, request->keys_query);
+        break;
+    case CLIENT__REQUEST__BODY_KEYS_CLAIM:
+        serve_claim(c, request->keys_claim);
+        break;
+    case CLIENT__REQUEST__BODY_KEYS_SEND:
+        serve_send(c, request->keys_send);
+        break;
+    case CLIENT__REQUEST__BODY_KEYS_SYNC:
+        serve_sync(c, request->keys_sync);
+        break;
+    case CLIENT__REQUEST__BODY_KEYS_BACKUP:
+        serve_backup(c, request->keys_backup);
+        break;
+    case CLIENT__REQUEST__BODY_KEYS_RESTORE:
+        serve_restore(c, request->keys_restore);
+        break;
+    default:
+        break;
+    }
+}
+
+/* Returns NULL if the request is invalid, is of the wrong class, or accesses another user without a chat. */
+static const Client__Request *decode(mesh_arena *arena, const Mesh__Keys *keys, bool is_write)
+{
+    const Client__Request *request =
+        store_row_unpack((mesh_slice){ keys->request.data, keys->request.len }, &client__request__descriptor, arena);
+    if (request == NULL || mesh_keys_request_check(request, arena) != NULL ||
+        mesh_keys_request_is_write(request) != is_write) {
+        return NULL;
+    }
+    const char *chat = mesh_keys_request_chat(request);
+    bool only_own = keys->n_users == 1 && strcmp(keys->users[0], keys->user) == 0;
+    return only_own || (chat != NULL && chat[0] != '\0') ? request : NULL;
+}
+
+static void run(store_fsm *fsm, mesh_arena *arena, const Mesh__Keys *keys, Mesh__Msg__BodyCase type, Mesh__Msg *answer)
+{
+    const Client__Request *request = decode(arena, keys, type == MESH__MSG__BODY_KEYS_WRITTEN);
+    if (request == NULL) {
+        store_entry_respond_fault(arena, answer, FAULT_MALFORMED);
+        return;
+    }
+    call c = { .keys = keys, .answer = answer };
+    Mesh__KeysResult *result = mesh_arena_alloc(arena, sizeof *result);
+    mesh__keys_result__init(result);
+    result->rest = mesh_arena_alloc(arena, keys->n_users * sizeof *result->rest);
+    answer->body_case = type;
+    answer->keys_page = result; /* or keys_written, which shares the union */
+    for (size_t i = 0; i < keys->n_users; i++) {
+        if (store_fsm_owns_id(fsm, keys->users[i]) && c.response.size < RESULT_BYTES) {
+            c.ring = store_keyring_load(fsm, arena, keys->users[i]);
+            serve(&c, request);
+        } else {
+            result->rest[result->n_rest++] = keys->users[i];
+        }
+    }
+    if (c.response.size > 0) {
+        result->response.len = c.response.size;
+        result->response.data =
+            memcpy(mesh_arena_alloc_uninit(arena, c.response.size), c.response.data, c.response.size);
+    }
+    mesh_buf_fini(&c.response);
+    if (fsm->error != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+    }
+}
+
+bool store_key_requests_validate(const Mesh__Msg *msg)
+{
+    const Mesh__Keys *keys = msg->keys_read; /* or keys_write, which shares the union */
+    return mesh_qid_valid(keys->user) && short_string(keys->login, MESH_ID_MAX) && keys->request.len > 0 &&
+           keys->n_users > 0 && keys->n_users <= MESH_KEYS_USERS && users_of(keys->users, keys->n_users, keys->user) &&
+           strcmp(msg->key, keys->users[0]) == 0;
+}
+
+void store_key_requests_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    run(fsm, arena, msg->keys_read, MESH__MSG__BODY_KEYS_PAGE, answer);
+}
+
+void store_key_requests_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    run(fsm, fsm->arena, msg->keys_write, MESH__MSG__BODY_KEYS_WRITTEN, answer);
+}
