@@ -15,7 +15,7 @@
 
 #define PAGE_BYTES (512u * 1024) /* of the directories in a response to `keys.query` */
 /* Directory changes per user and minute. Each one visits all of the user's chats. The limit grows with edge.rate. */
-#define CHANGES_MIN 10
+#define EDGE_KEY_CHANGES 10
 #define RATE_PER_CHANGE 10
 
 typedef struct job {
@@ -159,7 +159,7 @@ static void step(job *j)
     part.user = s->user;
     part.login = login != NULL ? login : part.login;
     if (j->request->body_case == CLIENT__REQUEST__BODY_KEYS_SET) {
-        part.changes_max = (uint32_t)mesh_max(CHANGES_MIN, (size_t)j->ctx->core->rate / RATE_PER_CHANGE);
+        part.changes_max = (uint32_t)mesh_max(EDGE_KEY_CHANGES, (size_t)j->ctx->core->rate / RATE_PER_CHANGE);
     }
     part.nonce = mesh_rand_next(&j->ctx->core->rand);
     part.request = j->request->body_case == CLIENT__REQUEST__BODY_KEYS_SEND ? pack_send(j, &part) : j->state.request;

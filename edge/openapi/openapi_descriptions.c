@@ -7,6 +7,7 @@
 #include "edge/common/types.h"
 #include "mesh/msg/chat_list.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/keys_request.h"
 
 static const struct {
     const char *message, *field, *text;
@@ -85,6 +86,25 @@ static const struct {
     { &client__user_search__descriptor, "limit", EDGE_CHATS_MAX },
     { &client__chat_list_all__descriptor, "limit", EDGE_CHATS_MAX },
     { &client__user_presence__descriptor, "users", EDGE_PAGE_MAX },
+    { &client__keys_set__descriptor, "identity", MESH_KEYS_VALUE_BYTES },
+    { &client__keys_set__descriptor, "sealed", MESH_KEYS_VALUE_BYTES },
+    { &client__keys_set__descriptor, "put", MESH_KEYS_DEVICES + 1 },
+    { &client__keys_set__descriptor, "remove", MESH_KEYS_DEVICES + 1 },
+    { &client__device_upload__descriptor, "keys", MESH_KEYS_VALUE_BYTES },
+    { &client__device_upload__descriptor, "dehydrated", MESH_KEYS_VALUE_BYTES },
+    { &client__device_upload__descriptor, "one_time_keys", MESH_KEYS_BATCH },
+    { &client__device_upload__descriptor, "fallback_key", MESH_KEYS_PREKEY_BYTES },
+    { &client__keys_query__descriptor, "users", MESH_KEYS_USERS },
+    { &client__keys_query__descriptor, "known", MESH_KEYS_USERS },
+    { &client__keys_claim__descriptor, "devices", MESH_KEYS_CLAIMS },
+    { &client__keys_send__descriptor, "to", MESH_KEYS_USERS },
+    { &client__device_message__descriptor, "body", MESH_KEYS_VALUE_BYTES },
+    { &client__keys_sync__descriptor, "one_time_keys", MESH_KEYS_BATCH },
+    { &client__keys_sync__descriptor, "fallback_key", MESH_KEYS_PREKEY_BYTES },
+    { &client__keys_backup__descriptor, "keys", MESH_KEYS_BATCH },
+    { &client__backup_key__descriptor, "session", MESH_KEYS_SESSION_BYTES },
+    { &client__backup_key__descriptor, "data", MESH_KEYS_VALUE_BYTES },
+    { &client__keys_restore__descriptor, "sessions", MESH_KEYS_BATCH },
     { &client__members__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__who__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__blocks__descriptor, "limit", EDGE_PAGE_MAX },

@@ -471,6 +471,7 @@ int main(int argc, char **argv)
     seeds_http(argv[1]);
     seeds_wals(argv[1]);
     seeds_cold_blocks(argv[1]);
+    seeds_keys(argv[1]);
     seeds_confirmed(argv[1], &out);
     seeds_states(argv[1], &out);
     seeds_sockets(argv[1], &out);

@@ -348,6 +348,13 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('user.list', {}, 200, moderator);
   await call('chat.list', {}, 200, moderator);
   await call('user.presence', { users: ['ann'] }, 200, moderator);
+  await call('keys.set', { identity: 'i', put: [{ id: 'phone', keys: 'k', one_time_keys: ['once'] }] });
+  const [{ user: owner }] = (await call('keys.query', {})).members;
+  await call('keys.claim', { devices: [{ user: owner, device: 'phone' }] });
+  await call('keys.send', { to: [{ user: owner, messages: [{ device: 'phone', body: 'b' }] }] });
+  await call('keys.sync', { device: 'phone', counter: 1 });
+  await call('keys.backup', { keys: [{ session: 's', index: 1, data: 'd' }] });
+  await call('keys.restore', { sessions: ['s'] });
   await call('typing', { chat: listed.chat });
   await call('chat.event', { chat: listed.chat, name: 'progress', data: '1' });
   await call('chat.delete', { chat: listed.chat, client_msg_id: 'o-delete' });

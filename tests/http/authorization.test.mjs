@@ -21,6 +21,7 @@ const STATUS = {
   denied: [403],
   banned: [403],
   not_found: [404],
+  conflict: [409],
   unknown_type: [404],
 };
 
@@ -199,7 +200,7 @@ class Column {
     fixture.stored ??= await fixture.snapshot();
     if (transport.receiveOnly) return this.#receive().then(() => true);
 
-    const all = rows.filter((row) => !(row.slow && isPost) || credential.slow);
+    const all = rows.filter((row) => (!(row.slow && isPost) || credential.slow) && !(row.list && transport.get));
     const allowed = all.filter((row) => this.#errors(row).length === 0);
     await this.#send(
       all.filter((row) => !allowed.includes(row)),

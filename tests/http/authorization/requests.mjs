@@ -13,6 +13,7 @@
 //   public     it needs no credential over HTTP
 //   via        'session': only on a WebSocket or in a poll; 'http': only as an HTTP request
 //   get        it may be sent by GET
+//   list       this variant differs only by a list, which a GET cannot carry
 //   stores     a success changes the result of fixture.snapshot()
 //   outsider   the error for a user who never was a member of the chat; absent if the request succeeds
 //   removed    the error for a removed member; absent if the request succeeds
@@ -32,6 +33,7 @@ const READ = { key: ['read'], readOnly: true, get: true };
 const SEND = { key: ['send'], stores: true };
 const MANAGE = { key: ['manage'], stores: true };
 const OWN_STATE = { key: ['manage'], readOnly: true, stores: true };
+const OWN_KEYS = { key: ['manage'], readOnly: true };
 const SESSION = { via: 'session', readOnly: true };
 const PUBLIC = { public: true, readOnly: true, noAs: true };
 const SIGN_IN = { ...PUBLIC, via: 'http', readOnly: false };
@@ -98,6 +100,21 @@ export const rows = [
   row('user.search', 'users', () => ({ prefix: 'nobody' }), READ),
   row('download', 'link', file('early'), READ, PAST_MEMBERS, VIEWERS),
   row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL, VIEWERS),
+
+  // Encryption keys. fixture.snapshot() does not include them.
+  row('keys.set', 'keys.set', () => ({ previous: '1' }), OWN_KEYS, { error: 'conflict' }),
+  row('keys.query', 'keys.query', inChat(), READ, MEMBERS),
+  row('keys.query of named users', 'keys.query', (f) => ({ chat: f.chat, users: [f.peer] }), READ, PAST_MEMBERS, {
+    list: true,
+  }),
+  row('keys.query of own keys', 'keys.query', none, OWN_KEYS, { get: true }),
+  row('keys.claim', 'keys.claim', inChat(), { key: ['send'] }, MEMBERS),
+  row('keys.claim of own keys', 'keys.claim', none, OWN_KEYS),
+  row('keys.send', 'keys.send', inChat(), { key: ['send'] }, MEMBERS),
+  row('keys.send to own devices', 'keys.send', none, OWN_KEYS),
+  row('keys.sync', 'keys.sync', () => ({ device: 'unknown' }), OWN_KEYS, { error: 'not_found' }),
+  row('keys.backup', 'done', () => ({ keys: [{ session: 's', data: 'd' }] }), OWN_KEYS),
+  row('keys.restore', 'keys.restore', () => ({ sessions: ['s'] }), OWN_KEYS, { get: true }),
 
   // This has no effect for a member. It comes before the other writes, so that the chat's last entry is a secret.
   row('chat.join', 'chat', inChat(), MANAGE, AFTER_REMOVAL, UNBANNED, { stores: false }),

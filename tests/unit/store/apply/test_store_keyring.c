@@ -1,0 +1,295 @@
+/* Tests the rows of encryption keys: their bounds, their deletion, and what survives a slot move or a new era. */
+#include <stdio.h>
+
+#include "mesh/msg/keys_request.h"
+#include "store/apply/encryption/key_backup.h"
+#include "store/apply/encryption/mailbox.h"
+#include "store/apply/encryption/prekeys.h"
+#include "tests/fixtures/store/two_shards.h"
+
+#define ANN "default/ann"
+#define REQUEST(TYPE, member, body)                                                                                    \
+    (&(Client__Request){ PROTOBUF_C_MESSAGE_INIT(&client__request__descriptor),                                        \
+                         .body_case = CLIENT__REQUEST__BODY_##TYPE, .member = (body) })
+
+static pair *shards;
+
+static harness *home(void)
+{
+    return pair_of(shards, ANN);
+}
+
+static char *numbered(size_t n)
+{
+    char text[32];
+    snprintf(text, sizeof text, "n%zu", n);
+    return mesh_arena_strdup(home()->arena, text);
+}
+
+static Mesh__Msg *call_as(char *login, uint64_t nonce, const Client__Request *request)
+{
+    mesh_buf packed = { 0 };
+    mesh_wire_pack(request, &packed);
+    Mesh__Keys keys = MESH__KEYS__INIT;
+    keys.user = ANN;
+    keys.users = &keys.user;
+    keys.n_users = 1;
+    keys.login = login;
+    keys.nonce = nonce;
+    keys.changes_max = 100;
+    keys.request = (ProtobufCBinaryData){ packed.size, packed.data };
+    MESH_MSG(msg, KEYS_WRITE, keys_write, &keys);
+    msg.body_case = mesh_keys_request_is_write(request) ? msg.body_case : MESH__MSG__BODY_KEYS_READ;
+    msg.key = ANN;
+    Mesh__Msg *answer = fixture_call(home(), &msg);
+    mesh_buf_fini(&packed);
+    return answer;
+}
+
+static void *call(const Client__Request *request, const ProtobufCMessageDescriptor *response)
+{
+    const Mesh__Msg *answer = call_as("", 0, request);
+    assert_int_not_equal(answer->body_case, MESH__MSG__BODY_FAULT);
+    ProtobufCBinaryData bytes = answer->keys_page->response;
+    return store_row_unpack(bytes.len > 0 ? (mesh_slice){ bytes.data, bytes.len } : mesh_table_str(""), response,
+                            home()->arena);
+}
+
+static const Client__KeyDirectory *directory(void)
+{
+    Client__KeysQuery query = CLIENT__KEYS_QUERY__INIT;
+    const Client__KeyDirectories *page =
+        call(REQUEST(KEYS_QUERY, keys_query, &query), &client__key_directories__descriptor);
+    return page->members[0];
+}
+
+static void add_device(char *id, char *login, char *dehydrated)
+{
+    Client__DeviceUpload put = CLIENT__DEVICE_UPLOAD__INIT, *list = &put;
+    Client__KeysSet set = CLIENT__KEYS_SET__INIT;
+    put.id = put.keys = id;
+    put.dehydrated = dehydrated;
+    put.fallback_key = "fallback";
+    set.previous = directory()->version;
+    set.put = &list;
+    set.n_put = 1;
+    ASSERT_KIND(call_as(login, 0, REQUEST(KEYS_SET, keys_set, &set)), KEYS_WRITTEN);
+}
+
+static void begin(void)
+{
+    shards = pair_new();
+    add_device("phone", "login", "");
+}
+
+/* Uploads n one-time keys, numbered from `first`. */
+static const Client__KeysMailbox *sync_phone(uint64_t ack, size_t first, size_t n)
+{
+    char *keys[MESH_KEYS_BATCH];
+    Client__KeysSync sync = CLIENT__KEYS_SYNC__INIT;
+    sync.device = "phone";
+    sync.counter = 2;
+    sync.ack = ack;
+    for (sync.one_time_keys = keys; sync.n_one_time_keys < n; sync.n_one_time_keys++) {
+        keys[sync.n_one_time_keys] = numbered(first++);
+    }
+    return call(REQUEST(KEYS_SYNC, keys_sync, &sync), &client__keys_mailbox__descriptor);
+}
+
+static const char *claim_key(void)
+{
+    Client__DeviceAddress device = CLIENT__DEVICE_ADDRESS__INIT, *list = &device;
+    Client__KeysClaim claim = CLIENT__KEYS_CLAIM__INIT;
+    device.user = "ann";
+    device.device = "phone";
+    claim.devices = &list;
+    claim.n_devices = 1;
+    const Client__KeysClaimed *claimed =
+        call(REQUEST(KEYS_CLAIM, keys_claim, &claim), &client__keys_claimed__descriptor);
+    return claimed->keys[0]->key;
+}
+
+/* Returns false if the mailbox is full. */
+static bool send_messages(size_t n)
+{
+    Client__DeviceMessage message = CLIENT__DEVICE_MESSAGE__INIT, *messages[MESH_KEYS_MESSAGES];
+    Client__KeysRecipient to = CLIENT__KEYS_RECIPIENT__INIT, *list = &to;
+    Client__KeysSend send = CLIENT__KEYS_SEND__INIT;
+    message.device = MESH_KEYS_ALL_DEVICES;
+    message.body = "body";
+    to.user = "ann";
+    for (to.messages = messages; to.n_messages < n; to.n_messages++) {
+        messages[to.n_messages] = &message;
+    }
+    send.to = &list;
+    send.n_to = 1;
+    const Client__KeysSent *sent = call(REQUEST(KEYS_SEND, keys_send, &send), &client__keys_sent__descriptor);
+    return sent->n_full == 0;
+}
+
+static Mesh__Msg *back_up(char *session)
+{
+    Client__BackupKey key = CLIENT__BACKUP_KEY__INIT, *list = &key;
+    Client__KeysBackup backup = CLIENT__KEYS_BACKUP__INIT;
+    key.session = key.data = session;
+    backup.keys = &list;
+    backup.n_keys = 1;
+    return call_as("", 0, REQUEST(KEYS_BACKUP, keys_backup, &backup));
+}
+
+static void revoke_login(char *login)
+{
+    Mesh__Revoke request = MESH__REVOKE__INIT;
+    MESH_MSG(msg, REVOKE, revoke, &request);
+    msg.key = request.user = ANN;
+    request.device = login;
+    ASSERT_KIND(fixture_call(home(), &msg), DONE);
+    pair_settle(shards);
+}
+
+/* Edits the stored keyring row, to reach states that would need a restore or very many requests. */
+static void edit_keyring(void (*edit)(Store__KeyringRow *row))
+{
+    const mesh_hash_key *hash_key = mesh_conf_hash_key(home()->conf);
+    store_rows *rows = store_rows_new(home()->kv, hash_key, 1);
+    Store__KeyringRow *row;
+    store_key key;
+    store_key_keyring(&key, mesh_id_slot(hash_key, ANN), ANN);
+    assert_int_equal(store_rows_read(rows, &key, &store__keyring_row__descriptor, home()->arena, &row), MESH_OK);
+    edit(row);
+    store_rows_pack(rows, &key, row, STORE_ROW_ONLY);
+    store_rows_commit(rows);
+    store_rows_destroy(&rows);
+}
+
+TEST(one_time_key_is_claimed_once_despite_a_repeated_upload)
+{
+    begin();
+    sync_phone(0, 0, 2);
+    assert_string_equal(claim_key(), "n0");
+    assert_int_equal(sync_phone(0, 0, 2)->count, 1);
+    assert_int_equal(sync_phone(0, 2, STORE_PREKEYS_MAX)->count, STORE_PREKEYS_MAX);
+    assert_string_equal(claim_key(), "n2");
+    pair_destroy(shards);
+}
+
+static void change_era(Store__KeyringRow *row)
+{
+    row->devices[0]->era++;
+}
+
+TEST(one_time_keys_of_another_era_are_discarded)
+{
+    begin();
+    sync_phone(0, 0, 5);
+    edit_keyring(change_era);
+    assert_int_equal(sync_phone(0, 0, 0)->count, 0);
+    assert_string_equal(claim_key(), "fallback");
+    assert_int_equal(sync_phone(0, 5, 1)->count, 1);
+    assert_string_equal(claim_key(), "n5");
+    pair_destroy(shards);
+}
+
+TEST(lower_counter_is_rejected)
+{
+    begin();
+    sync_phone(0, 0, 0);
+    Client__KeysSync sync = CLIENT__KEYS_SYNC__INIT;
+    sync.device = "phone";
+    sync.counter = 1;
+    ASSERT_FAULT(call_as("", 0, REQUEST(KEYS_SYNC, keys_sync, &sync)), FAULT_CONFLICT);
+    pair_destroy(shards);
+}
+
+TEST(retry_by_a_router_is_not_a_conflict)
+{
+    shards = pair_new();
+    Client__KeysSet set = CLIENT__KEYS_SET__INIT;
+    const Client__Request *request = REQUEST(KEYS_SET, keys_set, &set);
+    ASSERT_KIND(call_as("", 7, request), KEYS_WRITTEN);
+    ASSERT_KIND(call_as("", 7, request), KEYS_WRITTEN);
+    ASSERT_FAULT(call_as("", 8, request), FAULT_CONFLICT);
+    pair_destroy(shards);
+}
+
+TEST(full_mailbox_refuses_messages_and_is_deleted_with_its_device)
+{
+    begin();
+    for (size_t n = 0; n < STORE_MAILBOX_MESSAGES; n += MESH_KEYS_MESSAGES) {
+        assert_true(send_messages(MESH_KEYS_MESSAGES));
+    }
+    assert_false(send_messages(1));
+    sync_phone(sync_phone(0, 0, 0)->last, 0, 0);
+    assert_true(send_messages(MESH_KEYS_BATCH));
+    assert_false(send_messages(1));
+    revoke_login("login");
+    assert_int_equal(fixture_rows(home(), "L"), 2); /* the keyring row and the identity */
+    pair_destroy(shards);
+}
+
+static void fill(Store__KeyringRow *row)
+{
+    row->backup_keys = STORE_KEY_BACKUP_MAX - 1;
+    row->devices[0]->message_bytes = STORE_MAILBOX_BYTES - 1;
+}
+
+TEST(backup_keys_and_mailbox_bytes_are_bounded)
+{
+    begin();
+    edit_keyring(fill);
+    assert_false(send_messages(1));
+    ASSERT_KIND(back_up("last"), KEYS_WRITTEN);
+    ASSERT_FAULT(back_up("more"), FAULT_INVALID);
+    ASSERT_KIND(back_up("last"), KEYS_WRITTEN);
+    pair_destroy(shards);
+}
+
+TEST(device_replaces_the_same_login_or_the_least_recently_used)
+{
+    begin();
+    add_device("dry", "login", "state");
+    for (size_t i = 0; i < MESH_KEYS_DEVICES; i++) {
+        fixture_sleep(home(), 1);
+        sync_phone(0, 0, 0);
+        add_device(numbered(i), numbered(i), "");
+    }
+    assert_string_equal(directory()->devices[0]->id, "phone");
+    assert_string_equal(directory()->devices[2]->id, "n1");
+    add_device("again", "login", "");
+    assert_string_equal(directory()->devices[0]->id, "dry");
+    revoke_login("n1");
+    assert_int_equal(directory()->n_devices, MESH_KEYS_DEVICES);
+    revoke_login("");
+    assert_int_equal(directory()->n_devices, 1);
+    assert_string_equal(directory()->devices[0]->dehydrated, "state");
+    pair_destroy(shards);
+}
+
+TEST(keys_and_messages_move_with_their_slot)
+{
+    begin();
+    harness *from = home();
+    assert_true(send_messages(2));
+    uint64_t last = sync_phone(0, 0, 1)->last;
+    pair_move(shards, ANN, from == shards->shards[0] ? 1 : 0);
+    assert_int_equal(fixture_rows(from, "L"), 0);
+    assert_string_equal(claim_key(), "n0");
+    assert_true(send_messages(1));
+    assert_int_equal(sync_phone(0, 0, 0)->n_messages, 3);
+    assert_int_equal(sync_phone(last, 0, 0)->n_messages, 1);
+    pair_destroy(shards);
+}
+
+TEST(erasure_deletes_every_row)
+{
+    begin();
+    assert_true(send_messages(MESH_KEYS_MESSAGES));
+    ASSERT_KIND(back_up("session"), KEYS_WRITTEN);
+    Mesh__Erase erase = MESH__ERASE__INIT;
+    MESH_MSG(msg, ERASE, erase, &erase);
+    msg.key = erase.user = ANN;
+    ASSERT_KIND(fixture_call(home(), &msg), ERASE_TOLD);
+    pair_settle(shards);
+    assert_int_equal(fixture_rows(home(), "L"), 0);
+    pair_destroy(shards);
+}
