@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "mesh/msg/keys_request.h"
-
 #define ROW(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)                              \
     [CLIENT__REQUEST__BODY_##                                                                                          \
         TYPE] = { #member, EDGE_RIGHT_##PERMISSION, EDGE_REQUEST_##CLASS, flags, response, required, summary },
@@ -18,12 +16,26 @@ const edge_request_type *edge_request_types_get(uint32_t body)
     return body < N_TYPES && types[body].name != NULL ? &types[body] : NULL;
 }
 
+/* Without `chat`, these requests reach only the caller's own devices. */
+static bool is_for_own_keys(const Client__Request *request)
+{
+    switch (request->body_case) {
+    case CLIENT__REQUEST__BODY_KEYS_QUERY:
+        return request->keys_query->chat[0] == '\0';
+    case CLIENT__REQUEST__BODY_KEYS_CLAIM:
+        return request->keys_claim->chat[0] == '\0';
+    case CLIENT__REQUEST__BODY_KEYS_SEND:
+        return request->keys_send->chat[0] == '\0';
+    default:
+        return false;
+    }
+}
+
 edge_right edge_request_types_permissions(const Client__Request *request)
 {
     edge_right permission = edge_request_types_get(request->body_case)->permission;
-    const char *keys_chat = mesh_keys_request_chat(request);
-    if (keys_chat != NULL && keys_chat[0] == '\0') {
-        return EDGE_RIGHT_OWN; /* only the caller's own devices are accessible */
+    if (is_for_own_keys(request)) {
+        return EDGE_RIGHT_OWN;
     }
     if (request->body_case != CLIENT__REQUEST__BODY_SEND) {
         return permission;

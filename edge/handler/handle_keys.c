@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
@@ -14,14 +15,11 @@
 #include "mesh/version.h"
 
 #define PAGE_BYTES (512u * 1024) /* of the directories in a response to `keys.query` */
-/* Directory changes per user and minute. Each one visits all of the user's chats. The limit grows with edge.rate. */
-#define EDGE_KEY_CHANGES 10
-#define RATE_PER_CHANGE 10
 
 typedef struct job {
     const edge_ctx *ctx;
     mesh_arena *arena;
-    const Client__Request *request;
+    const Mesh__KeysRequest *request;
     Mesh__KeysState state;
     bool follow_up;
 } job;
@@ -88,25 +86,43 @@ static bool resume(job *j, const edge_ctx *ctx, mesh_slice saved)
     const Mesh__KeysState *state = unpack(j, &mesh__keys_state__descriptor, saved.data, saved.size);
     if (state != NULL) {
         j->state = *state;
-        j->request = unpack(j, &client__request__descriptor, state->request.data, state->request.len);
+        j->request = unpack(j, &mesh__keys_request__descriptor, state->request.data, state->request.len);
     }
     return j->request != NULL;
 }
 
+static const ProtobufCMessageDescriptor *response_type(const Mesh__KeysRequest *request)
+{
+    switch (request->body_case) {
+    case MESH__KEYS_REQUEST__BODY_KEYS_SET:
+        return &client__keys_version__descriptor;
+    case MESH__KEYS_REQUEST__BODY_KEYS_QUERY:
+        return &client__key_directories__descriptor;
+    case MESH__KEYS_REQUEST__BODY_KEYS_CLAIM:
+        return &client__keys_claimed__descriptor;
+    case MESH__KEYS_REQUEST__BODY_KEYS_SEND:
+        return &client__keys_sent__descriptor;
+    case MESH__KEYS_REQUEST__BODY_KEYS_SYNC:
+        return &client__keys_mailbox__descriptor;
+    case MESH__KEYS_REQUEST__BODY_KEYS_RESTORE:
+        return &client__keys_restored__descriptor;
+    default:
+        return NULL;
+    }
+}
+
 static void respond(const job *j)
 {
-    /* A response has the same field number as its request. */
-    const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field(&client__event__descriptor, j->request->body_case);
-    if (field == NULL) {
+    const ProtobufCMessageDescriptor *type = response_type(j->request);
+    if (type == NULL) {
         edge_ctx_done(j->ctx);
         return;
     }
+    /* A response has the same field number as its request, and all bodies share one union. */
     Client__Event event = CLIENT__EVENT__INIT;
-    void *body = unpack(j, field->descriptor, j->state.response.data, j->state.response.len);
-    if (body != NULL) {
-        event.body_case = (Client__Event__BodyCase)field->id;
-        memcpy((char *)&event + field->offset, &body, sizeof body);
+    event.body_case = (Client__Event__BodyCase)j->request->body_case;
+    event.keys_set = unpack(j, type, j->state.response.data, j->state.response.len);
+    if (event.keys_set != NULL) {
         edge_ctx_reply(j->ctx, &event);
     }
 }
@@ -114,8 +130,8 @@ static void respond(const job *j)
 /* Encodes a `keys.send` with only the messages for part->users, so that each message enters one Raft log. */
 static ProtobufCBinaryData pack_send(const job *j, const Mesh__Keys *part)
 {
-    const Client__KeysSend *all = j->request->keys_send;
-    Client__KeysSend send = CLIENT__KEYS_SEND__INIT;
+    const Mesh__KeysSend *all = j->request->keys_send;
+    Mesh__KeysSend send = MESH__KEYS_SEND__INIT;
     send.chat = all->chat;
     send.to = mesh_arena_alloc(j->arena, (all->n_to + 1) * sizeof *send.to);
     for (size_t i = 0; i < all->n_to; i++) {
@@ -123,7 +139,7 @@ static ProtobufCBinaryData pack_send(const job *j, const Mesh__Keys *part)
             send.to[send.n_to++] = all->to[i];
         }
     }
-    Client__Request request = *j->request;
+    Mesh__KeysRequest request = *j->request;
     request.keys_send = &send;
     return pack(j, &request);
 }
@@ -158,11 +174,11 @@ static void step(job *j)
     take_shard(j, &part);
     part.user = s->user;
     part.login = login != NULL ? login : part.login;
-    if (j->request->body_case == CLIENT__REQUEST__BODY_KEYS_SET) {
-        part.changes_max = (uint32_t)mesh_max(EDGE_KEY_CHANGES, (size_t)j->ctx->core->rate / RATE_PER_CHANGE);
+    if (j->request->body_case == MESH__KEYS_REQUEST__BODY_KEYS_SET) {
+        part.changes_max = (uint32_t)mesh_max(EDGE_KEY_CHANGES, (size_t)j->ctx->core->rate / EDGE_RATE_PER_KEY_CHANGE);
     }
     part.nonce = mesh_rand_next(&j->ctx->core->rand);
-    part.request = j->request->body_case == CLIENT__REQUEST__BODY_KEYS_SEND ? pack_send(j, &part) : j->state.request;
+    part.request = j->request->body_case == MESH__KEYS_REQUEST__BODY_KEYS_SEND ? pack_send(j, &part) : j->state.request;
     if (mesh_keys_request_is_write(j->request)) {
         MESH_MSG(msg, KEYS_WRITE, keys_write, &part);
         suspend(j, &msg, part.users[0], MESH__MSG__BODY_KEYS_WRITTEN, on_result);
@@ -174,15 +190,15 @@ static void step(job *j)
 
 static int compare_directories(const void *a, const void *b)
 {
-    return strcmp((*(Client__KeyDirectory *const *)a)->user, (*(Client__KeyDirectory *const *)b)->user);
+    return strcmp((*(Mesh__KeyDirectory *const *)a)->user, (*(Mesh__KeyDirectory *const *)b)->user);
 }
 
 /* Sorts the directories found so far, and ends the page at PAGE_BYTES. Users beyond its end need no visit. On failure,
  * responds with an error and returns false. */
 static bool trim_page(job *j)
 {
-    Client__KeyDirectories *page =
-        unpack(j, &client__key_directories__descriptor, j->state.response.data, j->state.response.len);
+    Mesh__KeyDirectories *page =
+        unpack(j, &mesh__key_directories__descriptor, j->state.response.data, j->state.response.len);
     if (page == NULL || page->n_members == 0) {
         return page != NULL;
     }
@@ -220,7 +236,7 @@ static bool on_result(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice
         state->users =
             join(&j, state->users, state->n_users * sizeof(char *), result->rest, result->n_rest * sizeof(char *));
         state->n_users += result->n_rest;
-        if (j.request->body_case != CLIENT__REQUEST__BODY_KEYS_QUERY || trim_page(&j)) {
+        if (j.request->body_case != MESH__KEYS_REQUEST__BODY_KEYS_QUERY || trim_page(&j)) {
             step(&j);
         }
     }
@@ -229,18 +245,18 @@ static bool on_result(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice
 
 /* ---- selecting the users ---- */
 
-static bool concerns(const Client__Request *request, const char *user)
+static bool concerns(const Mesh__KeysRequest *request, const char *user)
 {
     bool found = false;
     switch (request->body_case) {
-    case CLIENT__REQUEST__BODY_KEYS_QUERY:
+    case MESH__KEYS_REQUEST__BODY_KEYS_QUERY:
         return strcmp(user, request->keys_query->after) > 0;
-    case CLIENT__REQUEST__BODY_KEYS_CLAIM:
+    case MESH__KEYS_REQUEST__BODY_KEYS_CLAIM:
         for (size_t i = 0; i < request->keys_claim->n_devices && !found; i++) {
             found = strcmp(request->keys_claim->devices[i]->user, user) == 0;
         }
         return found;
-    case CLIENT__REQUEST__BODY_KEYS_SEND:
+    case MESH__KEYS_REQUEST__BODY_KEYS_SEND:
         for (size_t i = 0; i < request->keys_send->n_to && !found; i++) {
             found = strcmp(request->keys_send->to[i]->user, user) == 0;
         }
@@ -253,8 +269,8 @@ static bool concerns(const Client__Request *request, const char *user)
 /* Starts the response to `keys.send` with the recipients who are not members. */
 static void list_non_members(job *j)
 {
-    const Client__KeysSend *send = j->request->keys_send;
-    Client__KeysSent sent = CLIENT__KEYS_SENT__INIT;
+    const Mesh__KeysSend *send = j->request->keys_send;
+    Mesh__KeysSent sent = MESH__KEYS_SENT__INIT;
     sent.changed = mesh_arena_alloc(j->arena, (send->n_to + 1) * sizeof *sent.changed);
     for (size_t i = 0; i < send->n_to; i++) {
         if (!contains(j->state.users, j->state.n_users, send->to[i]->user)) {
@@ -273,11 +289,11 @@ static void visit(job *j, char *const *users, size_t n, uint64_t epoch)
             j->state.users[j->state.n_users++] = users[i];
         }
     }
-    if (j->request->body_case == CLIENT__REQUEST__BODY_KEYS_QUERY) {
-        Client__KeyDirectories page = CLIENT__KEY_DIRECTORIES__INIT;
+    if (j->request->body_case == MESH__KEYS_REQUEST__BODY_KEYS_QUERY) {
+        Mesh__KeyDirectories page = MESH__KEY_DIRECTORIES__INIT;
         page.epoch = epoch;
         j->state.response = pack(j, &page);
-    } else if (j->request->body_case == CLIENT__REQUEST__BODY_KEYS_SEND) {
+    } else if (j->request->body_case == MESH__KEYS_REQUEST__BODY_KEYS_SEND) {
         list_non_members(j);
     }
     step(j);
@@ -301,8 +317,8 @@ static void read_members(const job *j, const char *chat)
     Mesh__KeysMembers ask = MESH__KEYS_MEMBERS__INIT;
     ask.user = j->ctx->session->user;
     ask.chat = edge_upstream_qualify(j->ctx, chat);
-    if (j->request->body_case == CLIENT__REQUEST__BODY_KEYS_QUERY) {
-        const Client__KeysQuery *query = j->request->keys_query;
+    if (j->request->body_case == MESH__KEYS_REQUEST__BODY_KEYS_QUERY) {
+        const Mesh__KeysQuery *query = j->request->keys_query;
         ask.users = mesh_arena_alloc(j->arena, (query->n_users + 1) * sizeof *ask.users);
         for (; ask.n_users < query->n_users; ask.n_users++) {
             ask.users[ask.n_users] = edge_upstream_qualify_user(j->ctx, query->users[ask.n_users]);
@@ -321,23 +337,35 @@ static bool charge(const job *j)
     return edge_upstream_charge(j->ctx, &msg);
 }
 
-static void start(const edge_ctx *ctx, Client__Request__BodyCase type, const void *body)
+/* Converts the client's request to a KeysRequest, which has the same encoding. Returns an error message, or NULL. */
+static const char *convert(job *j, Client__Request__BodyCase type, const void *body)
 {
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = type;
     memcpy(&request.keys_set, &body, sizeof body); /* all bodies share one union */
-    job j = { .ctx = ctx, .arena = ctx->turn->arena, .request = &request, .state = MESH__KEYS_STATE__INIT };
-    const char *error = mesh_keys_request_check(&request, j.arena);
+    j->state.request = pack(j, &request);
+    mesh_slice bytes = { j->state.request.data, j->state.request.len };
+    ProtobufCMessage *message;
+    if (mesh_wire_unpack(&mesh__keys_request__descriptor, bytes, j->arena, &message) != MESH_OK) {
+        return "request: is too large or has too many items; split it";
+    }
+    j->request = (const Mesh__KeysRequest *)message;
+    return mesh_keys_request_check(j->request, j->arena);
+}
+
+static void start(const edge_ctx *ctx, Client__Request__BodyCase type, const void *body)
+{
+    job j = { .ctx = ctx, .arena = ctx->turn->arena, .state = MESH__KEYS_STATE__INIT };
+    const char *error = convert(&j, type, body);
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
         return;
     }
-    j.state.request = pack(&j, &request);
     if (!edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1, "encryption") || !charge(&j)) {
         return;
     }
-    const char *chat = mesh_keys_request_chat(&request);
-    if (chat != NULL && chat[0] != '\0') {
+    const char *chat = mesh_keys_request_chat(j.request);
+    if (chat != NULL) {
         read_members(&j, chat);
     } else {
         visit(&j, &ctx->session->user, 1, 0);

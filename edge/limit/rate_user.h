@@ -32,6 +32,9 @@
 
 /* This many bytes of a `keys.*` request cost as much as one message. Unlike text, a key has only one recipient. */
 #define EDGE_COST_KEY_BYTES 16384
+/* Key directory changes per user and minute. Each visits all of the user's chats. The limit grows with edge.rate. */
+#define EDGE_KEY_CHANGES 10
+#define EDGE_RATE_PER_KEY_CHANGE 10
 /* each chat in a chat list counts as this many rows, because it takes several reads */
 #define EDGE_COST_CHAT_ROWS 5
 /* A login costs as much as this many messages. The backlog of inbox entries that the client then receives is charged

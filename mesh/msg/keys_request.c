@@ -66,13 +66,13 @@ static void check_batch(checker *c, const char *field, char *const *values, size
     }
 }
 
-static void check_set(checker *c, const Client__KeysSet *set)
+static void check_set(checker *c, const Mesh__KeysSet *set)
 {
     check_optional(c, "identity", set->identity, MESH_KEYS_VALUE_BYTES);
     check_optional(c, "sealed", set->sealed, MESH_KEYS_VALUE_BYTES);
     check_count(c, "put", set->n_put, MESH_KEYS_DEVICES + 1);
     for (size_t i = 0; i < set->n_put; i++) {
-        const Client__DeviceUpload *put = set->put[i];
+        const Mesh__DeviceUpload *put = set->put[i];
         check_id(c, "put.id", put->id);
         check_value(c, "put.keys", put->keys, MESH_KEYS_VALUE_BYTES);
         check_optional(c, "put.dehydrated", put->dehydrated, MESH_KEYS_VALUE_BYTES);
@@ -85,7 +85,7 @@ static void check_set(checker *c, const Client__KeysSet *set)
     }
 }
 
-static void check_query(checker *c, const Client__KeysQuery *query)
+static void check_query(checker *c, const Mesh__KeysQuery *query)
 {
     require(c, query->n_users == 0 || query->chat[0] != '\0', "users: requires chat");
     check_count(c, "users", query->n_users, MESH_KEYS_USERS);
@@ -99,7 +99,7 @@ static void check_query(checker *c, const Client__KeysQuery *query)
     require(c, query->after[0] == '\0' || mesh_id_user_valid(query->after), "after: must be the `next` of a page");
 }
 
-static void check_claim(checker *c, const Client__KeysClaim *claim)
+static void check_claim(checker *c, const Mesh__KeysClaim *claim)
 {
     check_count(c, "devices", claim->n_devices, MESH_KEYS_CLAIMS);
     for (size_t i = 0; i < claim->n_devices; i++) {
@@ -108,14 +108,14 @@ static void check_claim(checker *c, const Client__KeysClaim *claim)
     }
 }
 
-static void check_send(checker *c, const Client__KeysSend *send)
+static void check_send(checker *c, const Mesh__KeysSend *send)
 {
     size_t messages = 0, bytes = 0;
     check_count(c, "to", send->n_to, MESH_KEYS_USERS);
     for (size_t i = 0; i < send->n_to; i++) {
         check_user(c, "to.user", send->to[i]->user);
         for (size_t j = 0; j < send->to[i]->n_messages; j++, messages++) {
-            const Client__DeviceMessage *message = send->to[i]->messages[j];
+            const Mesh__DeviceMessage *message = send->to[i]->messages[j];
             if (strcmp(message->device, MESH_KEYS_ALL_DEVICES) != 0) {
                 check_id(c, "to.messages.device", message->device);
             }
@@ -127,7 +127,7 @@ static void check_send(checker *c, const Client__KeysSend *send)
     check_size(c, "to.messages", bytes, MESH_KEYS_SEND_BYTES);
 }
 
-static void check_sync(checker *c, const Client__KeysSync *sync)
+static void check_sync(checker *c, const Mesh__KeysSync *sync)
 {
     check_id(c, "device", sync->device);
     check_batch(c, "one_time_keys", sync->one_time_keys, sync->n_one_time_keys, MESH_KEYS_PREKEY_BYTES);
@@ -137,7 +137,7 @@ static void check_sync(checker *c, const Client__KeysSync *sync)
     require(c, sync->counter >> 53 == 0, "counter: must be below 2^53");
 }
 
-static void check_backup(checker *c, const Client__KeysBackup *backup)
+static void check_backup(checker *c, const Mesh__KeysBackup *backup)
 {
     check_count(c, "keys", backup->n_keys, MESH_KEYS_BATCH);
     for (size_t i = 0; i < backup->n_keys; i++) {
@@ -146,33 +146,33 @@ static void check_backup(checker *c, const Client__KeysBackup *backup)
     }
 }
 
-const char *mesh_keys_request_check(const Client__Request *request, mesh_arena *arena)
+const char *mesh_keys_request_check(const Mesh__KeysRequest *request, mesh_arena *arena)
 {
     checker c = { "" };
     const char *chat = mesh_keys_request_chat(request);
-    if (chat != NULL && chat[0] != '\0') {
+    if (chat != NULL) {
         check_id(&c, "chat", chat);
     }
     switch (request->body_case) {
-    case CLIENT__REQUEST__BODY_KEYS_SET:
+    case MESH__KEYS_REQUEST__BODY_KEYS_SET:
         check_set(&c, request->keys_set);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_QUERY:
+    case MESH__KEYS_REQUEST__BODY_KEYS_QUERY:
         check_query(&c, request->keys_query);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_CLAIM:
+    case MESH__KEYS_REQUEST__BODY_KEYS_CLAIM:
         check_claim(&c, request->keys_claim);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_SEND:
+    case MESH__KEYS_REQUEST__BODY_KEYS_SEND:
         check_send(&c, request->keys_send);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_SYNC:
+    case MESH__KEYS_REQUEST__BODY_KEYS_SYNC:
         check_sync(&c, request->keys_sync);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_BACKUP:
+    case MESH__KEYS_REQUEST__BODY_KEYS_BACKUP:
         check_backup(&c, request->keys_backup);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_RESTORE:
+    case MESH__KEYS_REQUEST__BODY_KEYS_RESTORE:
         check_batch(&c, "sessions", request->keys_restore->sessions, request->keys_restore->n_sessions,
                     MESH_KEYS_SESSION_BYTES);
         break;
@@ -183,27 +183,27 @@ const char *mesh_keys_request_check(const Client__Request *request, mesh_arena *
     return c.error[0] != '\0' ? mesh_arena_strdup(arena, c.error) : NULL;
 }
 
-const char *mesh_keys_request_chat(const Client__Request *request)
+const char *mesh_keys_request_chat(const Mesh__KeysRequest *request)
 {
     switch (request->body_case) {
-    case CLIENT__REQUEST__BODY_KEYS_QUERY:
-        return request->keys_query->chat;
-    case CLIENT__REQUEST__BODY_KEYS_CLAIM:
-        return request->keys_claim->chat;
-    case CLIENT__REQUEST__BODY_KEYS_SEND:
-        return request->keys_send->chat;
+    case MESH__KEYS_REQUEST__BODY_KEYS_QUERY:
+        return request->keys_query->chat[0] != '\0' ? request->keys_query->chat : NULL;
+    case MESH__KEYS_REQUEST__BODY_KEYS_CLAIM:
+        return request->keys_claim->chat[0] != '\0' ? request->keys_claim->chat : NULL;
+    case MESH__KEYS_REQUEST__BODY_KEYS_SEND:
+        return request->keys_send->chat[0] != '\0' ? request->keys_send->chat : NULL;
     default:
         return NULL;
     }
 }
 
-bool mesh_keys_request_is_write(const Client__Request *request)
+bool mesh_keys_request_is_write(const Mesh__KeysRequest *request)
 {
     switch (request->body_case) {
-    case CLIENT__REQUEST__BODY_KEYS_QUERY:
-    case CLIENT__REQUEST__BODY_KEYS_RESTORE:
+    case MESH__KEYS_REQUEST__BODY_KEYS_QUERY:
+    case MESH__KEYS_REQUEST__BODY_KEYS_RESTORE:
         return false;
-    case CLIENT__REQUEST__BODY_KEYS_SYNC:
+    case MESH__KEYS_REQUEST__BODY_KEYS_SYNC:
         return request->keys_sync->counter > 0;
     default:
         return true;

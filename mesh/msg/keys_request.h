@@ -1,11 +1,10 @@
-/* Classifies and validates the `keys.*` requests. Stores receive them in the client's encoding, so edges and stores
- * share these checks. */
+/* Classifies and validates the `keys.*` requests. Edges and stores share these checks. */
 #ifndef MESH_KEYS_REQUEST_H
 #define MESH_KEYS_REQUEST_H
 
 #include <stdbool.h>
 
-#include "client.pb-c.h"
+#include "mesh.pb-c.h"
 #include "mesh/arena.h"
 
 /* Danger: these limits affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
@@ -23,10 +22,10 @@
 #define MESH_KEYS_ALL_DEVICES "*"
 
 /* Returns NULL for a valid `keys.*` request, and otherwise an error message, allocated from arena. */
-const char *mesh_keys_request_check(const Client__Request *request, mesh_arena *arena);
-/* Returns the request's `chat`, which may be empty, or NULL if it is not a `keys.*` request with that field. */
-const char *mesh_keys_request_chat(const Client__Request *request);
+const char *mesh_keys_request_check(const Mesh__KeysRequest *request, mesh_arena *arena);
+/* Returns the request's `chat`, or NULL if it has none. */
+const char *mesh_keys_request_chat(const Mesh__KeysRequest *request);
 /* Returns true if the request goes through the Raft log. */
-bool mesh_keys_request_is_write(const Client__Request *request);
+bool mesh_keys_request_is_write(const Mesh__KeysRequest *request);
 
 #endif

@@ -28,8 +28,7 @@
 #include "store/apply/common/due_index.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/webhook_queue.h"
-#include "store/apply/encryption/key_members.h"
-#include "store/apply/encryption/key_requests.h"
+#include "store/apply/key_requests.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/read/read_tenant.h"
@@ -298,7 +297,7 @@ static const store_message_type types[] = {
 
     /* Encryption keys */
     [MESH__MSG__BODY_KEYS_MEMBERS] = {
-        .kind = STORE_KIND_READ, .read = store_key_members_read, .validate = store_key_members_validate },
+        .kind = STORE_KIND_READ, .read = store_read_key_members, .validate = store_validate_keys_members },
     [MESH__MSG__BODY_KEYS_READ] = {
         .kind = STORE_KIND_READ, .read = store_key_requests_read, .validate = store_key_requests_validate },
     [MESH__MSG__BODY_KEYS_WRITE] = {

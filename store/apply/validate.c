@@ -8,6 +8,7 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/invite.h"
+#include "mesh/msg/keys_request.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
@@ -363,6 +364,13 @@ bool store_validate_file_ask_sent(const Mesh__Msg *msg)
 {
     const Mesh__FileAsk *m = msg->file_ask;
     return user_and_chat(msg->key, m->sender, m->chat) && mesh_id_valid(m->client_msg_id);
+}
+
+bool store_validate_keys_members(const Mesh__Msg *msg)
+{
+    const Mesh__KeysMembers *ask = msg->keys_members;
+    return mesh_qid_chat_valid(ask->chat) && strcmp(msg->key, ask->chat) == 0 && users_of(&ask->user, 1, ask->chat) &&
+           ask->n_users <= MESH_KEYS_USERS && users_of(ask->users, ask->n_users, ask->chat);
 }
 
 bool store_validate_members(const Mesh__Msg *msg)

@@ -50,6 +50,7 @@ store_field_validator store_validate_last_seen;
 store_field_validator store_validate_lease;
 store_field_validator store_validate_map_set;
 store_field_validator store_validate_members;
+store_field_validator store_validate_keys_members;
 store_field_validator store_validate_permit;
 store_field_validator store_validate_profile;
 store_field_validator store_validate_push_ask;

@@ -1,4 +1,4 @@
-/* Fuzzes the `keys.*` requests in the store. Each input chunk is an encoded client request from one user. */
+/* Fuzzes the `keys.*` requests in the store. Each input chunk is an encoded KeysRequest from one user. */
 #include <stdlib.h>
 
 #include "mesh/msg/keys_request.h"

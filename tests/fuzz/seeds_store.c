@@ -2,7 +2,6 @@
  * sender + 4 * steps. Senders 1 and 2 are the other stores, and each step advances the clock by 20 ms. */
 #include <string.h>
 
-#include "client.pb-c.h"
 #include "store.pb-c.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/kv/kv_rows.h"
@@ -218,10 +217,10 @@ void seeds_states(const char *dir, mesh_buf *out)
 
 /* ---- encryption keys ---- */
 
-static void chunk_request(mesh_buf *out, Client__Request__BodyCase type, void *body)
+static void chunk_request(mesh_buf *out, Mesh__KeysRequest__BodyCase type, void *body)
 {
     mesh_buf packed = { 0 };
-    Client__Request request = CLIENT__REQUEST__INIT;
+    Mesh__KeysRequest request = MESH__KEYS_REQUEST__INIT;
     request.body_case = type;
     request.keys_set = body; /* all bodies share one union */
     mesh_wire_pack(&request, &packed);
@@ -232,40 +231,40 @@ static void chunk_request(mesh_buf *out, Client__Request__BodyCase type, void *b
 void seeds_keys(const char *dir)
 {
     char *values[] = { "one", "two" };
-    Client__DeviceUpload put = CLIENT__DEVICE_UPLOAD__INIT;
-    Client__DeviceAddress address = CLIENT__DEVICE_ADDRESS__INIT;
-    Client__DeviceMessage message = CLIENT__DEVICE_MESSAGE__INIT;
-    Client__KeysRecipient to = CLIENT__KEYS_RECIPIENT__INIT;
-    Client__BackupKey key = CLIENT__BACKUP_KEY__INIT;
-    Client__KeysSet set = CLIENT__KEYS_SET__INIT;
-    Client__KeysQuery query = CLIENT__KEYS_QUERY__INIT;
-    Client__KeysClaim claim = CLIENT__KEYS_CLAIM__INIT;
-    Client__KeysSend send = CLIENT__KEYS_SEND__INIT;
-    Client__KeysSync sync = CLIENT__KEYS_SYNC__INIT;
-    Client__KeysBackup backup = CLIENT__KEYS_BACKUP__INIT;
-    Client__KeysRestore restore = CLIENT__KEYS_RESTORE__INIT;
+    Mesh__DeviceUpload put = MESH__DEVICE_UPLOAD__INIT;
+    Mesh__DeviceAddress address = MESH__DEVICE_ADDRESS__INIT;
+    Mesh__DeviceMessage message = MESH__DEVICE_MESSAGE__INIT;
+    Mesh__KeysRecipient to = MESH__KEYS_RECIPIENT__INIT;
+    Mesh__BackupKey key = MESH__BACKUP_KEY__INIT;
+    Mesh__KeysSet set = MESH__KEYS_SET__INIT;
+    Mesh__KeysQuery query = MESH__KEYS_QUERY__INIT;
+    Mesh__KeysClaim claim = MESH__KEYS_CLAIM__INIT;
+    Mesh__KeysSend send = MESH__KEYS_SEND__INIT;
+    Mesh__KeysSync sync = MESH__KEYS_SYNC__INIT;
+    Mesh__KeysBackup backup = MESH__KEYS_BACKUP__INIT;
+    Mesh__KeysRestore restore = MESH__KEYS_RESTORE__INIT;
     address.user = to.user = "ann";
     put.id = address.device = message.device = sync.device = "phone";
     set.identity = put.keys = put.fallback_key = message.body = key.session = key.data = values[0];
     put.one_time_keys = restore.sessions = values;
     put.n_one_time_keys = restore.n_sessions = 2;
-    set.put = (Client__DeviceUpload *[]){ &put };
-    claim.devices = (Client__DeviceAddress *[]){ &address };
-    to.messages = (Client__DeviceMessage *[]){ &message };
-    send.to = (Client__KeysRecipient *[]){ &to };
-    backup.keys = (Client__BackupKey *[]){ &key };
+    set.put = (Mesh__DeviceUpload *[]){ &put };
+    claim.devices = (Mesh__DeviceAddress *[]){ &address };
+    to.messages = (Mesh__DeviceMessage *[]){ &message };
+    send.to = (Mesh__KeysRecipient *[]){ &to };
+    backup.keys = (Mesh__BackupKey *[]){ &key };
     set.n_put = claim.n_devices = to.n_messages = send.n_to = backup.n_keys = 1;
     sync.counter = sync.ack = 1;
 
     mesh_buf out = { 0 };
     seeds_begin(dir, "keys");
-    chunk_request(&out, CLIENT__REQUEST__BODY_KEYS_SET, &set);
-    chunk_request(&out, CLIENT__REQUEST__BODY_KEYS_QUERY, &query);
-    chunk_request(&out, CLIENT__REQUEST__BODY_KEYS_CLAIM, &claim);
-    chunk_request(&out, CLIENT__REQUEST__BODY_KEYS_SEND, &send);
-    chunk_request(&out, CLIENT__REQUEST__BODY_KEYS_SYNC, &sync);
-    chunk_request(&out, CLIENT__REQUEST__BODY_KEYS_BACKUP, &backup);
-    chunk_request(&out, CLIENT__REQUEST__BODY_KEYS_RESTORE, &restore);
+    chunk_request(&out, MESH__KEYS_REQUEST__BODY_KEYS_SET, &set);
+    chunk_request(&out, MESH__KEYS_REQUEST__BODY_KEYS_QUERY, &query);
+    chunk_request(&out, MESH__KEYS_REQUEST__BODY_KEYS_CLAIM, &claim);
+    chunk_request(&out, MESH__KEYS_REQUEST__BODY_KEYS_SEND, &send);
+    chunk_request(&out, MESH__KEYS_REQUEST__BODY_KEYS_SYNC, &sync);
+    chunk_request(&out, MESH__KEYS_REQUEST__BODY_KEYS_BACKUP, &backup);
+    chunk_request(&out, MESH__KEYS_REQUEST__BODY_KEYS_RESTORE, &restore);
     seeds_put_buf(&out);
     mesh_buf_fini(&out);
 }

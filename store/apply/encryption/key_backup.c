@@ -3,7 +3,7 @@
 
 #include "store/apply/common/entry.h"
 
-Client__BackupKey *store_key_backup_get(const store_keyring *ring, char *session)
+Mesh__BackupKey *store_key_backup_get(const store_keyring *ring, char *session)
 {
     store_key at;
     store_key_keyring_backup(&at, ring->slot, ring->user, ring->row.backup, session);
@@ -11,17 +11,17 @@ Client__BackupKey *store_key_backup_get(const store_keyring *ring, char *session
     if (row == NULL) {
         return NULL;
     }
-    Client__BackupKey *key = mesh_arena_alloc(ring->arena, sizeof *key);
-    client__backup_key__init(key);
+    Mesh__BackupKey *key = mesh_arena_alloc(ring->arena, sizeof *key);
+    mesh__backup_key__init(key);
     key->session = session;
     key->index = row->index;
     key->data = row->data;
     return key;
 }
 
-bool store_key_backup_put(store_keyring *ring, const Client__BackupKey *key)
+bool store_key_backup_put(store_keyring *ring, const Mesh__BackupKey *key)
 {
-    const Client__BackupKey *old = store_key_backup_get(ring, key->session);
+    const Mesh__BackupKey *old = store_key_backup_get(ring, key->session);
     if (old == NULL && ring->row.backup_keys >= STORE_KEY_BACKUP_MAX) {
         return false;
     }

@@ -7,9 +7,9 @@
 #define STORE_KEY_BACKUP_MAX 200000 /* Danger: this limit affects how log entries are applied. */
 
 /* Stores the key, unless the session has one with a lower index. Returns false if the backup is full. */
-bool store_key_backup_put(store_keyring *ring, const Client__BackupKey *key);
+bool store_key_backup_put(store_keyring *ring, const Mesh__BackupKey *key);
 /* Returns NULL if the session has no key. The result borrows `session`. */
-Client__BackupKey *store_key_backup_get(const store_keyring *ring, char *session);
+Mesh__BackupKey *store_key_backup_get(const store_keyring *ring, char *session);
 void store_key_backup_clear(store_keyring *ring);
 
 #endif

@@ -8,7 +8,6 @@
 #ifndef STORE_KEYRING_H
 #define STORE_KEYRING_H
 
-#include "client.pb-c.h"
 #include "store/apply/model/fsm_state.h"
 
 /* Limits of one deletion step. Danger: these values affect how log entries are applied. */

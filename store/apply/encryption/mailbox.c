@@ -52,7 +52,7 @@ bool store_mailbox_has_after(const store_keyring *ring, const Store__KeyringDevi
 }
 
 void store_mailbox_read(const store_keyring *ring, const Store__KeyringDevice *device, uint64_t after,
-                        Client__KeysMailbox *page)
+                        Mesh__KeysMailbox *page)
 {
     size_t bytes = 0;
     page->messages = mesh_arena_alloc(ring->arena, MESH_KEYS_BATCH * sizeof *page->messages);
@@ -62,8 +62,8 @@ void store_mailbox_read(const store_keyring *ring, const Store__KeyringDevice *d
         if (row == NULL) {
             break;
         }
-        Client__MailboxMessage *message = mesh_arena_alloc(ring->arena, sizeof *message);
-        client__mailbox_message__init(message);
+        Mesh__MailboxMessage *message = mesh_arena_alloc(ring->arena, sizeof *message);
+        mesh__mailbox_message__init(message);
         message->sender = row->sender;
         message->chat = row->chat;
         message->body = row->body;

@@ -16,6 +16,6 @@ void store_mailbox_ack(const store_keyring *ring, Store__KeyringDevice *device, 
 bool store_mailbox_has_after(const store_keyring *ring, const Store__KeyringDevice *device, uint64_t after);
 /* Fills in `messages` and `last`. Omits the messages of the current log entry, whose senders have no response yet. */
 void store_mailbox_read(const store_keyring *ring, const Store__KeyringDevice *device, uint64_t after,
-                        Client__KeysMailbox *page);
+                        Mesh__KeysMailbox *page);
 
 #endif

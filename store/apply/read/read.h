@@ -10,6 +10,7 @@ store_fsm_reader store_read_chat_event;
 store_fsm_reader store_read_user_chats;
 store_fsm_reader store_read_unread;
 store_fsm_reader store_read_directory;
+store_fsm_reader store_read_key_members;
 store_fsm_reader store_read_presence_query;
 store_fsm_reader store_read_state;
 store_fsm_reader store_read_who;

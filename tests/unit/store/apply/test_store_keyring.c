@@ -9,8 +9,8 @@
 
 #define ANN "default/ann"
 #define REQUEST(TYPE, member, body)                                                                                    \
-    (&(Client__Request){ PROTOBUF_C_MESSAGE_INIT(&client__request__descriptor),                                        \
-                         .body_case = CLIENT__REQUEST__BODY_##TYPE, .member = (body) })
+    (&(Mesh__KeysRequest){ PROTOBUF_C_MESSAGE_INIT(&mesh__keys_request__descriptor),                                   \
+                           .body_case = MESH__KEYS_REQUEST__BODY_##TYPE, .member = (body) })
 
 static pair *shards;
 
@@ -26,7 +26,7 @@ static char *numbered(size_t n)
     return mesh_arena_strdup(home()->arena, text);
 }
 
-static Mesh__Msg *call_as(char *login, uint64_t nonce, const Client__Request *request)
+static Mesh__Msg *call_as(char *login, uint64_t nonce, const Mesh__KeysRequest *request)
 {
     mesh_buf packed = { 0 };
     mesh_wire_pack(request, &packed);
@@ -46,7 +46,7 @@ static Mesh__Msg *call_as(char *login, uint64_t nonce, const Client__Request *re
     return answer;
 }
 
-static void *call(const Client__Request *request, const ProtobufCMessageDescriptor *response)
+static void *call(const Mesh__KeysRequest *request, const ProtobufCMessageDescriptor *response)
 {
     const Mesh__Msg *answer = call_as("", 0, request);
     assert_int_not_equal(answer->body_case, MESH__MSG__BODY_FAULT);
@@ -55,18 +55,18 @@ static void *call(const Client__Request *request, const ProtobufCMessageDescript
                             home()->arena);
 }
 
-static const Client__KeyDirectory *directory(void)
+static const Mesh__KeyDirectory *directory(void)
 {
-    Client__KeysQuery query = CLIENT__KEYS_QUERY__INIT;
-    const Client__KeyDirectories *page =
-        call(REQUEST(KEYS_QUERY, keys_query, &query), &client__key_directories__descriptor);
+    Mesh__KeysQuery query = MESH__KEYS_QUERY__INIT;
+    const Mesh__KeyDirectories *page =
+        call(REQUEST(KEYS_QUERY, keys_query, &query), &mesh__key_directories__descriptor);
     return page->members[0];
 }
 
 static void add_device(char *id, char *login, char *dehydrated)
 {
-    Client__DeviceUpload put = CLIENT__DEVICE_UPLOAD__INIT, *list = &put;
-    Client__KeysSet set = CLIENT__KEYS_SET__INIT;
+    Mesh__DeviceUpload put = MESH__DEVICE_UPLOAD__INIT, *list = &put;
+    Mesh__KeysSet set = MESH__KEYS_SET__INIT;
     put.id = put.keys = id;
     put.dehydrated = dehydrated;
     put.fallback_key = "fallback";
@@ -83,38 +83,37 @@ static void begin(void)
 }
 
 /* Uploads n one-time keys, numbered from `first`. */
-static const Client__KeysMailbox *sync_phone(uint64_t ack, size_t first, size_t n)
+static const Mesh__KeysMailbox *sync_phone(uint64_t ack, size_t first, size_t n)
 {
     char *keys[MESH_KEYS_BATCH];
-    Client__KeysSync sync = CLIENT__KEYS_SYNC__INIT;
+    Mesh__KeysSync sync = MESH__KEYS_SYNC__INIT;
     sync.device = "phone";
     sync.counter = 2;
     sync.ack = ack;
     for (sync.one_time_keys = keys; sync.n_one_time_keys < n; sync.n_one_time_keys++) {
         keys[sync.n_one_time_keys] = numbered(first++);
     }
-    return call(REQUEST(KEYS_SYNC, keys_sync, &sync), &client__keys_mailbox__descriptor);
+    return call(REQUEST(KEYS_SYNC, keys_sync, &sync), &mesh__keys_mailbox__descriptor);
 }
 
 static const char *claim_key(void)
 {
-    Client__DeviceAddress device = CLIENT__DEVICE_ADDRESS__INIT, *list = &device;
-    Client__KeysClaim claim = CLIENT__KEYS_CLAIM__INIT;
+    Mesh__DeviceAddress device = MESH__DEVICE_ADDRESS__INIT, *list = &device;
+    Mesh__KeysClaim claim = MESH__KEYS_CLAIM__INIT;
     device.user = "ann";
     device.device = "phone";
     claim.devices = &list;
     claim.n_devices = 1;
-    const Client__KeysClaimed *claimed =
-        call(REQUEST(KEYS_CLAIM, keys_claim, &claim), &client__keys_claimed__descriptor);
+    const Mesh__KeysClaimed *claimed = call(REQUEST(KEYS_CLAIM, keys_claim, &claim), &mesh__keys_claimed__descriptor);
     return claimed->keys[0]->key;
 }
 
 /* Returns false if the mailbox is full. */
 static bool send_messages(size_t n)
 {
-    Client__DeviceMessage message = CLIENT__DEVICE_MESSAGE__INIT, *messages[MESH_KEYS_MESSAGES];
-    Client__KeysRecipient to = CLIENT__KEYS_RECIPIENT__INIT, *list = &to;
-    Client__KeysSend send = CLIENT__KEYS_SEND__INIT;
+    Mesh__DeviceMessage message = MESH__DEVICE_MESSAGE__INIT, *messages[MESH_KEYS_MESSAGES];
+    Mesh__KeysRecipient to = MESH__KEYS_RECIPIENT__INIT, *list = &to;
+    Mesh__KeysSend send = MESH__KEYS_SEND__INIT;
     message.device = MESH_KEYS_ALL_DEVICES;
     message.body = "body";
     to.user = "ann";
@@ -123,14 +122,14 @@ static bool send_messages(size_t n)
     }
     send.to = &list;
     send.n_to = 1;
-    const Client__KeysSent *sent = call(REQUEST(KEYS_SEND, keys_send, &send), &client__keys_sent__descriptor);
+    const Mesh__KeysSent *sent = call(REQUEST(KEYS_SEND, keys_send, &send), &mesh__keys_sent__descriptor);
     return sent->n_full == 0;
 }
 
 static Mesh__Msg *back_up(char *session)
 {
-    Client__BackupKey key = CLIENT__BACKUP_KEY__INIT, *list = &key;
-    Client__KeysBackup backup = CLIENT__KEYS_BACKUP__INIT;
+    Mesh__BackupKey key = MESH__BACKUP_KEY__INIT, *list = &key;
+    Mesh__KeysBackup backup = MESH__KEYS_BACKUP__INIT;
     key.session = key.data = session;
     backup.keys = &list;
     backup.n_keys = 1;
@@ -194,7 +193,7 @@ TEST(lower_counter_is_rejected)
 {
     begin();
     sync_phone(0, 0, 0);
-    Client__KeysSync sync = CLIENT__KEYS_SYNC__INIT;
+    Mesh__KeysSync sync = MESH__KEYS_SYNC__INIT;
     sync.device = "phone";
     sync.counter = 1;
     ASSERT_FAULT(call_as("", 0, REQUEST(KEYS_SYNC, keys_sync, &sync)), FAULT_CONFLICT);
@@ -204,8 +203,8 @@ TEST(lower_counter_is_rejected)
 TEST(retry_by_a_router_is_not_a_conflict)
 {
     shards = pair_new();
-    Client__KeysSet set = CLIENT__KEYS_SET__INIT;
-    const Client__Request *request = REQUEST(KEYS_SET, keys_set, &set);
+    Mesh__KeysSet set = MESH__KEYS_SET__INIT;
+    const Mesh__KeysRequest *request = REQUEST(KEYS_SET, keys_set, &set);
     ASSERT_KIND(call_as("", 7, request), KEYS_WRITTEN);
     ASSERT_KIND(call_as("", 7, request), KEYS_WRITTEN);
     ASSERT_FAULT(call_as("", 8, request), FAULT_CONFLICT);

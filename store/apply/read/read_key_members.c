@@ -1,21 +1,12 @@
-/* Lists the members of an encrypted chat. Both users of a direct chat always count as members, because the list must
- * not reveal that one has left or has blocked the other. */
-#include "store/apply/encryption/key_members.h"
-
+/* Serves keys_members: lists the users whose keys a member of an encrypted chat may access. Both users of a direct chat
+ * always count as members, because the list must not reveal that one has left or has blocked the other. */
 #include <string.h>
 
 #include "mesh/msg/keys_request.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/validate_fields.h"
-
-bool store_key_members_validate(const Mesh__Msg *msg)
-{
-    const Mesh__KeysMembers *ask = msg->keys_members;
-    return mesh_qid_chat_valid(ask->chat) && strcmp(msg->key, ask->chat) == 0 && users_of(&ask->user, 1, ask->chat) &&
-           ask->n_users <= MESH_KEYS_USERS && users_of(ask->users, ask->n_users, ask->chat);
-}
+#include "store/apply/read/read.h"
 
 /* A former member may name the users who joined before the removal, to verify the senders of old messages. */
 static bool may_name(const store_chat *chat, const store_member *by, const store_member *member)
@@ -43,7 +34,7 @@ static void list_members(mesh_arena *arena, const store_chat *chat, const store_
     list->epoch = store_direct_chat_is_listed(chat, by) ? chat->epoch : 0;
 }
 
-void store_key_members_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_read_key_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__KeysMembers *ask = msg->keys_members;
     store_chat *chat;

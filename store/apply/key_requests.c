@@ -1,6 +1,6 @@
 /* Runs a client's request once for each user's keyring. Each run appends an encoded response, and the concatenation is
  * the response for all users. */
-#include "store/apply/encryption/key_requests.h"
+#include "store/apply/key_requests.h"
 
 #include <string.h>
 
@@ -9,9 +9,9 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/encryption/key_backup.h"
-#include "store/apply/encryption/key_directory.h"
 #include "store/apply/encryption/mailbox.h"
 #include "store/apply/encryption/prekeys.h"
+#include "store/apply/user/key_directory.h"
 #include "store/apply/validate_fields.h"
 
 #define MINUTE_MS 60000
@@ -59,7 +59,7 @@ static store_user *load_user(const call *c)
 
 /* ---- the directory ---- */
 
-static void change_directory(call *c, store_user *user, const Client__KeysSet *set)
+static void change_directory(call *c, store_user *user, const Mesh__KeysSet *set)
 {
     Store__KeyringRow *row = &c->ring.row;
     uint64_t now_ms = c->ring.fsm->stamp;
@@ -83,22 +83,22 @@ static void change_directory(call *c, store_user *user, const Client__KeysSet *s
     }
 }
 
-static void serve_set(call *c, const Client__KeysSet *set)
+static void serve_set(call *c, const Mesh__KeysSet *set)
 {
     store_user *user = load_user(c);
     bool is_retry = c->keys->nonce != 0 && c->keys->nonce == c->ring.row.nonce;
     if (user != NULL && !is_retry) {
         change_directory(c, user, set);
     }
-    Client__KeysVersion response = CLIENT__KEYS_VERSION__INIT;
+    Mesh__KeysVersion response = MESH__KEYS_VERSION__INIT;
     response.version = c->ring.row.version;
     mesh_wire_pack(&response, &c->response);
 }
 
-static void serve_query(call *c, const Client__KeysQuery *query)
+static void serve_query(call *c, const Mesh__KeysQuery *query)
 {
     bool own = query->chat[0] == '\0';
-    Client__KeyDirectory directory = CLIENT__KEY_DIRECTORY__INIT, *list = &directory;
+    Mesh__KeyDirectory directory = MESH__KEY_DIRECTORY__INIT, *list = &directory;
     directory.user = bare(c->ring.user);
     directory.version = c->ring.row.version;
     for (size_t i = 0; i < query->n_known && !own && !directory.unchanged; i++) {
@@ -107,7 +107,7 @@ static void serve_query(call *c, const Client__KeysQuery *query)
     if (!directory.unchanged) {
         store_key_directory_read(&c->ring, own, &directory);
     }
-    Client__KeyDirectories response = CLIENT__KEY_DIRECTORIES__INIT;
+    Mesh__KeyDirectories response = MESH__KEY_DIRECTORIES__INIT;
     response.members = &list;
     response.n_members = 1;
     mesh_wire_pack(&response, &c->response);
@@ -115,7 +115,7 @@ static void serve_query(call *c, const Client__KeysQuery *query)
 
 /* ---- one-time keys and mailboxes ---- */
 
-static bool is_claimed(const call *c, const Client__KeysClaim *claim, const char *device)
+static bool is_claimed(const call *c, const Mesh__KeysClaim *claim, const char *device)
 {
     for (size_t i = 0; i < claim->n_devices; i++) {
         if (strcmp(claim->devices[i]->device, device) == 0 && is_served(c, claim->devices[i]->user)) {
@@ -126,16 +126,16 @@ static bool is_claimed(const call *c, const Client__KeysClaim *claim, const char
 }
 
 /* A device that is listed twice loses only one key. */
-static void serve_claim(call *c, const Client__KeysClaim *claim)
+static void serve_claim(call *c, const Mesh__KeysClaim *claim)
 {
     for (size_t i = 0; i < c->ring.row.n_devices; i++) {
         Store__KeyringDevice *device = c->ring.row.devices[i];
-        Client__ClaimedKey key = CLIENT__CLAIMED_KEY__INIT, *list = &key;
+        Mesh__ClaimedKey key = MESH__CLAIMED_KEY__INIT, *list = &key;
         key.user = bare(c->ring.user);
         key.device = device->id;
         key.key = is_claimed(c, claim, device->id) ? store_prekeys_claim(&c->ring, device) : NULL;
         if (key.key != NULL) {
-            Client__KeysClaimed response = CLIENT__KEYS_CLAIMED__INIT;
+            Mesh__KeysClaimed response = MESH__KEYS_CLAIMED__INIT;
             response.keys = &list;
             response.n_keys = 1;
             mesh_wire_pack(&response, &c->response);
@@ -147,7 +147,7 @@ static void serve_claim(call *c, const Client__KeysClaim *claim)
 }
 
 /* Stores the recipient's messages for one device. Returns false if its mailbox refuses one. */
-static bool deliver(call *c, char *chat, const Client__KeysRecipient *to, Store__KeyringDevice *device)
+static bool deliver(call *c, char *chat, const Mesh__KeysRecipient *to, Store__KeyringDevice *device)
 {
     bool in_all = is_own(c) && !device->dehydrated;
     Store__MailboxRow row = STORE__MAILBOX_ROW__INIT;
@@ -164,16 +164,16 @@ static bool deliver(call *c, char *chat, const Client__KeysRecipient *to, Store_
     return true;
 }
 
-static void send_to(call *c, char *chat, Client__KeysRecipient *to)
+static void send_to(call *c, char *chat, Mesh__KeysRecipient *to)
 {
-    Client__KeysSent response = CLIENT__KEYS_SENT__INIT;
+    Mesh__KeysSent response = MESH__KEYS_SENT__INIT;
     response.changed = &to->user;
     response.n_changed = to->version != 0 && to->version != c->ring.row.version ? 1 : 0;
     response.full = mesh_arena_alloc(c->ring.arena, (c->ring.row.n_devices + 1) * sizeof *response.full);
     for (size_t i = 0; i < c->ring.row.n_devices; i++) {
         if (!deliver(c, chat, to, c->ring.row.devices[i])) {
-            Client__DeviceAddress *full = mesh_arena_alloc(c->ring.arena, sizeof *full);
-            client__device_address__init(full);
+            Mesh__DeviceAddress *full = mesh_arena_alloc(c->ring.arena, sizeof *full);
+            mesh__device_address__init(full);
             full->user = to->user;
             full->device = c->ring.row.devices[i]->id;
             response.full[response.n_full++] = full;
@@ -182,7 +182,7 @@ static void send_to(call *c, char *chat, Client__KeysRecipient *to)
     mesh_wire_pack(&response, &c->response);
 }
 
-static void serve_send(call *c, const Client__KeysSend *send)
+static void serve_send(call *c, const Mesh__KeysSend *send)
 {
     uint64_t last_id = c->ring.fsm->last_id; /* each stored message advances it */
     for (size_t i = 0; i < send->n_to; i++) {
@@ -198,7 +198,7 @@ static void serve_send(call *c, const Client__KeysSend *send)
     }
 }
 
-static void serve_sync(call *c, const Client__KeysSync *sync)
+static void serve_sync(call *c, const Mesh__KeysSync *sync)
 {
     Store__KeyringDevice *device = store_keyring_device(&c->ring, sync->device);
     if (device == NULL) {
@@ -217,7 +217,7 @@ static void serve_sync(call *c, const Client__KeysSync *sync)
         store_keyring_save(&c->ring);
     }
     const Store__KeyringDevice *dehydrated = store_keyring_dehydrated(&c->ring);
-    Client__KeysMailbox response = CLIENT__KEYS_MAILBOX__INIT;
+    Mesh__KeysMailbox response = MESH__KEYS_MAILBOX__INIT;
     store_mailbox_read(&c->ring, device, sync->after, &response);
     response.count = store_prekeys_count(&c->ring, device);
     response.version = c->ring.row.version;
@@ -227,7 +227,7 @@ static void serve_sync(call *c, const Client__KeysSync *sync)
 
 /* ---- the backup ---- */
 
-static void serve_backup(call *c, const Client__KeysBackup *backup)
+static void serve_backup(call *c, const Mesh__KeysBackup *backup)
 {
     for (size_t i = 0; i < backup->n_keys; i++) {
         if (!store_key_backup_put(&c->ring, backup->keys[i])) {
@@ -239,10 +239,10 @@ static void serve_backup(call *c, const Client__KeysBackup *backup)
     }
 }
 
-static void serve_restore(call *c, const Client__KeysRestore *restore)
+static void serve_restore(call *c, const Mesh__KeysRestore *restore)
 {
-    Client__BackupKey *keys[MESH_KEYS_BATCH];
-    Client__KeysRestored response = CLIENT__KEYS_RESTORED__INIT;
+    Mesh__BackupKey *keys[MESH_KEYS_BATCH];
+    Mesh__KeysRestored response = MESH__KEYS_RESTORED__INIT;
     response.keys = keys;
     for (size_t i = 0; i < restore->n_sessions; i++) {
         keys[response.n_keys] = store_key_backup_get(&c->ring, restore->sessions[i]);
@@ -253,28 +253,28 @@ static void serve_restore(call *c, const Client__KeysRestore *restore)
 
 /* ---- dispatch ---- */
 
-static void serve(call *c, const Client__Request *request)
+static void serve(call *c, const Mesh__KeysRequest *request)
 {
     switch (request->body_case) {
-    case CLIENT__REQUEST__BODY_KEYS_SET:
+    case MESH__KEYS_REQUEST__BODY_KEYS_SET:
         serve_set(c, request->keys_set);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_QUERY:
+    case MESH__KEYS_REQUEST__BODY_KEYS_QUERY:
         serve_query(c, request->keys_query);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_CLAIM:
+    case MESH__KEYS_REQUEST__BODY_KEYS_CLAIM:
         serve_claim(c, request->keys_claim);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_SEND:
+    case MESH__KEYS_REQUEST__BODY_KEYS_SEND:
         serve_send(c, request->keys_send);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_SYNC:
+    case MESH__KEYS_REQUEST__BODY_KEYS_SYNC:
         serve_sync(c, request->keys_sync);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_BACKUP:
+    case MESH__KEYS_REQUEST__BODY_KEYS_BACKUP:
         serve_backup(c, request->keys_backup);
         break;
-    case CLIENT__REQUEST__BODY_KEYS_RESTORE:
+    case MESH__KEYS_REQUEST__BODY_KEYS_RESTORE:
         serve_restore(c, request->keys_restore);
         break;
     default:
@@ -283,22 +283,21 @@ static void serve(call *c, const Client__Request *request)
 }
 
 /* Returns NULL if the request is invalid, is of the wrong class, or accesses another user without a chat. */
-static const Client__Request *decode(mesh_arena *arena, const Mesh__Keys *keys, bool is_write)
+static const Mesh__KeysRequest *decode(mesh_arena *arena, const Mesh__Keys *keys, bool is_write)
 {
-    const Client__Request *request =
-        store_row_unpack((mesh_slice){ keys->request.data, keys->request.len }, &client__request__descriptor, arena);
+    const Mesh__KeysRequest *request =
+        store_row_unpack((mesh_slice){ keys->request.data, keys->request.len }, &mesh__keys_request__descriptor, arena);
     if (request == NULL || mesh_keys_request_check(request, arena) != NULL ||
         mesh_keys_request_is_write(request) != is_write) {
         return NULL;
     }
-    const char *chat = mesh_keys_request_chat(request);
     bool only_own = keys->n_users == 1 && strcmp(keys->users[0], keys->user) == 0;
-    return only_own || (chat != NULL && chat[0] != '\0') ? request : NULL;
+    return only_own || mesh_keys_request_chat(request) != NULL ? request : NULL;
 }
 
 static void run(store_fsm *fsm, mesh_arena *arena, const Mesh__Keys *keys, Mesh__Msg__BodyCase type, Mesh__Msg *answer)
 {
-    const Client__Request *request = decode(arena, keys, type == MESH__MSG__BODY_KEYS_WRITTEN);
+    const Mesh__KeysRequest *request = decode(arena, keys, type == MESH__MSG__BODY_KEYS_WRITTEN);
     if (request == NULL) {
         store_entry_respond_fault(arena, answer, FAULT_MALFORMED);
         return;

@@ -1,5 +1,5 @@
 /* Reads key directories, and adds, replaces and removes their devices. */
-#include "store/apply/encryption/key_directory.h"
+#include "store/apply/user/key_directory.h"
 
 #include <string.h>
 
@@ -28,11 +28,11 @@ static void update_public_keys(const store_keyring *ring, uint64_t set, char *ke
     store_keyring_put(ring, set, STORE_KEYRING_PUBLIC, 0, &row);
 }
 
-static Client__DeviceKeys *read_device(const store_keyring *ring, const Store__KeyringDevice *device, bool own)
+static Mesh__DeviceKeys *read_device(const store_keyring *ring, const Store__KeyringDevice *device, bool own)
 {
     Store__PublicKeysRow row = public_keys(ring, device->set);
-    Client__DeviceKeys *out = mesh_arena_alloc(ring->arena, sizeof *out);
-    client__device_keys__init(out);
+    Mesh__DeviceKeys *out = mesh_arena_alloc(ring->arena, sizeof *out);
+    mesh__device_keys__init(out);
     out->id = device->id;
     out->keys = row.keys;
     if (own) {
@@ -45,13 +45,13 @@ static Client__DeviceKeys *read_device(const store_keyring *ring, const Store__K
     return out;
 }
 
-void store_key_directory_read(const store_keyring *ring, bool own, Client__KeyDirectory *directory)
+void store_key_directory_read(const store_keyring *ring, bool own, Mesh__KeyDirectory *directory)
 {
     Store__PublicKeysRow identity = public_keys(ring, STORE_KEYRING_IDENTITY_SET);
     directory->identity = identity.keys;
     directory->devices = mesh_arena_alloc(ring->arena, (ring->row.n_devices + 1) * sizeof *directory->devices);
     for (size_t i = 0; i < ring->row.n_devices; i++) {
-        Client__DeviceKeys *device = read_device(ring, ring->row.devices[i], own);
+        Mesh__DeviceKeys *device = read_device(ring, ring->row.devices[i], own);
         if (device->keys[0] != '\0') {
             directory->devices[directory->n_devices++] = device;
         }
@@ -96,7 +96,7 @@ static const Store__KeyringDevice *predecessor(const store_keyring *ring, const 
     return n >= MESH_KEYS_DEVICES ? oldest : NULL;
 }
 
-static Store__KeyringDevice *add_device(store_keyring *ring, const Client__DeviceUpload *put, char *login)
+static Store__KeyringDevice *add_device(store_keyring *ring, const Mesh__DeviceUpload *put, char *login)
 {
     Store__KeyringDevice *device = mesh_arena_alloc(ring->arena, sizeof *device);
     store__keyring_device__init(device);
@@ -116,7 +116,7 @@ static Store__KeyringDevice *add_device(store_keyring *ring, const Client__Devic
     return device;
 }
 
-static void put_device(store_keyring *ring, const Client__DeviceUpload *put, char *login)
+static void put_device(store_keyring *ring, const Mesh__DeviceUpload *put, char *login)
 {
     Store__KeyringDevice *device = store_keyring_device(ring, put->id);
     if (device == NULL || put->dehydrated[0] != '\0') {
@@ -138,12 +138,12 @@ static void publish(store_keyring *ring, store_user *user)
     store_receipts_scan_keys_changed(ring->fsm, user);
 }
 
-static bool replaces_identity(const store_keyring *ring, const Client__KeysSet *set)
+static bool replaces_identity(const store_keyring *ring, const Mesh__KeysSet *set)
 {
     return set->identity[0] != '\0' && strcmp(set->identity, public_keys(ring, STORE_KEYRING_IDENTITY_SET).keys) != 0;
 }
 
-bool store_key_directory_loses_keys(const store_keyring *ring, const Client__KeysSet *set)
+bool store_key_directory_loses_keys(const store_keyring *ring, const Mesh__KeysSet *set)
 {
     const Store__KeyringDevice *device = store_keyring_dehydrated(ring);
     if (device == NULL || set->clear_backup || !store_mailbox_has_after(ring, device, set->drained)) {
@@ -159,7 +159,7 @@ bool store_key_directory_loses_keys(const store_keyring *ring, const Client__Key
     return removes;
 }
 
-void store_key_directory_set(store_keyring *ring, store_user *user, const Client__KeysSet *set, char *login)
+void store_key_directory_set(store_keyring *ring, store_user *user, const Mesh__KeysSet *set, char *login)
 {
     if (replaces_identity(ring, set)) {
         store_keyring_remove(ring, STORE_KEYRING_IDENTITY_SET, STORE_KEYRING_PUBLIC, 0);
