@@ -252,6 +252,11 @@ export interface ChatRules {
   listSubscribers?: Switch;
   /** Later messages disappear after 5 to 2,419,200 seconds. 0 turns the timer off. */
   disappearS?: number;
+  /**
+   * `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
+   * group that has the history rule from_join and at most 200 members.
+   */
+  encrypted?: Switch;
 }
 
 /**
@@ -592,6 +597,8 @@ export interface Message {
   apps?: string[];
   /** for the kind removed: the chat was deleted, so discard its messages */
   chatDeleted?: boolean;
+  /** for the kinds created, added and rules: the chat is end-to-end encrypted */
+  chatEncrypted?: boolean;
   /** The message is end-to-end encrypted. */
   encrypted?: boolean;
   /** Its key is not proven to come from one of the sender's devices. */
@@ -686,6 +693,8 @@ export interface Summary {
   metadata?: Metadata;
   /** direct chats: the other user's avatar */
   peerAvatar?: string;
+  /** the chat is end-to-end encrypted */
+  encrypted?: boolean;
 }
 
 export interface Member {
@@ -819,6 +828,8 @@ export interface StateChanges {
   audience?: Audience;
   /** the user's status; absent if unchanged */
   status?: Status;
+  /** the user's key directory or a device's mailbox has changed; send `keys.sync` */
+  keys?: boolean;
 }
 
 /**
@@ -1093,6 +1104,8 @@ export interface Reporter {
   tsMs?: number;
   /** the reason that the user gave */
   reason?: string;
+  /** the text of an encrypted message according to this user; the server cannot verify it */
+  text?: string;
 }
 
 /** A reported message. */

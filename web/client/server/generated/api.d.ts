@@ -99,7 +99,7 @@ export interface Requests {
   };
   /** Create a group, or a direct chat with one user. */
   'chat.create': {
-    request: { clientMsgId?: string; kind?: "group" | "direct"; name?: string; members?: Array<string>; history?: "all" | "from_join"; channel?: boolean; metadata?: Record<string, any>; chat?: string; as?: string; asName?: string; strict?: boolean };
+    request: { clientMsgId?: string; kind?: "group" | "direct"; name?: string; members?: Array<string>; history?: "all" | "from_join"; channel?: boolean; metadata?: Record<string, any>; chat?: string; encrypted?: boolean; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Delete a chat and its messages for everyone. Its ID cannot be used again. */
@@ -179,7 +179,7 @@ export interface Requests {
   };
   /** Set the permissions of each role in a group, the retention period, and the timer of disappearing messages. */
   'chat.rules': {
-    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; listSubscribers?: "none" | "on" | "off"; disappearS?: number; noDisappear?: boolean; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; listSubscribers?: "none" | "on" | "off"; disappearS?: number; noDisappear?: boolean; encrypted?: "none" | "on" | "off"; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Replace the user's private tags of a chat, by which `chats` can filter. */
@@ -247,6 +247,41 @@ export interface Requests {
     request: { chat: string; before?: number; after?: number; around?: number; limit?: number; fromStart?: boolean; thread?: number; messagesOnly?: boolean; as?: string; asName?: string; strict?: boolean };
     response: protocol.Page & IgnoredData & { type: "page" };
   };
+  /** Store encrypted message keys in the user's key backup. */
+  'keys.backup': {
+    request: { keys?: Array<BackupKeyFields>; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
+  };
+  /** Claim one-time keys of a chat's devices. Without `chat`, claim the user's own, which needs `manage`. */
+  'keys.claim': {
+    request: { chat?: string; devices?: Array<DeviceAddressFields>; as?: string; asName?: string; strict?: boolean };
+    response: KeysClaimedData & IgnoredData & { type: "keys.claim" };
+  };
+  /** Get the key directories of a chat's members. Without `chat`, get the user's own, which needs `manage`. */
+  'keys.query': {
+    request: { chat?: string; users?: Array<string>; known?: Array<KnownKeysFields>; after?: string; as?: string; asName?: string; strict?: boolean };
+    response: KeyDirectoriesData & IgnoredData & { type: "keys.query" };
+  };
+  /** Get encrypted message keys from the user's key backup. */
+  'keys.restore': {
+    request: { sessions?: Array<string>; as?: string; asName?: string; strict?: boolean };
+    response: KeysRestoredData & IgnoredData & { type: "keys.restore" };
+  };
+  /** Send to-device messages to a chat's devices. Without `chat`, send to the user's own, which needs `manage`. */
+  'keys.send': {
+    request: { chat?: string; to?: Array<KeysRecipientFields>; as?: string; asName?: string; strict?: boolean };
+    response: KeysSentData & IgnoredData & { type: "keys.send" };
+  };
+  /** Change the user's key directory: the identity, the sealed secrets and the devices. */
+  'keys.set': {
+    request: { previous?: string; identity?: string; sealed?: string; put?: Array<DeviceUploadFields>; remove?: Array<string>; drained?: string; clearBackup?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: KeysVersionData & IgnoredData & { type: "keys.set" };
+  };
+  /** Read and acknowledge a device's mailbox, and upload one-time keys. */
+  'keys.sync': {
+    request: { device: string; counter?: number; ack?: string; after?: string; oneTimeKeys?: Array<string>; fallbackKey?: string; as?: string; asName?: string; strict?: boolean };
+    response: KeysMailboxData & IgnoredData & { type: "keys.sync" };
+  };
   /** List the members of a chat, ordered by user ID. */
   'members': {
     request: { chat: string; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
@@ -259,7 +294,7 @@ export interface Requests {
   };
   /** Replace the text of one of the user's own messages. */
   'message.edit': {
-    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: Record<string, any>; epoch?: string; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Pin a message in its chat, or unpin it. */
@@ -299,7 +334,7 @@ export interface Requests {
   };
   /** Report a message to the operator. */
   'report': {
-    request: { chat: string; seq: number; reason?: string; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; seq: number; reason?: string; text?: string; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { type: "done" };
   };
   /** Close the report of a message. */
@@ -319,7 +354,7 @@ export interface Requests {
   };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
-    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
+    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: Record<string, any>; epoch?: string; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
     response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Replace the user's settings. */
@@ -405,19 +440,26 @@ export interface Requests {
 }
 
 export interface Webhooks {
-  events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; metadata?: Record<string, any>; era?: string; truncated?: boolean; channel?: boolean; members?: Array<protocol.Member>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left"; kind?: string; user?: string; reason?: string; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any>; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean }> };
-  before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status"; text?: string; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any>; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean } };
+  events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; metadata?: Record<string, any>; era?: string; truncated?: boolean; channel?: boolean; members?: Array<protocol.Member>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left"; kind?: string; user?: string; reason?: string; text?: string; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any>; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean; chatEncrypted?: boolean }> };
+  before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status"; text?: string; to?: string; encrypted?: boolean; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any>; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean; chatEncrypted?: boolean } };
 }
 
 type AboutServerData = { accounts?: boolean; loginOnly?: boolean };
 type AccountData = { user?: string; token?: string; untilMs?: number };
 type AttachmentFields = { ref: string; name?: string; contentType?: string; size?: number; width?: number; height?: number; preview?: boolean };
+type BackupKeyData = { session?: string; index?: number; data?: string };
+type BackupKeyFields = { session?: string; index?: number; data?: string };
 type BlockListData = { users?: Array<string>; hasMore?: boolean };
 type CardListData = { cards?: Array<protocol.CardShown> };
 type ChannelNoticeData = { reason?: "news" | "mention" | "roster"; name?: string; lastSeq?: number; count?: number; role?: "none" | "owner" | "admin" | "member"; memberCount?: number; mentionSeq?: number; chatDeleted?: boolean };
 type ChatListData = { chats?: Array<protocol.Summary>; hasMore?: boolean; next?: number; nextPageToken?: string };
 type ChatPageData = { chats?: Array<ListedChatData>; next?: string };
+type ClaimedKeyData = { user?: string; device?: string; key?: string };
 type ContactListData = { contacts?: Array<protocol.Contact>; hasMore?: boolean };
+type DeviceAddressData = { user?: string; device?: string };
+type DeviceAddressFields = { user?: string; device?: string };
+type DeviceMessageFields = { device?: string; body?: string };
+type DeviceUploadFields = { id?: string; keys?: string; dehydrated?: string; oneTimeKeys?: Array<string>; fallbackKey?: string };
 type DoneData = { neverCame?: boolean };
 type EdgeData = { url?: string; region?: string };
 type EdgesData = { edges?: Array<EdgeData> };
@@ -426,7 +468,16 @@ type ExportedData = { user?: string; state?: protocol.StateChanges; messages?: A
 type ForwardedData = { sender?: string; senderName?: string; tsMs?: number };
 type IgnoredData = { ignoredFields?: Array<string>; ignoredMore?: number };
 type ImportedData = { chat?: string; messages?: Array<protocol.Sent>; warning?: string };
+type KeyDirectoriesData = { epoch?: string; members?: Array<protocol.KeyDirectory>; next?: string };
+type KeysClaimedData = { keys?: Array<ClaimedKeyData> };
+type KeysMailboxData = { messages?: Array<MailboxMessageData>; last?: string; count?: number; version?: string; dehydratedWaiting?: number };
+type KeysRecipientFields = { user?: string; version?: string; messages?: Array<DeviceMessageFields> };
+type KeysRestoredData = { keys?: Array<BackupKeyData> };
+type KeysSentData = { changed?: Array<string>; full?: Array<DeviceAddressData> };
+type KeysVersionData = { version?: string };
+type KnownKeysFields = { user?: string; version?: string };
 type ListedChatData = { chat?: string; kind?: "group" | "direct"; channel?: boolean; name?: string; memberCount?: number; creator?: string; createdMs?: number; metadata?: Record<string, any> };
+type MailboxMessageData = { sender?: string; chat?: string; body?: string };
 type MessageAtFields = { chat: string; seq: number };
 type OldMessageFields = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: Record<string, any> };
 type OpenReportData = { chat?: string; seq?: number; message?: protocol.Message; reporters?: Array<ReporterData> };
@@ -437,7 +488,7 @@ type PushListData = { devices?: Array<protocol.RungDevice>; fates?: Array<PushFa
 type PushSettingsFields = { zone?: string; locale?: string; previews?: boolean; quiet?: Array<QuietHoursFields> };
 type QuietHoursFields = { from?: number; to?: number };
 type ReportListData = { reports?: Array<OpenReportData>; next?: string };
-type ReporterData = { user?: string; tsMs?: number; reason?: string };
+type ReporterData = { user?: string; tsMs?: number; reason?: string; text?: string };
 type SearchResultsData = { messages?: Array<protocol.Message>; next?: string; incomplete?: boolean };
 type ShownFields = { to?: "known" | "contacts" | "nobody"; except?: Array<string> };
 type TenantBanData = { user?: string; untilMs?: number; reason?: string; tsMs?: number };
