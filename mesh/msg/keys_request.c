@@ -32,11 +32,6 @@ static void check_size(checker *c, const char *field, size_t n, size_t max)
     require(c, n <= max, "%s: is %zu bytes long; the limit is %zu", field, n, max);
 }
 
-static void check_id(checker *c, const char *field, const char *id)
-{
-    require(c, mesh_id_valid(id), "%s: must be 1 to 64 characters from A-Z, a-z, 0-9 and _.:-", field);
-}
-
 static void check_user(checker *c, const char *field, const char *id)
 {
     require(c, mesh_id_user_valid(id), "%s: must be 1 to 255 bytes of printable ASCII without spaces", field);
@@ -58,6 +53,13 @@ static void check_value(checker *c, const char *field, const char *value, size_t
     check_optional(c, field, value, max);
 }
 
+/* More lenient than other IDs, because a dehydrated device is named by its key in base64. */
+static void check_device(checker *c, const char *field, const char *id)
+{
+    check_value(c, field, id, MESH_ID_MAX);
+    require(c, strcmp(id, MESH_KEYS_ALL_DEVICES) != 0, "%s: must name one device", field);
+}
+
 static void check_batch(checker *c, const char *field, char *const *values, size_t n, size_t max_bytes)
 {
     check_count(c, field, n, MESH_KEYS_BATCH);
@@ -73,7 +75,7 @@ static void check_set(checker *c, const Mesh__KeysSet *set)
     check_count(c, "put", set->n_put, MESH_KEYS_DEVICES + 1);
     for (size_t i = 0; i < set->n_put; i++) {
         const Mesh__DeviceUpload *put = set->put[i];
-        check_id(c, "put.id", put->id);
+        check_device(c, "put.id", put->id);
         check_value(c, "put.keys", put->keys, MESH_KEYS_VALUE_BYTES);
         check_optional(c, "put.dehydrated", put->dehydrated, MESH_KEYS_VALUE_BYTES);
         check_batch(c, "put.one_time_keys", put->one_time_keys, put->n_one_time_keys, MESH_KEYS_PREKEY_BYTES);
@@ -81,7 +83,7 @@ static void check_set(checker *c, const Mesh__KeysSet *set)
     }
     check_count(c, "remove", set->n_remove, MESH_KEYS_DEVICES + 1);
     for (size_t i = 0; i < set->n_remove; i++) {
-        check_id(c, "remove", set->remove[i]);
+        check_device(c, "remove", set->remove[i]);
     }
 }
 
@@ -104,7 +106,7 @@ static void check_claim(checker *c, const Mesh__KeysClaim *claim)
     check_count(c, "devices", claim->n_devices, MESH_KEYS_CLAIMS);
     for (size_t i = 0; i < claim->n_devices; i++) {
         check_user(c, "devices.user", claim->devices[i]->user);
-        check_id(c, "devices.device", claim->devices[i]->device);
+        check_device(c, "devices.device", claim->devices[i]->device);
     }
 }
 
@@ -117,7 +119,7 @@ static void check_send(checker *c, const Mesh__KeysSend *send)
         for (size_t j = 0; j < send->to[i]->n_messages; j++, messages++) {
             const Mesh__DeviceMessage *message = send->to[i]->messages[j];
             if (strcmp(message->device, MESH_KEYS_ALL_DEVICES) != 0) {
-                check_id(c, "to.messages.device", message->device);
+                check_device(c, "to.messages.device", message->device);
             }
             check_value(c, "to.messages.body", message->body, MESH_KEYS_VALUE_BYTES);
             bytes += strlen(message->body);
@@ -129,7 +131,7 @@ static void check_send(checker *c, const Mesh__KeysSend *send)
 
 static void check_sync(checker *c, const Mesh__KeysSync *sync)
 {
-    check_id(c, "device", sync->device);
+    check_device(c, "device", sync->device);
     check_batch(c, "one_time_keys", sync->one_time_keys, sync->n_one_time_keys, MESH_KEYS_PREKEY_BYTES);
     check_optional(c, "fallback_key", sync->fallback_key, MESH_KEYS_PREKEY_BYTES);
     require(c, sync->counter > 0 || (sync->ack == 0 && sync->n_one_time_keys == 0 && sync->fallback_key[0] == '\0'),
@@ -150,9 +152,7 @@ const char *mesh_keys_request_check(const Mesh__KeysRequest *request, mesh_arena
 {
     checker c = { "" };
     const char *chat = mesh_keys_request_chat(request);
-    if (chat != NULL) {
-        check_id(&c, "chat", chat);
-    }
+    require(&c, chat == NULL || mesh_id_valid(chat), "chat: must be 1 to 64 characters from A-Z, a-z, 0-9 and _.:-");
     switch (request->body_case) {
     case MESH__KEYS_REQUEST__BODY_KEYS_SET:
         check_set(&c, request->keys_set);

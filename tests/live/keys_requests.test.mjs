@@ -104,15 +104,15 @@ test('a former member can look up earlier members only', async () => {
 });
 
 test('the dehydrated device is removed only after its mailbox was read', async () => {
-  await set('dov', { identity: 'i', sealed: 's', put: [{ id: 'dry', keys: 'k', dehydrated: 'state' }] });
-  await call('dov', 'keys.send', { to: [to('dov', 'dry')] });
+  await set('dov', { identity: 'i', sealed: 's', put: [{ id: 'dry+/', keys: 'k', dehydrated: 'state' }] });
+  await call('dov', 'keys.send', { to: [to('dov', 'dry+/')] });
   for (const change of [
     { identity: 'new' },
-    { remove: ['dry'] },
+    { remove: ['dry+/'] },
     { put: [{ id: 'next', keys: 'k', dehydrated: 's' }] },
   ])
     assert.match((await set('dov', change)).message, /^drained: /);
-  const { last } = await call('dov', 'keys.sync', { device: 'dry' });
+  const { last } = await call('dov', 'keys.sync', { device: 'dry+/' });
   await set('dov', { identity: 'new', drained: last });
   const { identity, sealed, devices = [] } = await own('dov');
   assert.deepEqual([identity, sealed, devices], ['new', undefined, []]);
