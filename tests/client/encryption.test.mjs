@@ -209,6 +209,21 @@ test('a lazy client creates its keys for the first encrypted chat, whose message
   await assert.rejects(bob.file(chat, sent.seq, file.ref), { name: 'not_found' });
 });
 
+test('a running device replaces the dehydrated one when 500 messages wait, and keeps its keys', async () => {
+  const options = { recoveryKey: newRecoveryKey() };
+  const { ann, bob, chat } = await pair(options);
+  const sent = await ann.send({ chat, body: 'kept' });
+  const dehydrated = async () => (await bob.request('keys.query')).members[0].devices.find((one) => one.dehydrated).id;
+  const old = await dehydrated();
+  await ann.request('keys.send', {
+    chat,
+    to: [{ user: bob.user, messages: Array(500).fill({ device: old, body: 'x' }) }],
+  });
+  await bob.send({ chat, body: 'causes a sync' });
+  await eventually(async () => (await dehydrated()) !== old);
+  assert.equal((await read(await device(bob.user, options), sent)).body, 'kept');
+});
+
 test('invalid options are rejected', () => {
   assert.throws(() => encryption({ recoveryKey: 'short' }), /32 bytes/);
   assert.throws(() => encryption({ require: true }), /unknown field/);
