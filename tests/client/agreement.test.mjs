@@ -1,11 +1,13 @@
 // Runs seeded random operations against a real server. At each checkpoint, two clients are compared field by field with
 // a newly logged-in client: one that was connected throughout, and one that was offline. All three must show the same
-// chats and messages.
+// chats and messages. Even seeds include encrypted chats, and each device has its user's recovery key.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { encryption } from '../../web/client/encryption/index.js';
 import { Client } from '../../web/client/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { sleep } from '../lib/cluster.mjs';
+import { recoveryKeyOf, SETTINGS } from './lib/encryption/site.mjs';
 import { Workload } from './lib/workload.mjs';
 import { Real } from './lib/real.mjs';
 
@@ -17,7 +19,7 @@ const SETTLE_MS = 10000;
 let real;
 let key;
 before(async () => {
-  real = await Real.up(() => ({ EDGE_RATE: 100000, EDGE_BURST: 100000 }));
+  real = await Real.up(() => SETTINGS);
   key = real.command('key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,erase');
   await real.restart();
 });
@@ -42,21 +44,28 @@ async function viewOf(client) {
   return view;
 }
 
-// Lists the fields that differ. As in the protocol, an absent field equals 0, false, "" and []. `inboxSeq` is skipped,
-// because it describes how a message reached the device.
+// Lists the fields that differ. As in the protocol, an absent field equals 0, false, "" and []. `inboxSeq` and
+// `unverifiedSender` are skipped, because they describe how a message and its key reached the device.
 function differences(old, fresh, path = '') {
   if ([old, fresh].every((value) => !value || typeof value !== 'object'))
     return (old || 0) === (fresh || 0) ? [] : [`${path}: ${JSON.stringify(old)}, new device ${JSON.stringify(fresh)}`];
   const names = new Set([...Object.keys(old ?? {}), ...Object.keys(fresh ?? {})]);
   names.delete('inboxSeq');
+  names.delete('unverifiedSender');
   return [...names].flatMap((name) => differences(old?.[name], fresh?.[name], `${path}/${name}`));
 }
 
+async function enter(user, options) {
+  const client = await real.enter(user, options);
+  if (options.encryption) assert.equal(await client.encryption.loaded(), 'ready');
+  return client;
+}
+
 // Entries, read positions and receipts arrive asynchronously, so the comparison is repeated until it succeeds.
-async function compare(user, devices, log) {
+async function compare(user, options, devices, log) {
   const end = performance.now() + SETTLE_MS;
   for (let delay = 10; ; delay *= 2) {
-    const fresh = await real.enter(user);
+    const fresh = await enter(user, options);
     await sleep(delay); // `state` frames follow the `live` frame
     const expected = await viewOf(fresh).finally(() => fresh.close());
     const found = [];
@@ -68,11 +77,11 @@ async function compare(user, devices, log) {
 }
 
 // Returns a client that keeps its data in memory while it is closed.
-function deviceWithStorage(user) {
+function deviceWithStorage(user, options) {
   const rows = new MemoryRows();
   const storage = { get: (keys) => rows.get(keys), range: (...range) => rows.range(...range), close() {} };
   storage.write = (batch) => rows.write(batch);
-  return new Client({ url: real.wsUrl, user, token: () => real.token(user), storage: () => storage });
+  return new Client({ url: real.wsUrl, user, token: () => real.token(user), storage: () => storage, ...options });
 }
 
 async function whileConnected(client, work) {
@@ -84,23 +93,25 @@ async function whileConnected(client, work) {
 
 for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => i + 1)) {
   test(`connected, offline and new devices agree after random operations (seed ${seed})`, async (t) => {
+    const encrypts = seed % 2 === 0;
+    const optionsOf = (user) => (encrypts ? { encryption: encryption({ recoveryKey: recoveryKeyOf(user) }) } : {});
     const clients = new Map();
     const offline = new Map();
     t.after(() => Promise.all([...clients.values()].map((client) => client.close())));
     for (const name of ['ann', 'bob', 'cat', 'dan']) {
       const user = `${name}-${seed}`;
       await backend('user.set', { user, name: name.toUpperCase() });
-      clients.set(user, await real.enter(user));
-      offline.set(user, deviceWithStorage(user));
+      clients.set(user, await enter(user, optionsOf(user)));
+      offline.set(user, deviceWithStorage(user, optionsOf(user)));
       await whileConnected(offline.get(user));
     }
-    const workload = new Workload(seed, clients, backend);
+    const workload = new Workload(seed, clients, backend, encrypts);
     for (let i = 1; i <= CHECKPOINTS; i++) {
       for (let n = 0; n < OPERATIONS; n++) await workload.step();
       if (i === CHECKPOINTS - 1) await workload.erase();
       for (const [user, connected] of clients) {
         const devices = { connected, offline: offline.get(user) };
-        await whileConnected(devices.offline, () => compare(user, devices, workload.log));
+        await whileConnected(devices.offline, () => compare(user, optionsOf(user), devices, workload.log));
       }
     }
   });

@@ -28,6 +28,7 @@ const WEIGHTS = {
   block: 3,
 };
 const OPERATIONS = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name));
+const WITH_ENCRYPTION = [...OPERATIONS, ...Array(4).fill('encrypt')];
 
 export class Workload {
   log = []; // one line per operation, for the failure message
@@ -35,9 +36,12 @@ export class Workload {
   #random;
   #clients;
   #backend;
+  #encrypts;
 
-  // `clients` maps user IDs to connected clients. `backend(type, fields)` sends a request with an API key.
-  constructor(seed, clients, backend) {
+  // `clients` maps user IDs to connected clients. `backend(type, fields)` sends a request with an API key. With
+  // `encrypts`, the first group is encrypted and gets half of the operations, and some other chats are converted.
+  constructor(seed, clients, backend, encrypts) {
+    this.#encrypts = encrypts;
     this.#random = randomFrom(seed);
     this.#clients = clients;
     this.#backend = backend;
@@ -51,11 +55,11 @@ export class Workload {
   }
 
   async step() {
-    const name = this.#chats.length < 2 ? 'create' : this.#pick(OPERATIONS);
-    const chat = this.#pick(this.#chats);
+    const name = this.#chats.length < 2 ? 'create' : this.#pick(this.#encrypts ? WITH_ENCRYPTION : OPERATIONS);
+    const chat = this.#encrypts && this.#random() < 0.5 ? this.#chats[0] : this.#pick(this.#chats);
     const message = this.#pick(chat?.messages.slice(-6) ?? []) ?? { seq: 1 };
     const byAuthor = name === 'edit' || (name === 'delete' && this.#random() < 0.8);
-    const byOwner = ['add', 'remove', 'rename', 'role', 'pin', 'delete'].includes(name);
+    const byOwner = ['add', 'remove', 'rename', 'role', 'pin', 'delete', 'encrypt'].includes(name);
     const wanted = byAuthor ? message.sender : byOwner ? chat.owner : undefined;
     const user = this.#clients.has(wanted) ? wanted : this.#user();
     const other = this.#user();
@@ -88,6 +92,7 @@ export class Workload {
       leave: () => client.leave(id),
       role: () => client.setRole(id, other, this.#pick(['admin', 'member', 'owner'])),
       block: () => (other === client.user ? undefined : client.block(other, !client.me.blocked.includes(other))),
+      encrypt: () => client.encryptChat(id),
       readAll: () => client.readAll(),
       rename: () => client.rename(id, `name ${this.log.length}`),
     };
@@ -96,7 +101,8 @@ export class Workload {
 
   async #create(client, history, absent) {
     const members = [...this.#clients.keys()].filter((user) => user !== client.user && user !== absent);
-    const sent = await client.createGroup('group', members, { history });
+    const options = this.#encrypts && this.#chats.length === 0 ? { encrypted: true } : { history };
+    const sent = await client.createGroup('group', members, options);
     this.#chats.push({ id: sent.chat, owner: client.user, messages: [] });
     return sent;
   }

@@ -1,0 +1,132 @@
+// Checks the SDK against a server that lies. The mock is a real server whose frames are modified on their way to one
+// client.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { until } from '../lib/cluster.mjs';
+import { ENCRYPTED } from './lib/encryption/format.mjs';
+import { OlmPeer } from './lib/encryption/olm_peer.mjs';
+import { changeEpoch, createGroup, deliver, readHistory, receive, Site, textOf } from './lib/encryption/site.mjs';
+
+// Returns a `tamper` function that calls `change` for every object in a frame.
+const everywhere = (change) =>
+  function visit(value) {
+    if (!value || typeof value !== 'object') return;
+    change(value);
+    Object.values(value).forEach(visit);
+  };
+
+test('an unsigned device gets no key, and its messages are flagged', async (t) => {
+  const site = await Site.up(t);
+  const [ann, bob] = await site.logins(['ann', 'bob']);
+  const invented = await OlmPeer.register(await site.wire('bob'));
+  const chat = await createGroup(ann, bob);
+  for (const sender of [ann, bob]) {
+    const sent = await deliver(sender, chat, 'genuine', ann, bob);
+    assert.equal(await invented.decrypt(await site.stored('ann', sent)), undefined);
+    assert.ok(!(await receive(ann, sent)).unverifiedSender);
+  }
+  const forged = await receive(ann, await invented.send(chat, { body: 'forged' }));
+  assert.deepEqual([forged.sender, forged.body, forged.unverifiedSender], ['bob', 'forged', true]);
+});
+
+test('ciphertext under another ID, sender or chat is rejected, and does not block the inbox', async (t) => {
+  const site = await Site.up(t);
+  const [ann, bob, cat] = await site.logins(['ann', 'bob', 'cat']);
+  const [chat, otherChat] = [await createGroup(ann, bob, cat), await createGroup(ann, bob, cat)];
+  const genuine = await site.stored('ann', await deliver(ann, chat, 'yes', bob));
+  const elsewhere = await site.stored('ann', await deliver(ann, otherChat, 'elsewhere', bob));
+  const edited = await deliver(ann, chat, 'maybe', bob);
+  await ann.edit(chat, edited.seq, 'edited');
+  const lies = {
+    id: { body: genuine.body },
+    noId: { body: genuine.body, client_msg_id: undefined },
+    sender: { sender: 'cat' },
+    chat: { body: elsewhere.body, client_msg_id: elsewhere.client_msg_id },
+    edit: { body: (await site.stored('ann', edited)).body },
+    truncated: { body: genuine.body.slice(0, -4), client_msg_id: genuine.client_msg_id },
+    session: { body: `${'é'.repeat(100)}.${genuine.body.split('.')[1]}` },
+    garbage: { body: 'not ciphertext' },
+  };
+  bob.tamper = everywhere((message) => Object.assign(message, lies[message.client_msg_id]));
+  for (const lie of Object.keys(lies)) {
+    const message = await receive(bob, await ann.send({ chat, body: 'no', clientMsgId: lie }));
+    assert.match(textOf(message), lie === 'chat' ? /^<(invalid|no_key)>$/ : /^<invalid>$/, lie);
+    assert.ok(!message.body, lie);
+  }
+  await deliver(ann, chat, 'later', bob);
+
+  // A key from the backup does not name its sender or chat, so a new device depends on the payload alone.
+  const texts = await readHistory(await site.login('bob', { tamper: bob.tamper }), chat);
+  const readable = texts.filter((text) => !text.startsWith('<'));
+  assert.deepEqual(readable, ['yes', 'edited', 'later']);
+});
+
+test('content that the server adds is not presented as encrypted', async (t) => {
+  const site = await Site.up(t);
+  const [ann, bob] = await site.logins(['ann', 'bob']);
+  const chat = await createGroup(ann, bob);
+  const { seq } = await deliver(ann, chat, 'question', bob);
+  const lies = {
+    plain: { body: 'forged', content_type: 'text/plain', encrypted: true },
+    extras: {
+      metadata: { note: 'forged' },
+      attachments: [{ ref: 'r', name: 'forged' }],
+      forwarded: { sender: 'forged' },
+      quote: { seq, sender: 'ann', body: 'forged' },
+    },
+  };
+  bob.tamper = everywhere((message) => Object.assign(message, lies[message.client_msg_id]));
+  const send = async (clientMsgId) => receive(bob, await ann.send({ chat, body: 'real', replyTo: seq, clientMsgId }));
+  assert.ok(!(await send('plain')).encrypted);
+  assert.doesNotMatch(JSON.stringify(await send('extras')), /forged/);
+});
+
+test('a cleared `encrypted` flag causes no plaintext send', async (t) => {
+  const site = await Site.up(t);
+  const [ann, bob] = await site.logins(['ann', 'bob']);
+  const { chat } = await bob.createDirect('ann', { encrypted: true });
+  await deliver(bob, chat, 'hello', ann);
+  await ann.close();
+
+  // The server also forces a resync, so that the client reloads the chat without the flag.
+  const clear = everywhere((object) => delete object.encrypted);
+  const tamper = (frame) => {
+    clear(frame);
+    if (frame.client_msg_id === 'resync') frame.type = 'resync';
+  };
+  const restarted = await site.login('ann', { rows: ann.rows, tamper });
+  await Promise.all([restarted.once('reset'), bob.send({ chat, body: 'hello', clientMsgId: 'resync' })]);
+  await restarted.saveDraft(chat, 'secret draft');
+  const { seq } = await deliver(restarted, chat, 'secret text', bob);
+  await restarted.edit(chat, seq, 'secret edit');
+  await restarted.send({ to: 'bob', body: 'secret by user ID' });
+
+  // A new device has never seen the flag, so it needs `required`. It may encrypt or fail.
+  const fresh = await site.login('ann', { tamper: clear, required: true });
+  await fresh.send({ chat, body: 'secret text' }).catch(({ name }) => assert.equal(name, 'encryption_required'));
+
+  assert.doesNotMatch(JSON.stringify(site.requests), /secret /);
+  for (const { type, content_type } of site.requests) if (type === 'send') assert.equal(content_type, ENCRYPTED);
+});
+
+test('a replaced identity is reported, and gets no key in place of a verified one until it is accepted', async (t) => {
+  const site = await Site.up(t);
+  const [ann, bob] = await site.logins(['ann', 'bob']);
+  const chat = await createGroup(ann, bob);
+  await deliver(ann, chat, 'hello', bob);
+  await ann.encryption.verify('bob', (await ann.encryption.identity('bob')).identity);
+  await bob.close();
+
+  const reported = ann.once('identity');
+  const impostor = await site.login('bob', { recoveryKey: undefined });
+  await changeEpoch(ann, chat, () => impostor.encryption.reset());
+  const shared = site.toDeviceMessages().length;
+  const sending = ann.send({ chat, body: 'later' });
+  await until('the message waits', () => ann.pending[0]?.delay?.name === 'identity_changed');
+  assert.equal(site.toDeviceMessages().length, shared);
+
+  const { user, identity, changed } = await reported;
+  assert.deepEqual([user, changed], ['bob', true]);
+  await ann.encryption.verify('bob', identity);
+  assert.equal(textOf(await receive(impostor, await sending)), 'later');
+});

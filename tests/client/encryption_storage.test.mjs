@@ -1,0 +1,95 @@
+// Checks that every device reads history and new messages after its own storage or the server's has lost data.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { MemoryRows } from '../../web/client/storage/memory.js';
+import { Cluster, parley, tempDir, until } from '../lib/cluster.mjs';
+import { copyKeys, restoreKeys, wipeKeys } from './lib/encryption/key_store.mjs';
+import { createGroup, deliver, deviceOf, readHistory, SETTINGS, Site } from './lib/encryption/site.mjs';
+
+class Conversation {
+  texts = [];
+
+  constructor(chat) {
+    this.chat = chat;
+  }
+
+  // Each client sends a message to all, and then reads the whole chat.
+  async round(...clients) {
+    for (const sender of clients) {
+      this.texts.push(`message ${this.texts.length} from ${sender.user}`);
+      await deliver(sender, this.chat, this.texts.at(-1), ...clients);
+    }
+    for (const client of clients) assert.deepEqual(await readHistory(client, this.chat), this.texts);
+  }
+}
+
+function copyRows({ values }) {
+  const rows = new MemoryRows();
+  rows.apply({ put: structuredClone([...values]) });
+  return rows;
+}
+
+// Each function returns the SDK's rows for the next start.
+const DAMAGE = {
+  'a wipe of all storage': () => new MemoryRows(),
+  'a wipe of the key store': ({ device, rows }) => {
+    wipeKeys(device);
+    return rows;
+  },
+  'a rollback of all storage': ({ device, oldKeys, oldRows }) => {
+    restoreKeys(device, oldKeys);
+    return oldRows;
+  },
+  "a rollback of the SDK's rows": ({ oldRows }) => oldRows,
+};
+for (const [name, damage] of Object.entries(DAMAGE)) {
+  test(`after ${name}, the device replaces itself and reads history and new messages`, async (t) => {
+    const site = await Site.up(t);
+    let [ann, bob] = await site.logins(['ann', 'bob']);
+    const conversation = new Conversation(await createGroup(ann, bob));
+    await conversation.round(ann, bob);
+    const device = await deviceOf(bob);
+    await bob.close();
+    const [oldKeys, oldRows] = [await copyKeys(device), copyRows(bob.rows)];
+
+    bob = await site.login('bob', { rows: bob.rows });
+    assert.equal(await deviceOf(bob), device, 'an intact device continues');
+    await conversation.round(bob, ann);
+    await Promise.all([ann.close(), bob.close()]);
+    ann = await site.login('ann', { rows: ann.rows }); // starts a session whose key waits in bob's mailbox
+    await conversation.round(ann);
+
+    bob = await site.login('bob', { rows: damage({ device, rows: bob.rows, oldKeys, oldRows }) });
+    assert.notEqual(await deviceOf(bob), device);
+    await conversation.round(ann, bob);
+  });
+}
+
+test("after a restore of an idle cluster's backup, running, restarted and new devices read everything", async (t) => {
+  const cluster = await Cluster.up({ edges: 1, routers: 1, shards: 2, env: { all: SETTINGS } });
+  const site = new Site(t, cluster);
+  const [ann, bob, cat] = await site.logins(['ann', 'bob', 'cat']);
+  const conversation = new Conversation(await createGroup(ann, bob, cat));
+  await conversation.round(ann, bob, cat);
+  const backup = join(tempDir('backup'), 'backup');
+  execFileSync(parley, ['backup', '--data', cluster.data, '--to', backup]);
+
+  // The restore forgets this device, the one-time keys that it claims, and these steps of the Olm sessions.
+  const late = await site.login('ann');
+  await new Conversation(await createGroup(ann, bob, cat)).round(ann, bob, cat, late);
+  await cat.close();
+  const running = [ann, bob, late];
+  const resets = running.map((client) => client.once('reset'));
+  await cluster.stop({ keep: true });
+  for (const name of cluster.names('store')) rmSync(join(cluster.data, name), { recursive: true });
+  execFileSync(parley, ['restore', backup, '--data', cluster.data]);
+  for (const name of cluster.names()) cluster.start(name);
+  await Promise.all(resets);
+  await until('the clients have caught up', () => running.every(({ connection }) => connection.live));
+
+  await conversation.round(...running);
+  await conversation.round(await site.login('cat', { rows: cat.rows }), await site.login('bob'), ...running);
+});

@@ -1,0 +1,91 @@
+// In Node, the SDK's keys exist only in the memory of the crypto library. Importing this module puts them into an
+// IndexedDB, as in a browser, so that a test can copy a device or roll it back.
+import 'fake-indexeddb/auto';
+import { randomUUID } from 'node:crypto';
+import { matrix } from '../../../../web/client/encryption/libraries.js';
+import { MemoryRows } from '../../../../web/client/storage/memory.js';
+import { MEGOLM, roomIdOf, userIdOf } from './format.mjs';
+import { deviceOf } from './site.mjs';
+
+const { initialize } = matrix.OlmMachine;
+const stores = new Map(); // device ID -> the prefix of its databases
+
+MemoryRows.prototype.database = 'test'; // the SDK keeps its keys in IndexedDB if its rows are there
+
+// The databases get names of their own, because all devices of a test share one IndexedDB.
+matrix.OlmMachine.initialize = (user, device, store) => {
+  if (!store) return initialize(user, device);
+  const id = device.toString();
+  if (!stores.has(id)) wipeKeys(id);
+  return initialize(user, device, stores.get(id));
+};
+
+const resultOf = (request) =>
+  new Promise((done, fail) => Object.assign(request, { onsuccess: () => done(request.result), onerror: fail }));
+
+async function readTable(table) {
+  const indexes = [...table.indexNames].map((name) => table.index(name));
+  const [keys, values] = await Promise.all([table.getAllKeys(), table.getAll()].map(resultOf));
+  return { name: table.name, indexes, keys, values };
+}
+
+async function copyDatabase(from, to) {
+  const source = await resultOf(indexedDB.open(from));
+  const names = [...source.objectStoreNames];
+  const transaction = source.transaction(names);
+  const tables = await Promise.all(names.map((name) => readTable(transaction.objectStore(name))));
+  source.close();
+  const request = indexedDB.open(to, source.version);
+  request.onupgradeneeded = () => {
+    for (const { name, indexes, keys, values } of tables) {
+      const table = request.result.createObjectStore(name);
+      for (const index of indexes) table.createIndex(index.name, index.keyPath, { unique: index.unique });
+      for (const [i, key] of keys.entries()) table.put(values[i], key);
+    }
+  };
+  (await resultOf(request)).close();
+}
+
+// Returns a snapshot of a device's private keys and sessions.
+export async function copyKeys(device) {
+  const [from, to] = [stores.get(device), randomUUID()];
+  for (const { name } of await indexedDB.databases())
+    if (name.startsWith(from)) await copyDatabase(name, name.replace(from, to));
+  return to;
+}
+
+// These two take effect on the device's next start.
+export const restoreKeys = (device, snapshot) => stores.set(device, snapshot);
+export const wipeKeys = (device) => stores.set(device, randomUUID());
+
+// A copy of a device's keys. It has no connection, so only cryptography limits what it can read.
+export class DeviceCopy {
+  static async of(client) {
+    const device = await deviceOf(client);
+    const user = new matrix.UserId(userIdOf(client.user));
+    return new DeviceCopy(await initialize(user, new matrix.DeviceId(device), await copyKeys(device)));
+  }
+
+  constructor(machine) {
+    this.machine = machine;
+  }
+
+  // Processes messages of Site.toDeviceMessages(), and returns the number that it could decrypt.
+  async receive(messages) {
+    const events = messages.map(({ by, body }) => ({ ...JSON.parse(body), sender: userIdOf(by) }));
+    const results = await this.machine.receiveSyncChanges(JSON.stringify(events), new matrix.DeviceLists(), new Map());
+    return results.filter(({ type }) => type === matrix.ProcessedToDeviceEventType.Decrypted).length;
+  }
+
+  // Returns the text of a stored message, or the name of the library's error.
+  read({ chat, sender, body }) {
+    const [session_id, ciphertext] = body.split('.');
+    const content = { algorithm: MEGOLM, session_id, ciphertext };
+    const event = { type: 'm.room.encrypted', event_id: '$0', sender: userIdOf(sender), origin_server_ts: 0, content };
+    const trust = new matrix.DecryptionSettings(matrix.TrustRequirement.Untrusted);
+    return this.machine.decryptRoomEvent(JSON.stringify(event), new matrix.RoomId(roomIdOf(chat)), trust).then(
+      (result) => JSON.parse(result.event).content.body,
+      ({ code }) => matrix.DecryptionErrorCode[code],
+    );
+  }
+}
