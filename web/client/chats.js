@@ -453,7 +453,7 @@ export function toPublicChat(record, items, contacts) {
     othersDeliveredSeq: own.othersDeliveredSeq ?? 0,
     othersReadSeq: own.othersReadSeq ?? 0,
     pinnedMessages: role === 'none' && !chat.channel ? [] : chat.pinnedMessages,
-    rules: { ...DEFAULT_RULES, ...chat.rules },
+    rules: { ...DEFAULT_RULES, ...chat.rules, ...(chat.encrypted && { encrypted: 'on' }) },
     picture: chat.picture,
     ...(chat.metadata && { metadata: chat.metadata }),
     pinned: own.pinned ?? false,
