@@ -61,13 +61,13 @@ export class Incoming {
   async #decryptBodies(received) {
     // Only this module may set these fields.
     const entries = received.map(({ encrypted, unverifiedSender, undecryptable, ...entry }) => entry);
-    const sealed = entries.filter((entry) => this.#isSealed(entry));
-    if (sealed.length === 0) return entries;
-    const results = await this.#open(sealed.map(ciphertextOf));
+    // A malformed session ID would fail the request for the other messages' keys.
+    const sealed = entries.filter((entry) => this.#isSealed(entry) && isCiphertext({ body: entry.body }));
+    const results = sealed.length > 0 ? await this.#open(sealed.map(ciphertextOf)) : [];
     return Promise.all(
       entries.map((entry) => {
         const result = results[sealed.indexOf(entry)];
-        if (!result) return entry;
+        if (!result) return this.#isSealed(entry) ? withoutCiphertext(entry, 'invalid') : entry;
         return result.reason ? this.#unreadable(entry, result.reason) : withPayload(entry, result);
       }),
     );
