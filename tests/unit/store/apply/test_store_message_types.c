@@ -70,7 +70,9 @@ TEST(level_is_the_maximum_over_header_fields_and_body)
     Mesh__ApiKey key = MESH__API_KEY__INIT;
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.apps_known = true;
+    Mesh__Send send = MESH__SEND__INIT;
     Mesh__Msg msg = MESH__MSG__INIT;
+    msg.send = &send;
     msg.body_case = MESH__MSG__BODY_SEND;
     msg.begin = &begin;
     assert_int_equal(store_message_type_level(&msg), STORE_GROUP_LEVEL_APPS);
