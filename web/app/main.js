@@ -94,6 +94,7 @@ let isOver = false;
 function ended(problem) {
   isOver = true;
   for (const dialog of document.querySelectorAll('dialog')) dialog.close();
+  render(null, $('popup')); // it may contain the recovery key
   showForm(reloadAs, { problem, user: model.me });
 }
 

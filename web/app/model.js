@@ -435,7 +435,7 @@ export class Model {
   clearStorage() {
     this.drafts.clear();
     this.unsent.clearStorage();
-    this.encryption.value?.recovery.clearStorage();
+    this.encryption.value?.recovery.forget();
   }
 
   /**

@@ -50,7 +50,9 @@ export class Recovery {
     return this.key !== '' && browserStorage.getItem(this.#savedName) !== this.identity;
   }
 
-  clearStorage() {
+  /** Forgets the key on logout. */
+  forget() {
+    this.key = '';
     browserStorage.removeItem(this.#savedName);
   }
 
