@@ -1,0 +1,170 @@
+// Measures end-to-end encryption in Chromium. docs/operations/benchmarks.md describes the method.
+// usage: PARLEY=BINARY node tests/bench/encryption.mjs [MEMBERS [DEVICES]]
+import { execFileSync } from 'node:child_process';
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { createUserKeys, encryption, newRecoveryKey } from '../../web/client/encryption/index.js';
+import { Client } from '../../web/client/node.js';
+import { Client as RawClient } from '../lib/client.mjs';
+import { now, sleep } from '../lib/cluster.mjs';
+import { Api, UNLIMITED } from '../lib/cold.mjs';
+import { startServer } from '../lib/server.mjs';
+
+const MEMBERS = Number(process.argv[2] ?? 200);
+const DEVICES = Number(process.argv[3] ?? 2); // per member, besides the dehydrated one
+const TEXT = 'The quick brown fox jumps over the lazy dog';
+const SAMPLES = 41;
+const BATCH = 200; // messages per round of the throughput measurement
+const IN_FLIGHT = 32;
+const ROUNDS = 3;
+const SETTLE_MS = 1000; // lets a client finish its key uploads and backups
+
+execFileSync('scripts/npm-install.sh', ['tests/web'], { cwd: fileURLToPath(new URL('../..', import.meta.url)) });
+const { chromium } = createRequire(new URL('../web/', import.meta.url))('playwright-core');
+const server = await startServer({ settings: UNLIMITED });
+const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium' });
+
+const loginOf = (user) => ({ url: server.wsUrl, user, token: () => server.token(user) });
+const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
+const row = (...cells) => console.log(`| ${cells.join(' | ')} |`);
+const seconds = (ms) => `${(ms / 1000).toFixed(2)} s`;
+const call = (page, method, ...args) => page.evaluate(([name, all]) => window.client[name](...all), [method, args]);
+
+async function addMember(user) {
+  const recoveryKey = newRecoveryKey();
+  if (DEVICES === 0) await createUserKeys(loginOf(user), recoveryKey);
+  for (let i = 0; i < DEVICES; i++) {
+    const client = new Client({ ...loginOf(user), encryption: encryption({ recoveryKey }) });
+    await client.connect();
+    await client.encryption.loaded();
+    await client.close();
+  }
+}
+
+// Starts or restarts the SDK, without the web app, as `window.client`.
+async function start(page, user) {
+  await page.goto(`${server.url}/healthz`);
+  await page.evaluate(
+    async (login) => {
+      const [sdk, keys] = await Promise.all([import('/client/index.js'), import('/client/encryption/index.js')]);
+      window.client = new sdk.Client({ ...login, token: () => login.token, encryption: keys.encryption() });
+      await window.client.connect();
+      await window.client.encryption.loaded();
+    },
+    { ...loginOf(user), token: server.token(user) },
+  );
+  await sleep(SETTLE_MS);
+  return page;
+}
+
+const timeSend = (page, chat, body = TEXT) =>
+  page.evaluate(
+    async (message) => {
+      const began = performance.now();
+      await window.client.send(message);
+      return performance.now() - began;
+    },
+    { chat, body },
+  );
+
+async function measureGroup(page, members, target) {
+  for (const user of members) await addMember(user);
+  const { chat } = await call(page, 'createGroup', 'Group', members, { encrypted: true });
+  await sleep(SETTLE_MS);
+  row(`First message, ${members.length + 1} members`, seconds(await timeSend(page, chat)), target);
+  return chat;
+}
+
+async function addedTime(page, encrypted, plain) {
+  const times = [];
+  for (let i = 0; i < SAMPLES; i++) times.push((await timeSend(page, encrypted)) - (await timeSend(page, plain)));
+  return `${median(times).toFixed(1)} ms`;
+}
+
+// Returns the messages per second that reach the reader's `message` listener with their text.
+async function deliveryRate(sender, reader, message) {
+  await reader.evaluate(
+    ([{ body }, left]) => {
+      window.received = new Promise((done) =>
+        window.client.on('message', (one) => one.body === body && --left === 0 && done()),
+      );
+    },
+    [message, BATCH],
+  );
+  const began = now();
+  await sender.evaluate(
+    ([one, length]) => Promise.all(Array.from({ length }, () => window.client.send(one))),
+    [message, BATCH],
+  );
+  await reader.evaluate(() => window.received);
+  return (1000 * BATCH) / (now() - began);
+}
+
+async function compareRates(measureEncrypted, measurePlain) {
+  const rates = [[], []];
+  for (let i = 0; i < ROUNDS; i++) {
+    rates[0].push(await measureEncrypted());
+    rates[1].push(await measurePlain());
+  }
+  const [encrypted, plain] = rates.map(median).map(Math.round);
+  return `${(encrypted / plain).toFixed(2)} (${encrypted} and ${plain} per second)`;
+}
+
+async function measureThroughput(ann) {
+  const [bob, cat] = await Promise.all(['bob', 'cat'].map(async (user) => start(await browser.newPage(), user)));
+  const { chat } = await call(ann, 'createDirect', 'bob', { encrypted: true });
+  const { chat: plain } = await call(ann, 'createDirect', 'cat');
+  await timeSend(ann, chat);
+  const api = new Api(server, server.token('ann'));
+  const { body, content_type } = (await api.call('history', { chat })).messages.find((message) => message.body);
+  const padded = { chat: plain, body: TEXT.padEnd(body.length, 'x') };
+  const label = '1:1 throughput against plaintext of equal size';
+  row(
+    `${label}, two browsers`,
+    await compareRates(
+      () => deliveryRate(ann, bob, { chat, body: TEXT }),
+      () => deliveryRate(ann, cat, padded),
+    ),
+    0.85,
+  );
+
+  await browser.close();
+  const { epoch } = await api.call('keys.query', { chat });
+  row(
+    `${label}, server only`,
+    await compareRates(
+      () => serverRate({ chat, body, content_type, epoch }),
+      () => serverRate(padded),
+    ),
+    0.85,
+  );
+}
+
+// Returns the messages per second that the server acknowledges to a client that neither encrypts nor stores them.
+async function serverRate({ body, ...fields }) {
+  const client = new RawClient(server, 'ann');
+  await client.start();
+  const began = now();
+  const sendAll = async () => {
+    for (let i = 0; i < BATCH; i++) await client.send(fields, body);
+  };
+  await Promise.all(Array.from({ length: IN_FLIGHT }, sendAll));
+  client.stop();
+  return (1000 * IN_FLIGHT * BATCH) / (now() - began);
+}
+
+try {
+  console.log('| Measurement | Result | Target |\n|---|---|---|');
+  const ann = await start(await browser.newPage(), 'ann');
+  await measureGroup(ann, ['peer'], '0.5 s');
+  const members = Array.from({ length: MEMBERS - 1 }, (_, i) => `member${i}`);
+  const chat = await measureGroup(ann, members, '8 s');
+  const { chat: plain } = await call(ann, 'createGroup', 'Plain', members);
+  await start(ann, 'ann'); // each start begins a new session
+  row(`Later session, ${MEMBERS} members`, seconds(await timeSend(ann, chat)), '2 s');
+  row(`Time added to later messages, ${MEMBERS} members`, await addedTime(ann, chat, plain), '15 ms');
+  await measureThroughput(ann);
+} finally {
+  await browser.close();
+  await server.stop();
+}
