@@ -3,10 +3,20 @@ import { base64url, matrix } from '../libraries.js';
 
 export const ONE_TIME_KEY = 'signed_curve25519';
 
+const HASHES_MAX = 4096;
+/** @type {Map<string, string>} Each message needs two hashes, and each digest() is a round trip to another thread. */
+const hashes = new Map();
+
 // Matrix IDs exclude characters that parley allows. The hashed IDs are signed, so this mapping must never change.
 /** @param {string} id */
-const hashOf = async (id) =>
-  base64url.encode(new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(id))));
+async function hashOf(id) {
+  const hash =
+    hashes.get(id) ??
+    base64url.encode(new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(id))));
+  if (hashes.size >= HASHES_MAX) hashes.clear();
+  hashes.set(id, hash);
+  return hash;
+}
 /** @param {string} user */
 export const addressOf = async (user) => `@${await hashOf(user)}:parley`;
 /**
