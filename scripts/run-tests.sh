@@ -35,7 +35,8 @@ RERUN_MAX=${RERUN_MAX:-5}
 TEST_NAME=${TEST_NAME:-}
 node_dirs=(live push http web client)
 # These slow test files start first. CPU-heavy browser tests alternate with tests that mostly wait.
-slow_node_files=(web/page live/presence client/tabs web/navigation live/library web/people live/websocket_invalid web/panel
+slow_node_files=(client/encryption_faults
+    web/page live/presence client/tabs web/navigation live/library web/people live/websocket_invalid web/panel
     live/versions web/presence live/websocket_blocked web/web http/webhooks web/login live/push web/push live/bad_disk
     web/degraded_browser http/media web/edits live/poll_any_edge web/onboarding live/library_shard_down web/avatars
     web/text web/screenshots web/reading_position web/local_notifications web/name_lookup web/files web/devices web/mobile web/long_chat)

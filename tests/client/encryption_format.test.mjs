@@ -16,7 +16,10 @@ test('a libolm peer exchanges messages with the SDK in both directions', async (
     const stored = await site.stored('olm', sent);
     assert.equal(stored.content_type, ENCRYPTED);
     const { id, from, body, metadata } = await peer.decrypt(stored);
-    assert.deepEqual([id, from, body, metadata], [stored.client_msg_id, client.user, 'grüß dich 👋', { order_id: '7' }]);
+    assert.deepEqual(
+      [id, from, body, metadata],
+      [stored.client_msg_id, client.user, 'grüß dich 👋', { order_id: '7' }],
+    );
   };
   const fromPeer = async (client, chat) => {
     const message = await receive(client, await peer.send(chat, { body: '*你好*', contentType: 'text/markdown' }));

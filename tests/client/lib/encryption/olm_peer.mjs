@@ -7,7 +7,9 @@ const { parse, stringify } = JSON;
 const first = (object) => Object.values(object)[0];
 
 const sortKeys = (_, value) =>
-  value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
+  value?.constructor === Object
+    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+    : value;
 const canonical = (object) => stringify({ ...object, signatures: undefined, unsigned: undefined }, sortKeys);
 
 function verify(object, user, name, key = name) {
@@ -69,7 +71,11 @@ export class OlmPeer {
     const id = randomUUID();
     const event = { type: 'parley.message', room_id, content: { id, from: this.user, ...payload } };
     const body = `${key.session_id}.${session.encrypt(stringify(event))}`;
-    const attachments = payload.files?.map(({ ref, size }) => ({ ref, size, content_type: 'application/octet-stream' }));
+    const attachments = payload.files?.map(({ ref, size }) => ({
+      ref,
+      size,
+      content_type: 'application/octet-stream',
+    }));
     return this.wire
       .request('send', { chat, client_msg_id: id, epoch, content_type: ENCRYPTED, body, attachments })
       .catch((error) => (error.event.name === 'stale_keys' ? this.send(chat, payload) : Promise.reject(error)));
