@@ -37,6 +37,9 @@ void plan_changes(plan *p); /* creates the users and runs the whole workload for
 /* ---- channels.c ---- */
 void plan_channels(plan *p); /* creates the users, runs the channel workload and checks the result */
 
+/* ---- encryption.c ---- */
+void plan_encryption(plan *p); /* creates the users, runs the encryption workload and checks the result */
+
 /* ---- faults.c ---- */
 void plan_fault(plan *p); /* injects one random fault */
 void plan_repair(plan *p);

@@ -53,6 +53,7 @@
  * One run in MODEL_ONE_IN, and every run with --model, has a different workload (changes.c) and a different checker.
  * That checker compares each user's three devices, and all rows, against a reference model (tests/simulator/model.h).
  * One run in CHANNELS_ONE_IN, and every run with --channels, tests channels (channels.c) against a model of its own.
+ * One run in ENCRYPTION_ONE_IN, and every run with --encryption, tests key distribution and epochs (encryption.c).
  *
  * Throughout the run, invariants.c checks that a term has one leader, that committed entries never change, and that
  * replicas with the same applied index have the same rows.
@@ -74,18 +75,19 @@
 
 #define TRACE_LINES 120
 #define TWICE_EVERY 25
-#define ASKS_MAX 256
+#define ASKS_MAX 1024
 #define MODEL_ONE_IN 3    /* without --keep, one run in MODEL_ONE_IN is checked by the reference model */
 #define CHANNELS_ONE_IN 7 /* without --keep and --model, one run in CHANNELS_ONE_IN tests channels */
 #define EXPIRY_ONE_IN 3   /* posts expire in one of EXPIRY_ONE_IN runs that test channels */
 #define UPGRADE_ONE_IN 5
+#define ENCRYPTION_ONE_IN 11
 #define COLD_ONE_IN 4
 #define RESTORE_ONE_IN 12 /* one run in RESTORE_ONE_IN restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
 static volatile uint64_t current_seed;
 static unsigned asked_shards, asked_replicas; /* 0 lets the seed choose */
-static bool asked_keep, asked_model, asked_channels, asked_cold;
+static bool asked_keep, asked_model, asked_channels, asked_encryption, asked_cold;
 
 typedef struct shape {
     unsigned shards, replicas;
@@ -343,8 +345,10 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     p.shards = asked_shards ? asked_shards : chosen.shards;
     p.replicas = asked_replicas ? asked_replicas : chosen.replicas;
     p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* number of push nodes; 0 in a third of the runs */
-    bool channels = asked_channels || (!asked_keep && !asked_model && seed % CHANNELS_ONE_IN == 0);
-    bool modelled = channels || asked_model || (!asked_keep && seed % MODEL_ONE_IN == 0);
+    bool any_workload = !asked_keep && !asked_model && !asked_channels;
+    bool encryption = asked_encryption || (any_workload && seed % ENCRYPTION_ONE_IN == 0);
+    bool channels = asked_channels || (any_workload && !encryption && seed % CHANNELS_ONE_IN == 0);
+    bool modelled = channels || asked_model || (!asked_keep && !encryption && seed % MODEL_ONE_IN == 0);
     p.keeps = channels ? seed % EXPIRY_ONE_IN == 0 : asked_keep && !modelled;
     /* Half of the runs purge deleted texts from the Raft log after 6 s, which makes the stores truncate the log
      * constantly. */
@@ -383,6 +387,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     sim_moderation_silent(p.s, 5);
     if (channels) {
         plan_channels(&p);
+    } else if (encryption) {
+        plan_encryption(&p);
     } else if (modelled) {
         plan_changes(&p);
         sim_settle(p.s);
@@ -435,10 +441,11 @@ static void report(uint64_t seed, const char *complaints)
     }
     printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s%s)\n%s", seed, seed, with,
            asked_cold ? " --cold" : "",
-           asked_channels ? " --channels"
-           : asked_model  ? " --model"
-           : asked_keep   ? " --keep"
-                          : "",
+           asked_channels     ? " --channels"
+           : asked_encryption ? " --encryption"
+           : asked_model      ? " --model"
+           : asked_keep       ? " --keep"
+                              : "",
            complaints);
     again = true;
     run(seed, true, false, &failed, &text);
@@ -523,6 +530,8 @@ int main(int argc, char **argv)
             asked_model = true;
         } else if (strcmp(argv[i], "--channels") == 0) {
             asked_channels = true;
+        } else if (strcmp(argv[i], "--encryption") == 0) {
+            asked_encryption = true;
         } else if (more && strcmp(argv[i], "--seeds") == 0) {
             seeds = strtoull(argv[++i], NULL, 10);
         } else if (more && strcmp(argv[i], "--first") == 0) {
@@ -537,9 +546,9 @@ int main(int argc, char **argv)
         } else if (more && strcmp(argv[i], "--replicas") == 0) {
             asked_replicas = (unsigned)strtoul(argv[++i], NULL, 10);
         } else {
-            fprintf(stderr,
-                    "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
-                    "       both forms accept [--shards N] [--replicas N] [--cold] [--keep | --model | --channels]\n");
+            fprintf(stderr, "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
+                            "       both forms accept [--shards N] [--replicas N] [--cold]\n"
+                            "                         [--keep | --model | --channels | --encryption]\n");
             return 2;
         }
     }
