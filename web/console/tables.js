@@ -9,7 +9,7 @@ import { formatBytes, formatDuration, formatNumber, formatTime, t } from './text
  * @typedef {(name: string) => number} NodeMetric Returns a metric of one node, or NaN if the node lacks it.
  * @typedef {{ device: string, edge: string, router: string, state: string, activity: string, seconds: number,
  *   waiting: number }} Session
- * @typedef {{ user: string, reason: string, ts_ms: number }} Reporter
+ * @typedef {{ user: string, reason: string, text?: string, ts_ms: number }} Reporter
  * @typedef {{ chat: string, seq: number, ts_ms: number, sender: string, body: string, files: string[],
  *   reporters: Reporter[] }} Report
  */
@@ -163,13 +163,14 @@ export function showReports(reports) {
       ),
       ...quoteOf(body),
       ...files.map((name) => element('p', {}, `${t.file}: `, isolated(name))),
-      ...reporters.map(({ user, reason, ts_ms }) =>
+      ...reporters.map(({ user, reason, text, ts_ms }) =>
         element(
           'p',
           {},
           `${t.reportedBy} `,
           isolated(user),
           ...(reason ? [': ', isolated(reason)] : []),
+          ...(text ? [' ', element('q', {}, isolated(text))] : []),
           note(isolated(formatTime(ts_ms))),
         ),
       ),

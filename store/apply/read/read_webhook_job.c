@@ -136,7 +136,8 @@ static mesh_err add_event(builder *m, mesh_slice value)
     bool reached = news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED &&
                    (m->chat == NULL || store_webhook_undelivered_is_resolved(m->chat, news));
     if (reached || !store_webhook_queue_covers_chat(m->hook, m->job->chat)) {
-        m->done->news[m->done->n_news++] = news; /* the event is obsolete, so mark it as done without sending it */
+        news->text = mesh_arena_strdup(m->arena, ""); /* nothing else limits the size of these events */
+        m->done->news[m->done->n_news++] = news;      /* the event is obsolete, so mark it as done without sending it */
         return MESH_OK;
     }
     if (fits(m, value.size, 1)) {
