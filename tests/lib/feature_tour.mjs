@@ -9,9 +9,9 @@ export async function tourFeatures(cluster, phase) {
   const [owner, admin, member, guest] = ['owner', 'admin', 'member', 'guest'].map((name) => `${name}|${phase}`);
 
   // Returns the response, which may be a permanent error. Use it where the versions respond differently.
-  function attempt(user, type, fields) {
+  function attempt(user, type, fields, claims) {
     const body = JSON.stringify({ client_msg_id: randomUUID(), ...fields });
-    const headers = { Authorization: `Bearer ${cluster.token(user)}` };
+    const headers = { Authorization: `Bearer ${cluster.token(user, claims)}` };
     return until(`${type} gets a final response`, async () => {
       const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, { method: 'POST', headers, body });
       const json = await response.json();
@@ -30,6 +30,18 @@ export async function tourFeatures(cluster, phase) {
   const direct = await call(owner, 'send', { to: early, body: 'text' });
   await attempt(early, 'chat.archive', { chat: direct.chat });
   await call(owner, 'send', { to: early, body: 'text' });
+
+  // Before finalize, encryption is rejected or ignored. The claim `app` exempts the owner from encrypt_chats.
+  const secret = await attempt(owner, 'chat.create', { members: [member], encrypted: true }, { app: true });
+  await attempt(member, 'keys.set', { identity: 'identity', put: [{ id: 'device', keys: 'keys' }] });
+  await attempt(owner, 'chat.rules', { chat: direct.chat, encrypted: 'on' }, { app: true });
+  for (const { chat } of [secret, direct]) {
+    const { epoch = '1' } = await attempt(owner, 'keys.query', { chat });
+    const content = { chat, epoch, body: 'session.ciphertext' };
+    const { seq } = await attempt(owner, 'send', { ...content, content_type: 'application/vnd.parley.encrypted' });
+    await attempt(owner, 'message.edit', { ...content, seq });
+    await attempt(owner, 'report', { chat, seq, text: 'text' });
+  }
 
   for (const channel of [false, true]) {
     const { chat } = await call(owner, 'chat.create', {
