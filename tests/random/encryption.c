@@ -38,11 +38,10 @@ typedef struct workload {
 
 static char device[] = "device";
 
-#define ASK(u, KIND, field, body, keep)                                                                                \
-    sim_ask((u)->client,                                                                                               \
-            &(Client__Request){ PROTOBUF_C_MESSAGE_INIT(&client__request__descriptor),                                 \
-                                .body_case = CLIENT__REQUEST__BODY_##KIND, .field = (body) },                          \
-            keep)
+#define REQUEST(name, KIND, field, body) \
+ Client__Request name = CLIENT__REQUEST__INIT; \
+ (name).body_case = CLIENT__REQUEST__BODY_##KIND; \
+ (name).field = (body)
 #define IS_DONE(op, KIND) ((op)->state == OP_DONE && (op)->request->body_case == CLIENT__REQUEST__BODY_##KIND)
 
 static char *unique(workload *w, char text[16])
@@ -95,14 +94,16 @@ static const sim_op *set_keys(workload *w, user *u)
     set.identity = u->name;
     set.n_put = 1;
     set.put = &put;
-    return ASK(u, KEYS_SET, keys_set, &set, u->version == 0);
+    REQUEST(request, KEYS_SET, keys_set, &set);
+    return sim_ask(u->client, &request, u->version == 0);
 }
 
 static const sim_op *query(workload *w, user *u)
 {
     Client__KeysQuery ask = CLIENT__KEYS_QUERY__INIT;
     ask.chat = w->chat;
-    return ASK(u, KEYS_QUERY, keys_query, &ask, true);
+    REQUEST(request, KEYS_QUERY, keys_query, &ask);
+    return sim_ask(u->client, &request, true);
 }
 
 /* Acknowledges the previous page of the mailbox, uploads a one-time key and reads the next page. */
@@ -115,7 +116,8 @@ static const sim_op *sync_device(workload *w, user *u)
     sync.ack = u->sync && u->sync->state == OP_DONE ? u->sync->answer->keys_sync->last : 0;
     sync.n_one_time_keys = 1;
     sync.one_time_keys = &key;
-    u->sync = ASK(u, KEYS_SYNC, keys_sync, &sync, true);
+    REQUEST(request, KEYS_SYNC, keys_sync, &sync);
+    u->sync = sim_ask(u->client, &request, true);
     return u->sync;
 }
 
@@ -128,7 +130,8 @@ static void claim(workload *w, user *u, user *from)
     ask.chat = w->chat;
     ask.n_devices = 1;
     ask.devices = &devices;
-    ASK(u, KEYS_CLAIM, keys_claim, &ask, true);
+    REQUEST(request, KEYS_CLAIM, keys_claim, &ask);
+    sim_ask(u->client, &request, true);
 }
 
 /* Sends one to-device message to every user. */
@@ -150,7 +153,8 @@ static void share(workload *w, user *u)
     send.chat = w->chat;
     send.n_to = USERS;
     send.to = to;
-    ASK(u, KEYS_SEND, keys_send, &send, true);
+    REQUEST(request, KEYS_SEND, keys_send, &send);
+    sim_ask(u->client, &request, true);
 }
 
 static const sim_op *post(workload *w, user *u, uint64_t epoch)
@@ -161,7 +165,8 @@ static const sim_op *post(workload *w, user *u, uint64_t epoch)
     send.client_msg_id = send.body = unique(w, text);
     send.content_type = type;
     send.epoch = epoch;
-    return ASK(u, SEND, send, &send, true);
+    REQUEST(request, SEND, send, &send);
+    return sim_ask(u->client, &request, true);
 }
 
 static uint64_t latest_epoch(const workload *w)
@@ -369,7 +374,8 @@ static bool populate(workload *w)
     create.encrypted = true;
     create.n_members = 2;
     create.members = members;
-    const sim_op *op = ASK(&w->users[0], CHAT_CREATE, chat_create, &create, true);
+    REQUEST(request, CHAT_CREATE, chat_create, &create);
+    const sim_op *op = sim_ask(w->users[0].client, &request, true);
     w->chat = succeeds(w, op) ? sim_sent(op)->chat : NULL;
     return w->chat != NULL;
 }
