@@ -38,10 +38,10 @@ typedef struct workload {
 
 static char device[] = "device";
 
-#define REQUEST(name, KIND, field, body) \
- Client__Request name = CLIENT__REQUEST__INIT; \
- (name).body_case = CLIENT__REQUEST__BODY_##KIND; \
- (name).field = (body)
+#define REQUEST(name, KIND, field, body)                                                                               \
+    Client__Request name = CLIENT__REQUEST__INIT;                                                                      \
+    (name).body_case = CLIENT__REQUEST__BODY_##KIND;                                                                   \
+    (name).field = (body)
 #define IS_DONE(op, KIND) ((op)->state == OP_DONE && (op)->request->body_case == CLIENT__REQUEST__BODY_##KIND)
 
 static char *unique(workload *w, char text[16])
