@@ -28,7 +28,7 @@
 typedef struct web_file {
     char *path; /* URL path, such as "/chat.js" */
     const char *type;
-    char etag[40]; /* includes the quotes */
+    char etag[40];    /* includes the quotes */
     mesh_buf bytes;   /* empty for a precompressed file */
     mesh_buf gzipped; /* gzip-compressed bytes; empty if compression saves too little */
 } web_file;
