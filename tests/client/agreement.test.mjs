@@ -7,7 +7,7 @@ import { encryption } from '../../web/client/encryption/index.js';
 import { Client } from '../../web/client/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { sleep } from '../lib/cluster.mjs';
-import { recoveryKeyOf, SETTINGS } from './lib/encryption/site.mjs';
+import { createGroup, recoveryKeyOf, SETTINGS } from './lib/encryption/site.mjs';
 import { Workload } from './lib/workload.mjs';
 import { Real } from './lib/real.mjs';
 
@@ -91,10 +91,26 @@ async function whileConnected(client, work) {
   await client.close();
 }
 
+const withRecoveryKey = (user) => ({ encryption: encryption({ recoveryKey: recoveryKeyOf(user) }) });
+
+test('devices agree on the quotes of an encrypted message that was deleted for one user', async (t) => {
+  const options = withRecoveryKey('ann');
+  const [ann, bob] = [await enter('ann', options), await enter('bob', withRecoveryKey('bob'))];
+  t.after(() => Promise.all([ann.close(), bob.close()]));
+  const offline = deviceWithStorage('ann', options);
+  await whileConnected(offline);
+  const chat = await createGroup(bob, ann);
+  const { seq } = await bob.send({ chat, body: 'quoted' });
+  await bob.send({ chat, body: 'before', replyTo: seq });
+  await ann.remove(chat, seq, { forMe: true });
+  await bob.send({ chat, body: 'after', replyTo: seq });
+  await whileConnected(offline, () => compare('ann', options, { connected: ann, offline }, []));
+});
+
 for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => i + 1)) {
   test(`connected, offline and new devices agree after random operations (seed ${seed})`, async (t) => {
     const encrypts = seed % 2 === 0;
-    const optionsOf = (user) => (encrypts ? { encryption: encryption({ recoveryKey: recoveryKeyOf(user) }) } : {});
+    const optionsOf = (user) => (encrypts ? withRecoveryKey(user) : {});
     const clients = new Map();
     const offline = new Map();
     t.after(() => Promise.all([...clients.values()].map((client) => client.close())));

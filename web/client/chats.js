@@ -157,8 +157,9 @@ function changeReactions(reactions, { reaction = '', off }, own) {
  */
 function changeQuote(reply, entry) {
   const { quote } = reply;
-  // If `entry.users` is set, the message was deleted only for this user, and quotes of it stay unchanged.
-  if (quote?.seq !== entry.refSeq || !quote?.sender || entry.users?.length) return reply;
+  // If `entry.users` is set, the message was deleted only for this user, and quotes of it stay unchanged. An
+  // encrypted reply is the exception, because a new device could not build its quote.
+  if (quote?.seq !== entry.refSeq || !quote?.sender || (entry.users?.length && !reply.encrypted)) return reply;
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
   if (quote.deleted || (!deleted && (entry.kind !== 'edited' || entry.off))) return reply;
   if (!deleted && reply.encrypted && !entry.encrypted) return reply;

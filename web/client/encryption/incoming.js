@@ -132,12 +132,15 @@ export class Incoming {
    */
   async #withQuote(entry, batch) {
     const { chat, quote } = entry;
-    if (!quote?.body || !(entry.encrypted || this.#context.cache.isEncrypted(entry))) return entry;
+    if (!quote?.body) return entry;
+    if (!entry.encrypted && !(this.#context.cache.isEncrypted(entry) && isCiphertext(quote))) return entry;
     const hasText = (/** @type {Message} */ one) =>
       one.kind === 'edited' ? one.refSeq === quote.seq && !one.off && one.seq < entry.seq : one.seq === quote.seq;
     const versions = batch.filter((one) => one.chat === chat && hasText(one));
     const newest = versions.sort((a, b) => (a.editedMs ?? 0) - (b.editedMs ?? 0)).at(-1);
-    const { body = '', undecryptable } = newest ?? (await this.#quoted(chat, quote.seq));
+    const { body = '', undecryptable, deleted } = newest ?? (await this.#quoted(chat, quote.seq));
+    if (deleted || batch.some((one) => one.chat === chat && one.kind === 'deleted' && one.refSeq === quote.seq))
+      return { ...entry, quote: { ...quote, body: '', deleted: true } }; // possibly for this user only
     return { ...entry, quote: { ...quote, body: quoteBody(body), ...(undecryptable && { undecryptable }) } };
   }
 
