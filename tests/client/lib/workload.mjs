@@ -6,7 +6,7 @@ import { randomFrom } from './world.mjs';
 // the cut is tested with each size.
 const TEXTS = ['hi', 'lunch?', 'x'.repeat(300), `a${'é'.repeat(300)}`, '語'.repeat(300), `a${'😀'.repeat(300)}`];
 // The operations do not check permissions first, so the server rejects some of them.
-const EXPECTED_ERRORS = new Set(['denied', 'not_found', 'invalid']);
+const EXPECTED_ERRORS = new Set(['denied', 'not_found', 'invalid', 'cancelled']);
 const WEIGHTS = {
   send: 5,
   reply: 5,
@@ -140,6 +140,12 @@ export class Workload {
     await this.#create(this.#clients.get(user), 'all'); // devices learn of an erasure only through a shared chat
     await this.#clients.get(user).close();
     this.#clients.delete(user);
+    // The erased user has no keys, so an encrypted direct message to that user waits until it is cancelled.
+    for (const client of this.#clients.values()) {
+      client.on('pending', (pending) => {
+        for (const { id, delay } of pending) if (delay?.name === 'no_keys') client.cancel(id);
+      });
+    }
     await this.#backend('user.erase', { user });
     await until('the erasure is done', async () => (await this.#backend('user.erased', { user })).done, 30000);
     this.log.push(`${user} erased`);
