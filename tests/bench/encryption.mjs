@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { createUserKeys, encryption, newRecoveryKey } from '../../web/client/encryption/index.js';
+import { createUserKeys, encryption, newRecoveryKey } from '../../web/client/encryption/node.js';
 import { Client } from '../../web/client/node.js';
 import { Client as RawClient } from '../lib/client.mjs';
 import { now, sleep } from '../lib/cluster.mjs';

@@ -3,7 +3,7 @@
 // chats and messages. Even seeds include encrypted chats, and each device has its user's recovery key.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { encryption } from '../../web/client/encryption/index.js';
+import { encryption } from '../../web/client/encryption/node.js';
 import { Client } from '../../web/client/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { sleep } from '../lib/cluster.mjs';

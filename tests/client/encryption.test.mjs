@@ -1,8 +1,9 @@
 // The API of end-to-end encryption, and each feature in an encrypted chat, against a real server.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
-import { createUserKeys, encryption, newRecoveryKey } from '../../web/client/encryption/index.js';
+import { createUserKeys, encryption, newRecoveryKey } from '../../web/client/encryption/node.js';
 import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
@@ -222,6 +223,12 @@ test('a running device replaces the dehydrated one when 500 messages wait, and k
   await bob.send({ chat, body: 'causes a sync' });
   await eventually(async () => (await dehydrated()) !== old);
   assert.equal((await read(await device(bob.user, options), sent)).body, 'kept');
+});
+
+test('the entry point for Node works without the global `crypto`, as in Node 18', () => {
+  const script = `delete globalThis.crypto;
+    console.log((await import('@parley/client/encryption')).newRecoveryKey());`;
+  assert.match(String(execFileSync(process.execPath, ['--input-type=module', '-e', script])), /^[\w-]{43}\n$/);
 });
 
 test('invalid options are rejected', () => {

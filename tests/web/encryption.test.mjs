@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { encryption } from '../../web/client/encryption/index.js';
+import { encryption } from '../../web/client/encryption/node.js';
 import { Client } from '../../web/client/node.js';
 import { countTransactions, freeze } from '../lib/freeze.mjs';
 import { findings } from './axe.mjs';

@@ -134,7 +134,7 @@ export class Keyring {
     if (this.#isClosed) throw new ParleyError({ name: 'closed', message: 'the client was closed' });
     if (this.#thread) return this.#thread;
     if (!globalThis.crypto?.subtle)
-      throw new ParleyError({ name: 'unsupported', message: 'encryption needs HTTPS or localhost, or Node 20' });
+      throw new ParleyError({ name: 'unsupported', message: 'encryption needs HTTPS or localhost' });
     const thread = startThread(this.#host());
     this.#thread = thread;
     await thread.device.open(this.#context.user, this.#context.store).catch((error) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import { setFlagsFromString } from 'node:v8';
 import { BaseClient } from '../../../../web/client/client.js';
-import { encryption } from '../../../../web/client/encryption/index.js';
+import { encryption } from '../../../../web/client/encryption/node.js';
 import { MemoryRows } from '../../../../web/client/storage/memory.js';
 import { nodeSocketClass } from '../../../../web/client/transport/node_builtin.js';
 import { put } from '../../../../web/client/transport/node_put.js';
