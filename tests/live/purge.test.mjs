@@ -94,6 +94,28 @@ describe('purging', { concurrency: true }, () => {
     });
   });
 
+  test('plaintext for an encrypted chat is purged, whatever the reason for its rejection', async (t) => {
+    const server = await startServer({ settings: { STORE_FORGET_S: FORGET_S } });
+    const client = new Client(server, 'ann');
+    t.after(async () => {
+      client.stop();
+      await server.stop();
+    });
+    await client.start();
+    const { chat } = await client.request('chat.create', { encrypted: true, client_msg_id: 'used' });
+    for (const [type, fields, error] of [
+      ['send', {}, 'encryption_required'],
+      ['send', { client_msg_id: 'used' }, 'conflict'],
+      ['message.edit', { seq: 99 }, 'not_found'],
+    ]) {
+      await assert.rejects(
+        client.request(type, { chat, body: CANARY, client_msg_id: 'new', ...fields }),
+        new RegExp(error),
+      );
+      await gone(CANARY, server.data);
+    }
+  });
+
   test('parley serve also purges deleted messages', async (t) => {
     const server = await startServer({ settings: { STORE_FORGET_S: FORGET_S } });
     const client = new Client(server, 'ann');

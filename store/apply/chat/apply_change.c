@@ -326,7 +326,7 @@ static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
     return fault == FAULT_DENIED && is_late(fsm, c) ? late : empty;
 }
 
-void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+static void apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Change *request = msg->change;
     uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
@@ -372,4 +372,12 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_head(fsm, c.chat, request->client_msg_id, answer);
     }
     store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, seq);
+}
+
+void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    apply_change(fsm, msg, answer);
+    if (msg->change->op == MESH__CHANGE_OP__CHANGE_EDIT) {
+        store_epoch_purge_rejected(fsm, msg->change->chat, msg->change->epoch, answer);
+    }
 }

@@ -258,6 +258,7 @@ static bool is_out_of_order(store_fsm *fsm, const Mesh__Sent *sent)
 void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     apply_send(fsm, msg, answer);
+    store_epoch_purge_rejected(fsm, msg->send->chat, msg->send->epoch, answer);
     if (msg->body_case == MESH__MSG__BODY_SEND_PAST && answer->body_case == MESH__MSG__BODY_SENT) {
         answer->sent->out_of_order = is_out_of_order(fsm, answer->sent);
     }

@@ -1,6 +1,7 @@
 /* Maintains the epoch of an encrypted chat, and checks messages against it. */
 #include "store/apply/chat/epoch.h"
 
+#include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/admin.h"
 
@@ -27,7 +28,6 @@ static bool reject(store_fsm *fsm, mesh_fault fault, const char *detail, Mesh__M
 
 static bool reject_plaintext(store_fsm *fsm, const char *detail, Mesh__Msg *answer)
 {
-    fsm->entry.needs_purge = true; /* the text has already reached the Raft log */
     return reject(fsm, FAULT_ENCRYPTION_REQUIRED, detail, answer);
 }
 
@@ -66,4 +66,18 @@ bool store_epoch_allow_edit(store_fsm *fsm, const store_chat *chat, const Mesh__
         return reject(fsm, FAULT_DENIED, FAULT_DETAIL_ENCRYPTED_EDIT, answer);
     }
     return allow_epoch(fsm, chat, edit->epoch, answer);
+}
+
+void store_epoch_purge_rejected(store_fsm *fsm, const char *chat_id, uint64_t epoch, const Mesh__Msg *answer)
+{
+    if (answer->body_case != MESH__MSG__BODY_FAULT || epoch != 0 || fsm->level < STORE_GROUP_LEVEL_V1) {
+        return;
+    }
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, chat_id, &chat);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        fsm->error = MESH_CORRUPT;
+    } else if (err == MESH_OK && chat->epoch != 0) {
+        fsm->entry.needs_purge = true;
+    }
 }

@@ -24,5 +24,8 @@ void store_epoch_advance(store_fsm *fsm, store_chat *chat);
 bool store_epoch_allow_send(store_fsm *fsm, const store_chat *chat, const Mesh__Send *send, Mesh__Msg *answer);
 bool store_epoch_allow_edit(store_fsm *fsm, const store_chat *chat, const Mesh__Change *edit,
                             const Mesh__Entry *message, Mesh__Msg *answer);
+/* Call with the response to a send or an edit. Plaintext for an encrypted chat has already reached the Raft log, so
+ * this requests a purge if it was rejected for any reason. */
+void store_epoch_purge_rejected(store_fsm *fsm, const char *chat_id, uint64_t epoch, const Mesh__Msg *answer);
 
 #endif
