@@ -191,6 +191,9 @@ test('moderation, search and the terminal skip ciphertext, and a report carries 
   await fails(/invalid: text.*4000/, 'max', 'report', { chat, seq, text: 'x'.repeat(4001) });
   await ok('max', 'report', { chat, seq, text: 'an insult' });
   assert.equal((await ok('default key', 'reports')).reports[0].reporters[0].text, 'an insult');
+  const plain = await ok('lea', 'send', { to: 'max', body: 'polite' });
+  await ok('max', 'report', { chat: plain.chat, seq: plain.seq, text: 'forged' });
+  assert.doesNotMatch(JSON.stringify(await ok('default key', 'reports')), /forged/);
 
   const url = `ws://127.0.0.1:${cluster.port}`;
   const screen = parley(['chat', '--url', url, '--token', cluster.token('max')], `/list\n/open ${chat}\n/history\n`);

@@ -224,6 +224,16 @@ static mesh_err keep(store_fsm *fsm, const store_chat *chat, const Mesh__Report 
     return err;
 }
 
+/* Removes the reporter's version of a text that the server can read itself, because it could only mislead a moderator.
+ * A deleted message no longer shows whether it was encrypted. */
+static Mesh__Report without_needless_text(const store_chat *chat, const Mesh__Entry *entry, Mesh__Report report)
+{
+    static char none[] = "";
+    bool is_unreadable = entry->deleted ? chat->epoch != 0 : mesh_content_is_ciphertext(entry);
+    report.text = is_unreadable ? report.text : none;
+    return report;
+}
+
 void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Report *report = msg->report;
@@ -248,9 +258,10 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         }
     }
     if (err == MESH_OK) {
-        err = keep(fsm, chat, report, entry, &limit);
+        Mesh__Report kept = without_needless_text(chat, entry, *report);
+        err = keep(fsm, chat, &kept, entry, &limit);
         /* Send the event even at a limit, because a backend that uses only the webhook never resolves reports. */
-        store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, report);
+        store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, &kept);
     }
     if (err == MESH_OK && limit != NULL) {
         respond_error(fsm->arena, answer, FAULT_INVALID, limit);
