@@ -33,3 +33,36 @@ EDGE_TEST(edge_without_a_ring_asks_for_a_retry)
     assert_false(require_level(w, id, STORE_GROUP_LEVEL));
     assert_error(w, id, 7, FAULT_UNAVAILABLE);
 }
+
+EDGE_TEST(encryption_is_rejected_before_finalize)
+{
+    static const char *const requests[] = {
+        "\"keys.set\"",
+        "\"keys.query\"",
+        "\"keys.query\",\"chat\":\"g:a\"",
+        "\"keys.claim\"",
+        "\"keys.send\"",
+        "\"keys.sync\",\"device\":\"d\"",
+        "\"keys.backup\"",
+        "\"keys.restore\"",
+        "\"chat.create\",\"client_msg_id\":\"m\",\"encrypted\":true",
+        "\"chat.rules\",\"client_msg_id\":\"m\",\"chat\":\"g:a\",\"encrypted\":\"on\"",
+        ("\"send\",\"client_msg_id\":\"m\",\"chat\":\"g:a\",\"body\":\"s.c\",\"epoch\":\"1\","
+         "\"content_type\":\"application/vnd.parley.encrypted\""),
+        "\"message.edit\",\"client_msg_id\":\"m\",\"chat\":\"g:a\",\"seq\":1,\"body\":\"s.c\",\"epoch\":\"1\"",
+        "\"report\",\"chat\":\"g:a\",\"seq\":1,\"text\":\"t\"",
+    };
+    world *w = *state;
+    edge_session_id id = login(w);
+    Mesh__Ring *message = mesh_ring_message(w->core->ring, w->arena);
+    mesh_ring *older = mesh_ring_new(w->conf);
+    message->level = STORE_GROUP_LEVEL_V1 - 1;
+    assert_int_equal(mesh_ring_set(older, message), MESH_OK);
+    mesh_ring_destroy(&w->core->ring);
+    w->core->ring = older;
+    for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
+        send_json(w, id, "{\"id\":7,\"type\":%s}", requests[i]);
+        assert_error(w, id, 7, FAULT_UNSUPPORTED);
+        assert_mesh_idle(w);
+    }
+}
