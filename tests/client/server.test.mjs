@@ -37,7 +37,10 @@ async function proxy(t, steps, options) {
     steps[Math.min(bodies.push(JSON.parse(body)), steps.length) - 1](response, forward);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   return { bodies, backend: new Backend({ url: `http://127.0.0.1:${server.address().port}`, key, ...options }) };
 }
 const pass = async (response, forward) => response.end(await forward());
