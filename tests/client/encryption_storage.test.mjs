@@ -68,6 +68,22 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
   });
 }
 
+test('the generated recovery key survives a first registration that takes effect late', async (t) => {
+  const site = await Site.up(t);
+  // The client sees `keys.set` fail, and the next query does not show its effect yet.
+  const tamper = (frame) => {
+    const first = site.requests.findIndex(({ type }) => type === 'keys.set');
+    if (first < 0) return;
+    const query = site.requests.slice(first).find(({ type }) => type === 'keys.query');
+    if (frame.id === site.requests[first].id) Object.assign(frame, { type: 'error', name: 'offline' });
+    if (query && frame.id === query.id) frame.members = [{ user: 'ann', era: frame.members[0].era }];
+  };
+  const { encryption } = await site.login('ann', { recoveryKey: undefined, tamper });
+  assert.equal(encryption.state, 'ready');
+  const laptop = await site.login('ann', { recoveryKey: await encryption.recoveryKey() });
+  assert.equal(laptop.encryption.state, 'ready');
+});
+
 test("after a restore of an idle cluster's backup, running, restarted and new devices read everything", async (t) => {
   const cluster = await Cluster.up({ edges: 1, routers: 1, shards: 2, env: { all: SETTINGS } });
   const site = new Site(t, cluster);

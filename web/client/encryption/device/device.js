@@ -103,7 +103,8 @@ export class Device {
     this.#hasRecovery = Boolean(own.sealed);
     this.#isRegistered = listed !== undefined && isIntact && (listed.counter ?? 0) <= state.counter;
     await this.#reviewSecrets(own);
-    if (!own.identity) await this.#register(own, state.secrets ?? (await this.#newSecrets(await this.#host.key())));
+    const known = state.secrets ?? state.next?.secrets; // a registration that timed out may still take effect
+    if (!own.identity) await this.#register(own, known ?? (await this.#newSecrets(await this.#host.key())));
     else if (!state.secrets) await this.#unlockWithOption(own);
     else if (!this.#isRegistered) await this.#register(own, state.secrets);
     await (this.#isRegistered ? this.sync() : this.#report());
@@ -115,11 +116,13 @@ export class Device {
    */
   async #reviewSecrets({ devices, era, identity }) {
     const { next, secrets, ...state } = this.#state;
-    // A registration has succeeded, but its response was lost.
-    if (next && devices.some(({ id }) => id === next.device)) return this.#context.save({ secrets: next.secrets });
-    // After a rollback, the server lists a later device of the same installation.
     const login = await this.#host.login();
-    const isRemoved = era === state.era && !devices.some((one) => one.id === state.device || one.login === login);
+    const isListed = devices.some((one) => one.login === login);
+    // A registration has succeeded, but its response was lost. An earlier attempt had another device ID.
+    if (next && (devices.some(({ id }) => id === next.device) || (isListed && next.secrets?.identity === identity)))
+      return this.#context.save({ secrets: next.secrets });
+    // After a rollback, the server lists a later device of the same installation.
+    const isRemoved = era === state.era && !isListed && !devices.some(({ id }) => id === state.device);
     if (secrets && (isRemoved || (identity && identity !== secrets.identity)))
       await this.#context.save({ secrets: undefined, next: undefined });
   }
