@@ -140,3 +140,15 @@ test('text of an encrypted chat is in no frame, data file, backup, log, webhook 
     for (const use of expected) assert.ok(contains(content, control[use]), `${place}: the control's ${use} is missing`);
   }
 });
+
+test('a draft during a conversion and the URL of an external file are in no frame', async (t) => {
+  const site = await Site.up(t);
+  const [ann, bob] = await site.logins(['ann', 'bob']);
+  const { chat } = await receive(ann, await ann.send({ to: 'bob', body: 'plain' }));
+  await until('the chat is loaded', () => ann.chat(chat).memberCount > 0);
+  await Promise.all([ann.encryptChat(chat), ann.saveDraft(chat, 'secret_draft')]);
+  assert.equal(ann.chat(chat).draft, 'secret_draft');
+  const attachments = [{ ref: 'https://files.example/secret_name.pdf', contentType: 'application/pdf', size: 1 }];
+  assert.deepEqual((await receive(bob, await ann.send({ chat, attachments }))).attachments, attachments);
+  assert.deepEqual(JSON.stringify(site.requests).match(/secret_\w+/g), null);
+});

@@ -9,6 +9,12 @@ import { describeFile, untilOnline } from './files.js';
  * @typedef {{chat?: string, to?: string}} Where
  */
 
+/**
+ * Returns true for a file in the application's own storage.
+ * @param {Pick<Attachment, 'ref' | 'key'>} attachment
+ */
+export const isExternal = ({ ref, key }) => !key && /^https?:/.test(ref);
+
 export class ChatFiles {
   #files;
   #client;
@@ -63,7 +69,7 @@ export class ChatFiles {
 
   /** @param {MessageAt} from @param {Attachment} attachment @param {Where} where @returns {Promise<Attachment>} */
   async copy(from, { key, ...attachment }, { chat, to }) {
-    if (!key && /^https?:/.test(attachment.ref)) return attachment; // in the application's own storage
+    if (isExternal({ ...attachment, key })) return attachment;
     const file = await this.download(from, attachment.ref);
     return { ...attachment, ...(await this.upload({ chat, to }, file, attachment)) };
   }

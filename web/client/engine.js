@@ -162,6 +162,8 @@ export class Engine {
       failed: this.#break.bind(this),
       isOnline: () => this.#driver?.online ?? false,
       isCurrent: this.#isCurrent.bind(this),
+      isConverting: (chat) =>
+        this.#mutations.items.some(({ fields, error }) => fields.chat === chat && fields.encrypted && !error),
       resume: () => this.#mutations.resume(),
     });
   }

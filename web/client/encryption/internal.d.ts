@@ -61,6 +61,8 @@ export interface CipherContext
   ask(type: string, fields: Fields, ms?: number): Promise<Json>;
   /** True if the cache is up to date on this chat, or without `chat` on all chats. */
   isCurrent(chat?: string): boolean;
+  /** True if the outbox has a request to encrypt this chat. */
+  isConverting(chat: string): boolean;
   /** Retries the outbox items that wait for keys. */
   resume(): void;
 }

@@ -1,6 +1,7 @@
 // Turns outbox items, which hold plaintext, into requests. No text leaves the device before it is known whether its chat
 // is encrypted.
 import { invalid } from '../arguments.js';
+import { isExternal } from '../chat_files.js';
 import { ENCRYPTED_TYPE, encryptionRequired } from '../encrypted.js';
 import { ParleyError } from '../errors.js';
 import { contentOf, payloadOf } from './payload.js';
@@ -25,13 +26,21 @@ export class Outgoing {
 
   /** @type {import('./internal.js').Cipher['prepare']} */
   prepare(item, rewrite) {
-    const { required } = this.#context.options;
     const { type, fields } = item;
     if (type === 'send') return this.#send(item, rewrite);
     if (type === 'message.edit') return this.#edit(fields);
     if (type === 'report') return this.#report(fields);
-    if (type === 'draft') return this.#encryptedChat(fields).then((chat) => (chat || required ? null : fields));
+    if (type === 'draft') return this.#draft(fields);
     return undefined;
+  }
+
+  /**
+   * A draft does not queue behind its chat's conversion, so it stays on the device as soon as one is requested.
+   * @param {Record<string, any>} fields
+   */
+  async #draft(fields) {
+    const { options, isConverting } = this.#context;
+    return options.required || isConverting(fields.chat) || (await this.#encryptedChat(fields)) ? null : fields;
   }
 
   /**
@@ -99,11 +108,12 @@ export class Outgoing {
       throw invalid('the file was uploaded for an encrypted chat; upload it again for this chat');
     if (!chat) return fields;
     if (!body && !attachments) throw invalid('body: must not be empty unless the message has attachments');
+    const uploads = attachments?.filter((file) => !isExternal(file)); // a URL would reveal the file and its name
     return {
       ...fields,
       ...(await this.#encrypt(chat, item.fields, { id: item.id })),
       contentType: ENCRYPTED_TYPE,
-      attachments: attachments?.map(({ ref, size }) => ({ ref, size, contentType: 'application/octet-stream' })),
+      attachments: uploads?.map(({ ref, size }) => ({ ref, size, contentType: 'application/octet-stream' })),
     };
   }
 
