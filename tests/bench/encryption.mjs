@@ -25,7 +25,7 @@ const server = await startServer({ settings: UNLIMITED });
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium' });
 
 const loginOf = (user) => ({ url: server.wsUrl, user, token: () => server.token(user) });
-const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
+const median = (numbers) => [...numbers].sort((a, b) => a - b)[numbers.length >> 1];
 const row = (...cells) => console.log(`| ${cells.join(' | ')} |`);
 const seconds = (ms) => `${(ms / 1000).toFixed(2)} s`;
 const call = (page, method, ...args) => page.evaluate(([name, all]) => window.client[name](...all), [method, args]);

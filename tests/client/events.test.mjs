@@ -107,7 +107,7 @@ test('an own edit is emitted optimistically and again when its entry arrives', a
 
 test('a stuck message listener causes a warning', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {});
-  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.timers.enable(process.version.startsWith('v18.') ? ['setTimeout'] : { apis: ['setTimeout'] });
   const listeners = new Listeners(true);
   let end;
   listeners.add('message', () => new Promise((done) => (end = done)));

@@ -117,7 +117,7 @@ test('chat.import stores a batch of messages in order and stops at the first inv
     Array.from({ length: 50 }, (_, i) => i + 2),
   );
   // Message 60 is from a non-member, so the import stops there.
-  const wrong = messages.with(60, { ...messages[60], as: 'cyd' });
+  const wrong = messages.map((message, i) => (i === 60 ? { ...message, as: 'cyd' } : message));
   await assertRejected(404, /^messages\[60\]: /, keys.all, 'chat.import', { chat, messages: wrong });
   const all = await callOk(keys.all, 'chat.import', { chat, messages });
   assert.equal(all.messages.filter(({ dup }) => dup).length, 60);

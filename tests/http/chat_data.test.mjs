@@ -183,7 +183,7 @@ test('member lists and chat lists carry the avatars of users on all shards', asy
   const members = (await call(users[0], 'members', { chat })).members.filter(({ user }) => users.includes(user));
   assert.deepEqual(
     members.map(({ avatar, metadata }) => [avatar, metadata.shop]),
-    users.toSorted().map((user) => [`a/${user}`, user]),
+    [...users].sort().map((user) => [`a/${user}`, user]),
   );
   const chats = await until('the chat list is complete', async () => {
     const list = (await call('buyer', 'chats', {})).chats;

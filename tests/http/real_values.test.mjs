@@ -61,7 +61,7 @@ test('user IDs of identity providers are accepted and returned unchanged', async
     });
     assert.equal((await card.json()).user, user);
   }
-  const sorted = USERS.toSorted();
+  const sorted = [...USERS].sort();
   assert.deepEqual((await as('bob', 'blocks', { after: sorted[0] })).users, sorted.slice(1));
 });
 
@@ -101,7 +101,7 @@ test('a group of 1,000 users with the longest IDs receives the longest message',
   const last = async () => (await as(members[998], 'chats', {})).chats?.[0]?.last;
   await server.until('the last member has the chat', async () => (await last())?.seq === seq + 2);
   const { messages } = await as(members[0], 'history', { chat, limit: 1 });
-  assert.deepEqual(messages[0].users, members.slice(1).toSorted());
+  assert.deepEqual(messages[0].users, members.slice(1).sort());
 });
 
 test('a channel with the longest name takes 1,000 subscribers with the longest IDs in one request', async () => {

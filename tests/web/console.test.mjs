@@ -36,7 +36,7 @@ async function open(address, options) {
 const shows = (on, selector, hasText) => on.locator(selector, { hasText }).first().waitFor();
 async function shoot(on, name) {
   await on.evaluate(() => scrollTo(0, 0));
-  await on.screenshot({ path: `${import.meta.dirname}/../../build/screens/console-${name}.png`, fullPage: true });
+  await on.screenshot({ path: `build/screens/console-${name}.png`, fullPage: true });
 }
 
 test('the verdict is Down only if a tier or the leader of a shard in use is missing', () => {

@@ -178,7 +178,7 @@ test('encrypted chats', async (t) => {
   await step('both users see the same identities', async () => {
     const [hers, his] = await Promise.all([ann, bob].map(identities));
     assert.notEqual(hers[0], hers[1]);
-    assert.deepEqual(hers, his.toReversed());
+    assert.deepEqual(hers, [...his].reverse());
     for (const page of [ann, bob]) await submit(page, 'They match');
   });
 

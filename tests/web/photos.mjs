@@ -1,5 +1,8 @@
 // Builds the metadata blocks of JPEG, PNG and WebP files.
-import { crc32 } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
+
+// Node 18 has no zlib.crc32(), but the gzip trailer starts with the same checksum.
+const crc32 = (bytes) => gzipSync(bytes).subarray(-8).readUInt32LE();
 
 /** Marks location data, so that tests can search for it. */
 export const PLACE = '48.8584N 2.2945E';

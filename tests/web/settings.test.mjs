@@ -42,11 +42,11 @@ test('daily quiet hours convert to weekly periods and back', () => {
   const night = { from: '22:00', to: '07:30' };
   const quiet = dailyPeriods(night);
   assert.deepEqual(quiet[6], { from: 6 * 1440 + 1320, to: 450 });
-  assert.deepEqual(dailyTimes(quiet.toReversed()), night);
+  assert.deepEqual(dailyTimes([...quiet].reverse()), night);
   assert.equal(isQuietHours({ quiet }, Date.parse('2026-01-05T03:00Z')), true);
   assert.equal(isQuietHours({ quiet }, Date.parse('2026-01-05T07:30Z')), false);
   assert.equal(dailyTimes(quiet.slice(1)), null);
-  assert.equal(dailyTimes(quiet.with(3, { from: 4400, to: 4500 })), null);
+  assert.equal(dailyTimes(quiet.map((range, i) => (i === 3 ? { from: 4400, to: 4500 } : range))), null);
 });
 
 test('the settings and the look', async (t) => {
