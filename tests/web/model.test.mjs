@@ -103,6 +103,16 @@ function modelWith(from, to) {
   return { model, client, chat, connect };
 }
 
+test('a chat opens with its newest page if the first unread message does not load', async () => {
+  const { model } = modelWith(1, 1000);
+  const { client } = model;
+  const { history } = client;
+  Object.assign(client.chat('g'), { readSeq: 10, unread: 990 });
+  client.history = (chat, where) => (where.around ? new Promise(() => {}) : history(chat, where));
+  await model.open('g');
+  assert.deepEqual([model.timeline.last, model.isMoving], [1000, false]);
+});
+
 test('a page that failed to load is not mistaken for the end of the chat', async () => {
   const { model, connect } = modelWith(901, 1000);
   await model.open('g', 200);

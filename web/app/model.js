@@ -18,6 +18,7 @@ import { Unsent } from './unsent.js';
 
 const LOADS_MAX = 20; // maximum pages to load to reach the first unread message
 const PRESENCE_STALE_MS = 60000; // presence is treated as unknown after this long offline
+const START_MS = 2000; // how long an opening chat waits for older messages before it tries the newest ones
 const RETRY_MS = 5000; // retry delay for a page of history that failed while online
 
 export class Model {
@@ -293,7 +294,7 @@ export class Model {
     // cleared only when the end is visible.
     const left = isNew || chat?.markedUnread ? undefined : this.left.get(this.openId);
     const around = isNew ? Math.max(1, chat?.readSeq ?? 1) : left?.seq;
-    await this.#load(around ? { around, limit: 4 * PAGE } : {});
+    await (around ? this.#loadAroundOrNewest(around) : this.#load({}));
     const { timeline } = this;
     for (let i = 0; isNew && i < LOADS_MAX && !timeline.atEnd && (timeline.lines.at(-1)?.count ?? 0) <= this.seen; i++)
       await this.loadNewer();
@@ -301,6 +302,22 @@ export class Model {
     this.isMoving = false;
     this.place = isNew ? 'new' : left ? 'left' : 'end';
     this.changed();
+  }
+
+  /**
+   * Old messages may be in a cold store that is down. If they are late and the newest page overtakes them, shows that
+   * page instead. On a connection that is merely slow, the responses keep their order.
+   * @param {number} around
+   */
+  async #loadAroundOrNewest(around) {
+    const { timeline, openId, client } = this;
+    const loading = this.#load({ around, limit: 4 * PAGE });
+    const isWaiting = () => timeline === this.timeline && timeline.isLoading && !timeline.isLoaded;
+    await Promise.race([loading, new Promise((done) => setTimeout(done, START_MS))]);
+    if (isWaiting()) await Promise.race([loading, client.history(openId, { limit: PAGE }).catch(() => loading)]);
+    if (!isWaiting()) return;
+    this.timeline = new Timeline();
+    await this.#load({});
   }
 
   /**
