@@ -6,8 +6,8 @@ import { after, before, test } from 'node:test';
 import { encryption } from '../../web/client/encryption/node.js';
 import { Client } from '../../web/client/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
-import { sleep } from '../lib/cluster.mjs';
-import { createGroup, recoveryKeyOf, SETTINGS } from './lib/encryption/site.mjs';
+import { sleep, until } from '../lib/cluster.mjs';
+import { createGroup, recoveryKeyOf, SETTINGS, Site } from './lib/encryption/site.mjs';
 import { Workload } from './lib/workload.mjs';
 import { Real } from './lib/real.mjs';
 
@@ -105,6 +105,63 @@ test('devices agree on the quotes of an encrypted message that was deleted for o
   await ann.remove(chat, seq, { forMe: true });
   await bob.send({ chat, body: 'after', replyTo: seq });
   await whileConnected(offline, () => compare('ann', options, { connected: ann, offline }, []));
+});
+
+// Logs in a user and a peer. The user has a second device, which has stored the peer's message and is now offline.
+async function directChat(t, user) {
+  const options = withRecoveryKey(user);
+  const connected = await enter(user, options);
+  const peer = await enter(`${user}-peer`, withRecoveryKey(`${user}-peer`));
+  t.after(() => Promise.all([connected.close(), peer.close()]));
+  const { chat, seq } = await peer.send({ to: user, body: 'first' });
+  const offline = deviceWithStorage(user, options);
+  const agree = (devices) => compare(user, options, devices, []);
+  await until('the chat arrives', () => connected.chat(chat));
+  await whileConnected(offline, () => agree({ connected, offline }));
+  const block = async (on) => {
+    await connected.block(peer.user, on);
+    await until('the chat shows the change', () => (connected.chat(chat).role === 'none') === on);
+  };
+  return { connected, offline, peer, chat, seq, agree, block };
+}
+
+test('devices agree on a conversion to encryption during a block', async (t) => {
+  const { connected, offline, peer, chat, agree, block } = await directChat(t, 'eve');
+  await block(true);
+  await peer.encryptChat(chat);
+  await agree({ connected });
+  await block(false);
+  await whileConnected(offline, () => agree({ connected, offline }));
+});
+
+test('after an unblock, devices agree on the changes during the block', async (t) => {
+  const { connected, offline, peer, chat, seq, agree, block } = await directChat(t, 'fay');
+  await block(true);
+  await peer.send({ chat, body: 'reply', replyTo: seq });
+  await peer.edit(chat, seq, 'edited');
+  await peer.react(chat, seq, '👍', true);
+  await peer.pin(chat, seq, true);
+  await agree({ connected });
+  await block(false);
+  await until('the chat list shows the edit', () => connected.chat(chat).last.body === 'edited');
+  await whileConnected(offline, () => agree({ connected, offline }));
+});
+
+test('no device sends plaintext to a chat that was converted during a block', async (t) => {
+  const site = await Site.up(t);
+  const [ann, away, dan] = await site.logins(['ann', 'ann', 'dan']);
+  const { chat } = await dan.send({ to: 'ann', body: 'first' });
+  await until('the chat is loaded', () => away.chat(chat)?.memberCount && ann.chat(chat)?.memberCount);
+  await away.close();
+  await ann.block('dan', true);
+  await until('the block applies', () => ann.chat(chat).role === 'none');
+  await dan.encryptChat(chat);
+  await ann.block('dan', false);
+  await until('the block ends', () => ann.chat(chat).role !== 'none');
+  // This device sends before the `state` frame has reported the unblock.
+  const back = await site.login('ann', { rows: away.rows, tamper: (frame) => delete frame.unblocked });
+  for (const device of [back, ann]) await device.send({ chat, body: 'a secret' });
+  assert.ok(!JSON.stringify(site.requests).includes('a secret'));
 });
 
 for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => i + 1)) {

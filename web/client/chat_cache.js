@@ -139,6 +139,10 @@ export class ChatCache {
   get outdated() {
     return [...this.#chats.values()].filter((chat) => chat.outdated && !chat.channel);
   }
+  /** The direct chats that have resumed after a block, and still have their messages from before it. */
+  get resumed() {
+    return [...this.#chats.values()].filter((chat) => chat.unblocked && !chat.outdated && chat.role !== 'none');
+  }
   /** The IDs of the channels whose summaries must be fetched with `heads`. */
   get outdatedChannels() {
     return [...this.#chats.values()].filter((chat) => chat.outdated && chat.channel).map(({ id }) => id);
@@ -238,9 +242,13 @@ export class ChatCache {
     // inbox entry for this, so the chat must be fetched again.
     const peers = new Set([...(frame.blocked ?? []), ...(frame.unblocked ?? [])]);
     if (peers.size === 0) return;
-    for (const chat of this.#chats.values())
-      if (chat.kind === 'direct' && peers.has(chat.peer) && (chat.outdated || !this.#reflectsBlock(chat)))
-        Object.assign(this.edit(chat.id), { outdated: true, rechecks: BLOCK_RECHECKS });
+    for (const chat of this.#chats.values()) {
+      if (chat.kind !== 'direct' || !peers.has(chat.peer)) continue;
+      // An unblock always counts, because this device may have been offline during the whole block.
+      const unblocked = !me.blocked.includes(chat.peer);
+      if (unblocked || chat.outdated || !this.#reflectsBlock(chat))
+        Object.assign(this.edit(chat.id), { outdated: true, rechecks: BLOCK_RECHECKS, unblocked });
+    }
   }
 
   /**

@@ -89,7 +89,13 @@ export class Engine {
     );
     this.#history = new History(this.#messages, this.#cache, this.#fetchPage.bind(this));
     const shared = { update: this.#update.bind(this), ask: this.ask.bind(this), show: this.#emitUpdates.bind(this) };
-    this.#listing = new Listing({ ...options, ...shared, ask: this.query.bind(this), cache: this.#cache });
+    this.#listing = new Listing({
+      ...options,
+      ...shared,
+      ask: this.query.bind(this),
+      cache: this.#cache,
+      resume: this.#resume.bind(this),
+    });
     this.#hints = new Hints({ ...options, ...shared, focusFields: (chat) => this.#channels.focusFields(chat) });
     this.#mutations = new Mutations({
       ...options,
@@ -589,6 +595,13 @@ export class Engine {
     this.#listing.complete();
   }
 
+  /** @param {import('./internal.js').ChatRecord} chat A direct chat that has resumed after a block. */
+  async #resume({ id, last }) {
+    await this.#messages.discardUnblocked(id);
+    this.#options.emit('gap', { chat: id });
+    if (last) this.#refetch({ chat: id, seq: last.seq });
+  }
+
   /**
    * Fetches the current version of a message. This is needed when an entry reports that the message's text or quote has
    * changed, but does not include the new text.
@@ -716,6 +729,10 @@ export class Engine {
   async history(chat, options) {
     await this.#channels.sync(chat);
     const page = await this.#history.page(chat, options);
+    // A former member gets no entry when the chat is converted to encryption. query() records the summary's flag.
+    const { role, encrypted, channel } = this.#cache.get(chat) ?? {};
+    if (page.from === 'server' && role === 'none' && !encrypted && !channel)
+      await this.query('chat.get', { chat }, LOCAL_MS).catch(() => {});
     // Emit any chat changes, because storing the page may have updated the chat's last message.
     this.#emitUpdates();
     return { ...page, messages: this.#withOwn(page.messages) };

@@ -136,6 +136,8 @@ export interface ChatRecord {
   outdated?: boolean;
   /** After a block or unblock of the other user: the remaining attempts to fetch a summary that shows the change. */
   rechecks?: number;
+  /** True from an unblock of the other user until the stored messages have been discarded. */
+  unblocked?: boolean;
   importedMs?: number;
   request: boolean;
   own: ChatState;
@@ -305,6 +307,8 @@ export interface ListingOptions {
   ask: Ask;
   /** Emits events for changed chats and settings. */
   show: () => void;
+  /** Refreshes the messages of a direct chat that has resumed after a block. */
+  resume: (chat: ChatRecord) => Promise<void>;
 }
 export interface MutationsOptions {
   clock: Clock;

@@ -125,11 +125,12 @@ export class Listing {
 
   /** @param {Position} position @param {boolean} isRetry */
   async #page(position, isRetry) {
-    const { ask, rows, cache, show } = this.#options;
+    const { ask, rows, cache, show, resume } = this.#options;
     const noted = new Map(cache.ids.map((id) => [id, cache.get(id)?.noted]));
     const rest = this.#take(await ask('chats', position), isRetry, noted);
     // Advance the pagination cursor, unless a resync replaced it during the request.
     if (!isRetry && this.#rest === position) this.#rest = rest;
+    for (const chat of cache.resumed) await resume(chat);
     await rows.write({ put: [...cache.takeDirtyRows(), ...this.rows] });
     show();
     return rest;

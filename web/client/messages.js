@@ -171,6 +171,7 @@ export class Messages {
       // discard the chat's older rows.
       await this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
+      if (chat.kind === 'direct') chat.outdated = true; // they may also have changed its pins and rules
     }
     if (entry.chatDeleted) {
       for (const row of await changes.range(rowOf(chat.id, 0), rowOf(chat.id, entry.seq), ({ seq }) =>
@@ -211,6 +212,21 @@ export class Messages {
       if ((await this.#rows.range(`m/${id}/`, `m/${id}0`, 1)).length > 0)
         for (const table of ['m', 'q']) changes.drop(`${table}/${id}/`, `${table}/${id}0`);
       Object.assign(this.#cache.edit(id), { from: head && head + 1, head, noted: head, atStart: false });
+      await this.#write(changes);
+    });
+  }
+
+  /**
+   * Deletes the rows of a direct chat after an unblock. The entries from the time of the block never arrive, but they
+   * may have changed these messages.
+   * @param {string} id
+   */
+  discardUnblocked(id) {
+    return this.serialize(async () => {
+      const changes = new Changes(this.#rows);
+      await this.#drop(id, Number.MAX_SAFE_INTEGER, changes);
+      const chat = this.#cache.edit(id);
+      Object.assign(chat, { from: chat.head && chat.head + 1, atStart: false, unblocked: false });
       await this.#write(changes);
     });
   }

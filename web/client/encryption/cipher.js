@@ -40,6 +40,7 @@ export class Cipher {
   /** @param {import('../internal.js').Frame} frame */
   received({ type, chat, kind, keys, chatEncrypted }) {
     if (type === 'welcome' || type === 'resync') this.#keyring.check();
+    if (type === 'welcome') this.#outgoing.reconnected();
     if (type === 'welcome' && this.status.state === 'ready') this.#incoming.retry();
     if (type === 'resync') this.#refresh(); // it may have skipped changes of membership
     if (type === 'state' && keys) this.#keyring.update();

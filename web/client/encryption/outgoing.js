@@ -17,11 +17,17 @@ const METADATA_BYTES = 2048;
 export class Outgoing {
   #context;
   #keyring;
+  /** @type {Set<string>} The chats whose `encrypted` flag was fetched on this connection. */
+  #checked = new Set();
 
   /** @param {import('./internal.js').CipherContext} context @param {import('./keyring.js').Keyring} keyring */
   constructor(context, keyring) {
     this.#context = context;
     this.#keyring = keyring;
+  }
+
+  reconnected() {
+    this.#checked.clear();
   }
 
   /** @type {import('./internal.js').Cipher['prepare']} */
@@ -51,11 +57,13 @@ export class Outgoing {
     const { cache, ask, isCurrent } = this.#context;
     const id = chat ?? cache.directWith(to) ?? (isCurrent() ? undefined : await this.#findDirect(to));
     if (!id || cache.isEncrypted({ chat: id })) return id;
-    if (isCurrent(id)) return undefined;
+    // A direct chat may have been converted during a block, which a reconnecting device sees only after `live`.
+    if (isCurrent(id) && (!id.startsWith('d:') || this.#checked.has(id))) return undefined;
     const { encrypted } = await ask('chat.get', { chat: id }).catch((error) => {
       if (error.name !== 'unknown_type') throw error;
       return {}; // release 0.1.0 has no encrypted chats
     });
+    this.#checked.add(id);
     if (encrypted) cache.markEncrypted(id);
     return encrypted ? id : undefined;
   }
