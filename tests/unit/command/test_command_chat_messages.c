@@ -127,7 +127,7 @@ TEST_WITH(chat_list_shows_the_receipt_of_the_last_message, terminal_setup_tty, t
 {
     terminal *d = *state;
     Client__Message last = terminal_message(4, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "bye");
-    last.sender = ""; /* a message from the fixture's own user, whose ID is empty */
+    last.sender = "me"; /* the fixture's own user */
     Client__Summary summary = CLIENT__SUMMARY__INIT, *list[] = { &summary };
     summary.chat = summary.name = CHAT;
     summary.last = &last;

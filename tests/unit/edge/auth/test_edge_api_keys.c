@@ -150,9 +150,11 @@ TEST(request_class_matches_its_permission)
         bool of_anybody = body == CLIENT__REQUEST__BODY_PING || body == CLIENT__REQUEST__BODY_ABOUT ||
                           body == CLIENT__REQUEST__BODY_CONNECT;
         /* EDGE_RIGHT_ERASE counts as a read permission here, because it also allows querying the status of an
-         * erasure. EDGE_RIGHT_ADMIN allows reading every chat. A key that may ban users may also list the bans. */
-        unsigned reads = body == CLIENT__REQUEST__BODY_USER_BANS
-                             ? EDGE_RIGHT_USERS
+         * erasure. EDGE_RIGHT_ADMIN allows reading every chat. A key that may ban users may also list the bans.
+         * Reading the key backup needs the same permission as writing it. */
+        unsigned reads = body == CLIENT__REQUEST__BODY_USER_BANS ? EDGE_RIGHT_USERS
+                         : body == CLIENT__REQUEST__BODY_KEYS_RESTORE
+                             ? EDGE_RIGHT_OWN
                              : EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE | EDGE_RIGHT_ADMIN;
         assert_true(kind != EDGE_REQUEST_READ || (right & reads) != 0 || of_anybody);
         assert_true(kind != EDGE_REQUEST_WRITE || (right & (EDGE_RIGHT_READ | EDGE_RIGHT_AS)) == 0);
