@@ -140,7 +140,7 @@ TEST_WITH(chat_list_shows_the_receipt_of_the_last_message, terminal_setup_tty, t
         own.others_read_seq = i >= 2 ? 4 : 3;
         terminal_receive_state(d, &own, i + 1);
         talk_chat_show_list(d->chat, list, 1, false, true);
-        snprintf(want, sizeof want, "chats:\n  1  %s  00:00 : bye%s\n", CHAT, fates[i]);
+        snprintf(want, sizeof want, "chats:\n  1  %s  00:00 me: bye%s\n", CHAT, fates[i]);
         assert_recorded(&d->f, want);
     }
 }
