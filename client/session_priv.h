@@ -60,10 +60,10 @@ struct client_session {
     mesh_ms attempt_from;
     uint64_t attempt; /* `attempt` field of the last hello sent */
     uint64_t ping_id; /* ID of the ping in flight; 0 if none */
-    char *user; /* the user's ID; NULL before the first welcome */
+    char *user;       /* the user's ID; NULL before the first welcome */
     uint64_t acked;
     uint64_t urgent_upto; /* inbox_seq of the newest entry that is not the user's own message */
-    uint64_t ack_max; /* highest inbox_seq that may be acknowledged (client_session_ack_up_to) */
+    uint64_t ack_max;     /* highest inbox_seq that may be acknowledged (client_session_ack_up_to) */
     uint32_t stop_code;
     unsigned failures; /* failed connections since the server last responded */
     mesh_ms connect_at;
@@ -74,7 +74,7 @@ struct client_session {
     /* Send time of the first request since the session last received any data, or MESH_NEVER if there is no such
      * request. It is used to detect a server that has stopped responding. */
     mesh_ms ask_at;
-    mesh_ms ack_at; /* when the next ack is due; MESH_NEVER if none */
+    mesh_ms ack_at;          /* when the next ack is due; MESH_NEVER if none */
     mesh_ms ack_shares_from; /* from this time on, a pending ack goes with any other request */
     /* When to send an extra ping that checks for lost inbox entries; MESH_NEVER if none is planned. */
     mesh_ms ping_at;

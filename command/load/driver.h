@@ -17,8 +17,8 @@
 #define DRIVER_ACK_ENTRIES 32
 #define DRIVER_ACK_US 50000
 #define DRIVER_ACK_OWN_US 5000000 /* for the user's own messages */
-#define DRIVER_CONNECTING 512 /* maximum concurrent handshakes */
-#define DRIVER_TARGETS 64     /* maximum server addresses */
+#define DRIVER_CONNECTING 512     /* maximum concurrent handshakes */
+#define DRIVER_TARGETS 64         /* maximum server addresses */
 
 typedef struct driver driver;
 
