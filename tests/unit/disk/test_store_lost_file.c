@@ -48,12 +48,18 @@ TEST(entry_in_a_lost_table_is_reported_as_corruption)
     mesh_conf *conf = mesh_conf_new();
     mesh_arena *arena = mesh_arena_new();
     store_fsm fsm = { .kv = kv, .rows = store_rows_new(kv, mesh_conf_hash_key(conf), 10) };
+    static store_slot slots[MESH_SLOTS];
     fsm.hash_key = mesh_conf_hash_key(conf);
+    fsm.slots = slots;
+    fsm.chats = store_chats_new(kv, fsm.hash_key, 10);
+    fsm.cold_arena = mesh_arena_new();
     snprintf(command, sizeof command, "rm %s/*.ldb", path);
     assert_int_equal(system(command), 0);
     assert_int_equal(store_entry_read(&fsm, arena, 5, "default/room", 1, &entry), MESH_CORRUPT);
     assert_int_equal(store_entry_read_referenced(&fsm, arena, "default/room", 1, &entry), MESH_CORRUPT);
     mesh_buf_fini(&fsm.scratch);
+    mesh_arena_destroy(&fsm.cold_arena);
+    store_chats_destroy(&fsm.chats);
     store_rows_destroy(&fsm.rows);
     mesh_arena_destroy(&arena);
     mesh_conf_destroy(&conf);
