@@ -21,9 +21,11 @@
 
 #include "edge/limit/rate_user.h"
 #include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/id.h"
+#include "mesh/version.h"
 
 #define EDGE_SEARCH_QUERY_MAX 256 /* bytes */
 #define EDGE_SEARCH_READS_MAX 40  /* store reads per request */
@@ -185,13 +187,23 @@ static void take_page(const edge_ctx *ctx, Mesh__SearchState *state, const Mesh_
     }
 }
 
-static void take_chats(Mesh__SearchState *state, const Mesh__UserChatPage *page)
+/* The next page may be requested from another edge, and release 0.1.0 rejects a cursor with a prefix. */
+static bool all_edges_accept_prefix(const edge_core *core)
+{
+    size_t edges = 0;
+    for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
+        edges += mesh_conf_node(core->conf, (mesh_peer)i)->role == MESH_EDGE;
+    }
+    return edges == 1 || mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1;
+}
+
+static void take_chats(const edge_core *core, Mesh__SearchState *state, const Mesh__UserChatPage *page)
 {
     if (state->second_pass && page->head == 0) { /* a store of release 0.1.0 cannot list the chats that have moved */
         state->more_chats = false;
         return;
     }
-    if (!state->second_pass && state->inbox_seq == 0) {
+    if (!state->second_pass && state->inbox_seq == 0 && all_edges_accept_prefix(core)) {
         state->head = page->head;
     }
     state->list_changed = state->head != 0 && page->head > state->head;
@@ -230,7 +242,7 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     if (response->body_case == MESH__MSG__BODY_PAGE) {
         take_page(ctx, state, response->page);
     } else if (response->body_case == MESH__MSG__BODY_USER_CHAT_PAGE) {
-        take_chats(state, response->user_chat_page);
+        take_chats(ctx->core, state, response->user_chat_page);
     } else if (response->fault->code == FAULT_INVALID) {
         edge_upstream_invalid(ctx, "query: must have 1 to 16 words, URLs or quoted phrases; punctuation is ignored");
         return true;

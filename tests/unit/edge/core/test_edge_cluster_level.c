@@ -101,3 +101,37 @@ EDGE_TEST(preview_choice_is_rejected_before_finalize)
     assert_error(w, id, 7, FAULT_UNSUPPORTED);
     assert_mesh_idle(w);
 }
+
+/* Returns the first page of a search of all chats. The page ends in the middle of a chat, at a rate limit. */
+static const char *first_search_page(world *w, edge_session_id id)
+{
+    Mesh__HeadAsk chat = MESH__HEAD_ASK__INIT, *chats = &chat;
+    chat.chat = (char *)"default/g:a";
+    chat.inbox_seq = 5;
+    Mesh__UserChatPage list = MESH__USER_CHAT_PAGE__INIT;
+    list.head = 9;
+    list.chats = &chats;
+    list.n_chats = 1;
+    Mesh__Page page = MESH__PAGE__INIT;
+    page.next_before = 3;
+    MESH_MSG(listed, USER_CHAT_PAGE, user_chat_page, &list);
+    MESH_MSG(scanned, PAGE, page, &page);
+    send_json(w, id, "{\"id\":7,\"type\":\"search\",\"query\":\"a\"}");
+    answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_USER_CHATS)->corr, &listed);
+    answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->corr, &scanned);
+    fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->corr, FAULT_RATE_LIMITED);
+    return read_output(w, id);
+}
+
+EDGE_TEST(search_cursor_has_no_prefix_while_another_edge_may_be_older)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    mesh_node_conf *unused = (mesh_node_conf *)(uintptr_t)mesh_conf_node(w->conf, ROUTER2);
+    unused->role = MESH_EDGE;
+    assert_non_null(strstr(first_search_page(w, id), "\"next\":\"9-"));
+    undo_finalize(w);
+    assert_non_null(strstr(first_search_page(w, id), "\"next\":\"5.3.g:a\""));
+    unused->role = MESH_ROUTER;
+    assert_non_null(strstr(first_search_page(w, id), "\"next\":\"9-"));
+}
