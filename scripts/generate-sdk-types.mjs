@@ -116,8 +116,9 @@ export function generate(document) {
       '  };',
     );
   }
+  // Payloads that programs build by hand need no `era`. WebhookEvents, which verifyWebhook() returns, requires it.
   const webhooks = Object.entries(document.webhooks).map(
-    ([name, { post }]) => `  ${name}: ${types.of(jsonOf(post.requestBody), true)};`,
+    ([name, { post }]) => `  ${name}: ${types.of(jsonOf(post.requestBody), true).replace(' era:', ' era?:')};`,
   );
   const event = jsonOf(document.webhooks.events.post.requestBody).properties.events.items;
   const file = (...lines) => `${[NOTICE, ...lines].join('\n')}\n`;

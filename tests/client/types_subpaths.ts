@@ -1,7 +1,13 @@
 // Compile-time checks of @parley/client/server and @parley/client/react. types.test.mjs runs them.
 import type { Backend as Implementation } from '../../web/client/server/backend.js';
 import { useMessages, usePresence } from '../../web/client/react/index.js';
-import { type Backend, type Webhooks, verifyWebhook } from '../../web/client/server/index.js';
+import {
+  type Backend,
+  type ItemOf,
+  type ListType,
+  type Webhooks,
+  verifyWebhook,
+} from '../../web/client/server/index.js';
 
 export const asDeclared = (backend: Implementation): Backend => backend;
 
@@ -35,6 +41,7 @@ export async function typedResults(backend: Backend<{ price: number }>) {
   // @ts-expect-error the price is a number
   await backend.call('send', { to: 'bob', metadata: { price: '1' } });
   const payload = verifyWebhook<{ price: number }>('secret', 'body', new Headers());
+  if ('events' in payload) payload.era.length;
   for (const event of 'events' in payload ? payload.events : []) {
     (event.type === 'message' ? event.sender : event.user).toUpperCase();
     event.metadata?.price.toFixed(); // a field can be read without narrowing
@@ -50,3 +57,7 @@ interface QueuedEvent extends AnyEvent {
 }
 export const handBuilt: QueuedEvent = { type: 'message', seq: 1, attempts: 0 };
 export const verified = (): Webhooks[keyof Webhooks] => verifyWebhook('secret', 'body', {});
+
+// Any other list of strings would need its own overload of `list`.
+type WithoutObjects = { [T in ListType]: [ItemOf<T>] extends [never] ? T : never }[ListType];
+export const onlyBlocks = (type: WithoutObjects): 'blocks' => type;

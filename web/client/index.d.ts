@@ -277,6 +277,8 @@ export interface NewMessage<M = Metadata> {
  * accepted although `chat` and `to` are optional in it.
  */
 type Recipient<K> = [K & ('chat' | 'to')] extends [never] ? { chat: string } | { to: string } : unknown;
+/** T if it is the type `object`, whose fields are unknown. `{}` differs from it in that it includes strings. */
+type Opaque<T> = string extends T ? never : [object, keyof T] extends [T, never] ? T : never;
 
 /** A streamed message without its text. */
 export type NewStream<M = Metadata> = Omit<NewMessage<M>, 'body' | 'forward'> & ({ chat: string } | { to: string });
@@ -511,7 +513,7 @@ export interface Events<M = Metadata> {
  *
  * M is the type of `metadata` in messages, chats and profiles. It is not checked at run time.
  */
-export declare class Client<M = Metadata> {
+export declare class Client<M extends Metadata = Metadata> {
   constructor(options: Options);
   /** Resolves when the local data is loaded. The client connects in the background and reconnects automatically. */
   connect(): Promise<void>;
@@ -558,7 +560,9 @@ export declare class Client<M = Metadata> {
   /** Returns the direct chat with this user, if there is one. */
   directWith(user: string): Chat<M> | undefined;
 
-  send<K extends keyof NewMessage>(message: NewMessage<M> & { [_ in K]?: unknown } & Recipient<K>): Promise<Sent>;
+  send<K extends keyof NewMessage, T = never>(
+    message: NewMessage<M> & (({ [_ in K]?: unknown } & Recipient<K>) | Opaque<T>),
+  ): Promise<Sent>;
   /**
    * Cancels a pending mutation or discards a rejected one. Resolves with false if the request is already in flight.
    * A request that was sent before a restart may take effect even if the result is true.

@@ -42,7 +42,10 @@ export declare function verifyWebhook<M extends Metadata = Metadata>(
   headers: { get(name: string): string | null } | Record<string, string | string[] | undefined>,
 ): WebhookEvents<M> | Webhooks<M>['before'];
 /** The payload of the events webhook. Unlike in `Webhooks['events']`, checking an event's `type` narrows it. */
-export type WebhookEvents<M = Metadata> = Omit<Webhooks<M>['events'], 'events'> & { events: WebhookEvent<M>[] };
+export type WebhookEvents<M = Metadata> = Omit<Webhooks<M>['events'], 'events'> & {
+  era: string;
+  events: WebhookEvent<M>[];
+};
 /** An element of a webhook's `events`. Its `type` determines which fields are always present. */
 export type WebhookEvent<M = Metadata> = Webhooks<M>['events']['events'][number] & EventVariant;
 
@@ -69,8 +72,8 @@ export type ListType = {
   [T in RequestType]: Extract<keyof RequestOf<T>, 'after' | 'before'> extends never ? never : T;
 }[RequestType];
 export type ItemOf<T extends ListType, M = Metadata> = Extract<
-  ResponseOf<T, M>[Exclude<keyof ResponseOf<T, M>, 'ignoredFields'>],
-  unknown[]
+  ResponseOf<T, M>[keyof ResponseOf<T, M>],
+  object[]
 >[number];
 
 /** The fields can be omitted if none of them is required. */
@@ -80,13 +83,15 @@ type Arguments<T extends RequestType, M> =
     : [fields: RequestOf<T, M>, options?: CallOptions];
 
 /** A client of the backend API. Fields and responses use camelCase. M is the type of `metadata`. */
-export declare class Backend<M = Metadata> {
+export declare class Backend<M extends Metadata = Metadata> {
   constructor(options: BackendOptions);
   /**
    * Sends a request, and retries it after a network error or a temporary rejection. A missing `clientMsgId` is
    * generated, so a retry is stored once. Rejects with a `ParleyError`, whose `id` is the `clientMsgId`.
    */
   call<T extends RequestType>(type: T, ...rest: Arguments<T, M>): Promise<ResponseOf<T, M>>;
+  /** Iterates over the IDs of the blocked users. */
+  list(type: 'blocks', ...rest: Arguments<'blocks', M>): AsyncGenerator<string, void>;
   /** Iterates over all items of a paginated request. `history` yields the newest first, unless `after` or `fromStart` is set. */
   list<T extends ListType>(type: T, ...rest: Arguments<T, M>): AsyncGenerator<ItemOf<T, M>, void>;
 
