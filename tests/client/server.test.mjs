@@ -202,25 +202,40 @@ test('the path of the base URL is kept', async (t) => {
     }
 });
 
-test('signToken keeps a claim or rejects it', (t) => {
+test('signToken keeps a claim, or rejects one that the server would reject', (t) => {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
   const claims = { sub: 'ann', iat: 1700000000, exp: 1700000060, plan: 'pro' };
   assert.deepEqual(JSON.parse(Buffer.from(signToken('secret', 'ann', claims).split('.')[1], 'base64url')), claims);
-  const invalid = {
-    sub: 'bob',
-    exp: Date.now(),
-    nbf: Number.NaN,
-    device: 'my phone',
-    jti: 7,
-    rights: ['readonly'],
-    app: 'true',
-    plan: new Set(),
-  };
-  for (const [name, value] of Object.entries(invalid))
-    assert.throws(() => signToken('secret', 'ann', { [name]: value }), new RegExp(`${name}: `));
-  assert.throws(() => signToken('secret', 'ann', 60), /must be an object/);
+  assert.match(mock.calls[0].arguments[0], /already expired/);
+  for (const options of [{ nbf: Number.NaN }, { nbf: Date.now() }, { rights: [1] }, { rights: true }])
+    assert.throws(() => signToken('secret', 'ann', options), new RegExp(`${Object.keys(options)}: must be`));
+});
+
+test('signToken warns of a claim without effect, and the token works', async (t) => {
+  const secret = readFileSync(`${real.data}/token.key`, 'utf8');
   const { mock } = t.mock.method(process, 'emitWarning', () => {});
-  signToken('secret', 'ann', { expiresIn: 60 });
-  assert.match(mock.calls[0].arguments[0], /expiresIn: has no effect/);
+  for (const options of [
+    { sub: 'bob' },
+    { exp: Date.now() },
+    { exp: 1, expiresInS: 3600 },
+    { iat: new Date() },
+    { device: 'my phone' },
+    { jti: 7 },
+    { name: 7 },
+    { rights: ['readonly'] },
+    { app: 'true' },
+    { plan: new Set() },
+    { expiresIn: 60 },
+    60,
+  ]) {
+    mock.resetCalls();
+    const token = signToken(secret, 'ann', options);
+    assert.match(mock.calls[0].arguments[0], new RegExp(`${Object.keys(options)[0] ?? 'options'}: `));
+    const { sub, iat, exp } = JSON.parse(Buffer.from(token.split('.')[1], 'base64url'));
+    assert.deepEqual([sub, exp - iat], ['ann', 3600]);
+    const response = await fetch(`${real.url}/v1/chats`, { headers: { authorization: `Bearer ${token}` } });
+    assert.equal((await response.json()).type, 'chats');
+  }
 });
 
 // This test signs its own requests. marketplace.test.mjs covers requests that a real server has signed.

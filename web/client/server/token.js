@@ -1,6 +1,7 @@
 // Signs the JWTs with which users connect (docs/guides/authentication.md).
 import { Buffer } from 'node:buffer';
 import { createHmac } from 'node:crypto';
+import { inspect } from 'node:util';
 import { findLoss, typeOf, warn } from './arguments.js';
 
 const EXPIRES_IN_S = 3600;
@@ -9,13 +10,19 @@ const NAME_BYTES = 256;
 
 /** @typedef {[expected: string, isValid: (value: any) => boolean]} Rule */
 
-/** @type {Rule} A value from 1e11 on is almost certainly in milliseconds. */
-const TIME = ['a time in Unix seconds', (value) => Number.isFinite(value) && value < 1e11];
-/** @type {Record<string, Rule>} The server ignores most invalid claims, which would leave the token unrestricted. */
+/** A value from 1e11 on is almost certainly in milliseconds. @param {any} value */
+const isTime = (value) => Number.isFinite(value) && value < 1e11;
+/** @type {Rule} */
+const TIME = ['a time in Unix seconds', isTime];
+/** @type {Record<string, Rule>} The server rejects a token that breaks one of these rules. */
+const ENFORCED = {
+  nbf: TIME,
+  rights: ['an array of strings', (value) => [value].flat().every((word) => typeof word === 'string')],
+};
+/** @type {Record<string, Rule>} A claim that breaks its rule has no effect, but the token works. */
 const CLAIMS = {
   exp: TIME,
   iat: TIME,
-  nbf: TIME,
   name: ['a string', (value) => typeof value === 'string'],
   device: [
     '1 to 64 characters from A-Za-z0-9_.:-',
@@ -45,21 +52,29 @@ const isDisplayName = (name) =>
   !/\p{Cc}/u.test(name) &&
   (name.length <= NAME_CHARACTERS || [...new Intl.Segmenter().segment(name)].length <= NAME_CHARACTERS);
 
-/** @param {Record<string, any>} options @param {string} user */
+/** Describes each claim that breaks its rule. @param {Record<string, any>} claims @param {Record<string, Rule>} rules */
+const violationsOf = (claims, rules) =>
+  Object.entries(rules)
+    .filter(([name, [, isValid]]) => (claims[name] ?? '') !== '' && !isValid(claims[name]))
+    .map(([name, [expected]]) => `${name}: must be ${expected}, got ${inspect(claims[name])}`);
+
+/**
+ * Throws only if the server would reject the token, because an exception prevents the user from logging in.
+ * @param {Record<string, any>} options
+ * @param {string} user
+ */
 function checkClaims(options, user) {
-  for (const [name, [expected, isValid]] of Object.entries(CLAIMS)) {
-    const value = options[name] ?? '';
-    if (value !== '' && !isValid(value)) throw new TypeError(`${name}: must be ${expected}, got ${value}`);
-  }
+  const [error] = violationsOf(options, ENFORCED);
+  if (error) throw new TypeError(error);
+  for (const violation of violationsOf(options, CLAIMS)) warn(`${violation}; it has no effect`);
   const loss = findLoss(options, 'options');
-  if (loss) throw new TypeError(loss);
-  if (String(options.sub ?? user) !== user) throw new TypeError(`sub: must be the user ${user}, got ${options.sub}`);
-  if (options.exp !== undefined && options.expiresInS) throw new TypeError('exp, expiresInS: at most one may be set');
-  // These are valid custom claims, so they are not errors.
+  if (loss) warn(loss);
+  if (String(options.sub ?? user) !== user) warn(`sub: has no effect; the token is for the user ${user}`);
+  if (isTime(options.exp) && options.expiresInS) warn('exp: has no effect together with expiresInS');
+  else if (isTime(options.exp) && options.exp < Date.now() / 1000) warn('exp: the token has already expired');
   for (const [name, instead] of Object.entries(MISTAKES))
     if (options[name] !== undefined) warn(`${name}: has no effect; use ${instead}`);
-  // An unusable name must not prevent the user from logging in.
-  if (options.name && !isDisplayName(options.name))
+  if (typeof options.name === 'string' && !isDisplayName(options.name))
     warn(
       `name: the server ignores a name with control characters, or over ${NAME_CHARACTERS} characters or ${NAME_BYTES} bytes`,
     );
@@ -70,7 +85,7 @@ const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url
 
 /** @type {typeof import('./index.js').signToken} */
 export function signToken(secret, user, options = {}) {
-  if (typeOf(options) !== 'Object') throw new TypeError(`options: must be an object, got ${typeOf(options)}`);
+  if (typeOf(options) !== 'Object') warn(`options: must be an object, got ${typeOf(options)}`);
   const { expiresInS = EXPIRES_IN_S, ...claims } = options;
   if (typeof secret !== 'string' || secret.trim() === '') throw new TypeError('secret: must be the text of token.key');
   if (typeof user !== 'string' || !/^[!-~]{1,255}$/.test(user))
@@ -79,7 +94,9 @@ export function signToken(secret, user, options = {}) {
     throw new TypeError(`expiresInS: must be a positive number of seconds, got ${expiresInS}`);
   checkClaims(options, user);
   const now = Math.floor(Date.now() / 1000);
-  const payload = { ...claims, sub: user, iat: claims.iat ?? now, exp: claims.exp ?? now + expiresInS };
+  const iat = isTime(claims.iat) ? claims.iat : now;
+  const exp = isTime(claims.exp) && !options.expiresInS ? claims.exp : now + expiresInS;
+  const payload = { ...claims, sub: user, iat, exp };
   const signed = `${encode({ alg: 'HS256', typ: 'JWT' })}.${encode(payload)}`;
   return `${signed}.${createHmac('sha256', secret.trim()).update(signed).digest('base64url')}`;
 }
