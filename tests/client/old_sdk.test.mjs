@@ -30,6 +30,17 @@ test('the SDK of the previous release ends up with the text of a stream', { skip
   assert.equal(bob.chat(chat).unread, 1);
 });
 
+test('the SDK of the previous release removes a caption while it changes the metadata', { skip }, async (t) => {
+  const real = await Real.up();
+  const bob = real.client('bob', {}, await oldSdk(previousCommit()));
+  t.after(() => bob.close().then(() => real.stop()));
+  await bob.connect();
+  const { chat, seq } = await bob.send({ to: 'ann', body: 'caption', attachments: [{ ref: 'photo' }] });
+  await bob.edit(chat, seq, '', { metadata: { sold: true } });
+  const { body, metadata } = (await bob.getChat(chat)).last;
+  assert.deepEqual([body, metadata], [undefined, { sold: true }]);
+});
+
 test('an SDK without channels survives notices and conversions', { skip }, async (t) => {
   const real = await Real.up();
   const bob = real.client('bob', {}, await oldSdk());

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
+import { Backend } from '../../web/client/server/index.js';
+import { Requests } from '../../web/client/requests.js';
 import { StreamReader } from '../../web/client/streams/reader.js';
 import { Source } from '../../web/client/streams/source.js';
 import { writeStream } from '../../web/client/streams/writer.js';
@@ -83,4 +85,33 @@ test('without server support the text is sent as one message, up to a limit', as
   assert.equal((await writeStream(oldNode, ['a', 'b'])).body, 'ab');
   await assert.rejects(writeStream({ send }, Array(201).fill('x'.repeat(1000))), { name: 'text_too_long' });
   for (const pieces of [undefined, [1]]) await assert.rejects(writeStream({ send }, pieces), { name: 'invalid' });
+});
+
+test('a request whose text an older edge would lose is not resent to it', () => {
+  const actions = [];
+  const requests = new Requests(({ frame }) => actions.push(frame.name ?? frame.type), Number);
+  requests.add(1, { type: 'send', stream: true });
+  requests.add(2, { type: 'message.edit', metadataOnly: true });
+  requests.add(3, { type: 'read' });
+  for (const features of [['edits', 'streams'], ['edits']]) {
+    requests.features = features;
+    requests.restart();
+    requests.send(0);
+  }
+  assert.deepEqual(actions, ['send', 'message.edit', 'read', 'unsupported', 'unsupported', 'read']);
+});
+
+test('the backend loses no text at an older edge', async (t) => {
+  const stored = [];
+  t.mock.method(globalThis, 'fetch', async (_, { body }) => {
+    const request = JSON.parse(body);
+    const unknown = request.strict && ['stream', 'metadata_only'].find((name) => name in request);
+    const error = { type: 'error', name: 'invalid', message: `${unknown}: this request has no such field` };
+    if (!unknown) stored.push(request.body);
+    return new Response(JSON.stringify(unknown ? error : { type: 'ack', ...place }));
+  });
+  const backend = new Backend({ url: 'http://127.0.0.1', key: 'key' });
+  await backend.stream({ chat: 'c', attachments: [{ ref: 'photo' }] }, ['a', 'b']);
+  await assert.rejects(backend.call('message.edit', { ...place, metadata: {}, metadataOnly: true }), /metadata_only/);
+  assert.deepEqual(stored, ['ab']);
 });

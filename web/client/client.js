@@ -438,11 +438,7 @@ export class BaseClient extends RequestMethods {
     /** @type {import('./streams/writer.js').Transport} */
     const transport = {
       canEncrypt: this.encryption.enabled,
-      send: async (content) => {
-        if (content.stream && this.connection.server?.features?.includes('streams') === false)
-          throw new ParleyError({ name: 'unsupported' });
-        return this.#write('send', { ...message, ...content }, clientMsgId);
-      },
+      send: (content) => this.#write('send', { ...message, ...content }, clientMsgId),
       ask: async (type, fields) => {
         if (fields.text && this.chat(fields.chat)?.encrypted)
           throw encryptionRequired('encryption was turned on during the stream');

@@ -23,6 +23,13 @@ const COST_BYTES = 4096;
 const RATE_SHARE = 0.9; // share of the rate limit used for requests; the rest is for acks and pings
 const COST_USERS = 10; // looking up or inviting this many users costs as much as one message
 
+/**
+ * Returns true if an edge of release 0.1.0 would ignore a field of the request, and so lose the message's text. Such an
+ * edge lacks the feature `streams`.
+ * @param {Frame} frame
+ */
+const needsNewEdge = ({ stream, metadataOnly }) => Boolean(stream || metadataOnly);
+
 export class Requests {
   /** @type {Map<number, Request>} */
   #all = new Map();
@@ -30,6 +37,8 @@ export class Requests {
   #backoff;
   #pausedUntil = 0;
   frameBytes = 512 * 1024; // maximum frame size; the server's `welcome` frame replaces this default
+  /** @type {string[] | undefined} The features of the edge, which can differ after each reconnect. */
+  features;
   #rate = Infinity; // allowed rate, in ordinary messages per millisecond
   #burst = 0;
   #refilledAt = 0; // time at which the server's token bucket is full again
@@ -121,6 +130,10 @@ export class Requests {
         this.#refuse(request, `the request has ${request.bytes} bytes; the limit is ${this.frameBytes}`);
         continue;
       }
+      if (needsNewEdge(request.frame) && this.features?.includes('streams') === false) {
+        this.#refuse(request, 'the server must be upgraded for this request', { name: 'unsupported', code: 303 });
+        continue;
+      }
       if (this.#admittedAt(request) > now) return; // later requests wait too, to preserve the order
       this.#refilledAt = Math.max(this.#refilledAt, now) + request.cost / this.#rate;
       Object.assign(request, { sent: true, sentAt: now, tries: request.tries + 1 });
@@ -130,9 +143,9 @@ export class Requests {
   }
 
   /** @param {Request} request @param {string} message */
-  #refuse(request, message) {
+  #refuse(request, message, { name, code } = { name: 'too_big', code: 102 }) {
     this.#all.delete(request.key);
-    this.#act({ do: 'answer', key: request.key, frame: { type: 'error', name: 'too_big', message, code: 102 } });
+    this.#act({ do: 'answer', key: request.key, frame: { type: 'error', name, message, code } });
   }
 
   /**

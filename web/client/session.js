@@ -300,6 +300,7 @@ export class Session {
     this.#pingedAt = 0;
     switch (frame.type) {
       case 'welcome':
+        this.#requests.features = frame.features;
         return this.online ? this.#welcomeAgain(frame, now) : this.#welcome(frame, now);
       case 'resync':
         return this.#resync(frame);

@@ -87,6 +87,8 @@ export function requestOf(type, fields) {
     if (owner === type && request[field] === value) request[flag] ??= true;
   if (type === 'chat.rules' && request.keepDays === 0)
     warn("chat.rules.keepDays: 0 changes nothing; 36500 selects the server's retention period", request);
+  // Release 0.1.0 would ignore these fields, and store the attachments without their text.
+  if (request.metadataOnly || (request.stream && request.attachments?.length)) request.strict ??= true;
   return request;
 }
 

@@ -37,8 +37,8 @@ export async function writeStream(transport, pieces, signal) {
 /** Resolves with null if the text must be sent as an ordinary message. @param {Transport} transport */
 const start = ({ send, canEncrypt }) =>
   send({ stream: true }).catch((error) => {
-    // A node of release 0.1.0 ignores `stream`, and rejects the message as empty.
-    const isOldNode = error.name === 'invalid' && error.message.startsWith('body: must not be empty');
+    // A node of release 0.1.0 rejects the message as empty, or `stream` as unknown in a strict request.
+    const isOldNode = error.name === 'invalid' && /^(body: must not be empty|stream: .* no such)/.test(error.message);
     if (isOldNode || error.name === 'unsupported' || (error.name === 'encryption_required' && canEncrypt)) return null;
     throw error;
   });
