@@ -47,7 +47,7 @@ test('independent code decrypts a file and an edit', async (t) => {
 });
 
 // Written with matrix-sdk-crypto-wasm 18.9.0 and jose 6.3.1. Users' servers hold such data, so never regenerate it.
-const saved = JSON.parse(readFileSync(new URL('lib/encryption/saved_0.2.0.json', import.meta.url), 'utf8'));
+const saved = JSON.parse(readFileSync(new URL('lib/encryption/saved_1.0.0.json', import.meta.url), 'utf8'));
 
 test('checked-in secrets, backup keys and a dehydrated device stay readable', async (t) => {
   const site = await Site.up(t);
