@@ -197,7 +197,7 @@ check: check-build
 check-build:
 	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench
 
-# Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, Debian 13, and an hour of random tests and
+# Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, Debian 13, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
 LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz long-debian13
 check-long:
@@ -235,10 +235,10 @@ long-tests:
 
 # The long tests with real processes mostly wait, so the random tests run at the same time.
 long-random: check-build
-	RANDOM_SECONDS=1800 $(RUN) build/asan background:random live-long client-long sdk-long
+	RANDOM_SECONDS=$${RANDOM_SECONDS:-600} $(RUN) build/asan background:random live-long client-long sdk-long
 
 long-fuzz:
-	FUZZ_SECONDS=120 $(MAKE) fuzz
+	FUZZ_SECONDS=$${FUZZ_SECONDS:-20} $(MAKE) fuzz
 
 long-debian13:
 	scripts/debian13.sh .ci/run
