@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { environment, freePort, now, parley, run, sleep, tempDir, until } from '../../tests/lib/cluster.mjs';
 
 export const ROLES = ['edge', 'router', 'leader', 'follower'];
-const SETTINGS = { EDGE_ADDRESS_HELLOS: 0, LOG_LEVEL: 'error' };
+export const SETTINGS = { EDGE_ADDRESS_HELLOS: 0, LOG_LEVEL: 'error' };
 const WARM_UP_MS = 1500;
 const IDLE_MS = 2000;
 
@@ -15,8 +15,10 @@ export class Overloaded extends Error {}
 
 /**
  * @typedef {{edges: number, routers: number, shards: number, replicas: number}} Shape
- * @typedef {Shape & {users: number, rate: number, seconds: number, heartbeatMs?: number, idle?: boolean}} Trial
+ * @typedef {Shape & {users: number, rate: number, seconds: number, heartbeatMs?: number, idle?: boolean,
+ *   network?: boolean}} Trial
  *   With a rate of 0 the users only stay connected. `idle` also measures the cluster before the users connect.
+ *   Without `network`, the traffic is reported as 0.
  * @typedef {{name: string, role: string, shard: string, child: any}} ClusterNode
  * @typedef {{cores: number, memory: number, network: number}} Usage Memory is in bytes, network in bytes per second.
  */
@@ -54,15 +56,18 @@ function traffic(nodes) {
 
 /**
  * Returns the total usage of each role during the next `ms`. The busiest store of a shard counts as its leader.
- * @type {(nodes: ClusterNode[], ms: number) => Promise<Record<string, Usage>>}
+ * @type {(nodes: ClusterNode[], ms: number, network?: boolean) => Promise<Record<string, Usage>>}
  */
-async function observe(nodes, ms) {
-  const before = traffic(nodes);
+async function observe(nodes, ms, network) {
+  const readTraffic = () => (network ? traffic(nodes) : { at: now(), bytes: nodes.map(() => 0) });
+  const before = readTraffic();
   const start = now();
   const cpu = nodes.map(({ child }) => cpuSeconds(child.pid));
-  await sleep(ms - 2 * (start - before.at)); // leaves time to read the traffic again
+  const windowMs = ms - 3 * (start - before.at); // leaves time to read the traffic again
+  if (windowMs < ms / 5) throw new Overloaded('the host is too busy: reading the traffic left no time to measure CPU');
+  await sleep(windowMs);
   const cores = nodes.map(({ child }, i) => ((cpuSeconds(child.pid) - cpu[i]) * 1000) / (now() - start));
-  const after = traffic(nodes);
+  const after = readTraffic();
   const usage = Object.fromEntries(ROLES.map((role) => [role, { cores: 0, memory: 0, network: 0 }]));
   for (const [i, { role, shard, child }] of nodes.entries()) {
     const follows = nodes.some((other, j) => other.role === 'store' && other.shard === shard && cores[j] > cores[i]);
@@ -147,7 +152,7 @@ export async function runTrial(trial) {
   const load = run(parley, ['load', ...scenario, ...options, '--json', '--quiet'], { stdio: 'pipe' });
   const output = Promise.all([text(load.stdout), text(load.stderr)]);
   await sleep(startAt * 1000 + WARM_UP_MS - Date.now());
-  const usage = await observe(nodes, seconds * 1000 - WARM_UP_MS - 700);
+  const usage = await observe(nodes, seconds * 1000 - WARM_UP_MS - 700, trial.network);
   const [json, errors] = await output;
   if (!json) throw new Error(`parley load failed: ${errors}`);
   const result = JSON.parse(json);

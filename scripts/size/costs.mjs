@@ -7,9 +7,13 @@ const NODES = { edge: 2, router: 2, leader: 3, follower: 6 };
 const LINKS = { edge: 2, router: 11, leader: 4, follower: 4 };
 const RATES = [100, 400, 1200, 3000, 6000];
 const RATES_MIN = 3; // a small host may not sustain the rest
-const USERS = 1000;
+const USERS = 10000;
 const BODY_BYTES = 80; // the default of `parley load`
 const SECONDS = 10;
+// With this many sockets, `ss` takes several seconds and slows the cluster. So only one trial, at a rate that every
+// host must sustain, measures the traffic.
+const NETWORK_TRIAL = RATES_MIN - 1;
+const NETWORK_SECONDS = 30;
 const IDLE_USERS = 5000;
 // The idle trial shortens the heartbeat interval, so that it observes whole intervals.
 const HEARTBEAT_MS = 2000;
@@ -44,7 +48,7 @@ function roleCosts(role, idle, trials) {
     socket_bytes: rounded(perSocket('memory')),
     message_bytes: rounded(growth / last.messages),
     buffer_bytes: rounded(isStore ? storeBuffers + 1024 * setting('log_trail_kib') : growth / parts),
-    network_bytes: rounded(last.usage[role].network / copies / last.rate),
+    network_bytes: rounded(trials[NETWORK_TRIAL].usage[role].network / copies / trials[NETWORK_TRIAL].rate),
   };
 }
 
@@ -63,8 +67,10 @@ export async function measureCosts(scale) {
   });
   const trials = [];
   for (const rate of RATES.map((base) => Math.ceil(base * scale))) {
+    const network = trials.length === NETWORK_TRIAL;
+    const seconds = network ? NETWORK_SECONDS : SECONDS;
     try {
-      trials.push(await runTrial({ ...SHAPE, users: USERS, rate, seconds: SECONDS }));
+      trials.push(await runTrial({ ...SHAPE, users: USERS, rate, seconds, network }));
     } catch (error) {
       if (!(error instanceof Overloaded) || trials.length < RATES_MIN) throw error;
       console.error(`The costs omit ${rate} messages/s and higher rates: ${error.message}`);
@@ -75,7 +81,7 @@ export async function measureCosts(scale) {
   const messageBytes = (last.disk - first.disk) / (last.messages - first.messages);
   return {
     format: 1,
-    source: `${cpus().length} cores of ${cpus()[0].model.trim()}; 2 edges, 2 routers, 3 shards of 3 replicas`,
+    source: `${cpus().length} cores of ${cpus()[0].model.trim()}; 2 edges, 2 routers, 3 shards of 3 replicas; ${USERS} users`,
     ...Object.fromEntries(ROLES.map((role) => [role, roleCosts(role, idle, trials)])),
     disk: {
       body_bytes: BODY_BYTES,

@@ -3,9 +3,9 @@ import { command, flags, ROLES, runTrial, shapeOf, sum } from './cluster.mjs';
 
 const SECONDS = 20;
 const TRIALS = [
-  { edges: 1, routers: 1, shards: 2, replicas: 3, users: 2000, rate: 2000 },
+  { edges: 1, routers: 1, shards: 2, replicas: 3, users: 12000, rate: 2000 },
   { edges: 3, routers: 2, shards: 4, replicas: 3, users: 4000, rate: 200 },
-  { edges: 2, routers: 3, shards: 2, replicas: 5, users: 3000, rate: 600 },
+  { edges: 2, routers: 3, shards: 2, replicas: 5, users: 8000, rate: 600 },
 ];
 
 /** @type {(predicted: number, measured: number, digits: number) => string} */
