@@ -5,11 +5,13 @@ import { formatNumber } from '../lib/svg_plot.mjs';
 /** @typedef {{ base: number[], new: number[] }} Rounds The values of one result, with one item per round. */
 
 /** The benchmarks, without their prefix `main_`. */
-export const BENCHMARKS = ['many', 'many_replicas', 'mix', 'direct', 'group', 'cluster', 'paced', 'idle'];
+export const BENCHMARKS = ['many_serve', 'many', 'many_replicas', 'mix', 'direct', 'group', 'cluster', 'paced', 'idle'];
 
 /** The label and the unit of each result. */
 export const FIGURES = {
-  main_many: ['1:1 messages with read receipts, 10,000 users', 'messages/s'],
+  main_many_serve: ['1:1 messages with read receipts, 10,000 users, one process', 'messages/s'],
+  main_many_serve_cpu: ['CPU of that process per message', 'µs'],
+  main_many: ['The same with a process per node', 'messages/s'],
   main_many_cpu: ['CPU of all nodes per message at that load', 'µs'],
   main_many_store_cpu: ['CPU of the store per message at that load', 'µs'],
   main_many_replicas: ['The same with 3 replicas', 'messages/s'],

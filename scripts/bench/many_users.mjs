@@ -3,19 +3,38 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { run } from '../../tests/lib/cluster.mjs';
-import { cpuSeconds, create, flags, kill, start, sum } from '../size/cluster.mjs';
+import { environment, freePort, run, until } from '../../tests/lib/cluster.mjs';
+import { cpuSeconds, create, flags, kill, SETTINGS, start, sum } from '../size/cluster.mjs';
 
 const WARM_UP_S = 2;
 const SAMPLE_MS = 50;
 const SATURATION = { rate: 20000, 'in-flight': 500 };
 
-/** @type {Record<string, { scenario: string[], users: number, replicas: number }>} */
+/**
+ * A workload without `replicas` runs `parley serve`.
+ * @type {Record<string, { scenario: string[], users: number, replicas?: number }>}
+ */
 export const WORKLOADS = {
+  many_serve: { scenario: ['direct', '--receipts'], users: 10000 },
   many: { scenario: ['direct', '--receipts'], users: 10000, replicas: 1 },
   many_replicas: { scenario: ['direct', '--receipts'], users: 10000, replicas: 3 },
   mix: { scenario: ['mix'], users: 4000, replicas: 1 },
 };
+
+/** @param {string} server @param {string} dir @param {number} replicas */
+async function startCluster(server, dir, replicas) {
+  const cluster = await create({ edges: 1, routers: 1, shards: 1, replicas }, server, dir);
+  start(cluster.data, cluster.nodes, {}, server);
+  return cluster;
+}
+
+/** @param {string} server @param {string} dir */
+async function startServe(server, dir) {
+  const [data, port] = [join(dir, 'data'), await freePort(0)];
+  const child = run(server, ['serve', ...flags({ data, port })], { env: environment(SETTINGS), stdio: 'ignore' });
+  await until('the server', async () => (await fetch(`http://127.0.0.1:${port}/healthz`).catch(() => null))?.ok);
+  return { data, nodes: [{ name: 'serve', role: 'serve', shard: '', child }] };
+}
 
 /**
  * Runs `parley load`, and records the CPU time of each node meanwhile.
@@ -45,8 +64,7 @@ async function load(generator, words, nodes) {
 export async function measureManyUsers(name, { server, generator, seconds, quick, dir }) {
   const { scenario, users, replicas } = WORKLOADS[name];
   const parent = mkdtempSync(join(dir, 'parley-bench-'));
-  const { data, nodes } = await create({ edges: 1, routers: 1, shards: 1, replicas }, server, parent);
-  start(data, nodes, {}, server);
+  const { data, nodes } = await (replicas ? startCluster(server, parent, replicas) : startServe(server, parent));
   try {
     execFileSync(server, ['wait', '--data', data]);
     const end = WARM_UP_S + seconds;
@@ -55,10 +73,11 @@ export async function measureManyUsers(name, { server, generator, seconds, quick
     const rate = sum(result.timeline.acknowledged.slice(WARM_UP_S, end)) / seconds;
     const [first, last] = [WARM_UP_S, end].map((s) => samples.findLast(({ at }) => at <= result.started_ms + 1000 * s));
     const us = nodes.map((_, i) => (1e9 * (last.cpu[i] - first.cpu[i])) / (last.at - first.at) / rate);
+    const storeUs = sum(us.filter((_, i) => nodes[i].role === 'store'));
     return {
       [`main_${name}`]: { value: rate },
       [`main_${name}_cpu`]: { value: sum(us) },
-      [`main_${name}_store_cpu`]: { value: sum(us.filter((_, i) => nodes[i].role === 'store')) },
+      ...(replicas && { [`main_${name}_store_cpu`]: { value: storeUs } }),
     };
   } finally {
     await kill(nodes);

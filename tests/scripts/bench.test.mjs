@@ -45,7 +45,7 @@ test('the report replaces the measured values and keeps all others', () => {
   const before = row('router_kill_p50');
   const results = { leader_kill_p50: 0.123, full_store_of_empty: 0.9, full_store_messages: 5000 };
   const ranges = {
-    main_many: { base: [1, 1, 1], new: [9000, 1000, 2000] },
+    main_many_serve: { base: [1, 1, 1], new: [9000, 1000, 2000] },
     connect_storm: { new: [3, 1, 2] },
   };
   write(
@@ -54,7 +54,7 @@ test('the report replaces the measured values and keeps all others', () => {
   );
   write('2.json', JSON.stringify({ results: ranges }));
   for (let i = 0; i < 2; i++) assert.equal(run('report.mjs', '1.json', '2.json').status, 0);
-  assert.equal(row('main_many'), '2,000 (1,000–9,000) messages/s');
+  assert.equal(row('main_many_serve'), '2,000 (1,000–9,000) messages/s');
   assert.equal(row('leader_kill_p50'), '0.123 s');
   assert.equal(row('connect_storm'), '2 (1–3) s');
   write('3.json', JSON.stringify({ connect_storm: { value: 4 } }));
@@ -63,7 +63,7 @@ test('the report replaces the measured values and keeps all others', () => {
   assert.equal(row('full_store_of_empty'), '0.9 with 5,000 messages');
   assert.equal(row('router_kill_p50'), before);
   assert.equal(read(PAGE).match(/performance\.svg/g).length, 1);
-  assert.match(read('README.md'), /10,000 users, one store \| 2,000 per second \|/);
+  assert.match(read('README.md'), /10,000 users, one process \| 2,000 per second \|/);
   assert.match(read('docs/images/performance.svg'), />2,000</);
 });
 
