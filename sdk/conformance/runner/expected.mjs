@@ -19,7 +19,7 @@ const pick = (object, names) => Object.fromEntries(names.map((name) => [name, ob
 
 /** @param {Json} message */
 const expectedMessage = (message) => ({
-  ...pick(message, ['seq', 'kind', 'sender', 'sender_name', 'ts_ms', 'body', 'deleted', 'thread', 'replies']),
+  ...pick(message, ['seq', 'kind', 'sender', 'sender_name', 'ts_ms', 'body', 'deleted', 'hidden', 'thread', 'replies']),
   ...(!message.deleted && pick(message, ['edited_ms', 'stream'])),
   mentions: message.mentions ?? [],
   attachments: message.attachments ?? [],
@@ -38,7 +38,7 @@ const expectedChat = (summary) => ({
   title: summary.name ?? summary.peer_name ?? summary.peer ?? summary.chat,
   pinned_messages: summary.pinned ?? [],
   // The chat list need not follow the pieces of an open stream.
-  last: pick(summary.last, ['seq', 'sender', 'deleted', summary.last?.stream === 'open' ? 'stream' : 'body']),
+  last: pick(summary.last, ['seq', 'sender', 'deleted', 'hidden', summary.last?.stream === 'open' ? 'stream' : 'body']),
 });
 
 /** @param {Json} a @param {Json} b */

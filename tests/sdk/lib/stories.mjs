@@ -16,6 +16,14 @@ export async function edits(r) {
   await r.step('bob', 'message.edit', { seq: last.seq, body: 'at 1' });
 }
 
+export async function hiding(r) {
+  await r.open(await createGroup(r));
+  r.forbidQueries();
+  const { seq } = await r.step('bob', 'send', { body: 'the last message' });
+  await r.step('ann', 'message.delete', { seq, for_me: true });
+  await r.step('bob', 'message.delete', { seq }); // it stays hidden
+}
+
 export async function reactions(r) {
   await r.open(await createGroup(r));
   r.forbidQueries();

@@ -69,7 +69,7 @@ internal class ChatRecord(
 
     /** Removes what the device must not keep. Every message passes through here before it is stored or shown. */
     fun redact(message: Message): Message {
-        if (message.seq in state?.hidden.orEmpty()) return message.asDeleted()
+        if (message.seq in state?.hidden.orEmpty()) return message.asHidden()
         val result = message.withoutExpired(context.serverMs).withoutCiphertext(summary.encrypted)
         onDeadline(result.deadline)
         return result

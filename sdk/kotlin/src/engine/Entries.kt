@@ -37,6 +37,9 @@ internal fun Message.asDeleted(): Message {
     return if (kind == EntryKind.RENAMED) rest.patch("off" to true) else rest
 }
 
+/** Deletes the message for this user only. */
+internal fun Message.asHidden() = if (hidden) this else asDeleted().patch("hidden" to true)
+
 /** An edit can encrypt an older plaintext message. Edits and quotes have no content type, so their form decides. */
 internal fun Message.withoutCiphertext(isChatEncrypted: Boolean): Message {
     fun hides(text: String?) = text != null && (encrypted || (isChatEncrypted && CIPHERTEXT.matches(text)))
@@ -68,6 +71,7 @@ internal fun Message.after(entry: Message, me: String): Message {
 }
 
 private fun Message.changed(entry: Message, me: String) = when {
+    entry.kind == EntryKind.DELETED && entry.users.isNotEmpty() -> asHidden()
     deleted || entry.kind == EntryKind.DELETED || entry.deleted -> asDeleted()
     entry.kind == EntryKind.REACTED -> reacted(entry, entry.sender == me)
     entry.kind != EntryKind.EDITED -> this

@@ -97,7 +97,7 @@ final class ChatRecord {
   Message redact(Message message) {
     final isHidden = state?.hidden.contains(message.seq) ?? false;
     final result = isHidden
-        ? message.asDeleted()
+        ? message.asHidden()
         : message.withoutExpired(_context.serverMs).withoutCiphertext(summary.encrypted);
     _onDeadline(result.deadline);
     return result;

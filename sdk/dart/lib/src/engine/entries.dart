@@ -43,6 +43,9 @@ extension Entries on Message {
     });
   }
 
+  /// Deletes the message for this user only.
+  Message asHidden() => hidden ? this : asDeleted().patch({'hidden': true});
+
   /// An edit can encrypt an older plaintext message. Edits and quotes have no content type, so only their form tells.
   Message withoutCiphertext(bool isChatEncrypted) {
     bool hides(String? text) => encrypted || (isChatEncrypted && _ciphertext.hasMatch(text ?? ''));
@@ -78,6 +81,7 @@ extension Entries on Message {
   }
 
   Message _changed(Message entry, String me) {
+    if (entry.kind == EntryKind.deleted && entry.users.isNotEmpty) return asHidden();
     if (deleted || entry.kind == EntryKind.deleted || entry.deleted) return asDeleted();
     if (entry.kind == EntryKind.reacted) return _reacted(entry, entry.sender == me);
     if (entry.kind != EntryKind.edited) return this;
