@@ -12,7 +12,7 @@ if (!repository || repository.startsWith('-') || rest.length > 0) {
   process.exit(2);
 }
 if (!hasKotlin) {
-  console.error('kotlinc or a library is not installed; run scripts/deps.sh test');
+  console.error('kotlinc or a library is not installed; see sdk/kotlin/README.md');
   process.exit(1);
 }
 console.log(install(repository));

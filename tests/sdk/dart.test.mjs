@@ -23,7 +23,7 @@ test('the installed Dart package runs its README and its terminal chat', { skip 
   const readme = readFileSync(join(DART_SDK, 'README.md'), 'utf8');
   const [dependency, main, more] = [...readme.matchAll(/^```\w+\n([^]*?)^```/gm)].map((match) => match[1]);
   const app = join(folder, 'app');
-  cpSync(DART_SDK, join(folder, 'parley'), { recursive: true });
+  cpSync(DART_SDK, join(folder, 'parley_dart'), { recursive: true });
   mkdirSync(join(app, 'bin'), { recursive: true });
   cpSync(join(DART_SDK, 'example/chat.dart'), join(app, 'bin/chat.dart'));
   writeFileSync(join(app, 'pubspec.yaml'), `name: app\nenvironment:\n  sdk: ^3.8.0\n${dependency}`);
