@@ -281,12 +281,15 @@ static mesh_peer_set evaluate(store_reach *reach, bool tick, mesh_time now)
     router_list kept = { .n = 0 };
     peer_list edges, leaders;
     for (size_t i = 0; i < reach->n_nodes; i++) {
-        if (reach->of[i] != NULL) {
-            track_lease(reach, reach->of[i], mesh_peer_set_has(&reach->live, i), now);
+        router *r = reach->of[i];
+        if (r == NULL) {
+            continue;
         }
-        if (mesh_peer_set_has(&reach->live, i)) {
-            reach->of[i]->member = mesh_ring_has(reach->ring, (mesh_peer)i);
-            kept.at[kept.n++] = reach->of[i];
+        bool live = mesh_peer_set_has(&reach->live, i);
+        track_lease(reach, r, live, now);
+        if (live) {
+            r->member = mesh_ring_has(reach->ring, (mesh_peer)i);
+            kept.at[kept.n++] = r;
         }
     }
     find_cuts(reach, &kept, tick, &edges, &leaders);

@@ -104,12 +104,9 @@ void store_apply_cold_sweep(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *ans
 
 /* ---- offload ---- */
 
-/* Returns NULL if the block is NULL or has a malformed entry. */
+/* Returns NULL if the block has a malformed entry. */
 static Mesh__Entry **unpack_entries(store_fsm *fsm, const Store__ColdBlock *block)
 {
-    if (block == NULL) {
-        return NULL;
-    }
     Mesh__Entry **entries = mesh_arena_alloc(fsm->arena, block->n_entries * sizeof *entries);
     for (size_t i = 0; i < block->n_entries; i++) {
         entries[i] = store_row_unpack(store_cold_block_entry(block, i), &mesh__entry__descriptor, fsm->arena);
@@ -176,7 +173,7 @@ static void remove_row(store_fsm *fsm, const store_key *key, size_t value_size)
 static bool offload(store_fsm *fsm, store_chat *chat, const Mesh__ColdOffload *ask)
 {
     const Store__ColdBlock *block = store_cold_select_allows(fsm, chat) ? matching_block(fsm, chat, ask) : NULL;
-    Mesh__Entry **entries = unpack_entries(fsm, block);
+    Mesh__Entry **entries = block != NULL ? unpack_entries(fsm, block) : NULL;
     if (entries == NULL || must_stay(fsm, chat, ask, entries)) {
         return false;
     }
@@ -202,7 +199,7 @@ static bool offload(store_fsm *fsm, store_chat *chat, const Mesh__ColdOffload *a
 static bool restore_entries(store_fsm *fsm, store_chat *chat, const Store__ColdBlockRow *row, mesh_slice sealed)
 {
     const Store__ColdBlock *block = store_cold_block_decode(row, sealed, fsm->arena);
-    Mesh__Entry **entries = unpack_entries(fsm, block);
+    Mesh__Entry **entries = block != NULL ? unpack_entries(fsm, block) : NULL;
     if (entries == NULL) {
         return false;
     }

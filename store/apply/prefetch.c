@@ -84,7 +84,7 @@ static void prefetch_members(const store_fsm *fsm, void *const *chats, size_t n)
     }
     for (size_t i = 0; i < n; i++) {
         const store_chat *chat = chats[i];
-        for (size_t m = 0; m < members_of(chat); m++) {
+        for (size_t m = 0; chat != NULL && m < members_of(chat); m++) {
             mesh_prefetch(chat->members[m], sizeof(store_member) + MESH_CACHE_LINE); /* the user ID follows */
         }
     }
