@@ -166,6 +166,15 @@ test('moderation checks the accumulated text, and can rewrite or reject it', asy
   assert.deepEqual([message.stream, message.body], ['interrupted', '* * forb']);
 });
 
+test('a stream that its sender hides goes on for the others, and is still moderated', async () => {
+  const chat = await create();
+  const stream = await start(chat);
+  await stream.append('oh da');
+  await ok('ann', 'message.delete', { chat, seq: (await stream.read()).seq, for_me: true });
+  assert.equal((await stream.append('rn')).pieces, 2);
+  assert.equal((await stream.read()).body, 'oh *');
+});
+
 test('the webhook gets one event, in order, with a seq that requests accept', async () => {
   const chat = await create();
   const stream = await start(chat);

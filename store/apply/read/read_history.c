@@ -47,6 +47,7 @@ typedef struct view { /* the part of a chat that one user may see */
     bool hides_subscribers;
     bool saw_deletion; /* the user received the entry chat->deleted_seq, which lists the members of the deleted chat */
     bool skips_cold;   /* History.skip_cold */
+    bool with_hidden;  /* History.with_hidden */
     uint64_t thread;   /* seq of the first message of the only thread to show; 0 to show all entries */
     /* Used to skip edits, reactions and other changes. NULL unless the request sets messages_only. */
     store_message_finder *messages;
@@ -224,7 +225,7 @@ static mesh_err unpack(view *v, uint64_t seq, mesh_slice value, Mesh__Entry **en
     entry->seq = seq;
     mesh_err err = resolve(v, entry);
     if (err == MESH_OK) {
-        err = store_reactions_fill(v->fsm, v->arena, v->chat->slot, v->user, entry);
+        err = store_reactions_fill(v->fsm, v->arena, v->chat->slot, v->with_hidden ? "" : v->user, entry);
     }
     if (err == MESH_OK && v->left != 0) {
         store_entry_resolve_former(v->arena, entry, v->left);
@@ -466,6 +467,7 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     view v = { .fsm = fsm, .arena = arena, .chat = chat, .user = history->user, .thread = history->thread };
     v.names = history->limit == UINT32_MAX;
     v.skips_cold = history->skip_cold;
+    v.with_hidden = history->with_hidden;
     if (exports_all) {
         add_range(&v, 1, chat->head_seq);
     } else {
