@@ -89,7 +89,7 @@ static void read_text_so_far(const edge_ctx *ctx, Client__StreamAppend append)
     history.chat = edge_upstream_qualify(ctx, append.chat);
     history.before = append.seq + 1;
     history.limit = 1;
-    history.with_hidden = true; /* the stream goes on for the others if the sender hides it */
+    history.with_hidden = true; /* the stream continues for the others if the sender hides it */
     MESH_MSG(msg, HISTORY, history, &history);
     if (!edge_multi_step_continue(ctx, &request, &msg, history.chat, MESH__MSG__BODY_PAGE, on_text_so_far)) {
         edge_upstream_busy(ctx);

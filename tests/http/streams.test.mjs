@@ -166,7 +166,7 @@ test('moderation checks the accumulated text, and can rewrite or reject it', asy
   assert.deepEqual([message.stream, message.body], ['interrupted', '* * forb']);
 });
 
-test('a stream that its sender hides goes on for the others, and is still moderated', async () => {
+test('a stream that its sender hides continues for the others, and is still moderated', async () => {
   const chat = await create();
   const stream = await start(chat);
   await stream.append('oh da');
