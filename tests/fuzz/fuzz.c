@@ -160,7 +160,7 @@ const char *fuzz_dir(void)
     return dir;
 }
 
-void fuzz_drain(mesh_out *out, mesh_arena *arena)
+void fuzz_drain_to(mesh_out *out, mesh_arena *arena, void (*receive)(void *arg, const Mesh__Msg *msg), void *arg)
 {
     mesh_peer peer;
     mesh_buf frame;
@@ -171,12 +171,20 @@ void fuzz_drain(mesh_out *out, mesh_arena *arena)
         while (err == MESH_OK) {
             mesh_arena_reset(arena);
             err = mesh_frame_next(&reader, arena, &msg, NULL);
+            if (err == MESH_OK && receive != NULL) {
+                receive(arg, msg);
+            }
         }
         if (err != MESH_AGAIN) {
             abort(); /* the core produced a malformed frame */
         }
         mesh_buf_fini(&frame);
     }
+}
+
+void fuzz_drain(mesh_out *out, mesh_arena *arena)
+{
+    fuzz_drain_to(out, arena, NULL, NULL);
 }
 
 int fuzz_chunk(mesh_slice *rest, mesh_slice *chunk)

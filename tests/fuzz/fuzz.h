@@ -28,6 +28,8 @@ void fuzz_grow(Mesh__Msg *msg, mesh_slice *packed, mesh_arena *arena);
 const char *fuzz_dir(void);
 /* Consumes all outgoing frames of a core and decodes them as their receiver would. */
 void fuzz_drain(mesh_out *out, mesh_arena *arena);
+/* Like fuzz_drain, and passes each message to `receive`. */
+void fuzz_drain_to(mesh_out *out, mesh_arena *arena, void (*receive)(void *arg, const Mesh__Msg *msg), void *arg);
 /* Reads the next chunk (a u16le length, then that many bytes). The last chunk may be truncated. Returns false at the
  * end of the input. */
 int fuzz_chunk(mesh_slice *rest, mesh_slice *chunk);

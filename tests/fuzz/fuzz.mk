@@ -24,7 +24,7 @@ $(B)/tests/fuzz/fuzz_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/fuzz.o $(B)/tes
 $(B)/tests/fuzz/replay_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/fuzz.o $(B)/tests/fuzz/response.o $(B)/tests/fixtures/mesh/wire_reference.o $(B)/tests/fixtures/edge/json_reference.o $(B)/tests/fuzz/replay.o $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
-$(B)/tests/fuzz/seeds: $(B)/tests/fuzz/seeds.o $(B)/tests/fuzz/seeds_store.o $(B)/tests/fuzz/seeds_text.o $(B)/tests/fuzz/seeds_socket.o $(B)/tests/fuzz/seeds_http.o $(B)/libparley.a
+$(B)/tests/fuzz/seeds: $(patsubst %.c,$(B)/%.o,$(wildcard tests/fuzz/seeds*.c)) $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
 fuzz-seeds: $(B)/tests/fuzz/seeds

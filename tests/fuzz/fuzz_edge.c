@@ -50,6 +50,24 @@ static void write_clients(edge_under_test *e)
     }
 }
 
+/* The edge holds a client's requests until its attach succeeds, and a fuzzer cannot guess the IDs in that response. */
+static void accept_attach(void *arg, const Mesh__Msg *request)
+{
+    edge_under_test *e = arg;
+    if (request->body_case != MESH__MSG__BODY_ATTACH) {
+        return;
+    }
+    Mesh__Attached attached = MESH__ATTACHED__INIT;
+    attached.session = request->attach->session;
+    attached.era = 5;
+    MESH_MSG(response, ATTACHED, attached, &attached);
+    response.corr = request->corr;
+    mesh_buf packed = { 0 };
+    mesh_wire_pack(&response, &packed);
+    edge_core_message(e->core, FUZZ_ROUTER, &response, mesh_buf_slice(&packed), e->now, e->out);
+    mesh_buf_fini(&packed);
+}
+
 static void step(edge_under_test *e, uint8_t who, mesh_slice bytes)
 {
     ProtobufCMessage *msg;
@@ -66,7 +84,7 @@ static void step(edge_under_test *e, uint8_t who, mesh_slice bytes)
     }
     (void)edge_core_turn(e->core, e->now, e->out);
     write_clients(e);
-    fuzz_drain(e->out, e->arena);
+    fuzz_drain_to(e->out, e->arena, accept_attach, e);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -131,7 +131,7 @@ void seeds_chunk(mesh_buf *out, const char *head, const void *bytes, size_t n)
     mesh_buf_put(out, bytes, n);
 }
 
-static void chunk_request(const Client__Request *request, mesh_buf *out)
+void seeds_chunk_request(const Client__Request *request, mesh_buf *out)
 {
     mesh_buf one = { 0 };
     edge_codec_put_request(EDGE_JSON, request, &one);
@@ -441,11 +441,12 @@ static void put_mesh(const char *dir, mesh_buf *out)
     seeds_begin(dir, "edge");
     seeds_chunk_msg(out, "\0", &m.ring);
     seeds_chunk(out, "\3", "", 0);
-    put_requests(chunk_request, out);
+    put_requests(seeds_chunk_request, out);
     seeds_chunk_msg(out, "\0", &m.attached);
     seeds_chunk_msg(out, "\0", &m.sent);
     seeds_chunk_msg(out, "\0", &m.live);
     seeds_put_buf(out);
+    seeds_requests(&m.ring, out);
 }
 
 int main(int argc, char **argv)
