@@ -59,9 +59,19 @@ static void put_frame(crowd *c, mesh_peer to, mesh_peer from, mesh_buf *bytes, u
 
 static void count(crowd *c, const Mesh__Msg *msg, size_t size)
 {
-    assert(msg->body_case < CROWD_KINDS);
-    c->messages[msg->body_case]++;
-    c->bytes[msg->body_case] += size;
+    switch (msg->body_case) {
+    case MESH__MSG__BODY_ACTIVITY:
+    case MESH__MSG__BODY_WATCH:
+    case MESH__MSG__BODY_PERMIT:
+    case MESH__MSG__BODY_PERMITS:
+    case MESH__MSG__BODY_LAST_SEEN:
+    case MESH__MSG__BODY_HINTS:
+        c->traffic.messages++;
+        c->traffic.bytes += size;
+        break;
+    default:
+        break;
+    }
 }
 
 /* Responds as a store would. Returns false if the message needs no response. */

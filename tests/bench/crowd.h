@@ -19,7 +19,6 @@
 #define CROWD_STORE_US 1000
 #define CROWD_WATCHES 30   /* users that each client watches */
 #define CROWD_CONTACTS 500 /* contacts per user, from which the watched users are drawn */
-#define CROWD_KINDS 160    /* upper bound of the Msg.body field numbers */
 #define CROWD_PROBES 200   /* number of probe users, who send messages to measure latency */
 #define CROWD_PROBE_MS 100 /* interval between the messages of one probe user */
 
@@ -52,6 +51,10 @@ typedef struct crowd_user {
     uint16_t edge;
 } crowd_user;
 
+typedef struct crowd_traffic {
+    uint64_t messages, bytes;
+} crowd_traffic;
+
 typedef struct crowd {
     crowd_plan plan;
     mesh_conf *conf;
@@ -63,7 +66,7 @@ typedef struct crowd {
     unsigned people;   /* contacts are drawn from the user numbers below this one; initially plan.users */
     uint64_t now;      /* simulated time in microseconds */
     uint64_t seed, generation;
-    uint64_t messages[CROWD_KINDS], bytes[CROWD_KINDS]; /* traffic between nodes, by message kind */
+    crowd_traffic traffic; /* presence messages between nodes */
     uint64_t hint_frames;
     uint64_t asked_at[CROWD_PROBES];
     uint32_t *took; /* ack latency of each message, us */

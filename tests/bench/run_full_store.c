@@ -12,6 +12,7 @@
 #define WINDOW 4
 #define ROUNDS 8
 #define TURN_S 0.5
+#define COLD_START_S 10
 #define PACED_PER_S 1000
 /* Progress is saved after each step of this many messages, so that an interrupted fill can resume. */
 #define FILL_STEP 1000000
@@ -74,7 +75,13 @@ static void start(const bench_options *options, const char *kept_dir, unsigned w
     char prefix[16];
     (void)snprintf(prefix, sizeof prefix, "%06x-", (unsigned)(mesh_rand_seed() & 0xffffff));
     cluster_start_as(c, options, &plan);
-    load_init(l, load_driver(c, prefix, PAIRS), PAIRS, window);
+    load_init(l, load_driver(c, prefix, PAIRS), PAIRS, 1);
+    /* A store whose tables are not in the kernel's cache is slow at first, and the edge then responds with `busy`. Only
+     * this kind of load retries. */
+    l->by_answer = true;
+    load_warm_up(l, COLD_START_S);
+    l->by_answer = false;
+    l->window = window;
 }
 
 static void stop(cluster *c, load *l)

@@ -109,23 +109,6 @@ static void measure_memory(void)
 
 /* ---- steady state ---- */
 
-static const unsigned kinds[] = { MESH__MSG__BODY_ACTIVITY, MESH__MSG__BODY_WATCH,     MESH__MSG__BODY_PERMIT,
-                                  MESH__MSG__BODY_PERMITS,  MESH__MSG__BODY_LAST_SEEN, MESH__MSG__BODY_HINTS };
-
-typedef struct traffic {
-    uint64_t messages, bytes;
-} traffic;
-
-static traffic traffic_of(const crowd *c)
-{
-    traffic t = { 0 };
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        t.messages += c->messages[kinds[i]];
-        t.bytes += c->bytes[kinds[i]];
-    }
-    return t;
-}
-
 /* Simulates churn: every minute, a tenth of the users disconnect and return within 5 s. */
 static void live(crowd *c, unsigned seconds)
 {
@@ -143,7 +126,7 @@ static void live(crowd *c, unsigned seconds)
 }
 
 typedef struct interval { /* results of one interval */
-    traffic told;         /* presence traffic */
+    crowd_traffic told;   /* presence traffic */
     uint64_t frames;
     double p99;
 } interval;
@@ -152,11 +135,11 @@ static interval measure_interval(crowd *c, unsigned seconds)
 {
     live(c, 3);
     (void)crowd_p99(c);
-    traffic before = traffic_of(c);
+    crowd_traffic before = c->traffic;
     uint64_t frames = c->hint_frames;
     double routers = crowd_cpu(c, MESH_ROUTER), edges = crowd_cpu(c, MESH_EDGE);
     live(c, seconds);
-    traffic after = traffic_of(c);
+    crowd_traffic after = c->traffic;
     interval d = { { after.messages - before.messages, after.bytes - before.bytes },
                    c->hint_frames - frames,
                    crowd_p99(c) };
