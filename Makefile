@@ -199,7 +199,7 @@ check-build:
 
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, Debian 13, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
-LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz long-debian13
+LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz long-bench long-debian13
 check-long:
 	$(MAKE) -j1 -k $(LONG)
 
@@ -239,6 +239,10 @@ long-random: check-build
 
 long-fuzz:
 	FUZZ_SECONDS=$${FUZZ_SECONDS:-20} $(MAKE) fuzz
+
+# The presence benchmark replaces the stores with a stub, which a protocol change can break. No result is checked.
+long-bench:
+	$(MAKE) -s -j2 MODE=release bench BENCH_ARGS="--quick --only presence --out build/long-bench.json"
 
 long-debian13:
 	scripts/debian13.sh .ci/run
