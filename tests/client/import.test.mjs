@@ -57,7 +57,7 @@ test('a WebSocket client that sends no page token skips no chat', async (t) => {
 // Stores the first page of the list, imports a chat, and continues as a restarted SDK would.
 async function listAfterRestart(rowsOf) {
   const ask = (type, fields) => backend.call(type, { ...fields, as: 'ann' });
-  const options = { user: 'ann', cache: new ChatCache(), rows: new MemoryRows(), ask, show() {} };
+  const options = { user: 'ann', cache: new ChatCache(), rows: new MemoryRows(), query: ask, show() {} };
   const first = new Listing(options);
   first.restart(await ask('chats', {}));
   await options.rows.write({ put: rowsOf(first) });

@@ -107,8 +107,8 @@ test('an unavailable chat that the server no longer lists is requested once', as
   const cache = new ChatCache();
   cache.edit('g').unavailable = true;
   let requests = 0;
-  const ask = async () => (++requests < 5 ? {} : assert.fail());
+  const query = async () => (++requests < 5 ? {} : assert.fail());
   const clock = { set: setImmediate, clear: clearImmediate };
-  await new Listing({ cache, ask, rows: new MemoryRows(), clock, show() {} }).complete();
+  await new Listing({ cache, query, rows: new MemoryRows(), clock, show() {} }).complete();
   assert.equal(requests, 1);
 });

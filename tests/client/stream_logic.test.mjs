@@ -17,7 +17,8 @@ function follow() {
     clock: { set: queueMicrotask },
     cache: new Map(),
     messages: { serialize: (work) => work(), get: async () => (view.row ? [view.row] : []) },
-    fetch: () => new Promise((done) => view.fetches.push(done)),
+    isOnline: () => true,
+    history: { again: () => new Promise((done) => view.fetches.push(done)) },
     emitChanged: (messages) => view.shown.push(...messages.map((one) => view.reader.show(one).body)),
   });
   view.take = (index, text, reload) => settled(view.reader.take({ ...place, index, text, reload }));

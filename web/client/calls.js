@@ -9,19 +9,14 @@ import { ParleyError } from './errors.js';
 const CLOSED = { name: 'closed', message: 'the client was closed' };
 
 export class Calls {
-  #clock;
-  #update;
+  #context;
   /** @type {Map<number, {answer: OnResponse, deadline: number, skipsCold: boolean}>} By request key. */
   #waiting = new Map();
   #isClosed = false;
 
-  /**
-   * @param {import('./internal.js').EngineOptions['clock']} clock
-   * @param {(what: import('./internal.js').SessionUpdate) => void} update
-   */
-  constructor(clock, update) {
-    this.#clock = clock;
-    this.#update = update;
+  /** @param {import('./internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
   /**
@@ -32,7 +27,7 @@ export class Calls {
    */
   request(frame, answer, deadline = Infinity, skipsCold = false) {
     let key = 0;
-    this.#update((session, now) => {
+    this.#context.updateSession((session, now) => {
       key = session.request(frame, now);
       this.#waiting.set(key, { answer, deadline, skipsCold });
     });
@@ -49,15 +44,15 @@ export class Calls {
       if (this.#isClosed) return fail(new ParleyError(CLOSED));
       /** @type {OnResponse} */
       const settle = ({ type, id: _, ...answer }) => {
-        this.#clock.clear(timer);
+        this.#context.clock.clear(timer);
         if (type === 'error') fail(new ParleyError(answer));
         else done(answer);
       };
-      const timer = this.#clock.set(() => {
+      const timer = this.#context.clock.set(() => {
         this.#forget(key);
         fail(new ParleyError({ name: 'offline', message: `no response within ${ms} ms` }));
       }, ms);
-      const key = this.request(frame, settle, this.#clock.now() + ms, skipsCold);
+      const key = this.request(frame, settle, this.#context.clock.now() + ms, skipsCold);
     });
   }
 
@@ -78,7 +73,7 @@ export class Calls {
     const call = this.#waiting.get(key);
     if (!call || frame.retry !== 'same') return;
     const isSkipped = call.skipsCold && frame.chatLimit === 'cold_storage';
-    if (!isSkipped && this.#clock.now() + frame.afterMs < call.deadline) return;
+    if (!isSkipped && this.#context.clock.now() + frame.afterMs < call.deadline) return;
     this.#forget(key);
     call.answer(frame);
   }
@@ -86,7 +81,7 @@ export class Calls {
   /** @param {number} key */
   #forget(key) {
     this.#waiting.delete(key);
-    this.#update((session) => session.forget(key));
+    this.#context.updateSession((session) => session.forget(key));
   }
 
   /** Fails all waiting requests. */

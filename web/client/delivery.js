@@ -14,14 +14,14 @@ export class Delivery {
   /** @type {Promise<unknown> | undefined} The promise of the message listener that is running. */
   listening;
   isEnding = false; // true once the client has begun to close
-  #options;
+  #context;
   #hasAsyncListener = false; // true once any message listener has returned a promise
   #failedAt = ''; // inbox position of the last message whose listener failed
   #isClosed = false;
 
-  /** @param {import('./internal.js').DeliveryOptions} options */
-  constructor(options) {
-    this.#options = options;
+  /** @param {import('./internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
   /** @param {Cursor | null} cursor @param {string} failedAt The values from storage. */
@@ -56,8 +56,8 @@ export class Delivery {
     for (const entry of entries) {
       if (this.isStopped || this.#isClosed) return false;
       const { era, inboxSeq } = entry;
-      const current = withoutExpired(entry, this.#options.expiry.now); // a slow listener may have delayed it
-      const waits = !entry.notice && isDisplayed(entry) ? this.#options.emit('message', current) : undefined;
+      const current = withoutExpired(entry, this.#context.expiry.now); // a slow listener may have delayed it
+      const waits = !entry.notice && isDisplayed(entry) ? this.#context.emit('message', current) : undefined;
       if (waits) {
         this.#hasAsyncListener = true;
         this.listening = Promise.resolve(waits);
@@ -68,7 +68,7 @@ export class Delivery {
       }
       before = { ...before, era: era ?? before.era, inboxSeq: inboxSeq ?? before.inboxSeq };
       if (waits || entry === entries[entries.length - 1])
-        moved = this.moveCursor({ era, inboxSeq }).catch(this.#options.failed);
+        moved = this.moveCursor({ era, inboxSeq }).catch(this.#context.failed);
     }
     await moved;
     return true;
@@ -87,12 +87,12 @@ export class Delivery {
     else if (!this.#isClosed) {
       await this.moveCursor(before);
       this.#failedAt = place;
-      await this.#options.persist({ put: [['k/failed', place]] });
+      await this.#context.persist({ put: [['k/failed', place]] });
     }
     errors.forEach(report);
     // Wait for the reported error to end the process. Execution continues past this line only if the program handles
     // uncaught errors.
-    await new Promise((done) => this.#options.clock.set(() => done(undefined), 0));
+    await new Promise((done) => this.#context.clock.set(() => done(undefined), 0));
   }
 
   /**
@@ -102,7 +102,7 @@ export class Delivery {
   async moveCursor(change) {
     const cursor = /** @type {Cursor} */ ({ stateSeq: 0, ...this.cursor, ...change });
     this.cursor = cursor;
-    await this.#options.rows.write({ put: [['k/cursor', cursor]] });
-    this.#options.update((session, now) => session.stored(cursor, now));
+    await this.#context.rows.write({ put: [['k/cursor', cursor]] });
+    this.#context.updateSession((session, now) => session.stored(cursor, now));
   }
 }

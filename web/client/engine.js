@@ -3,7 +3,7 @@
 //
 // The engine queues each inbox entry from the session in #inbox. It stores the message and chat rows. Then delivery.js
 // emits the messages, persists the cursor, and only then acknowledges the entry. For outgoing messages, see
-// mutations.js.
+// mutations.js. The engine's parts share one `Context`, which internal.d.ts describes.
 import { Calls } from './calls.js';
 import { Channels } from './channels/channels.js';
 import { readsLog } from './channels/records.js';
@@ -45,6 +45,7 @@ export class Engine {
   connection = { state: 'closed', live: false };
   #connection = this.connection; // the current state, which may not be reported yet
   #options;
+  #context;
   #device = '';
   #cache = new ChatCache();
   #messages;
@@ -56,8 +57,6 @@ export class Engine {
   #mutations;
   #channels;
   #streams;
-  /** @type {import('./encryption/internal.js').Cipher} */
-  #cipher = new NoCipher(this.#cache);
   /** @type {ConnectionDriver | null} */
   #driver = null;
   /** @type {Frame[]} */
@@ -79,68 +78,63 @@ export class Engine {
     this.#messages = new Messages(options.rows, this.#cache, options.user, options.keep, (ms) =>
       this.#expiry.schedule(ms),
     );
-    this.#history = new History(this.#messages, this.#cache, this.#fetchPage.bind(this));
-    const shared = { update: this.#update.bind(this), ask: this.ask.bind(this), show: this.#emitUpdates.bind(this) };
-    this.#streams = new StreamReader({
-      cache: this.#cache,
-      clock: options.clock,
-      messages: this.#messages,
-      fetch: async (chat, seq) => (this.#driver?.online ? this.#history.again(chat, seq) : undefined),
-      emitChanged: this.#emitChanged.bind(this),
-      failed: this.#break.bind(this),
-    });
-    this.#calls = new Calls(options.clock, shared.update);
-    this.#delivery = new Delivery({
-      ...options,
-      ...shared,
-      expiry: this.#expiry,
-      persist: this.#persist.bind(this),
-      failed: this.#break.bind(this),
-    });
-    this.#listing = new Listing({
-      ...options,
-      ...shared,
-      ask: this.query.bind(this),
-      cache: this.#cache,
-      resume: this.#resume.bind(this),
-    });
-    this.#hints = new Hints({ ...options, ...shared, focusFields: (chat) => this.#channels.focusFields(chat) });
-    this.#mutations = new Mutations({
-      ...options,
-      ...shared,
+    const context = /** @type {import('./internal.js').Context} */ (this.#services());
+    this.#context = context;
+    this.#calls = new Calls(context);
+    this.#channels = new Channels(context);
+    this.#delivery = new Delivery(context);
+    this.#hints = new Hints(context);
+    this.#history = new History(context);
+    this.#listing = new Listing(context);
+    this.#mutations = new Mutations(context);
+    this.#streams = new StreamReader(context);
+    /** @type {import('./internal.js').Parts} */
+    const parts = {
+      calls: this.#calls,
+      channels: this.#channels,
+      hints: this.#hints,
+      history: this.#history,
+      listing: this.#listing,
+      mutations: this.#mutations,
+    };
+    Object.assign(context, parts);
+  }
+
+  /** @returns {import('./internal.js').Services} */
+  #services() {
+    const { user, rows, clock, emit, newId, copyFile } = this.#options;
+    return {
+      user,
+      rows,
+      clock,
+      emit,
+      newId,
+      copyFile,
       cache: this.#cache,
       messages: this.#messages,
       optimistic: this.#optimistic,
-      isOnline: () => this.#driver?.online ?? false,
-      keep: this.#persist.bind(this),
-      request: (frame, answer) => this.#calls.request(frame, answer),
-      emitChanged: this.#emitChanged.bind(this),
-      cipher: () => this.#cipher,
-      find: (chat, seq) => this.find(chat, seq, true),
-      written: (chat) => this.#hints.written(chat),
-      confirmed: (item, answer) => this.#channels.confirmed(item, answer),
-    });
-    this.#channels = new Channels({
-      ...options,
-      ...shared,
-      ask: this.query.bind(this),
-      cache: this.#cache,
-      messages: this.#messages,
-      keep: this.#persist.bind(this),
-      failed: this.#break.bind(this),
-      store: this.#store.bind(this),
+      expiry: this.#expiry,
+      cipher: new NoCipher(this.#cache),
+      isOnline: this.#isOnline.bind(this),
+      isCurrent: this.#isCurrent.bind(this),
+      updateSession: this.#updateSession.bind(this),
+      ask: this.ask.bind(this),
+      query: this.query.bind(this),
       fetchPage: this.#fetchPage.bind(this),
+      find: (chat, seq) => this.find(chat, seq, true),
       refetch: this.#refetch.bind(this),
+      resumeChat: this.#resumeChat.bind(this),
+      persist: this.#persist.bind(this),
+      storeEntries: this.#storeEntries.bind(this),
+      failed: this.#break.bind(this),
+      show: this.#emitUpdates.bind(this),
       emitChanged: this.#emitChanged.bind(this),
-      refocus: (chat) => this.#hints.refocus(chat),
-      completeList: () => this.#listing.complete(),
-      skipped: () => this.#mutations.reset(),
-    });
+    };
   }
 
   /** Loads the persisted state and starts connecting. */
   async start() {
-    const { rows, user, name, random, clock, newId } = this.#options;
+    const { rows, user, name, random, clock, newId, encryption } = this.#options;
     const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = '', skewMs = 0] = await rows.get(
       ['device', 'attempt', 'cursor', 'me', 'failed', 'skew'].map((key) => `k/${key}`),
     );
@@ -153,33 +147,15 @@ export class Engine {
     await this.#messages.expire(this.#expiry.now);
     await this.#listing.load();
     this.#mutations.load(await rows.range('o/', 'o0'));
-    this.#cipher = (await this.#attachCipher()) ?? this.#cipher;
+    if (encryption) this.#context.cipher = await encryption.attach(this.#context, device);
     const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
-    this.#update((session, now) => session.connect(now));
+    this.#updateSession((session, now) => session.connect(now));
     this.#buildIndex();
   }
 
-  #attachCipher() {
-    const { encryption, rows } = this.#options;
-    return encryption?.attach({
-      ...this.#options,
-      login: this.#device,
-      store: rows.database && `${rows.database} keys `,
-      cache: this.#cache,
-      messages: this.#messages,
-      ask: this.ask.bind(this),
-      find: (chat, seq) => this.find(chat, seq, true),
-      fetchPage: this.#fetchPage.bind(this),
-      show: this.#emitUpdates.bind(this),
-      emitChanged: this.#emitChanged.bind(this),
-      failed: this.#break.bind(this),
-      isOnline: () => this.#driver?.online ?? false,
-      isCurrent: this.#isCurrent.bind(this),
-      isConverting: (chat) =>
-        this.#mutations.items.some(({ fields, error }) => fields.chat === chat && fields.encrypted && !error),
-      resume: () => this.#mutations.resume(),
-    });
+  #isOnline() {
+    return this.#driver?.online ?? false;
   }
 
   /** @param {string} [id] */
@@ -232,7 +208,7 @@ export class Engine {
       pending,
       me: this.#cache.me(items),
       presence: [...this.#hints.presence.values()],
-      encryption: this.#cipher.status,
+      encryption: this.#context.cipher.status,
     };
   }
 
@@ -286,7 +262,7 @@ export class Engine {
     // keep waiting only if a caller awaits the result of a mutation.
     const isWanted = phase !== 'token' || this.#mutations.isAwaited;
     if (phase === 'closed' || this.#failures >= ALL_TRANSPORTS_TRIED || !isWanted || this.#mutations.isSettled) return;
-    this.#update((session, now) => session.hurry(now));
+    this.#updateSession((session, now) => session.hurry(now));
     await this.#within(Math.max(0, end - this.#options.clock.now()), this.#mutations.settled());
   }
 
@@ -299,7 +275,7 @@ export class Engine {
     this.#listing.close();
     this.#expiry.close();
     this.#channels.close();
-    this.#cipher.close?.();
+    this.#context.cipher.close?.();
     this.#streams.clear();
     this.#delivery.close();
     this.#calls.close();
@@ -309,7 +285,7 @@ export class Engine {
   // ---- the session ----
 
   /** @param {import('./internal.js').SessionUpdate} what */
-  #update(what) {
+  #updateSession(what) {
     this.#driver?.update(what);
   }
   /** Runs the session's timers. Visible tabs also call this, because browsers throttle timers in hidden tabs. */
@@ -319,7 +295,7 @@ export class Engine {
 
   /** @param {import('./internal.js').Action} action */
   #act(action) {
-    if (action.do === 'welcome' || action.do === 'inbox') this.#cipher.received?.(action.frame);
+    if (action.do === 'welcome' || action.do === 'inbox') this.#context.cipher.received?.(action.frame);
     switch (action.do) {
       case 'attempt':
         return void this.#persist({ put: [['k/attempt', action.attempt]] });
@@ -386,7 +362,7 @@ export class Engine {
       await this.#persist({}); // persist recent mutations before the program exits
       const error = reason();
       if (error) this.#mutations.abandon(error);
-      if (error) this.#cipher.abandon?.(error);
+      if (error) this.#context.cipher.abandon?.(error);
     }, 0);
   }
 
@@ -452,7 +428,7 @@ export class Engine {
       return this.#applyEntries(this.#inbox.splice(0, n).map(({ type: _, ...entry }) => /** @type {any} */ (entry)));
     }
     const frame = /** @type {Frame} */ (this.#inbox.shift());
-    if (type === 'resync') return this.#resync(await decryptResponse(this.#cipher, this.#cache, frame));
+    if (type === 'resync') return this.#resync(await decryptResponse(this.#context.cipher, this.#cache, frame));
     if (type === 'state') return this.#applyState(frame);
     this.#connection = { ...this.#connection, live: this.#connection.state === 'online' };
     this.#streams.focused(this.#hints.open);
@@ -465,8 +441,8 @@ export class Engine {
       await this.#channels.applyNotices(entries);
       return void (await this.#delivery.emit(entries));
     }
-    const plain = await this.#cipher.decrypt(entries);
-    if (!this.#isClosed) await this.#store(plain, (stored) => this.#delivery.emit(stored));
+    const plain = await this.#context.cipher.decrypt(entries);
+    if (!this.#isClosed) await this.#storeEntries(plain, (stored) => this.#delivery.emit(stored));
   }
 
   /**
@@ -476,7 +452,7 @@ export class Engine {
    *   false if the engine stopped first. It must follow the `pending` event with no `await` in between. Otherwise a UI
    *   would briefly show a sent message neither as pending nor in the chat.
    */
-  async #store(entries, emitMessages) {
+  async #storeEntries(entries, emitMessages) {
     const own = entries.filter(({ sender }) => sender === this.#options.user);
     for (const entry of own) this.#mutations.arriving(entry);
     const { changed, stale, gaps } = await this.#messages.applyEntries(entries);
@@ -524,12 +500,12 @@ export class Engine {
     this.#mutations.reset();
     this.#emitUpdates();
     if (this.connection !== this.#connection) this.#emitConnection();
-    this.#update((session, now) => session.stored(cursor, now));
+    this.#updateSession((session, now) => session.stored(cursor, now));
     this.#listing.complete();
   }
 
   /** @param {import('./internal.js').ChatRecord} chat A direct chat that the user has rejoined or unblocked. */
-  async #resume({ id, last }) {
+  async #resumeChat({ id, last }) {
     await this.#messages.discardRejoined(id);
     this.#options.emit('gap', { chat: id });
     if (last) this.#refetch({ chat: id, seq: last.seq });
@@ -598,7 +574,7 @@ export class Engine {
    * @param {string} type @param {Record<string, any>} fields @param {number} [ms]
    */
   async query(type, fields, ms, skipsCold = false) {
-    return decryptResponse(this.#cipher, this.#cache, await this.ask(type, fields, ms, skipsCold), fields.chat);
+    return decryptResponse(this.#context.cipher, this.#cache, await this.ask(type, fields, ms, skipsCold), fields.chat);
   }
 
   /**
@@ -613,7 +589,7 @@ export class Engine {
   /** @param {string} method @param {any[]} args */
   encryption(method, ...args) {
     this.#rejectIfClosed();
-    return this.#cipher.call(method, args);
+    return this.#context.cipher.call(method, args);
   }
 
   /** @param {Record<string, any>} fields @returns {Promise<import('./protocol.js').Page>} */
@@ -676,7 +652,7 @@ export class Engine {
    * @param {boolean} on
    */
   typing(chat, on) {
-    if (on) this.#cipher.typing?.(chat);
+    if (on) this.#context.cipher.typing?.(chat);
     const { show, untilMs = 0 } = this.#cache.me(this.#mutations.items).status;
     const isHidden = show === 'invisible' && (untilMs === 0 || untilMs > this.#options.clock.wall());
     this.#hints.typing(chat, on && !isHidden && !readsLog(this.#cache.get(chat)));
@@ -687,12 +663,12 @@ export class Engine {
    * @param {boolean} isOnline
    */
   network(isOnline) {
-    this.#update((session, now) => (isOnline ? session.hurry(now) : session.lost(now)));
+    this.#updateSession((session, now) => (isOnline ? session.hurry(now) : session.lost(now)));
   }
 
   /** Reconnects after the server or an invalid token closed the session. */
   reconnect() {
-    this.#update((session, now) => session.connect(now));
+    this.#updateSession((session, now) => session.connect(now));
   }
 
   /**
@@ -702,7 +678,7 @@ export class Engine {
   async erase() {
     this.#isErased = true;
     await this.close();
-    await this.#cipher.erase?.();
+    await this.#context.cipher.erase?.();
     await this.#options.rows.erase();
     this.#options.emit('erased', undefined);
   }

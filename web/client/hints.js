@@ -11,7 +11,7 @@ const WATCH_MS = 500;
 export class Hints {
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
-  #options;
+  #context;
   #screens = new Screens();
   #activity = 'inactive';
   #isWatching = false;
@@ -24,14 +24,14 @@ export class Hints {
   /** @type {Map<string, number>} Chat ID -> time when our last typing indicator was sent. */
   #typed = new Map();
 
-  /** @param {import('./internal.js').HintsOptions} options */
-  constructor(options) {
-    this.#options = options;
+  /** @param {import('./internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
   /** Clears all typing indicators after the connection is lost. */
   lost() {
-    for (const chat of this.#typing) this.#options.emit('typing', { chat, users: [] });
+    for (const chat of this.#typing) this.#context.emit('typing', { chat, users: [] });
     this.#typing.clear();
     this.#typed.clear();
   }
@@ -63,7 +63,7 @@ export class Hints {
    */
   refocus(chat) {
     if (!this.#opened.includes(chat)) return;
-    this.#options.update((session) => {
+    this.#context.updateSession((session) => {
       session.sendFrame({ type: 'focus', chat, off: true });
       session.sendFrame({ type: 'focus', chat });
     });
@@ -71,14 +71,14 @@ export class Hints {
 
   #sync() {
     const { activity, open } = this.#screens;
-    this.#options.update((session, now) => {
+    this.#context.updateSession((session, now) => {
       if (activity === 'active' && this.#activity !== 'active') session.hurry(now);
       session.setActivity(activity, now);
       this.#activity = activity;
       if (!session.online) return;
       for (const chat of this.#opened) if (!open.includes(chat)) session.sendFrame({ type: 'focus', chat, off: true });
       for (const chat of open.filter((one) => !this.#opened.includes(one))) {
-        const fields = this.#options.focusFields(chat);
+        const fields = this.#context.channels.focusFields(chat);
         if (fields) session.sendFrame({ type: 'focus', chat, ...fields });
       }
       this.#opened = open;
@@ -97,13 +97,13 @@ export class Hints {
       this.#isWatching = false;
       this.#sync();
     };
-    const wait = () => void this.#options.clock.set(over, WATCH_MS);
-    this.#options.ask('watch', { users }).then(wait, wait);
+    const wait = () => void this.#context.clock.set(over, WATCH_MS);
+    this.#context.ask('watch', { users }).then(wait, wait);
   }
 
   /** @param {import('./internal.js').Frame} frame */
   take(frame) {
-    const { emit } = this.#options;
+    const { emit } = this.#context;
     if (frame.type === 'presence') {
       for (const person of frame.users ?? []) this.presence.set(person.user, person);
       if (frame.users) emit('presence', frame.users);
@@ -125,7 +125,7 @@ export class Hints {
    */
   typing(chat, on) {
     const last = this.#typed.get(chat);
-    this.#options.update((session, now) => {
+    this.#context.updateSession((session, now) => {
       if (
         !session.online ||
         !this.#opened.includes(chat) ||

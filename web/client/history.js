@@ -18,20 +18,11 @@ const SEARCH_PAGES = 10; // pages scanned per searchOlder() call
 const SEARCH_PAGE = 200; // messages per scanned page
 
 export class History {
-  #messages;
-  #cache;
-  #ask;
+  #context;
 
-  /**
-   * @param {import('./messages.js').Messages} messages
-   * @param {import('./chat_cache.js').ChatCache} cache
-   * @param {(fields: Record<string, any>, skipsCold?: boolean) => Promise<import('./protocol.js').Page>} ask Fetches a
-   *   page. Rejects with `offline` if there is no response. With `skipsCold`, it does not wait for slow cold storage.
-   */
-  constructor(messages, cache, ask) {
-    this.#messages = messages;
-    this.#cache = cache;
-    this.#ask = ask;
+  /** @param {import('./internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
   /** @param {string} chat @param {Options} options @returns {Promise<Found>} */
@@ -41,7 +32,7 @@ export class History {
     // In some cases, the server is asked first and the local rows are used only while offline. One case is a chat that
     // the user has left: a former member receives no inbox entries, so the local rows may still hold messages that have
     // since been deleted.
-    const record = this.#cache.get(chat);
+    const record = this.#context.cache.get(chat);
     // True if the newest page is wanted but the local rows lack the chat's last message. The chat list can report a
     // message before the inbox delivers it.
     const isBehind = !before && !around && record?.head && (record.last?.seq ?? 0) > record.head;
@@ -60,12 +51,12 @@ export class History {
 
   /** @param {string} chat @param {{before?: number, after?: number, limit: number}} where @returns {Promise<Found>} */
   async #range(chat, { before, after, limit }) {
-    let local = await this.#messages.read(chat, { before, after, limit });
+    let local = await this.#context.messages.read(chat, { before, after, limit });
     /** @type {Found['from']} */
     let from = 'device';
     try {
       for (let i = 0; !local.isComplete; i++) {
-        const record = this.#cache.get(chat);
+        const record = this.#context.cache.get(chat);
         const edge = record?.head ? record.from : 0;
         if (after !== undefined || (before !== undefined && (!edge || before < edge)))
           return await this.#remote({ chat, before, after, limit });
@@ -75,10 +66,13 @@ export class History {
           const older = await this.#remote(rest, skipsCold);
           return { ...older, messages: [...older.messages, ...local.messages] };
         }
-        const page = await this.#ask({ chat, before: edge || undefined, limit: i === 0 ? limit : PAGE_MAX }, skipsCold);
-        await this.#messages.storePage(page, edge);
+        const page = await this.#context.fetchPage(
+          { chat, before: edge || undefined, limit: i === 0 ? limit : PAGE_MAX },
+          skipsCold,
+        );
+        await this.#context.messages.storePage(page, edge);
         from = 'server';
-        local = await this.#messages.read(chat, { before, after, limit });
+        local = await this.#context.messages.read(chat, { before, after, limit });
         // no older messages remain
         if (!page.messages?.length && !page.hasMore) return { messages: local.messages, hasMore: false, from };
       }
@@ -90,8 +84,8 @@ export class History {
 
   /** @param {string} chat @param {number} seq @param {number} limit @returns {Promise<Found>} */
   async #around(chat, seq, limit) {
-    const older = await this.#messages.read(chat, { before: seq + 1, limit: Math.ceil(limit / 2) });
-    const newer = await this.#messages.read(chat, { after: seq, limit: Math.floor(limit / 2) });
+    const older = await this.#context.messages.read(chat, { before: seq + 1, limit: Math.ceil(limit / 2) });
+    const newer = await this.#context.messages.read(chat, { after: seq, limit: Math.floor(limit / 2) });
     /** @type {Found} */
     const local = { messages: [...older.messages, ...newer.messages], hasMore: older.hasMore, from: 'device' };
     if (older.isComplete && newer.isComplete) return local;
@@ -110,16 +104,16 @@ export class History {
   async #remote(fields, skipsCold = false) {
     // The server treats `after: 0` as absent, so request the start of the chat with `fromStart` instead.
     const request = fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields;
-    const page = await this.#ask(request, skipsCold);
+    const page = await this.#context.fetchPage(request, skipsCold);
     const { after, around, thread, messagesOnly, before = 0 } = fields;
     // In a channel, a page of older messages that was requested without other options may extend the locally stored
     // range. Those messages can then be read offline.
     const isPlain = after === undefined && !around && !thread && !messagesOnly;
-    const chat = this.#cache.get(fields.chat);
-    await this.#messages.storePage(page, isPlain && chat?.channel && chat.head ? before : undefined);
+    const chat = this.#context.cache.get(fields.chat);
+    await this.#context.messages.storePage(page, isPlain && chat?.channel && chat.head ? before : undefined);
     const entries = page.messages ?? [];
     const places = entries.map(({ seq }) => ({ chat: fields.chat, seq }));
-    const messages = (await this.#messages.get(places)).filter(fields.messagesOnly ? isMessage : isDisplayed);
+    const messages = (await this.#context.messages.get(places)).filter(fields.messagesOnly ? isMessage : isDisplayed);
     if (messages.length > 0 || entries.length === 0 || !page.hasMore)
       return { messages, hasMore: page.hasMore ?? false, from: 'server' };
     const next = fields.after === undefined ? { before: entries[0].seq } : { after: entries[entries.length - 1].seq };
@@ -135,7 +129,7 @@ export class History {
    * @returns {Promise<import('./index.js').Older>}
    */
   async search(words, chat, before) {
-    const record = this.#cache.get(chat);
+    const record = this.#context.cache.get(chat);
     let edge = before ?? (record?.head ? record.from : undefined);
     for (let i = 1; ; i++) {
       const { messages, hasMore } = await this.page(chat, { before: edge, limit: SEARCH_PAGE });
@@ -163,6 +157,6 @@ export class History {
    */
   async again(chat, seq, skipsCold = false) {
     await this.#remote({ chat, after: seq - 1, limit: 1 }, skipsCold);
-    return (await this.#messages.get([{ chat, seq }]))[0];
+    return (await this.#context.messages.get([{ chat, seq }]))[0];
   }
 }

@@ -13,10 +13,17 @@ import type {
   Summary,
 } from './protocol.js';
 import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Options, Pending } from './index.js';
+import type { Calls } from './calls.js';
+import type { Channels } from './channels/channels.js';
 import type { ChatCache } from './chat_cache.js';
 import type { Cipher, Provider } from './encryption/internal.js';
 import type { Engine } from './engine.js';
+import type { ExpiryTimer } from './expiry.js';
+import type { Hints } from './hints.js';
+import type { History } from './history.js';
+import type { Listing } from './listing.js';
 import type { Messages } from './messages.js';
+import type { Mutations } from './mutations.js';
 import type { OptimisticUpdates } from './optimistic.js';
 import type { Session } from './session.js';
 
@@ -207,8 +214,8 @@ export type GetToken = () => string | Promise<string>;
 export type Act = (action: Action) => void;
 /** A function to run on the session. `now` is the monotonic time in ms. */
 export type SessionUpdate = (session: Session, now: number) => void;
-/** Sends a query and resolves with the fields of its response. */
-export type Ask = (type: string, fields: Record<string, Json>) => Promise<Json>;
+/** Sends a request and resolves with the fields of its response. `ms` is the timeout. */
+export type Ask = (type: string, fields: Record<string, Json>, ms?: number) => Promise<Json>;
 /** Receives the final response to a request. */
 export type OnResponse = (frame: Frame) => void;
 export type OnError = (error: Error) => void;
@@ -252,11 +259,66 @@ export interface Platform {
   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox;
 }
 
+// ---- the engine's context ----
+
+/** The one object that the engine passes to its parts. */
+export interface Context extends Services, Parts {}
+
+/** The engine's state and operations. */
+export interface Services extends Pick<EngineOptions, 'user' | 'rows' | 'clock' | 'emit' | 'newId' | 'copyFile'> {
+  cache: ChatCache;
+  messages: Messages;
+  optimistic: OptimisticUpdates;
+  /** Has the server's time. */
+  expiry: ExpiryTimer;
+  /** With the option `encryption`, start() replaces it before it connects. */
+  cipher: Cipher;
+
+  isOnline: () => boolean;
+  /** True if the cache is up to date on this chat, or without `chat` on all chats. */
+  isCurrent: (chat?: string) => boolean;
+  updateSession: (what: SessionUpdate) => void;
+  /** Returns the response as the server sent it. */
+  ask: Ask;
+  /** Like `ask`, but decrypts the messages in the response. */
+  query: Ask;
+  /** Queries `history`, or rejects with `offline`. With `skipsCold`, it does not wait for slow cold storage. */
+  fetchPage: (fields: Record<string, Json>, skipsCold?: boolean) => Promise<Page>;
+  /** Returns a message from the device or the server, if the user can read it. Skips slow cold storage. */
+  find: (chat: string, seq: number) => Promise<Message | undefined>;
+  /** Fetches a message again and emits it as changed. */
+  refetch: (place: MessageAt) => void;
+  /** Refreshes the messages of a direct chat that the user has rejoined or unblocked. */
+  resumeChat: (chat: ChatRecord) => Promise<void>;
+
+  /** Writes to storage, and stops the engine if that fails. */
+  persist: (batch: Batch) => Promise<void>;
+  /** Stores entries and emits what they changed. */
+  storeEntries: (entries: StoredMessage[], emitMessages: (stored: StoredMessage[]) => boolean) => Promise<void>;
+  /** Stops the engine after a storage error. */
+  failed: (error: unknown) => void;
+
+  /** Emits events for changed chats and settings. */
+  show: Callback;
+  emitChanged: (messages: Message[]) => void;
+}
+
+/** What the parts may call on each other. These members are not yet set while their constructors run. */
+export interface Parts {
+  calls: Pick<Calls, 'request'>;
+  channels: Pick<Channels, 'confirmed' | 'focusFields'>;
+  hints: Pick<Hints, 'refocus' | 'written'>;
+  history: Pick<History, 'again'>;
+  listing: Pick<Listing, 'complete'>;
+  mutations: Pick<Mutations, 'isConverting' | 'reset' | 'resume'>;
+}
+
 // ---- options ----
 
 export interface EngineOptions {
   user: string;
   name?: string;
+  /** The number of entries to keep per chat. */
   keep: number;
   url: string;
   token: GetToken;
@@ -295,81 +357,13 @@ export interface DriverOptions {
   /** Receives the actions that the driver does not handle itself. */
   act: Act;
 }
-export interface HintsOptions {
-  /** Returns the optional fields of a chat's `focus` frame, or null to send no frame. */
-  focusFields: (chat: string) => { known?: number } | null;
-  update: (change: SessionUpdate) => void;
-  ask: Ask;
-  emit: Emit;
-  clock: Clock;
-}
-export interface StreamReaderOptions {
-  cache: ChatCache;
-  clock: Clock;
-  messages: Messages;
-  /** Fetches and stores the current version of a message. Resolves with undefined while offline. */
-  fetch: (chat: string, seq: number) => Promise<Message | undefined>;
-  emitChanged: (messages: Message[]) => void;
-  failed: (error: unknown) => void;
-}
-export interface ListingOptions {
-  user: string;
-  cache: ChatCache;
-  rows: Rows;
-  clock: Clock;
-  ask: Ask;
-  /** Emits events for changed chats and settings. */
-  show: () => void;
-  /** Refreshes the messages of a direct chat that has resumed after a block. */
-  resume: (chat: ChatRecord) => Promise<void>;
-}
-export interface MutationsOptions {
-  clock: Clock;
-  emit: Emit;
-  cache: ChatCache;
-  messages: Messages;
-  optimistic: OptimisticUpdates;
-  isOnline: () => boolean;
-  update: (what: SessionUpdate) => void;
-  cipher: () => Cipher;
-  /** Writes to storage. */
-  keep: (batch: Batch) => Promise<void>;
-  /** Sends a frame and returns its request key. */
-  request: (frame: Frame, answer: OnResponse) => number;
-  /** Emits events for changed chats and settings. */
-  show: () => void;
-  emitChanged: (messages: Message[]) => void;
-  /** Returns a message from the device or the server, or undefined if the user cannot read it. */
-  find: (chat: string, seq: number) => Promise<Message | undefined>;
-  /** Ends the typing indicator in a chat. */
-  written: (chat: string) => void;
-  /** Called with the server's response to an item that succeeded. */
-  confirmed: (item: OutboxItem, answer: Record<string, Json>) => void;
-}
-export interface ChannelsOptions
-  extends Pick<MutationsOptions, 'clock' | 'emit' | 'cache' | 'messages' | 'keep' | 'show' | 'emitChanged'> {
-  user: string;
-  ask: Ask;
-  fetchPage: (fields: Record<string, Json>, skipsCold?: boolean) => Promise<Page>;
-  /** Stores entries and emits what they changed. */
-  store: (entries: StoredMessage[], emitMessages: (stored: StoredMessage[]) => boolean) => Promise<void>;
-  /** Fetches a message again and emits it as changed. */
-  refetch: (place: MessageAt) => void;
-  refocus: (chat: string) => void;
-  /** Fetches the outdated chats that are not channels. */
-  completeList: Callback;
-  /** Called after a channel's cached copy has skipped entries. A pending mutation may be waiting for one of them. */
-  skipped: Callback;
-  /** Called when the storage fails. */
-  failed: (error: unknown) => void;
-}
-export interface HeadsOptions extends Pick<ChannelsOptions, 'user' | 'cache' | 'clock' | 'ask'> {
+export interface HeadsOwner {
   /** Called for a channel that the user can no longer read. */
   removed: (chat: string) => Promise<void>;
   /** Persists and reports the changed chats. */
   save: () => Promise<void>;
 }
-export interface FeedOptions extends Pick<ChannelsOptions, 'cache' | 'fetchPage'> {
+export interface FeedOwner {
   apply: (entries: StoredMessage[]) => Promise<void>;
   /** Discards the channel's cached entries, and starts an empty copy after the entry `head`. */
   restart: (chat: string, head: number) => Promise<void>;
@@ -388,14 +382,4 @@ export interface UploadOptions {
   end: number;
   signal?: AbortSignal;
   onProgress: OnProgress;
-}
-
-export interface DeliveryOptions extends Pick<EngineOptions, 'rows' | 'emit' | 'clock'> {
-  /** Has the server's time. */
-  expiry: { now: number };
-  update(what: SessionUpdate): void;
-  /** Writes to storage, and stops the engine if that fails. */
-  persist(batch: Batch): Promise<void>;
-  /** Stops the engine after a storage error. */
-  failed(error: unknown): void;
 }

@@ -11,7 +11,7 @@ const OUTDATED_MS = 20;
 const BACKOFF_CAP_MS = 60000;
 
 export class Listing {
-  #options;
+  #context;
   /** @type {Position | null} The next page, or null if the list is complete. */
   #rest = null;
   #isRunning = false;
@@ -20,14 +20,14 @@ export class Listing {
   #timer;
   #endWait = () => {};
 
-  /** @param {import('./internal.js').ListingOptions} options */
-  constructor(options) {
-    this.#options = options;
+  /** @param {import('./internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
   /** Restores the position of the next page. The cache must already be loaded. */
   async load() {
-    const { rows, cache } = this.#options;
+    const { rows, cache } = this.#context;
     const [before = 0, page] = await rows.get(['k/listing', 'k/page']);
     // Release 0.1.0 writes only `k/listing`. It could skip chats during an import, so such a list is fetched again.
     if (page?.before === before) this.#rest = before ? page : null;
@@ -44,7 +44,7 @@ export class Listing {
   }
 
   get isComplete() {
-    const { cache } = this.#options;
+    const { cache } = this.#context;
     return !this.#rest && !cache.isIncomplete && cache.outdated.length === 0;
   }
 
@@ -64,7 +64,7 @@ export class Listing {
    * @returns {Position | null} The next page, or null after the last page.
    */
   #take({ chats = [], hasMore, nextPageToken }, isRetry = false, noted = undefined) {
-    const { cache, user } = this.#options;
+    const { cache, user } = this.#context;
     for (const summary of chats) {
       const chat = cache.get(summary.chat);
       const isBehind = noted && (chat?.noted ?? 0) > (noted.get(summary.chat) ?? 0);
@@ -79,7 +79,7 @@ export class Listing {
    * it again after reconnecting.
    */
   async complete() {
-    const { cache } = this.#options;
+    const { cache } = this.#context;
     if (this.#isClosed) return;
     if (this.#rest) this.#endWait(); // a resync has started a new list
     if (this.#isRunning) return;
@@ -101,22 +101,22 @@ export class Listing {
   #wait(ms) {
     return new Promise((done) => {
       this.#endWait = () => {
-        this.#options.clock.clear(this.#timer);
+        this.#context.clock.clear(this.#timer);
         done(undefined);
       };
-      if (!this.#isClosed) this.#timer = this.#options.clock.set(this.#endWait, ms);
+      if (!this.#isClosed) this.#timer = this.#context.clock.set(this.#endWait, ms);
     });
   }
 
   /** Cancels the next attempt, so that its timer does not keep a Node process alive. */
   close() {
     this.#isClosed = true;
-    this.#options.clock.clear(this.#timer);
+    this.#context.clock.clear(this.#timer);
   }
 
   // Reads the server's chat list from the start, until no cached chat is unavailable or outdated or the list ends.
   async #retry() {
-    const { cache } = this.#options;
+    const { cache } = this.#context;
     const missing = [...cache.outdated, ...cache.unavailable];
     /** @type {Position | null} */
     let position = {};
@@ -132,12 +132,12 @@ export class Listing {
 
   /** @param {Position} position @param {boolean} isRetry */
   async #page(position, isRetry) {
-    const { ask, rows, cache, show, resume } = this.#options;
+    const { query, rows, cache, show, resumeChat } = this.#context;
     const noted = new Map(cache.ids.map((id) => [id, cache.get(id)?.noted]));
-    const rest = this.#take(await ask('chats', position), isRetry, noted);
+    const rest = this.#take(await query('chats', position), isRetry, noted);
     // Advance the pagination cursor, unless a resync replaced it during the request.
     if (!isRetry && this.#rest === position) this.#rest = rest;
-    for (const chat of cache.resumed) await resume(chat);
+    for (const chat of cache.resumed) await resumeChat(chat);
     await rows.write({ put: [...cache.takeDirtyRows(), ...this.rows] });
     show();
     return rest;

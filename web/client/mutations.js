@@ -54,7 +54,7 @@ const errorData = ({ name, message = name, code = 0, restriction }) => ({
 });
 
 export class Mutations {
-  #options;
+  #context;
   #outbox;
   /** @type {Map<string, {promise: Promise<any>} & Promised>} The callers' promises, by item identity. */
   #results = new Map();
@@ -77,10 +77,10 @@ export class Mutations {
   #whenSettled = () => {};
   #isClosed = false;
 
-  /** @param {import('./internal.js').MutationsOptions} options */
-  constructor(options) {
-    this.#options = options;
-    this.#outbox = new Outbox((user) => options.cache.directWith(user));
+  /** @param {import('./internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
+    this.#outbox = new Outbox((user) => context.cache.directWith(user));
   }
 
   /** @param {OutboxItem[]} items The items read from storage. */
@@ -117,6 +117,10 @@ export class Mutations {
     for (const identity of this.#results.keys()) if (isSoon(identity)) return false;
     return !this.items.some((item) => !item.sent && !item.error && isSoon(identityOf(item)));
   }
+  /** Returns true if the outbox has a request to encrypt this chat. @param {string} chat */
+  isConverting(chat) {
+    return this.items.some(({ fields, error }) => fields.chat === chat && fields.encrypted && !error);
+  }
   /** @returns {Promise<void>} */
   settled() {
     return new Promise((done) => {
@@ -129,7 +133,7 @@ export class Mutations {
   close() {
     this.#isClosed = true;
     this.resume();
-    this.#options.clock.clear(this.#resyncTimer);
+    this.#context.clock.clear(this.#resyncTimer);
     if (this.#throttleTimer) this.#emitPending();
     this.abandon({ name: 'closed', message: 'the client was closed before the server confirmed the request', code: 0 });
   }
@@ -159,8 +163,8 @@ export class Mutations {
     if (item?.sent) return Promise.resolve(item.sent);
     if (item?.error) return Promise.reject(new ParleyError(item.error));
     const result = this.#newResult(identity);
-    this.#options.written(fields.chat);
-    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#options.clock.wall() });
+    this.#context.hints.written(fields.chat);
+    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#context.clock.wall() });
     return result;
   }
 
@@ -189,15 +193,15 @@ export class Mutations {
 
   /** @param {OutboxItem} item */
   async #put(item) {
-    if (item.type === 'read.all') item.order = this.#options.cache.newestOrder;
+    if (item.type === 'read.all') item.order = this.#context.cache.newestOrder;
     if (item.type === 'read') item.count = await this.#countAt(item);
-    const chat = item.type === 'read' ? this.#options.cache.get(item.fields.chat) : undefined;
+    const chat = item.type === 'read' ? this.#context.cache.get(item.fields.chat) : undefined;
     // For a channel, set `known` to the seq of the newest post that the client has loaded. The server then notifies the
     // client only of posts after that seq.
     if (chat?.channel) item.fields = { ...item.fields, known: Math.max(item.fields.seq, chat.last?.seq ?? 0) };
-    await this.#options.keep({ put: [rowOf(item, item)] });
+    await this.#context.persist({ put: [rowOf(item, item)] });
     const replaced = this.#outbox.put(item);
-    if (replaced.length > 0) await this.#options.keep({ put: replaced.map((one) => rowOf(one)) });
+    if (replaced.length > 0) await this.#context.persist({ put: replaced.map((one) => rowOf(one)) });
     for (const one of replaced) this.#settle(one, ({ done }) => done({ type: 'done' }));
     this.#touch(item);
     this.#scheduleSend();
@@ -221,7 +225,7 @@ export class Mutations {
    * @param {OutboxItem} item
    */
   async #countAt({ fields: { chat, seq } }) {
-    const { cache, messages } = this.#options;
+    const { cache, messages } = this.#context;
     const record = cache.get(chat);
     // For a channel's last cached post, use the post's own count. The channel's `count` may be higher, because the
     // server's notice of new posts raises `count` without delivering the posts.
@@ -232,7 +236,7 @@ export class Mutations {
 
   /** Sends the items that are ready. */
   send() {
-    if (!this.#options.isOnline()) return;
+    if (!this.#context.isOnline()) return;
     for (const item of this.#outbox.next()) {
       if (item.fields.keepMentions) this.#sendWithMentions(item);
       else this.#request(item);
@@ -244,10 +248,10 @@ export class Mutations {
    * @param {OutboxItem} item
    */
   async #request(item, attempt = 0) {
-    const { cipher, keep, cache } = this.#options;
-    const preparing = cipher().prepare(item, async (fields) => {
+    const { cipher, persist, cache } = this.#context;
+    const preparing = cipher.prepare(item, async (fields) => {
       item.fields = fields;
-      if (this.#isWanted(item)) await keep({ put: [rowOf(item, item)] });
+      if (this.#isWanted(item)) await persist({ put: [rowOf(item, item)] });
     });
     if (!preparing) return this.#transmit(item, item.fields, attempt);
     const { fields, error } = await preparing.then(
@@ -260,7 +264,7 @@ export class Mutations {
     if (this.#delays.delete(identityOf(item))) this.#notify();
     if (fields) return this.#transmit(item, fields, attempt);
     this.#finish(item, { type: 'done' });
-    keep({ put: cache.takeDirtyRows() });
+    persist({ put: cache.takeDirtyRows() });
   }
 
   /** @param {OutboxItem} item */
@@ -287,7 +291,7 @@ export class Mutations {
    * @param {number} attempt
    */
   async #hold(item, attempt) {
-    const { clock } = this.#options;
+    const { clock } = this.#context;
     await new Promise((/** @type {import('./internal.js').Resolve} */ done) => {
       const timer = clock.set(done, backoff(attempt, HOLD_BASE_MS, SOON_MS));
       /** @type {any} */ (timer)?.unref?.();
@@ -307,19 +311,19 @@ export class Mutations {
   #transmit(item, fields, attempt) {
     const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
     let key = 0;
-    key = this.#options.request({ ...fields, type: item.type, ...id }, (frame) => {
+    key = this.#context.calls.request({ ...fields, type: item.type, ...id }, (frame) => {
       this.#sending.delete(key);
       this.#intervals.delete(key);
       this.#delays.delete(identityOf(item));
       const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
-      if (hasText && this.#options.cipher().recover?.(fields, frame.name)) this.#hold(item, attempt);
+      if (hasText && this.#context.cipher.recover?.(fields, frame.name)) this.#hold(item, attempt);
       else this.#finish(item, frame);
     });
     // Record the request key only if the item is still in flight. The session may already have rejected it
     // synchronously.
     if (!this.#outbox.isBusy(item)) return;
     this.#sending.set(key, item);
-    this.#intervals.set(key, slowInterval(this.#options.cache.get(item.fields.chat)));
+    this.#intervals.set(key, slowInterval(this.#context.cache.get(item.fields.chat)));
   }
 
   /** Retries each message that waits for slow mode, if the chat's interval for this user has changed. */
@@ -327,11 +331,11 @@ export class Mutations {
     if (this.#delays.size === 0) return;
     for (const [key, item] of this.#sending) {
       if (this.#delays.get(identityOf(item))?.chatLimit !== 'slow_mode') continue;
-      const interval = slowInterval(this.#options.cache.get(item.fields.chat));
+      const interval = slowInterval(this.#context.cache.get(item.fields.chat));
       if (interval === this.#intervals.get(key)) continue;
       this.#intervals.set(key, interval);
       this.#delays.delete(identityOf(item));
-      queueMicrotask(() => this.#options.update((session, now) => session.retryNow(key, now)));
+      queueMicrotask(() => this.#context.updateSession((session, now) => session.retryNow(key, now)));
     }
   }
 
@@ -341,7 +345,7 @@ export class Mutations {
    * @param {OutboxItem} item
    */
   async #sendWithMentions(item) {
-    const { find, keep, clock } = this.#options;
+    const { find, persist, clock } = this.#context;
     const { keepMentions: _, ...fields } = item.fields;
     try {
       const message = await find(fields.chat, fields.seq);
@@ -352,7 +356,7 @@ export class Mutations {
       this.#letOthersPass(item, /** @type {ErrorData} */ (error).chatLimit);
       return void clock.set(() => this.#sendWithMentions(item), LOOKUP_RETRY_MS);
     }
-    await keep({ put: [rowOf(item, item)] });
+    await persist({ put: [rowOf(item, item)] });
     if (!this.#isClosed) this.#request(item);
   }
 
@@ -410,7 +414,7 @@ export class Mutations {
    * because the resync may have skipped an entry, or a restore from backup may have lost it.
    */
   reset() {
-    const { cache, clock } = this.#options;
+    const { cache, clock } = this.#context;
     this.#outbox.drop(this.items.filter(({ sent }) => sent && cache.has(sent.chat, sent.seq)));
     const waiting = this.items.filter(({ sent }) => sent);
     clock.clear(this.#resyncTimer);
@@ -428,7 +432,7 @@ export class Mutations {
    * @param {Frame} frame
    */
   #finish(given, frame) {
-    const { cache, optimistic, keep } = this.#options;
+    const { cache, optimistic, persist } = this.#context;
     const item = this.#outbox.find(given);
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
@@ -438,13 +442,13 @@ export class Mutations {
     if (isHere) this.#outbox.remove(item);
     // Otherwise the sent message stays in `pending` until its inbox entry arrives.
     else this.#outbox.confirm(item, /** @type {any} */ (answer));
-    keep({ put: [rowOf(item)] });
+    persist({ put: [rowOf(item)] });
     const addsEntry = item.type !== 'message.react' || !cache.get(item.fields.chat)?.channel;
     if (isChange(item) && addsEntry && !cache.has(answer.chat, answer.seq))
       optimistic.confirm({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) cache.begin(answer.chat, item);
-    cache.confirm(item, this.#options.clock.wall());
-    this.#options.confirmed(item, answer);
+    cache.confirm(item, this.#context.clock.wall());
+    this.#context.channels.confirmed(item, answer);
     this.#settle(item, ({ done }) => done(answer));
     // Mark the affected chats as changed. No `changed` event is emitted for the message, because the optimistic
     // update has already shown the result.
@@ -459,11 +463,11 @@ export class Mutations {
     // The start of a stream has no text to keep, and its caller may still send an ordinary message instead.
     const isText = item.type === 'send' && !item.fields.stream;
     if (!isText) this.#outbox.remove(refused);
-    this.#options.keep({ put: [rowOf(item, isText ? refused : undefined)] });
+    this.#context.persist({ put: [rowOf(item, isText ? refused : undefined)] });
     this.#trimRejected();
     this.#settle(item, ({ fail }) => fail(new ParleyError(error)));
     this.#changed(item);
-    if (!item.fields.stream) this.#options.emit('refused', refused);
+    if (!item.fields.stream) this.#context.emit('refused', refused);
     this.send();
   }
 
@@ -474,7 +478,7 @@ export class Mutations {
     const old = this.items.filter(({ error }) => error).slice(0, -REFUSED_MAX);
     if (old.length === 0) return;
     this.#outbox.drop(old);
-    this.#options.keep({ put: old.map((item) => rowOf(item)) });
+    this.#context.persist({ put: old.map((item) => rowOf(item)) });
   }
 
   /** @param {OutboxItem} item @param {(result: Promised) => void} how */
@@ -491,22 +495,22 @@ export class Mutations {
   }
   /** @param {OutboxItem} item */
   #touch(item) {
-    const { cache, messages, emitChanged } = this.#options;
+    const { cache, messages, emitChanged } = this.#context;
     cache.touch(item);
     if (isChange(item))
       messages.serialize(() => messages.get([/** @type {any} */ (item.fields)])).then(emitChanged, () => {});
   }
   #notify() {
     if (this.items.length <= THROTTLE_ABOVE) this.#emitPending();
-    else this.#throttleTimer ??= this.#options.clock.set(() => this.#emitPending(), THROTTLE_MS);
-    this.#options.show();
+    else this.#throttleTimer ??= this.#context.clock.set(() => this.#emitPending(), THROTTLE_MS);
+    this.#context.show();
     if (this.isSettled) this.#whenSettled();
   }
 
   #emitPending() {
-    this.#options.clock.clear(this.#throttleTimer);
+    this.#context.clock.clear(this.#throttleTimer);
     this.#throttleTimer = undefined;
-    this.#options.emit('pending', this.pending);
+    this.#context.emit('pending', this.pending);
   }
 
   /** @param {string} id */
@@ -517,7 +521,7 @@ export class Mutations {
     const item = idle.find(({ error }) => error) ?? idle[0]; // cancel(error.id) must spare the other chats' messages
     if (!item) return false;
     this.#outbox.remove(item);
-    await this.#options.keep({ put: [rowOf(item)] });
+    await this.#context.persist({ put: [rowOf(item)] });
     this.#settle(item, ({ fail }) =>
       fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })),
     );

@@ -23,7 +23,7 @@ const ENGINES = {
       ['disappearing', 'expiry.js', 'endOf(message?.quote)', 'Infinity'],
       ['encrypted', 'encrypted.js', 'this.#cache.isEncrypted(fields)', 'false'],
       ['gaps', 'session.js', 'frame.inboxSeq !== at.inboxSeq + 1', 'false'],
-      ['outbox', 'mutations.js', 'await this.#options.keep({ put: [rowOf(item, item)] })', 'null'],
+      ['outbox', 'mutations.js', 'await this.#context.persist({ put: [rowOf(item, item)] })', 'null'],
       ['recorded/edits', 'chats.js', 'entry.thread === now.seq', 'false'],
       ['recorded/unread', 'chats.js', 'Math.max(chat.seen, state.readCount ?? 0)', 'chat.seen'],
       ['resync', 'listing.js', 'hasMore && before', 'false'],

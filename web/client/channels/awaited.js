@@ -6,21 +6,21 @@ const CAP_MS = 30000;
 const GROWTH = 1.5;
 
 export class Awaited {
-  #options;
+  #context;
   /** @type {Map<string, unknown>} Open chat -> the timer of its next check. */
   #timers = new Map();
   #isClosed = false;
 
-  /** @param {Pick<import('../internal.js').ChannelsOptions, 'clock' | 'cache' | 'refocus'>} options */
-  constructor(options) {
-    this.#options = options;
+  /** @param {import('../internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
   /** @param {string[]} ids */
   setOpen(ids) {
     for (const [id, timer] of this.#timers) {
       if (ids.includes(id)) continue;
-      this.#options.clock.clear(timer);
+      this.#context.clock.clear(timer);
       this.#timers.delete(id);
     }
     for (const id of ids) this.watch(id);
@@ -38,16 +38,16 @@ export class Awaited {
 
   /** @param {string} id */
   #isAwaited(id) {
-    const chat = this.#options.cache.get(id);
+    const chat = this.#context.cache.get(id);
     return chat?.channel ? chat.restriction?.kind === 'banned' : !chat?.order && !id.startsWith('d:');
   }
 
   /** @param {string} id @param {number} ms */
   #wait(id, ms) {
-    const timer = this.#options.clock.set(() => {
+    const timer = this.#context.clock.set(() => {
       if (!this.#isAwaited(id)) return void this.#timers.delete(id);
       this.#wait(id, Math.min(ms * GROWTH, CAP_MS));
-      this.#options.refocus(id);
+      this.#context.hints.refocus(id);
     }, ms);
     /** @type {any} */ (timer)?.unref?.();
     this.#timers.set(id, timer);

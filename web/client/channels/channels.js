@@ -18,7 +18,7 @@ import { applyNotice, applyRemoval, isRemoved, readsLog } from './records.js';
 const CHANGES_SUMMARY = /^chat\.(create|add|remove|leave|ban|role|convert|notify)$/;
 
 export class Channels {
-  #options;
+  #context;
   #heads;
   #awaited;
   /** @type {Map<string, Feed>} The channels that are live or being synchronized. */
@@ -28,11 +28,11 @@ export class Channels {
   /** @type {Map<string, {lastSeq: number, ended: boolean}>} Open channel -> its last event on this connection. */
   #latest = new Map();
 
-  /** @param {import('../internal.js').ChannelsOptions} options */
-  constructor(options) {
-    this.#options = options;
-    this.#awaited = new Awaited(options);
-    this.#heads = new Heads({ ...options, removed: (id) => this.#removed(id), save: () => this.#save() });
+  /** @param {import('../internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
+    this.#awaited = new Awaited(context);
+    this.#heads = new Heads(context, { removed: (id) => this.#removed(id), save: () => this.#save() });
   }
 
   // ---- the connection and the tabs ----
@@ -63,7 +63,7 @@ export class Channels {
       this.#latest.delete(id);
       this.#stopLive(id);
       // The user was viewing this channel without having joined it, so delete its cached posts when it is closed.
-      if (this.#access(id) === 'none') this.#background(this.#options.messages.restart(id, 0));
+      if (this.#access(id) === 'none') this.#background(this.#context.messages.restart(id, 0));
     }
     this.#open = new Map(ids.map((id) => [id, this.#open.get(id) ?? this.#standing(id)]));
     this.#awaited.setOpen(ids);
@@ -79,7 +79,7 @@ export class Channels {
    */
   focusFields(id) {
     const latest = this.#latest.get(id);
-    const chat = this.#options.cache.get(id);
+    const chat = this.#context.cache.get(id);
     if (!latest || !chat?.channel) return {};
     if (latest.ended) return chat.role === 'none' ? null : {};
     return { known: readsLog(chat) ? chat.head : latest.lastSeq };
@@ -87,18 +87,18 @@ export class Channels {
 
   /** Returns the user's role in a channel, or '' for any other chat. @param {string} id */
   #access(id) {
-    const chat = this.#options.cache.get(id);
+    const chat = this.#context.cache.get(id);
     return chat?.channel ? chat.role : '';
   }
 
   /** Like #access, but distinguishes a banned user, who may watch again when the ban ends. @param {string} id */
   #standing(id) {
-    return this.#options.cache.get(id)?.restriction?.kind === 'banned' ? 'banned' : this.#access(id);
+    return this.#context.cache.get(id)?.restriction?.kind === 'banned' ? 'banned' : this.#access(id);
   }
 
   /** @param {string} id @param {number} count 0 if it is unknown. */
   #setViewers(id, count) {
-    const { cache, show } = this.#options;
+    const { cache, show } = this.#context;
     if ((cache.get(id)?.viewerCount ?? 0) === count) return;
     cache.edit(id).viewerCount = count;
     show();
@@ -125,18 +125,18 @@ export class Channels {
       this.#open.set(id, this.#standing(id));
       this.#latest.delete(id);
       this.#stopLive(id);
-      this.#options.refocus(id);
+      this.#context.hints.refocus(id);
     }
   }
 
   // Persists and reports the changed chats.
   async #save() {
-    const { cache, keep, show, completeList } = this.#options;
+    const { cache, persist, show, listing } = this.#context;
     const rows = cache.takeDirtyRows();
     this.chatsChanged();
     show();
-    if (cache.outdated.length > 0) completeList();
-    await keep({ put: rows });
+    if (cache.outdated.length > 0) listing.complete();
+    await persist({ put: rows });
   }
 
   /**
@@ -144,14 +144,14 @@ export class Channels {
    * @param {Promise<unknown>} work
    */
   #background(work) {
-    work.catch((error) => error instanceof ParleyError || this.#options.failed(error));
+    work.catch((error) => error instanceof ParleyError || this.#context.failed(error));
   }
 
   // ---- what the server sends ----
 
   /** @param {Message[]} entries Inbox entries that are notices. */
   async applyNotices(entries) {
-    const { cache, emit } = this.#options;
+    const { cache, emit } = this.#context;
     for (const { chat: id, notice, inboxSeq = 0 } of entries) {
       const isNews = (notice?.reason ?? 'news') === 'news'; // release 0.1.0 omits this reason
       // Skip a notice of new posts if the channel is live, because the posts themselves arrive as `posts` events.
@@ -172,17 +172,17 @@ export class Channels {
     for (const { chat, kind } of entries) {
       // Deleting a post can lower a subscriber's unread count. The server's `state` frame with the correction can take
       // 10 s or more, so fetch the channel's summary now.
-      const record = this.#options.cache.get(chat);
+      const record = this.#context.cache.get(chat);
       if (kind === 'deleted' && record && readsLog(record) && record.count > record.seen) this.#heads.expire(chat);
       else if (kind !== 'text') this.#heads.touch(chat);
     }
-    if (entries.some(({ chat }) => this.#options.cache.get(chat)?.outdated)) this.#heads.schedule();
+    if (entries.some(({ chat }) => this.#context.cache.get(chat)?.outdated)) this.#heads.schedule();
     this.#refocus();
   }
 
   /** @param {import('../protocol.js').Posts} posts */
   applyPosts(posts) {
-    const { cache } = this.#options;
+    const { cache } = this.#context;
     const { chat: id, memberCount, viewerCount, lastSeq = 0, ended = false } = posts;
     if (!this.#open.has(id)) return;
     this.#latest.set(id, { lastSeq, ended });
@@ -207,7 +207,7 @@ export class Channels {
 
   /** @param {import('../protocol.js').Posts} posts */
   #updateRestriction({ chat: id, restriction, memberCount, ended }) {
-    const { cache } = this.#options;
+    const { cache } = this.#context;
     const chat = cache.get(id);
     // A viewer who has not joined can miss the end of a mute or ban. The first event after each permission check has
     // the member count, and would repeat a restriction that still holds.
@@ -228,7 +228,7 @@ export class Channels {
    * @param {Record<string, any>} answer
    */
   confirmed({ type, fields }, answer) {
-    const { cache, refetch } = this.#options;
+    const { cache, refetch } = this.#context;
     const id = answer.chat ?? fields.chat;
     if (type === 'chat.join' && answer.kind) return this.#applySummary(/** @type {Summary} */ (answer));
     if (!cache.get(id)?.channel) return;
@@ -242,7 +242,7 @@ export class Channels {
 
   /** @param {Summary} summary */
   #applySummary(summary) {
-    const { cache, user } = this.#options;
+    const { cache, user } = this.#context;
     this.#heads.touch(summary.chat);
     cache.applySummary(summary, user);
     cache.edit(summary.chat).order ||= 1; // a chat is listed only if its `order` is above 0
@@ -254,7 +254,7 @@ export class Channels {
    * @param {string} id
    */
   #removed(id) {
-    applyRemoval(this.#options.cache.edit(id));
+    applyRemoval(this.#context.cache.edit(id));
     return this.#restart(id, 0);
   }
 
@@ -268,7 +268,7 @@ export class Channels {
       await work(feed);
     } catch (error) {
       // Once the loss of access is known, a failure must cause no event, because a listener may repeat the request.
-      if (isNoAccess(error) && !isRemoved(this.#options.cache.get(id))) this.#heads.expire(id);
+      if (isNoAccess(error) && !isRemoved(this.#context.cache.get(id))) this.#heads.expire(id);
       throw error;
     } finally {
       if (feed.isIdle && this.#feeds.get(id) === feed) this.#feeds.delete(id);
@@ -277,11 +277,9 @@ export class Channels {
 
   /** @param {string} id */
   #newFeed(id) {
-    const { cache, messages, store, fetchPage, emitChanged } = this.#options;
-    return new Feed(id, {
-      cache,
-      fetchPage,
-      apply: (entries) => store(entries, (stored) => this.#emitMessages(stored)),
+    const { messages, storeEntries, emitChanged } = this.#context;
+    return new Feed(this.#context, id, {
+      apply: (entries) => storeEntries(entries, (stored) => this.#emitMessages(stored)),
       restart: (chat, head) => this.#restart(chat, head),
       setReactions: async (chat, counts) => emitChanged(await messages.setReactions(chat, counts)),
     });
@@ -289,7 +287,7 @@ export class Channels {
 
   /** @param {import('../internal.js').StoredMessage[]} entries Consecutive entries of one channel. */
   #emitMessages(entries) {
-    const { emit } = this.#options;
+    const { emit } = this.#context;
     // Emit the events without awaiting the listeners. A listener may call history(), which waits until this
     // channel's cached copy is up to date, so awaiting the listener could deadlock.
     for (const entry of entries.filter((one) => isDisplayed(one) && this.#open.has(one.chat)))
@@ -305,14 +303,14 @@ export class Channels {
    * @param {number} head The seq after which the new copy starts, or 0 to keep no copy.
    */
   async #restart(id, head) {
-    const { cache, messages, emit, skipped } = this.#options;
+    const { cache, messages, emit, mutations } = this.#context;
     const hadCopy = Boolean(cache.get(id)?.head);
     // A former admin can read old posts but gets no summary. Asking for one would discard the new copy, in a loop.
     const hasSummary = !isRemoved(cache.get(id)) || this.#feeds.get(id)?.isLive;
     await messages.restart(id, head);
     // Fetch the channel's summary again, because the entries that the new copy skips may have changed it.
     if (head > 0 && hasSummary) this.#heads.expire(id);
-    skipped();
+    mutations.reset(); // a pending mutation may be waiting for a skipped entry
     if (hadCopy) emit('gap', { chat: id });
   }
 
@@ -322,7 +320,7 @@ export class Channels {
    * @param {string} id
    */
   async sync(id) {
-    if (!readsLog(this.#options.cache.get(id))) return;
+    if (!readsLog(this.#context.cache.get(id))) return;
     await this.#withFeed(id, (feed) => feed.sync()).catch((error) => isOffline(error) || Promise.reject(error));
   }
 
@@ -336,7 +334,7 @@ export class Channels {
     const synced = new Set();
     for (;;) {
       const found = await search();
-      const ids = found.map(({ chat }) => chat).filter((id) => readsLog(this.#options.cache.get(id)));
+      const ids = found.map(({ chat }) => chat).filter((id) => readsLog(this.#context.cache.get(id)));
       const id = ids.find((one) => !synced.has(one));
       if (!id) return found;
       synced.add(id);
@@ -353,9 +351,9 @@ export class Channels {
 
   /** @param {{chat?: string, invite?: string}} where */
   async peek(where) {
-    const { ask, user } = this.#options;
+    const { query, user } = this.#context;
     /** @type {Summary} */
-    const summary = await ask('chat.peek', where);
+    const summary = await query('chat.peek', where);
     // Cache a channel, so that the user can view its posts without joining. A group is not cached, because it has
     // nothing to show to a non-member.
     if (summary.channel) this.#applySummary(summary);

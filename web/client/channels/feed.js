@@ -14,7 +14,8 @@ export class Feed {
    */
   isLive = false;
   #id;
-  #options;
+  #context;
+  #owner;
   /** @type {StoredMessage[]} Live entries that are not applied yet. */
   #entries = [];
   /** @type {Map<number, import('../protocol.js').Reaction[]>} Post seq -> reaction counts that are not applied yet. */
@@ -24,10 +25,15 @@ export class Feed {
   /** @type {Promise<void> | null} */
   #running = null;
 
-  /** @param {string} id @param {import('../internal.js').FeedOptions} options */
-  constructor(id, options) {
+  /**
+   * @param {import('../internal.js').Context} context
+   * @param {string} id
+   * @param {import('../internal.js').FeedOwner} owner
+   */
+  constructor(context, id, owner) {
     this.#id = id;
-    this.#options = options;
+    this.#context = context;
+    this.#owner = owner;
   }
 
   get isIdle() {
@@ -54,7 +60,7 @@ export class Feed {
    * the copy or will arrive in a live event.
    */
   sync() {
-    this.#mustAsk ||= !this.isLive || this.#options.cache.get(this.#id)?.head === 0;
+    this.#mustAsk ||= !this.isLive || this.#context.cache.get(this.#id)?.head === 0;
     return this.#run();
   }
 
@@ -72,8 +78,8 @@ export class Feed {
 
   /** @returns {Promise<void> | undefined} The next step, or undefined if the copy is current. */
   #next() {
-    const { cache, apply, restart, setReactions } = this.#options;
-    const chat = cache.get(this.#id);
+    const { apply, restart, setReactions } = this.#owner;
+    const chat = this.#context.cache.get(this.#id);
     if (chat && readsLog(chat)) {
       const { head } = chat;
       this.#entries = this.#entries.filter(({ seq }) => seq > head);
@@ -96,7 +102,7 @@ export class Feed {
    * @param {number} after
    */
   #fetchAfter(after) {
-    return this.#options.fetchPage({ chat: this.#id, after, limit: BEHIND_MAX }, true).catch((error) => {
+    return this.#context.fetchPage({ chat: this.#id, after, limit: BEHIND_MAX }, true).catch((error) => {
       if (error.chatLimit !== 'cold_storage') throw error;
       return undefined;
     });
@@ -104,7 +110,8 @@ export class Feed {
 
   /** @param {number} head */
   async #fetch(head) {
-    const { cache, fetchPage, apply, restart } = this.#options;
+    const { cache, fetchPage } = this.#context;
+    const { apply, restart } = this.#owner;
     const chat = this.#id;
     const known = this.#lastSeq;
     this.#mustAsk = false;

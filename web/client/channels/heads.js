@@ -8,7 +8,8 @@ const RETRY_MS = 1000;
 const RETRY_CAP_MS = 60000;
 
 export class Heads {
-  #options;
+  #context;
+  #owner;
   /** @type {Set<Set<string>>} For each request in flight, the chats whose details have changed since it was sent. */
   #flights = new Set();
   /** @type {unknown} */
@@ -17,14 +18,15 @@ export class Heads {
   #isClosed = false;
   #failures = 0;
 
-  /** @param {import('../internal.js').HeadsOptions} options */
-  constructor(options) {
-    this.#options = options;
+  /** @param {import('../internal.js').Context} context @param {import('../internal.js').HeadsOwner} owner */
+  constructor(context, owner) {
+    this.#context = context;
+    this.#owner = owner;
   }
 
   close() {
     this.#isClosed = true;
-    this.#options.clock.clear(this.#timer);
+    this.#context.clock.clear(this.#timer);
   }
 
   /**
@@ -41,14 +43,14 @@ export class Heads {
    * @param {string} id
    */
   expire(id) {
-    this.#options.cache.edit(id).outdated = true;
+    this.#context.cache.edit(id).outdated = true;
     this.touch(id);
     this.schedule();
   }
 
   /** Fetches the summaries of all outdated channels soon, and retries until it has them. */
   schedule() {
-    const { cache, clock } = this.#options;
+    const { cache, clock } = this.#context;
     if (this.#isScheduled || this.#isClosed || cache.outdatedChannels.length === 0) return;
     this.#isScheduled = true;
     const delay = this.#failures > 0 ? backoff(this.#failures - 1, RETRY_MS, RETRY_CAP_MS) : DELAY_MS;
@@ -75,13 +77,13 @@ export class Heads {
 
   /** @param {string[]} ids */
   async #fetchBatch(ids) {
-    const { cache, ask, user, removed, save } = this.#options;
+    const { cache, query, user } = this.#context;
     const noted = ids.map((id) => cache.get(id)?.noted);
     /** @type {Set<string>} */
     const changed = new Set();
     this.#flights.add(changed);
     /** @type {import('../protocol.js').ChatList} */
-    const { chats = [] } = await ask('heads', { chats: ids }).finally(() => this.#flights.delete(changed));
+    const { chats = [] } = await query('heads', { chats: ids }).finally(() => this.#flights.delete(changed));
     for (const [i, id] of ids.entries()) {
       const summary = chats.find(({ chat }) => chat === id);
       const chat = cache.get(id);
@@ -90,9 +92,9 @@ export class Heads {
       else if (summary) cache.applySummary(summary, user, chat.noted !== noted[i]);
       else if (chat.channel) {
         cache.edit(id).outdated = false;
-        await removed(id);
+        await this.#owner.removed(id);
       }
     }
-    await save();
+    await this.#owner.save();
   }
 }

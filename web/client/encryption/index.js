@@ -12,8 +12,26 @@ export function encryption(options = {}) {
   if (typeof options.recoveryKey === 'string') recoveryKeyOf(options.recoveryKey);
   return {
     required: Boolean(options.required),
-    attach: async (engine) => new (await import('./cipher.js')).Cipher({ ...engine, options }),
+    attach: async (context, login) => new (await import('./cipher.js')).Cipher(cipherContext(context, login, options)),
     files: () => import('./files.js'),
+  };
+}
+
+/**
+ * @param {import('../internal.js').Context} context
+ * @param {string} login
+ * @param {import('./index.js').EncryptionOptions} options
+ * @returns {import('./internal.js').CipherContext}
+ */
+function cipherContext(context, login, options) {
+  const { rows, mutations } = context;
+  return {
+    ...context,
+    options,
+    login,
+    store: rows.database && `${rows.database} keys `,
+    isConverting: (chat) => mutations.isConverting(chat),
+    resume: () => mutations.resume(),
   };
 }
 

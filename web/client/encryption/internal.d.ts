@@ -1,15 +1,6 @@
 // Types shared by the modules of end-to-end encryption. They are not part of the public API.
 import type { EncryptionStatus, ErrorData } from '../index.js';
-import type {
-  Ask,
-  ChannelsOptions,
-  EngineOptions,
-  Frame,
-  InnerEvents,
-  Json,
-  MutationsOptions,
-  OutboxItem,
-} from '../internal.js';
+import type { Ask, Context, Frame, InnerEvents, Json, OutboxItem, Services } from '../internal.js';
 import type { Attachment, Message } from '../protocol.js';
 import type { Attachments } from './device/attachments.js';
 import type { Device } from './device/device.js';
@@ -22,7 +13,7 @@ export type Rewrite = (fields: Fields) => Promise<void>;
 
 export interface Provider {
   required: boolean;
-  attach(engine: Omit<CipherContext, 'options'>): Promise<Cipher>;
+  attach(context: Context, login: string): Promise<Cipher>;
   files(): Promise<typeof import('./files.js')>;
 }
 
@@ -47,20 +38,18 @@ export interface Cipher {
   erase?(): Promise<void>;
 }
 
-/** What the engine provides. */
+/**
+ * The cipher's view of the engine's context. Do not rename its members: a page loads cipher.js when it starts an engine,
+ * so a tab that stays open during an upgrade or a rollback combines the modules of two releases.
+ */
 export interface CipherContext
-  extends Pick<EngineOptions, 'user' | 'rows' | 'clock' | 'emit' | 'newId' | 'copyFile'>,
-    Pick<ChannelsOptions, 'cache' | 'messages' | 'show' | 'emitChanged' | 'fetchPage' | 'failed'>,
-    Pick<MutationsOptions, 'isOnline' | 'find'> {
+  extends Pick<Services, 'user' | 'rows' | 'clock' | 'emit' | 'newId' | 'copyFile' | 'cache' | 'messages'>,
+    Pick<Services, 'isOnline' | 'isCurrent' | 'ask' | 'fetchPage' | 'find' | 'failed' | 'show' | 'emitChanged'> {
   options: EncryptionOptions;
   /** The `device` of `hello`. */
   login: string;
   /** The prefix of the library's IndexedDB names. Without it, the keys stay in memory. */
   store?: string;
-  /** Its responses are not decrypted. */
-  ask(type: string, fields: Fields, ms?: number): Promise<Json>;
-  /** True if the cache is up to date on this chat, or without `chat` on all chats. */
-  isCurrent(chat?: string): boolean;
   /** True if the outbox has a request to encrypt this chat. */
   isConverting(chat: string): boolean;
   /** Retries the outbox items that wait for keys. */

@@ -52,13 +52,13 @@ export const withFinalText = (entries, changed) =>
   });
 
 export class StreamReader {
-  #options;
+  #context;
   /** @type {Map<string, Stream>} */
   #streams = new Map();
 
-  /** @param {import('../internal.js').StreamReaderOptions} options */
-  constructor(options) {
-    this.#options = options;
+  /** @param {import('../internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
   }
 
   /**
@@ -71,13 +71,13 @@ export class StreamReader {
     if (!isOpen(message)) return message;
     const { body, pieces = 0 } = this.#streams.get(keyOf(message)) ?? {};
     const newest = pieces > (message.pieces ?? 0) ? { ...message, body, pieces } : message;
-    return endIfCutOff(newest, this.#options.cache.get(message.chat));
+    return endIfCutOff(newest, this.#context.cache.get(message.chat));
   }
 
   /** Reports the streams of the chats that the user has just left or rejoined. */
   chatsChanged() {
     for (const stream of this.#streams.values()) {
-      if (isCutOff(this.#options.cache.get(stream.chat)) === Boolean(stream.isCutOff)) continue;
+      if (isCutOff(this.#context.cache.get(stream.chat)) === Boolean(stream.isCutOff)) continue;
       stream.isCutOff = !stream.isCutOff;
       this.#emit(stream);
     }
@@ -122,7 +122,7 @@ export class StreamReader {
     if (!messages.some(isOpen)) return messages;
     await Promise.all(messages.filter(isOpen).map((message) => this.#fetch(this.#adopt(message))));
     // Any message of the page may have changed during the wait.
-    const stored = await this.#options.messages.get(messages);
+    const stored = await this.#context.messages.get(messages);
     return messages.map((message) => stored.find(({ seq }) => seq === message.seq) ?? message);
   }
 
@@ -154,12 +154,14 @@ export class StreamReader {
     if (!stream.isRepairing) return;
     stream.early.clear(); // the response includes these pieces; if the request fails, the next piece repeats it
     await this.#fetch(stream);
-    this.#options.clock.set(() => this.#repair(stream), REPAIR_MS);
+    this.#context.clock.set(() => this.#repair(stream), REPAIR_MS);
   }
 
   /** @param {Stream} stream */
   async #fetch(stream) {
-    const message = await this.#options.fetch(stream.chat, stream.seq).catch(() => undefined);
+    const { history, isOnline } = this.#context;
+    if (!isOnline()) return;
+    const message = await history.again(stream.chat, stream.seq).catch(() => undefined);
     if (!message) return;
     const before = stream.body;
     if (!isOpen(message)) this.#streams.delete(keyOf(stream));
@@ -168,10 +170,10 @@ export class StreamReader {
 
   /** Waits for the entries that are being stored, so that no piece is reported after the end. @param {MessageAt} place */
   #emit(place) {
-    const { messages, emitChanged } = this.#options;
+    const { messages, emitChanged } = this.#context;
     messages
       .serialize(async () => emitChanged((await messages.get([place])).filter(isOpen)))
-      .catch(this.#options.failed);
+      .catch(this.#context.failed);
   }
 }
 
