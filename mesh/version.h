@@ -4,7 +4,6 @@
 #define MESH_VERSION_H
 
 #define MESH_VERSION "1.0.0"                   /* this release; informational only */
-#define MESH_VERSION_PREVIOUS "0.1.0"          /* the release to which an upgrade can be undone */
 #define MESH_USER_AGENT "parley/" MESH_VERSION /* sent with every outgoing HTTP request */
 
 /* ---- between nodes ---- */
@@ -19,9 +18,10 @@
 #define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
 /* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A new installation
  * starts at this level. An upgraded one reaches it with `parley cluster finalize` (store/leases.h). */
-#define STORE_GROUP_LEVEL 10
-/* Level of the previous release. Links reject nodes below it, and a leader raises older data to it before serving
- * requests. Lower levels matter only for applying the log entries that older releases wrote. */
+#define STORE_GROUP_LEVEL 11
+/* Lowest level at which a cluster can run: that of release 0.1.0. Links reject nodes below it, and a leader raises
+ * older data to it before serving requests. Lower levels matter only for applying the log entries that older builds
+ * wrote. */
 #define STORE_GROUP_LEVEL_MIN 9
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2 /* adds attach_once entries */
 /* Writes fewer rows. A user who has never connected is stored only as a placeholder, and several inboxes share one copy
@@ -38,6 +38,7 @@
 #define STORE_GROUP_LEVEL_OPERATIONS 8 /* adds online slot moves, stored unread totals and inbox caps */
 #define STORE_GROUP_LEVEL_EARLY_TRIM 9 /* deletes acknowledged inbox rows sooner */
 #define STORE_GROUP_LEVEL_V1 10        /* the features and fixes between 0.1.0 and 1.0 that change rows */
+#define STORE_GROUP_LEVEL_V1_1 11      /* the same between 1.0 and 1.1 */
 #define STORE_CONF_FORMAT 1            /* encoding of the Raft configuration in the log */
 #define STORE_FETCH_VERSION 1          /* format of the record that tracks the progress of a snapshot download */
 #define STORE_BACKUP_FORMAT 1          /* backup manifest */

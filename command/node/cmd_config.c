@@ -10,7 +10,6 @@
 #include "command/node/data.h"
 #include "edge/auth/key_files.h"
 #include "edge/net/tls.h"
-#include "mesh/version.h"
 #include "push/apns.h"
 #include "push/crypt.h"
 #include "push/fcm.h"
@@ -57,10 +56,10 @@ static void print_warning(void *arg, const char *what)
     fprintf(stderr, "parley: warning: %s: %s\n", (const char *)arg, what);
 }
 
-static void print_new_setting(void *arg, const char *name)
+static void print_note(void *arg, const char *note)
 {
     (void)arg;
-    printf("note: remove %s before a downgrade to " MESH_VERSION_PREVIOUS ", which rejects it\n", name);
+    printf("note: %s\n", note);
 }
 
 /* Checks a file that nodes need. Returns 1 if it does not exist, and otherwise 0. A file that is merely unreadable
@@ -154,7 +153,7 @@ static int check(const mesh_conf *conf, const char *path)
     edge_key_files_warn(conf, print_warning, (void *)(uintptr_t)path);
     edge_key_files_warn_secrets(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_privacy(conf, print_warning, (void *)(uintptr_t)path);
-    mesh_conf_check_downgrade(conf, print_new_setting, NULL);
+    mesh_conf_check_downgrade(conf, print_note, NULL);
     if (n > 0) {
         return 1;
     }

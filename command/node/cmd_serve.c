@@ -22,6 +22,7 @@
 #include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/loop.h"
+#include "mesh/version.h"
 #include "store/serve.h"
 
 #define START_MS 30000
@@ -71,8 +72,9 @@ static void print_banner(const char *dir, const client_url *edge, const char *pr
         printf("  %s replay %s --port %d --data %s\n", parley, log, port, data);
     }
     printf("  %s cluster status --data %s\n", parley, data);
-    if (store_serve_cluster_level() > 0 && store_serve_cluster_level() < STORE_GROUP_LEVEL) {
-        printf("\n" CMD_UPGRADE_PENDING "\n  %s cluster finalize --data %s\n", parley, data);
+    uint32_t level = store_serve_cluster_level();
+    if (level > 0 && level < STORE_GROUP_LEVEL) {
+        printf("\n%s\n  %s cluster finalize --data %s\n", cmd_upgrade_pending(level), parley, data);
     }
     fflush(stdout);
     free(ann);

@@ -2,11 +2,11 @@
 #ifndef CMD_UPGRADE_H
 #define CMD_UPGRADE_H
 
-#include "mesh/version.h"
+#include <stdint.h>
 
-#define CMD_UPGRADE_PENDING                                                                                            \
-    "upgraded, not finalized: a downgrade to " MESH_VERSION_PREVIOUS " is still possible. "                            \
-    "Waiting for `parley cluster finalize`: cold storage, disappearing messages, end-to-end encryption, streamed "     \
-    "messages, and the other features and fixes that change stored data (see the changelog)."
+/* Returns the releases that a cluster at `level` can go back to until it is finalized, as a phrase. */
+const char *cmd_upgrade_releases(uint64_t level);
+/* Returns sentences that name those releases, and what waits for `finalize`. */
+const char *cmd_upgrade_pending(uint64_t level);
 
 #endif

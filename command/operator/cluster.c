@@ -10,6 +10,8 @@
 #include <stdio.h>
 
 #include "command/node/args.h"
+#include "command/node/upgrade.h"
+#include "mesh/commit.h"
 #include "mesh/fault.h"
 #include "mesh/loop.h"
 #include "mesh/version.h"
@@ -311,7 +313,8 @@ static bool all_upgraded(const cmd_cluster *c)
         if (n->config_differs) {
             cmd_args_fail("finalize: %s has a different node list; run `parley cluster roll`", n->node->name);
         } else if (n->up) {
-            cmd_args_fail("finalize: %s runs %s, not " MESH_VERSION, n->node->name, cmd_view_build(n, build));
+            cmd_args_fail("finalize: %s runs %s, not " MESH_VERSION "%s%s", n->node->name, cmd_view_build(n, build),
+                          mesh_commit()[0] != '\0' ? "+" : "", mesh_commit());
         } else {
             cmd_args_fail("finalize: %s is down; start it, or remove it from the config", n->node->name);
         }
@@ -346,7 +349,8 @@ int cmd_cluster_finalize(cmd_cluster *c)
         cmd_args_fail("finalize: nothing was changed, because not every node is known to run this release");
         return 1;
     }
-    puts("finalizing the upgrade. This cannot be undone: no node can go back to " MESH_VERSION_PREVIOUS ".");
+    printf("finalizing the upgrade. This cannot be undone: no node can go back to %s.\n",
+           cmd_upgrade_releases(cmd_view_level(c->view)));
     (void)fflush(stdout);
     cmd_operator_response answer = { 0 };
     for (mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_FINALIZE_MS; !timed_out(end);) {

@@ -56,7 +56,7 @@ static void print_each(FILE *to, const char *label, const mesh_buf *texts)
     }
 }
 
-/* Returns false after printing an error. A store of the previous release would not even respond to the command. */
+/* Returns false after printing an error. A store of release 0.1.0 would not even respond to the command. */
 static bool is_finalized(cmd_operator *op)
 {
     cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_poll(op));

@@ -44,17 +44,23 @@ const char *cmd_view_build(const cmd_node_view *n, char out[CMD_VIEW_BUILD_SIZE]
 const char *cmd_view_upgrade(const cmd_view *view, char out[CMD_VIEW_UPGRADE_SIZE])
 {
     size_t old = 0;
+    uint64_t newest = 0;
     if (!cmd_view_awaits_finalize(view)) {
         return NULL;
     }
     for (size_t i = 0; i < cmd_view_nodes(view); i++) {
-        const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
-        old += n->up && n->supported_level <= cmd_view_level(view);
+        uint64_t level = cmd_view_node(view, (mesh_peer)i)->supported_level;
+        newest = level > newest ? level : newest;
     }
+    for (size_t i = 0; i < cmd_view_nodes(view); i++) {
+        const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
+        old += n->up && n->supported_level < newest;
+    }
+    const char *pending = cmd_upgrade_pending(cmd_view_level(view));
     if (old > 0) {
-        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "partly " CMD_UPGRADE_PENDING " Nodes on the previous release: %zu.", old);
+        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "partly %s Nodes on the previous release: %zu.", pending, old);
     } else {
-        snprintf(out, CMD_VIEW_UPGRADE_SIZE, CMD_UPGRADE_PENDING);
+        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "%s", pending);
     }
     return out;
 }

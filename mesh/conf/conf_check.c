@@ -443,13 +443,28 @@ size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *
     return c.found;
 }
 
+typedef struct downgrade {
+    const char *release;
+    mesh_conf_problem *problem;
+    void *arg;
+} downgrade;
+
+static void report_new_setting(void *arg, const char *name)
+{
+    const downgrade *to = arg;
+    char note[256];
+    (void)snprintf(note, sizeof note, "remove %s before a downgrade to %s, which rejects it", name, to->release);
+    to->problem(to->arg, note);
+}
+
 void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem, void *arg)
 {
-    for (const char *const *name = mesh_conf_new_settings; *name != NULL; name++) {
-        if (mesh_conf_is_explicit(conf, *name)) {
-            problem(arg, *name);
+    for (const mesh_new_setting *setting = mesh_conf_new_settings; setting->name != NULL; setting++) {
+        downgrade to = { setting->unknown_to, problem, arg };
+        if (mesh_conf_is_explicit(conf, setting->name)) {
+            report_new_setting(&to, setting->name);
         }
-        mesh_conf_tenants_overriding(conf, *name, problem, arg);
+        mesh_conf_tenants_overriding(conf, setting->name, report_new_setting, &to);
     }
 }
 

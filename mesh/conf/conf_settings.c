@@ -341,25 +341,27 @@ const mesh_setting mesh_conf_settings[] = {
 };
 const size_t mesh_conf_settings_count = sizeof mesh_conf_settings / sizeof *mesh_conf_settings;
 
-const char *const mesh_conf_new_settings[] = { "cluster.list_subscribers",
-                                               "cluster.recreate_chats",
-                                               "edge.disappearing_messages",
-                                               "edge.encrypt_chats",
-                                               "push.default_previews",
-                                               "push.per_chat",
-                                               "push.chat_ids",
-                                               "push.styles_file",
-                                               "cold.dir",
-                                               "cold.s3_url",
-                                               "cold.s3_region",
-                                               "cold.s3_key_file",
-                                               "cold.after_days",
-                                               "cold.trash_days",
-                                               "cold.rewrite_days",
-                                               "cold.recall_all",
-                                               "cold.segment_min_kib",
-                                               "cold.cache_mib",
-                                               NULL };
+const mesh_new_setting mesh_conf_new_settings[] = {
+    { "cluster.list_subscribers", "0.1.0" },
+    { "cluster.recreate_chats", "0.1.0" },
+    { "edge.disappearing_messages", "0.1.0" },
+    { "edge.encrypt_chats", "0.1.0" },
+    { "push.default_previews", "0.1.0" },
+    { "push.per_chat", "0.1.0" },
+    { "push.chat_ids", "0.1.0" },
+    { "push.styles_file", "0.1.0" },
+    { "cold.dir", "0.1.0" },
+    { "cold.s3_url", "0.1.0" },
+    { "cold.s3_region", "0.1.0" },
+    { "cold.s3_key_file", "0.1.0" },
+    { "cold.after_days", "0.1.0" },
+    { "cold.trash_days", "0.1.0" },
+    { "cold.rewrite_days", "0.1.0" },
+    { "cold.recall_all", "0.1.0" },
+    { "cold.segment_min_kib", "0.1.0" },
+    { "cold.cache_mib", "0.1.0" },
+    { NULL, NULL },
+};
 
 const mesh_setting *mesh_conf_setting(unsigned i)
 {

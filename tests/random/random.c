@@ -27,7 +27,7 @@
  *
  * One run in RESTORE_ONE_IN takes a backup and later restores it, which undoes everything in between.
  *
- * One run in UPGRADE_ONE_IN starts at the level of the previous release, and is finalized during the workload.
+ * One run in UPGRADE_ONE_IN starts at the level of an earlier release, and is finalized during the workload.
  *
  * One run in COLD_ONE_IN, and every run with --cold, keeps offloading entries to a cold store that delays, fails and
  * corrupts. The workload recalls them. A store that ignores a miss fails the run.
@@ -290,14 +290,14 @@ static void run_retention_phase(plan *p)
     p->aged++;
 }
 
-/* Upgrades the one node that has kept the new cluster at the previous level, and schedules `finalize`. */
-static void begin_upgrade(plan *p)
+/* Upgrades the one node that has kept the new cluster at `level`, and schedules `finalize`. */
+static void begin_upgrade(plan *p, uint32_t level)
 {
     sim_kill(p->s, "router1");
     sim_upgrade(p->s, "router1");
     sim_start(p->s, "router1");
     sim_run(p->s, MESH_PEER_LEVELS_SETTLE_MS);
-    if (store_core_cluster_level(sim_store_at(p->s, "store1")) != STORE_GROUP_LEVEL_MIN) {
+    if (store_core_cluster_level(sim_store_at(p->s, "store1")) != level) {
         sim_violation(p->s, "the cluster left the previous level before it was finalized");
     }
     sim_finalize(p->s, plan_pick(p, 4000));
@@ -355,6 +355,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
      * constantly. */
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0;
     bool upgrades = seed % UPGRADE_ONE_IN == 1;
+    uint32_t old_level =
+        STORE_GROUP_LEVEL_MIN + (uint32_t)((mixed >> 24) % (STORE_GROUP_LEVEL - STORE_GROUP_LEVEL_MIN));
     current_seed = seed;
     p.bucket = asked_cold || seed / 8 % COLD_ONE_IN == 1 ? sim_bucket_new(seed) : NULL;
     if (p.bucket) {
@@ -377,12 +379,13 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .has_operator = p.replicas > 1 || upgrades,
                               .old_node = upgrades ? "router1" : NULL,
+                              .old_level = old_level,
                               .bucket = p.bucket,
                               .seed = seed,
                               .trace = trace,
                               .echo = echo });
     if (upgrades) {
-        begin_upgrade(&p);
+        begin_upgrade(&p, old_level);
     }
     sim_hook_refuse(p.s, 10);
     sim_moderation_silent(p.s, 5);

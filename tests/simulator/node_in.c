@@ -89,8 +89,10 @@ static void peer_up(sim_node *n, mesh_peer peer, uint64_t boot)
     mesh_time now = sim_time(n->s);
     n->peer_boot[peer] = boot;
     const char *old = n->s->conf.old_node;
-    uint32_t level = old != NULL && strcmp(old, mesh_conf_node(n->s->mesh, peer)->name) == 0 ? STORE_GROUP_LEVEL_MIN
-                                                                                             : STORE_GROUP_LEVEL;
+    uint32_t level = STORE_GROUP_LEVEL;
+    if (old != NULL && strcmp(old, mesh_conf_node(n->s->mesh, peer)->name) == 0) {
+        level = n->s->conf.old_level != 0 ? n->s->conf.old_level : STORE_GROUP_LEVEL_MIN;
+    }
     if (n->role == MESH_STORE) {
         mesh_peer_levels_set(&n->levels, peer, level);
     }

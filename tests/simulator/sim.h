@@ -66,7 +66,8 @@ typedef struct sim_conf {
     bool before;            /* configure a moderation webhook; see sim_moderation_silent */
     bool known;             /* set cluster.users to "known": only registered users can be messaged */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
-    const char *old_node;   /* a node that states the previous release's level until sim_upgrade is called */
+    const char *old_node;   /* a node that states old_level until sim_upgrade is called */
+    uint32_t old_level;     /* 0 means STORE_GROUP_LEVEL_MIN */
     sim_bucket *bucket;     /* the cold store (tests/simulator/cold.h), or NULL */
 } sim_conf;
 

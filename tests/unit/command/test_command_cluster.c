@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/node/upgrade.h"
 #include "command/operator/cluster.h"
 #include "command/operator/metrics.h"
 #include "mesh/alloc.h"
 #include "mesh/link/missing.h"
+#include "mesh/version.h"
 #include "tests/fixtures/test.h"
 
 enum { STORE1, STORE2, STORE3, ROUTER1, ROUTER2, EDGE1, OPERATOR, NODES };
@@ -418,7 +418,8 @@ TEST(upgraded_cluster_awaits_finalize_and_is_healthy)
     world *w = world_at_level(STORE_GROUP_LEVEL_MIN, OPERATOR);
     assert_int_equal(cmd_view_level(w->view), STORE_GROUP_LEVEL_MIN);
     assert_true(cmd_view_awaits_finalize(w->view));
-    assert_string_equal(cmd_view_upgrade(w->view, out), CMD_UPGRADE_PENDING);
+    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to 0.1.0 or 1.0.0 is"));
+    assert_non_null(strstr(out, "cold storage"));
     assert_int_equal(cmd_view_problems(w->view), 0);
     assert_non_null(strstr(text_of(w, cmd_view_text), "upgraded, not finalized"));
     assert_non_null(strstr(text_of(w, cmd_view_json), "\"awaits_finalize\":true"));
@@ -431,8 +432,27 @@ TEST(partial_upgrade_counts_the_running_nodes_of_the_previous_release)
     world *w = world_at_level(STORE_GROUP_LEVEL_MIN, 3);
     w->seen[EDGE1] = NULL;
     look(w);
-    assert_string_equal(cmd_view_upgrade(w->view, out),
-                        "partly " CMD_UPGRADE_PENDING " Nodes on the previous release: 2.");
+    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "partly upgraded, not finalized"));
+    assert_non_null(strstr(out, " Nodes on the previous release: 2."));
+    world_destroy(w);
+}
+
+TEST(node_between_the_cluster_level_and_this_release_is_not_upgraded)
+{
+    char out[CMD_VIEW_UPGRADE_SIZE];
+    world *w = world_at_level(STORE_GROUP_LEVEL_MIN, OPERATOR - 1);
+    line(w, OPERATOR - 1, "parley_supported_level{node=\"x\"} %d\n", STORE_GROUP_LEVEL_V1);
+    look(w);
+    assert_non_null(strstr(cmd_view_upgrade(w->view, out), " Nodes on the previous release: 1."));
+    world_destroy(w);
+}
+
+TEST(features_of_1_0_do_not_await_finalize_at_its_level)
+{
+    char out[CMD_VIEW_UPGRADE_SIZE];
+    world *w = world_at_level(STORE_GROUP_LEVEL_V1, OPERATOR);
+    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to 1.0.0 is"));
+    assert_null(strstr(out, "cold storage"));
     world_destroy(w);
 }
 

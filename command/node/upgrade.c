@@ -1,0 +1,24 @@
+/* The texts about an upgrade that is not finalized, for each cluster level that this release supports. */
+#include "command/node/upgrade.h"
+
+#include "mesh/version.h"
+
+#define RELEASES_AT_9 "0.1.0 or 1.0.0"
+#define RELEASES_AT_10 "1.0.0"
+#define PENDING(releases, features)                                                                                    \
+    "upgraded, not finalized: a downgrade to " releases " is still possible. "                                         \
+    "Waiting for `parley cluster finalize`: " features " and fixes that change stored data (see the changelog)."
+
+const char *cmd_upgrade_releases(uint64_t level)
+{
+    return level < STORE_GROUP_LEVEL_V1 ? RELEASES_AT_9 : RELEASES_AT_10;
+}
+
+const char *cmd_upgrade_pending(uint64_t level)
+{
+    if (level < STORE_GROUP_LEVEL_V1) {
+        return PENDING(RELEASES_AT_9, "cold storage, disappearing messages, end-to-end encryption, streamed messages, "
+                                      "and the other features");
+    }
+    return PENDING(RELEASES_AT_10, "the new features");
+}
