@@ -201,3 +201,10 @@ test('the backend does not become the peer of a direct chat, and can replace the
   const created = { kind: 'created', sender: 'ann', users: ['ann', 'bob'], chatKind: 'group' };
   assert.equal(chatAfter(created, { kind: 'role', sender: 'app', users: ['bob'], role: 'owner' }).role, 'admin');
 });
+
+test('a state update without a read position keeps that of the summary', () => {
+  const chat = newChat('g');
+  applySummary(chat, { chat: 'g', kind: 'group', channel: true, readSeq: 5 }, 'ann');
+  applyState(chat, { chat: 'g', mentions: 1 });
+  assert.equal(toPublicChat(chat, [], {}).readSeq, 5);
+});

@@ -414,9 +414,11 @@ export function applyState(chat, state, now = Infinity) {
   if (state.restriction && !(known && isSameRestriction(state.restriction, known)))
     applyRestriction(chat, state.restriction);
   const { draft, draftReplyTo } = chat.own;
+  // A subscriber's read position starts where the user joined, which only the channel's summary reports.
+  const readSeq = Math.max(chat.own.readSeq ?? 0, state.readSeq ?? 0);
   // The draft of an encrypted chat exists only on this device.
   chat.own = chat.encrypted || isStaleDraft(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
-  chat.own = { mentions: 0, ...chat.own };
+  chat.own = { mentions: 0, ...chat.own, readSeq };
   chat.request = state.request ?? false;
   chat.seen = Math.max(chat.seen, state.readCount ?? 0);
 }
