@@ -72,18 +72,20 @@ export class Heads {
 
   /** @param {string[]} ids */
   async fetch(ids) {
-    for (let i = 0; i < ids.length; i += HEADS_MAX) await this.#fetchBatch(ids.slice(i, i + HEADS_MAX));
+    for (let i = 0; i < ids.length; i += HEADS_MAX) {
+      /** @type {Set<string>} */
+      const changed = new Set();
+      this.#flights.add(changed); // until the response is applied, because a notice can arrive together with it
+      await this.#fetchBatch(ids.slice(i, i + HEADS_MAX), changed).finally(() => this.#flights.delete(changed));
+    }
   }
 
-  /** @param {string[]} ids */
-  async #fetchBatch(ids) {
+  /** @param {string[]} ids @param {Set<string>} changed */
+  async #fetchBatch(ids, changed) {
     const { cache, query, user } = this.#context;
     const noted = ids.map((id) => cache.get(id)?.noted);
-    /** @type {Set<string>} */
-    const changed = new Set();
-    this.#flights.add(changed);
     /** @type {import('../protocol.js').ChatList} */
-    const { chats = [] } = await query('heads', { chats: ids }).finally(() => this.#flights.delete(changed));
+    const { chats = [] } = await query('heads', { chats: ids });
     for (const [i, id] of ids.entries()) {
       const summary = chats.find(({ chat }) => chat === id);
       const chat = cache.get(id);
