@@ -1,18 +1,23 @@
 #!/usr/bin/env node
-// Builds the Kotlin SDK's jar, and puts it with its POM into a Maven repository.
+// Builds the Kotlin SDK's jar with Maven, and puts it with its POM into a Maven repository. Prints the jar's path.
 //
 // usage: package-kotlin.mjs REPOSITORY
-//
-// JARS  the folder with okhttp.jar (3.x), okio.jar, gson.jar and sqlite-jdbc.jar (default: /usr/share/java)
-import { hasKotlin, install } from './lib/kotlin_build.mjs';
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { build, POM } from './lib/kotlin_build.mjs';
 
 const [repository, ...rest] = process.argv.slice(2);
 if (!repository || repository.startsWith('-') || rest.length > 0) {
   console.error('usage: package-kotlin.mjs REPOSITORY');
   process.exit(2);
 }
-if (!hasKotlin) {
-  console.error('kotlinc or a library is not installed; see sdk/kotlin/README.md');
-  process.exit(1);
+const version = POM.match(/<version>(.*?)</)[1];
+const stem = join(repository, 'parley/parley', version, `parley-${version}`);
+try {
+  cpSync(join(build(), 'target/parley.jar'), `${stem}.jar`);
+  writeFileSync(`${stem}.pom`, POM);
+  console.log(`${stem}.jar`);
+} catch (error) {
+  console.error(error.message);
+  process.exitCode = 1;
 }
-console.log(install(repository));

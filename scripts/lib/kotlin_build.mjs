@@ -1,85 +1,54 @@
-// Compiles and packages the Kotlin SDK with kotlinc and the system's jars.
-import { execFileSync } from 'node:child_process';
+// Runs Maven on copies of the Kotlin SDK under build/, so that parallel processes share one build of the same sources.
+import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** @param {string} path */
-const inRepository = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
-export const KOTLIN_SDK = inRepository('sdk/kotlin');
+/** @typedef {Record<string, Buffer | string>} Files Contents by relative path. */
 
-/** @param {string} name @returns {string} The path of a command, or '' if it is not installed. */
-function tool(name) {
-  const script = '. "$0"; command -v "$1" || true';
-  return execFileSync('bash', ['-c', script, inRepository('scripts/toolchains.sh'), name], { encoding: 'utf8' }).trim();
+export const KOTLIN_SDK = fileURLToPath(new URL('../../sdk/kotlin', import.meta.url));
+export const POM = readFileSync(join(KOTLIN_SDK, 'pom.xml'), 'utf8');
+export const QUICK_START = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+const OUTPUT = fileURLToPath(new URL('../../build/sdk/kotlin', import.meta.url));
+
+/** @param {unknown} value */
+const digest = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+
+/** @param {string} root @param {string} path A file or folder in `root`. @returns {Files} */
+export const readFiles = (root, path) =>
+  statSync(join(root, path)).isDirectory()
+    ? Object.assign({}, ...readdirSync(join(root, path)).map((name) => readFiles(root, join(path, name))))
+    : { [path]: readFileSync(join(root, path)) };
+
+/** Returns a folder that contains the files. Equal files get the same folder. @param {Files} files */
+export function project(files) {
+  const [folder, partial] = [join(OUTPUT, digest(files)), join(OUTPUT, `partial-${process.pid}`)];
+  for (const [name, content] of Object.entries(files)) {
+    const path = join(folder, name);
+    if (existsSync(path)) continue;
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(partial, content);
+    renameSync(partial, path);
+  }
+  return folder;
 }
 
-// A conda environment has Kotlin in libexec, next to its own JDK.
-const kotlinc = tool('kotlinc');
-const prefix = kotlinc && dirname(dirname(realpathSync(kotlinc)));
-const home = [join(prefix, 'libexec/kotlin'), join(prefix, 'libexec')].find(existsSync) ?? prefix;
-/** @param {string} name */
-export const jdkTool = (name) => [join(prefix, 'lib/jvm/bin', name)].find(existsSync) ?? name;
-const JARS = [
-  ...['kotlin-stdlib', 'kotlinx-coroutines-core-jvm', 'kotlin-test'].map((name) => join(home, `lib/${name}.jar`)),
-  ...['okhttp', 'okio', 'gson', 'sqlite-jdbc'].map((name) =>
-    join(process.env.JARS ?? '/usr/share/java', `${name}.jar`),
-  ),
-];
-const QUICK_START = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
-
-export const hasKotlin = JARS.every(existsSync);
-
-/** @param {string} path @returns {string[]} */
-const filesIn = (path) =>
-  statSync(path).isDirectory() ? readdirSync(path).flatMap((name) => filesIn(join(path, name))) : [path];
-
-/**
- * Returns the path of a jar, and compiles it unless its inputs are unchanged.
- * @param {string[]} sources Files or folders.
- * @param {string[]} libraries
- * @param {string[]} options
- */
-export function compile(sources, libraries = [], options = []) {
-  const hash = createHash('sha256').update(options.join());
-  for (const path of [fileURLToPath(import.meta.url), ...sources, ...libraries, ...JARS].flatMap(filesIn))
-    hash.update(readFileSync(path));
-  const jar = inRepository(`build/sdk/kotlin/${hash.digest('hex').slice(0, 16)}.jar`);
-  mkdirSync(dirname(jar), { recursive: true });
-  // Test files run in parallel, and the lock lets them share one compilation.
-  const once = [`${jar}.lock`, 'sh', '-c', '[ -e "$0" ] || { "$@" -d "$0.new.jar" && mv "$0.new.jar" "$0"; }', jar];
-  const flags = [...QUICK_START.map((flag) => `-J${flag}`), '-Werror', '-Xjdk-release=8', ...options];
-  execFileSync('flock', [...once, kotlinc, ...flags, '-cp', [...libraries, ...JARS].join(delimiter), ...sources], {
-    env: { ...process.env, CONDA_PREFIX: prefix, JAVACMD: jdkTool('java') },
-    encoding: 'utf8',
-  });
-  return jar;
+/** Runs Maven in a project, unless that call has already succeeded. @param {string} folder @param {string[]} args */
+export function maven(folder, ...args) {
+  const stamp = join(folder, `${digest(args)}.done`);
+  if (existsSync(stamp)) return;
+  // All projects share one lock, because Maven 3.8 does not lock its local repository.
+  const once = [join(OUTPUT, 'lock'), 'sh', '-c', '[ -e "$0" ] || { mvn -B -ntp "$@" 2>&1 && touch "$0"; }', stamp];
+  const env = { MAVEN_OPTS: QUICK_START.join(' '), ...process.env };
+  const { error, status, stdout } = spawnSync('flock', [...once, ...args], { cwd: folder, env, encoding: 'utf8' });
+  if (status === 127) throw new Error('Maven is not installed; run sudo apt install maven default-jdk-headless');
+  if (status !== 0) throw error ?? new Error(`Maven failed in ${folder}:\n${stdout}`);
 }
 
-export const library = (root = KOTLIN_SDK) => compile([join(root, 'src')], [], ['-module-name', 'parley']);
-
-/** Returns the command that runs a class. @param {string[]} jars @param {string} main */
-export function java(jars, main) {
-  const native = readdirSync('/usr/lib').map((name) => `/usr/lib/${name}/jni`);
-  return [
-    jdkTool('java'),
-    ...QUICK_START,
-    '--enable-native-access=ALL-UNNAMED',
-    '-Dfile.encoding=UTF-8',
-    '-Dstdout.encoding=UTF-8',
-    `-Djava.library.path=${native.filter(existsSync).join(delimiter)}`,
-    ...['-cp', [...jars, ...JARS].join(delimiter), main],
-  ];
-}
-
-/** Puts the jar and its POM into a Maven repository, and returns the jar's path. @param {string} repository */
-export function install(repository) {
-  const pom = join(KOTLIN_SDK, 'parley.pom');
-  const version = readFileSync(pom, 'utf8').match(/<version>(.*?)</)[1];
-  const stem = join(repository, 'parley/parley', version, `parley-${version}`);
-  mkdirSync(dirname(stem), { recursive: true });
-  cpSync(library(), `${stem}.jar`);
-  cpSync(pom, `${stem}.pom`);
-  return `${stem}.jar`;
+/** Builds the SDK or a copy of it, and returns the project. Its jar is `target/parley.jar`. */
+export function build(root = KOTLIN_SDK, pom = POM) {
+  const folder = project({ 'pom.xml': pom, ...readFiles(root, 'src'), ...readFiles(root, 'test') });
+  maven(folder, 'package');
+  return folder;
 }

@@ -8,7 +8,7 @@ const COPIES = {
   'web/client/package.json': /"version": "(.*)"/,
   'web/client/README.md': /parley-client-(\S+)\.tgz/,
   'sdk/dart/pubspec.yaml': /^version: (.*)/m,
-  'sdk/kotlin/parley.pom': /<version>(.*)</,
+  'sdk/kotlin/pom.xml': /<version>(.*)</,
   'sdk/kotlin/README.md': /"parley:parley:(.*)"/,
   'docs/operations/installation.md': /DEB_VERSION=([\d.]+)/,
   'CHANGELOG.md': /^## (\d\S*)/m,

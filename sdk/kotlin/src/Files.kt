@@ -28,7 +28,7 @@ suspend fun ParleyClient.upload(
 ): Attachment {
     val link = request(UploadRequest(chat = chat, to = to, contentType = contentType, size = size))
     val body = object : RequestBody() {
-        override fun contentType() = MediaType.parse(contentType)
+        override fun contentType(): MediaType? = null // set as a header, because OkHttp 3 lacks `toMediaType`
         override fun contentLength() = size
 
         // OkHttp treats any other exception as a crash of its own thread.
@@ -36,7 +36,7 @@ suspend fun ParleyClient.upload(
             runCatching { open().use { it.copyTo(sink.outputStream()) } }.onFailure { throw IOException(it) }
         }
     }
-    val put = okhttp3.Request.Builder().url(resolve(link)).put(body)
+    val put = okhttp3.Request.Builder().url(resolve(link)).header("Content-Type", contentType).put(body)
     if (link.writeOnce) put.header("If-None-Match", "*")
     transfer(put) {}
     return Attachment(
@@ -55,7 +55,7 @@ suspend fun ParleyClient.fileUrl(chat: String, seq: Long, ref: String): String =
 
 /** Writes an attachment to [output], and leaves that open. */
 suspend fun ParleyClient.download(chat: String, seq: Long, ref: String, output: OutputStream) =
-    transfer(okhttp3.Request.Builder().url(fileUrl(chat, seq, ref))) { it.body()?.byteStream()?.copyTo(output) }
+    transfer(okhttp3.Request.Builder().url(fileUrl(chat, seq, ref))) { it.body?.byteStream()?.copyTo(output) }
 
 /** A relative link keeps the path prefix of a reverse proxy. */
 private fun ParleyClient.resolve(link: FileLink) = "${url.resolve(link.url.removePrefix("/"))}"
@@ -63,13 +63,13 @@ private fun ParleyClient.resolve(link: FileLink) = "${url.resolve(link.url.remov
 private suspend fun ParleyClient.transfer(request: okhttp3.Request.Builder, consume: (Response) -> Unit) {
     val failure = CompletableDeferred<Throwable?>()
     val callback = object : Callback {
-        override fun onFailure(call: Call, error: IOException) {
-            failure.complete(error)
+        override fun onFailure(call: Call, e: IOException) {
+            failure.complete(e)
         }
 
         override fun onResponse(call: Call, response: Response) {
             val result = runCatching {
-                response.use { if (it.isSuccessful) consume(it) else error("the HTTP status is ${it.code()}") }
+                response.use { if (it.isSuccessful) consume(it) else error("the HTTP status is ${it.code}") }
             }
             failure.complete(result.exceptionOrNull())
         }

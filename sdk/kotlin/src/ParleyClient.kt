@@ -209,6 +209,7 @@ private suspend fun loadRows(storage: ParleyStorage): Json = usingStorage {
 }
 
 private fun baseUrl(text: String): HttpUrl {
-    val url = HttpUrl.parse(text.replace(Regex("^ws"), "http").trimEnd('/').removeSuffix("/v1/ws") + "/")
+    val base = text.replace(Regex("^ws"), "http").trimEnd('/').removeSuffix("/v1/ws") + "/"
+    val url = runCatching { okhttp3.Request.Builder().url(base).build().url }.getOrNull() // OkHttp 3 lacks `toHttpUrl`
     return requireNotNull(url) { "url is \"$text\"; it must be an address such as https://chat.example.com" }
 }

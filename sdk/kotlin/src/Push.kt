@@ -29,5 +29,4 @@ suspend fun ParleyClient.resolvePush(payload: Json, timeoutMs: Long = 10_000): P
     return PushTarget(chat, "${payload["seq"]}".toLongOrNull())
 }
 
-private fun ParleyClient.pushHash(chat: String) =
-    okio.ByteString.encodeUtf8("$device\u0000$chat").sha256().hex().take(32)
+private fun ParleyClient.pushHash(chat: String) = okio.Buffer().writeUtf8("$device\u0000$chat").sha256().hex().take(32)

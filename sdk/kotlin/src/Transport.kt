@@ -56,14 +56,14 @@ internal class OkHttpSocket(http: OkHttpClient, url: String, private val listene
         if (isOpen) socket.close(1000, null) else socket.cancel()
     }
 
-    override fun onOpen(socket: WebSocket, response: Response) {
+    override fun onOpen(webSocket: WebSocket, response: Response) {
         isOpen = true
         listener.opened()
     }
 
-    override fun onMessage(socket: WebSocket, text: String) = listener.received(text)
-    override fun onClosing(socket: WebSocket, code: Int, reason: String) = listener.closed(code, reason)
+    override fun onMessage(webSocket: WebSocket, text: String) = listener.received(text)
+    override fun onClosing(webSocket: WebSocket, code: Int, reason: String) = listener.closed(code, reason)
 
-    override fun onFailure(socket: WebSocket, error: Throwable, response: Response?) =
-        listener.closed(ABNORMAL_CLOSURE, "$error")
+    override fun onFailure(webSocket: WebSocket, t: Throwable, response: Response?) =
+        listener.closed(ABNORMAL_CLOSURE, "$t")
 }

@@ -1,16 +1,79 @@
-// Compiles the test programs of the Kotlin SDK.
-import { join } from 'node:path';
-import { compile, hasKotlin, java, KOTLIN_SDK, library } from '../../../scripts/lib/kotlin_build.mjs';
+// Builds the test programs of the Kotlin SDK, and apps that depend on it.
+import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { build, KOTLIN_SDK, maven, POM, project, QUICK_START } from '../../../scripts/lib/kotlin_build.mjs';
+
+/** The Maven options that select each tested version of OkHttp. The POM declares 4.12, and 1.0.0 declared 3.13. */
+export const OKHTTP = {
+  3: ['-Dparley.okhttp.version=3.13.1'],
+  4: [],
+  5: ['-Dparley.okhttp.version=5.5.1', '-Dparley.okhttp.artifact=okhttp-jvm'],
+};
+
+/** @param {string[]} classPath @param {string} main */
+const java = (classPath, main) => [
+  'java',
+  ...QUICK_START,
+  '--enable-native-access=ALL-UNNAMED',
+  '-Dfile.encoding=UTF-8',
+  '-Dstdout.encoding=UTF-8',
+  ...['-cp', classPath.join(delimiter), main],
+];
+
+/**
+ * Returns the jars that a project depends on.
+ * @param {string} folder
+ * @param {string} file Stores the result for these `args`.
+ * @param {string[]} args
+ */
+function dependencies(folder, file = 'classpath', args = []) {
+  maven(folder, ...args, 'dependency:build-classpath', `-Dmdep.outputFile=${file}`);
+  return readFileSync(join(folder, file), 'utf8').split(delimiter);
+}
+
+// Release 1.0.0 has no POM that builds it, and compiles only against OkHttp 3.
+const POM_FOR_1_0_0 = POM.replace(/(?<=<parley.okhttp.version>)[^<]+/, '3.13.1');
 
 /**
  * Returns the command that runs a file of the `test` folder.
  * @param {string} name
- * @param {string} [root] The SDK's folder, or a copy of it.
+ * @param {string} [root] The SDK's folder, a copy of it, or that of release 1.0.0.
+ * @param {string[]} [okhttp] A value of `OKHTTP`. It changes the class path, and not the compilation.
  */
-export function program(name, root = KOTLIN_SDK) {
-  const jar = library(root);
-  return java([jar, compile([join(root, 'test')], [jar], [`-Xfriend-paths=${jar}`])], `parley.test.${name}Kt`);
+export function program(name, root = KOTLIN_SDK, okhttp = []) {
+  const pom = join(root, 'pom.xml');
+  const folder = build(root, existsSync(pom) ? readFileSync(pom, 'utf8') : POM_FOR_1_0_0);
+  const own = ['parley.jar', 'test-classes'].map((path) => join(folder, 'target', path));
+  return java([...own, ...dependencies(folder, `classpath${okhttp.join('')}`, okhttp)], `parley.test.${name}Kt`);
 }
 
-/** Returns the command of the conformance driver, or null without a toolchain. */
-export const driver = (root = KOTLIN_SDK) => (hasKotlin ? program('Driver', root) : null);
+/** Returns the command of the conformance driver. */
+export const driver = (root = KOTLIN_SDK) => program('Driver', root);
+
+/** @param {string} coordinates `group:artifact:version` */
+const toXml = (coordinates) =>
+  coordinates.replace(/(.*):(.*):(.*)/, '<groupId>$1</groupId><artifactId>$2</artifactId><version>$3</version>');
+
+/**
+ * Compiles an app with Maven, and returns a function that gives the command for one of its classes.
+ * @param {import('../../../scripts/lib/kotlin_build.mjs').Files} files Sources in `src`, and the SDK in `repository`.
+ * @param {string[]} libraries The coordinates of its dependencies.
+ * @returns {(main: string) => string[]}
+ */
+export function app(files, libraries) {
+  const pom = `<project>
+    <modelVersion>4.0.0</modelVersion>
+    ${toXml('example:app:1')}
+    ${POM.match(/<properties>.*<\/properties>/s)[0]}
+    <dependencies>${libraries.map((library) => `<dependency>${toXml(library)}</dependency>`).join('')}</dependencies>
+    ${POM.match(/<build>.*<\/build>/s)[0]}
+  </project>`;
+  const folder = project({ 'pom.xml': pom, ...files });
+  // The app has a local repository of its own, to keep this SDK out of the user's. It shares all other downloads.
+  const [shared] = dependencies(build())[0].split('/org/jetbrains/kotlin/');
+  const own = join(folder, 'repository');
+  for (const name of readdirSync(shared))
+    if (!existsSync(join(own, name))) symlinkSync(join(shared, name), join(own, name));
+  const jars = dependencies(folder, 'classpath', [`-Dmaven.repo.local=${own}`, 'kotlin:compile']);
+  return (main) => java([join(folder, 'target/classes'), ...jars], main);
+}

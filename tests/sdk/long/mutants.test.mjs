@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { Driver } from '../../../sdk/conformance/runner/driver.mjs';
 import { loadScenarios, play } from '../../../sdk/conformance/runner/scenarios.mjs';
 import { tempDir } from '../../lib/cluster.mjs';
-import { DRIVERS, notInstalled } from '../lib/drivers.mjs';
+import { DRIVERS } from '../lib/drivers.mjs';
 
 // A mutant is [the scenario file that must detect it, the source file, an expression, its broken version].
 const ENGINES = {
@@ -102,7 +102,6 @@ async function playAll(command, mutant = '') {
 for (const [sdk, engine] of Object.entries(ENGINES)) {
   test(`breaking one rule of the ${sdk} engine makes a scenario fail`, async (t) => {
     const command = await DRIVERS[sdk](mutatedCopy(engine));
-    if (!command) return t.skip(notInstalled(sdk));
     await playAll(command);
     for (const [id, file, correct] of engine.mutants)
       await t.test(`${file}: ${correct}`, () => assert.rejects(playAll(command, id), { code: 'ERR_ASSERTION' }));
