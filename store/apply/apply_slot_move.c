@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/fsm_state.h"
@@ -296,9 +295,8 @@ static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
     for (size_t i = 0; i < row->n_items && i < STORE_SLOT_OUTBOX_ITEMS; i++) {
         const Store__OutboxItem *item = row->items[i];
         Mesh__Entry *entry;
-        mesh_err err =
-            store_entry_read(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, item->chat), item->chat, item->seq, &entry);
-        store_cold_miss_clear(fsm); /* the outbox uses only local entries */
+        mesh_err err = store_entry_read(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, item->chat), item->chat, item->seq,
+                                        STORE_ON_COLD_SKIP, &entry);
         if (err == MESH_NOT_FOUND) {
             store_entry_log_missing(fsm, item->chat, item->seq);
             continue;

@@ -248,8 +248,8 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     fsm->stamp = (uint64_t)mesh_get_u32le(payload.data + 4) << 32 | mesh_get_u32le(payload.data);
     mesh_slice frame = { payload.data + STORE_STAMP_SIZE, payload.size - STORE_STAMP_SIZE };
     uint64_t work = store_kv_work(fsm->kv)->done;
-    store_inbox_sweep_step(fsm);
     store_cold_miss_clear(fsm);
+    store_inbox_sweep_step(fsm);
     mesh_err err = fsm->error == MESH_OK ? apply_frame(fsm, frame, answered, arg) : fsm->error;
     if (err == MESH_OK) {
         settle(fsm);

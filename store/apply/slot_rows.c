@@ -231,7 +231,7 @@ void store_slot_evict(store_fsm *fsm)
 static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
 {
     bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;
-    mesh_err err = store_inbox_row_expand(fsm, arena, entry_p);
+    mesh_err err = store_inbox_row_expand(fsm, arena, STORE_ON_COLD_SKIP, entry_p);
     if (err != MESH_CORRUPT && (*entry_p)->offloaded) {
         store_retention_rules_tombstone(*entry_p); /* the new shard stores such a row unchanged, with the flag */
         return MESH_OK;

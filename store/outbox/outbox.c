@@ -108,7 +108,7 @@ static uint64_t time_of(store_outbox *ob, const Store__OutboxItem *item)
         return entry != NULL ? store_retention_rules_stored_ms(entry) : 0;
     }
     mesh_slot slot = mesh_ring_slot(ob->fsm->ring, item->chat);
-    return store_entry_read(ob->fsm, ob->arena, slot, item->chat, item->seq, &entry) == MESH_OK
+    return store_entry_read(ob->fsm, ob->arena, slot, item->chat, item->seq, STORE_ON_COLD_SKIP, &entry) == MESH_OK
                ? store_retention_rules_stored_ms(entry)
                : 0;
 }

@@ -110,7 +110,8 @@ mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Mesh__Entry 
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
-    mesh_err err = store_entry_read(ob->fsm, ob->arena, mesh_ring_slot(ob->fsm->ring, chat), chat, seq, &entry);
+    mesh_err err = store_entry_read(ob->fsm, ob->arena, mesh_ring_slot(ob->fsm->ring, chat), chat, seq,
+                                    STORE_ON_COLD_SKIP, &entry);
     err = err == MESH_OK ? store_outbox_withhold(ob, ob->arena, entry) : err;
     if (err == MESH_NOT_FOUND) {
         store_entry_log_missing(ob->fsm, chat, seq);
@@ -135,7 +136,7 @@ static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
         return UINT64_MAX;
     }
     mesh_arena_reset(ob->fsm->row_arena);
-    mesh_err err = store_entry_read_row(ob->fsm, ob->fsm->row_arena, chat, seq, &entry);
+    mesh_err err = store_entry_read_row(ob->fsm, ob->fsm->row_arena, chat, seq, STORE_ON_COLD_SKIP, &entry);
     if (err != MESH_OK) {
         ob->fsm->error = err == MESH_NOT_FOUND ? ob->fsm->error : MESH_CORRUPT;
         return UINT64_MAX;
@@ -157,7 +158,7 @@ static bool announces_expiry(store_outbox *ob, const char *chat, uint64_t seq)
         return false;
     }
     mesh_arena_reset(ob->fsm->row_arena);
-    mesh_err err = store_entry_read_row(ob->fsm, ob->fsm->row_arena, chat, seq, &entry);
+    mesh_err err = store_entry_read_row(ob->fsm, ob->fsm->row_arena, chat, seq, STORE_ON_COLD_SKIP, &entry);
     ob->fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? ob->fsm->error : MESH_CORRUPT;
     return err == MESH_OK && entry->expired_seq > 0;
 }

@@ -86,7 +86,7 @@ void store_push_lookup_complete(store_pusher *p, const push_user *user, Mesh__Pu
     for (size_t i = 0; i < job->n_chats; i++) {
         if (job->chats[i]->notice && store_fsm_owns_id(p->fsm, job->chats[i]->chat)) {
             Mesh__PushLookup local = request_for(job, job->chats[i]);
-            store_read_preview_fill(p->fsm, arena, &local);
+            store_read_preview_fill(p->fsm, arena, STORE_ON_COLD_SKIP, &local);
             merge(job, &local);
         }
     }

@@ -2,7 +2,6 @@
 #include "store/apply/channel/cleanup.h"
 
 #include "mesh/num.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_clock.h"
 
@@ -62,9 +61,9 @@ static bool post_is_gone(step *s, uint64_t seq)
         return true;
     }
     mesh_arena_reset(s->fsm->row_arena);
-    mesh_err err = store_entry_read_row(s->fsm, s->fsm->row_arena, s->chat->id, seq, &post);
+    /* A cold post keeps its reactions. */
+    mesh_err err = store_entry_read_row(s->fsm, s->fsm->row_arena, s->chat->id, seq, STORE_ON_COLD_SKIP, &post);
     if (err != MESH_OK) {
-        store_cold_miss_clear(s->fsm); /* a cold post keeps its reactions */
         s->fsm->error = err == MESH_NOT_FOUND ? s->fsm->error : MESH_CORRUPT;
         return false;
     }

@@ -13,7 +13,6 @@
 #include "mesh/version.h"
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -351,8 +350,8 @@ static const char *quoted_author(store_fsm *fsm, const store_chat *chat, const M
     if (post->quote == NULL) {
         return "";
     }
-    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, post->quote->seq, &quoted);
-    store_cold_miss_clear(fsm); /* a request has recalled the post, and a background deletion must not wait for it */
+    /* A request has recalled the post, and a background deletion must not wait for it. */
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, post->quote->seq, STORE_ON_COLD_SKIP, &quoted);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     return err == MESH_OK ? quoted->sender : "";
 }

@@ -102,7 +102,8 @@ static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__C
         store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
         return;
     }
-    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, create->chat, chat->deleted_seq + 1, &first);
+    mesh_err err =
+        store_entry_read(fsm, fsm->arena, chat->slot, create->chat, chat->deleted_seq + 1, STORE_ON_COLD_FAIL, &first);
     if (err == MESH_OK) {
         store_entry_respond_sent(fsm, first, create->client_msg_id, true, answer);
     } else {

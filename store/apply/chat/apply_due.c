@@ -5,7 +5,6 @@
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/disappear.h"
 #include "store/apply/chat/stream.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/due_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -21,8 +20,8 @@ static mesh_err find_message(store_fsm *fsm, const Mesh__Due *due, store_chat **
     if ((*chat_p)->deleted || due->seq <= (*chat_p)->expired_seq) {
         return MESH_NOT_FOUND;
     }
-    err = store_entry_read_unresolved(fsm, fsm->arena, fsm->slot, due->chat, due->seq, message_p);
-    store_cold_miss_clear(fsm); /* a message with a running timer or an open stream is never cold */
+    /* A message with a running timer or an open stream is never cold. */
+    err = store_entry_read_unresolved(fsm, fsm->arena, fsm->slot, due->chat, due->seq, STORE_ON_COLD_SKIP, message_p);
     if (err != MESH_OK || mesh_stream_entry_is_open(*message_p)) {
         return err;
     }

@@ -21,7 +21,6 @@
 #include "store/apply/chat/redelivery.h"
 #include "store/apply/chat/reply.h"
 #include "store/apply/chat/stream.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -256,8 +255,9 @@ static bool is_out_of_order(store_fsm *fsm, const Mesh__Sent *sent)
 {
     for (uint64_t back = 1; back < sent->seq && back <= ORDER_CHECK_ROWS; back++) {
         Mesh__Entry *entry;
-        if (store_entry_read_row(fsm, fsm->arena, sent->chat, sent->seq - back, &entry) != MESH_OK) {
-            store_cold_miss_clear(fsm); /* a warning does not justify a recall */
+        /* A warning does not justify a recall. */
+        if (store_entry_read_row(fsm, fsm->arena, sent->chat, sent->seq - back, STORE_ON_COLD_SKIP, &entry) !=
+            MESH_OK) {
             return false;
         }
         if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {

@@ -125,7 +125,7 @@ static void close_chat(store_fsm *fsm, store_chat *chat)
 static void respond_deleted(store_fsm *fsm, const store_chat *chat, const Mesh__ChatDelete *request, Mesh__Msg *answer)
 {
     Mesh__Entry *last;
-    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, chat->head_seq, &last);
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, chat->head_seq, STORE_ON_COLD_FAIL, &last);
     if (err != MESH_OK) {
         store_entry_respond_missing(fsm, err, chat->id, chat->head_seq, answer);
     } else if (strcmp(last->sender, request->user) == 0 || store_admin_allows(fsm, chat->id, request->user)) {

@@ -12,7 +12,6 @@
 #include "store/apply/chat/cold_jobs.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
@@ -113,17 +112,16 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
 {
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
-    mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, &entry);
+    mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, STORE_ON_COLD_SKIP, &entry);
     left->rows--;
     if (err != MESH_OK) { /* a missing entry has no text to delete, and a cold one is left to finish_cold */
-        store_cold_miss_clear(fsm);
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }
     left->bytes = subtract(left->bytes, mesh_wire_size(entry));
     if (has_content(entry) && is_of(entry, user)) {
         /* The entry must stay valid after row_arena is reset, so read it again into fsm->arena. */
-        err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry);
+        err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, STORE_ON_COLD_FAIL, &entry);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
         left->copies =
             err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, true, entry)) : 0;
@@ -151,7 +149,7 @@ static bool announce(store_fsm *fsm, const store_chat *chat, char *user, budget 
         return false;
     }
     left->texts--;
-    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, chat->id, end, &entry);
+    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, chat->id, end, STORE_ON_COLD_FAIL, &entry);
     if (err != MESH_OK) {
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return true;
@@ -227,9 +225,10 @@ static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *
         return;
     }
     left->rows--;
-    mesh_err err = in_range ? store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry) : MESH_NOT_FOUND;
+    /* A cold entry is left to finish_cold. */
+    mesh_err err =
+        in_range ? store_entry_read_row(fsm, fsm->arena, chat->id, seq, STORE_ON_COLD_SKIP, &entry) : MESH_NOT_FOUND;
     if (err != MESH_OK) {
-        store_cold_miss_clear(fsm); /* left to finish_cold */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }

@@ -47,7 +47,7 @@ static bool acks_own_entry(store_fsm *fsm, const store_chat *chat, const char *u
 {
     Mesh__Entry *entry;
     return sent->seq > chat->expired_seq &&
-           store_entry_read_row(fsm, fsm->arena, chat->id, sent->seq, &entry) == MESH_OK &&
+           store_entry_read_row(fsm, fsm->arena, chat->id, sent->seq, STORE_ON_COLD_FAIL, &entry) == MESH_OK &&
            strcmp(entry->sender, user) == 0 && strcmp(entry->client_msg_id, sent->client_msg_id) == 0;
 }
 
@@ -67,7 +67,8 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
     if (end >= sent->seq || acks_own_entry(fsm, chat, user, sent)) {
         return;
     }
-    bool found = end > chat->expired_seq && store_entry_read_row(fsm, fsm->arena, chat->id, end, &entry) == MESH_OK;
+    bool found = end > chat->expired_seq &&
+                 store_entry_read_row(fsm, fsm->arena, chat->id, end, STORE_ON_COLD_FAIL, &entry) == MESH_OK;
     sent->seq = mesh_max(end, 1); /* every chat has an entry 1, and clients expect a seq */
     sent->id = found ? entry->id : 0;
     sent->ts_ms = found ? entry->ts_ms : 0;

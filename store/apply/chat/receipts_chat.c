@@ -11,7 +11,6 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/epoch.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/invite_rows.h"
@@ -175,7 +174,8 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
     fsm->entry.notice_work++;
-    mesh_err err = store_entry_read_unresolved(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
+    mesh_err err =
+        store_entry_read_unresolved(fsm, fsm->row_arena, chat->slot, chat->id, seq, STORE_ON_COLD_SKIP, &entry);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
@@ -189,13 +189,14 @@ static bool notify_authors(store_fsm *fsm, const store_chat *chat, const store_r
                            size_t *bytes)
 {
     const store_member *notified[STORE_RECEIPTS_AUTHORS];
+    uint64_t misses = fsm->cold_misses;
     size_t n = 0;
     for (uint64_t seq = r->above + 1; seq <= r->upto && fsm->error == MESH_OK; seq++) {
         if (*bytes > STORE_RECEIPTS_BYTES && fsm->level >= STORE_GROUP_LEVEL_V1) {
             return false;
         }
         const store_member *author = author_of(fsm, chat, seq, bytes);
-        if (store_cold_miss_clear(fsm)) {
+        if (fsm->cold_misses != misses) {
             return false;
         }
         size_t i = 0;

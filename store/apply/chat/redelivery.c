@@ -3,7 +3,6 @@
 
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
@@ -13,16 +12,16 @@ bool store_redelivery_is_enabled(const store_fsm *fsm)
     return fsm->sweep.counting && mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
 }
 
-/* Returns NULL if the entry is missing or unreadable. */
-static Mesh__Entry *read_entry(store_fsm *fsm, const store_chat *chat, uint64_t seq)
+/* Returns NULL if the entry is missing, unreadable or cold. */
+static Mesh__Entry *read_entry(store_fsm *fsm, const store_chat *chat, uint64_t seq, store_on_cold on_cold)
 {
     Mesh__Entry *entry;
-    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry);
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, on_cold, &entry);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     return err == MESH_OK ? entry : NULL;
 }
 
-static void deliver(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
+static void deliver(store_fsm *fsm, const store_chat *chat, store_on_cold on_cold, Mesh__Entry *entry)
 {
     uint64_t target = store_copy_merge_target_seq(entry);
     entry->chat = mesh_arena_strdup(fsm->arena, chat->id);
@@ -31,7 +30,7 @@ static void deliver(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
          * Raft log entry deleted its row, the deletion is not committed yet, and the lookup would return the expired
          * text. */
         store_entry_resolve_target(entry, NULL);
-    } else if (store_entry_resolve_fill(fsm, fsm->arena, entry) != MESH_OK) {
+    } else if (store_entry_resolve_fill(fsm, fsm->arena, on_cold, entry) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
@@ -41,11 +40,12 @@ static void deliver(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 
 void store_redelivery_announce_expiry(store_fsm *fsm, const store_chat *chat)
 {
-    Mesh__Entry *head = store_redelivery_is_enabled(fsm) ? read_entry(fsm, chat, chat->head_seq) : NULL;
+    Mesh__Entry *head =
+        store_redelivery_is_enabled(fsm) ? read_entry(fsm, chat, chat->head_seq, STORE_ON_COLD_FAIL) : NULL;
     if (head != NULL) {
         head->expired_seq = chat->expired_seq;
         store_entry_save(fsm, chat, head);
-        deliver(fsm, chat, head);
+        deliver(fsm, chat, STORE_ON_COLD_FAIL, head);
     }
 }
 
@@ -83,10 +83,11 @@ static uint64_t repeat_changes(store_fsm *fsm, const store_chat *chat, uint64_t 
     for (; seq <= chat->head_seq && rows < STORE_REDELIVERY_ROWS && bytes < STORE_REDELIVERY_BYTES &&
            changes < STORE_REDELIVERY_CHANGES && fsm->error == MESH_OK;
          seq++, rows++) {
-        Mesh__Entry *entry = read_entry(fsm, chat, seq);
+        /* Entries that are already cold predate the second shard, which has no copies of them. */
+        Mesh__Entry *entry = read_entry(fsm, chat, seq, STORE_ON_COLD_SKIP);
         bytes += entry != NULL ? mesh_wire_size(entry) : 0;
         if (entry != NULL && store_copy_merge_is_change(entry) && was_missed(chat, entry)) {
-            deliver(fsm, chat, entry);
+            deliver(fsm, chat, STORE_ON_COLD_SKIP, entry);
             changes++;
         }
     }
@@ -109,8 +110,6 @@ bool store_redelivery_step(store_fsm *fsm, store_chat *chat)
     }
     uint64_t from = mesh_max(mesh_max(chat->redelivery_seq, chat->expired_seq + 1), first_missed(chat));
     uint64_t next = repeat_changes(fsm, chat, from);
-    /* Entries that are already cold predate the second shard, which has no copies of them. */
-    store_cold_miss_clear(fsm);
     chat->redelivered = next > chat->head_seq;
     chat->redelivery_seq = chat->redelivered ? 0 : next;
     if (chat->redelivered && chat->expired_seq > 0 && !chat->deleted) {

@@ -19,7 +19,7 @@ static mesh_fault read_visible(store_fsm *fsm, const store_chat *chat, const sto
     if ((seq <= chat->expired_seq && !store_group_avatar_is_retained(chat, seq)) || seq > chat->head_seq || !may_see) {
         return FAULT_NOT_FOUND;
     }
-    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, entry_p);
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, STORE_ON_COLD_FAIL, entry_p);
     if (err == MESH_OK) {
         return FAULT_NONE;
     }
@@ -107,7 +107,7 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
 static void touch_quoted(store_fsm *fsm, const store_chat *chat, uint64_t seq)
 {
     Mesh__Entry *quoted;
-    if (store_entry_read_row(fsm, fsm->arena, chat->id, seq, &quoted) == MESH_OK) {
+    if (store_entry_read_row(fsm, fsm->arena, chat->id, seq, STORE_ON_COLD_FAIL, &quoted) == MESH_OK) {
         store_cold_select_touch(fsm, chat, quoted);
     } else {
         fsm->error = MESH_CORRUPT; /* store_reply_prepare has just read it */
@@ -124,7 +124,7 @@ void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
     }
     store_key_reply(&key, chat->slot, chat->id, entry->thread, entry->seq);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
-    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, entry->thread, &first);
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, entry->thread, STORE_ON_COLD_FAIL, &first);
     if (err == MESH_OK) {
         (void)store_reactions_reply(fsm, (store_message_ref){ chat, first }); /* a failure is recorded in fsm->error */
         store_cold_select_touch(fsm, chat, first);

@@ -247,7 +247,7 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     if (err == MESH_OK) {
-        err = store_entry_read(fsm, fsm->arena, chat->slot, report->chat, report->seq, &entry);
+        err = store_entry_read(fsm, fsm->arena, chat->slot, report->chat, report->seq, STORE_ON_COLD_FAIL, &entry);
         if (store_cold_miss_is_pending(fsm)) {
             store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
             return;
@@ -336,7 +336,7 @@ static mesh_err fill_quotes(store_fsm *fsm, mesh_arena *arena, const Mesh__Repor
         Mesh__Entry *entry = page->items[i]->entry;
         if (entry != NULL && entry->quote != NULL && !entry->quote->closed) {
             strip_quote(arena, entry);
-            err = store_entry_resolve_fill(fsm, arena, entry);
+            err = store_entry_resolve_fill(fsm, arena, STORE_ON_COLD_FAIL, entry);
         }
     }
     return err;

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "store/apply/chat/direct_chat.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
@@ -32,8 +31,7 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
     for (unsigned n = 0; seq <= chat->head_seq; seq++, n++) {
         Mesh__Entry *entry;
         mesh_arena_reset(fsm->row_arena);
-        mesh_err err = store_entry_read(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
-        store_cold_miss_clear(fsm); /* webhooks omit cold messages */
+        mesh_err err = store_entry_read(fsm, fsm->row_arena, chat->slot, chat->id, seq, STORE_ON_COLD_SKIP, &entry);
         if (err == MESH_NOT_FOUND) {
             continue;
         }

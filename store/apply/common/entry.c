@@ -125,9 +125,10 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
         store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
         return true;
     }
-    err = store_entry_read(fsm, fsm->arena, fsm->slot, chat, old->seq, &entry);
+    err = store_entry_read_unresolved(fsm, fsm->arena, fsm->slot, chat, old->seq, STORE_ON_COLD_FAIL, &entry);
+    /* The ack does not need the quoted or edited message. */
+    err = err == MESH_OK ? store_entry_resolve_fill(fsm, fsm->arena, STORE_ON_COLD_SKIP, entry) : err;
     if (err == MESH_OK) {
-        store_cold_miss_clear(fsm); /* the ack does not need the quoted or edited message */
         store_entry_respond_sent(fsm, entry, client_msg_id, true, answer);
         /* After an edit, a short retry can read a long text, and a plain direct message has no payer. */
         answer->sent->bytes = entry->edited_ms != 0 && mesh_id_is_direct(chat) ? (uint32_t)entry->body.len : 0;
@@ -200,14 +201,14 @@ void store_entry_respond_missing(store_fsm *fsm, mesh_err err, const char *chat,
 }
 
 static mesh_err find_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                           Mesh__Entry **entry_p)
+                           store_on_cold on_cold, Mesh__Entry **entry_p)
 {
     store_key key;
     store_key_entry(&key, slot, chat, seq);
     Mesh__Entry *entry;
     mesh_err err = store_rows_read(fsm->rows, &key, &mesh__entry__descriptor, arena, &entry);
     mesh_slice cached;
-    if (err == MESH_NOT_FOUND && store_cold_miss_lookup(fsm, chat, seq, &cached)) {
+    if (err == MESH_NOT_FOUND && store_cold_miss_lookup(fsm, chat, seq, on_cold, &cached)) {
         entry = store_row_unpack(cached, &mesh__entry__descriptor, arena);
         err = entry != NULL ? MESH_OK : MESH_CORRUPT;
     }
@@ -219,9 +220,9 @@ static mesh_err find_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, co
 }
 
 mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                                     Mesh__Entry **entry_p)
+                                     store_on_cold on_cold, Mesh__Entry **entry_p)
 {
-    mesh_err err = find_entry(fsm, arena, slot, chat, seq, entry_p);
+    mesh_err err = find_entry(fsm, arena, slot, chat, seq, on_cold, entry_p);
     if (err == MESH_NOT_FOUND && store_cold_index_find(fsm, chat, seq) == NULL) {
         store_key key;
         store_key_entry(&key, slot, chat, seq);
@@ -231,10 +232,10 @@ mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slo
 }
 
 mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                          Mesh__Entry **entry_p)
+                          store_on_cold on_cold, Mesh__Entry **entry_p)
 {
-    mesh_err err = store_entry_read_unresolved(fsm, arena, slot, chat, seq, entry_p);
-    return err == MESH_OK ? store_entry_resolve_fill(fsm, arena, *entry_p) : err;
+    mesh_err err = store_entry_read_unresolved(fsm, arena, slot, chat, seq, on_cold, entry_p);
+    return err == MESH_OK ? store_entry_resolve_fill(fsm, arena, on_cold, *entry_p) : err;
 }
 
 mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t seq,
@@ -246,7 +247,7 @@ mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_c
         *count_p = store_cold_index_count(block, seq);
         return MESH_OK;
     }
-    mesh_err err = store_entry_read_unresolved(fsm, arena, chat->slot, chat->id, seq, &entry);
+    mesh_err err = store_entry_read_unresolved(fsm, arena, chat->slot, chat->id, seq, STORE_ON_COLD_FAIL, &entry);
     *count_p = err == MESH_OK ? entry->count : 0;
     return err;
 }
@@ -267,19 +268,20 @@ static mesh_err find_copy(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
     return err;
 }
 
-mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p)
+mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, store_on_cold on_cold,
+                              Mesh__Entry **entry_p)
 {
     mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
-    mesh_err err = find_entry(fsm, arena, slot, chat, seq, entry_p);
+    mesh_err err = find_entry(fsm, arena, slot, chat, seq, on_cold, entry_p);
     return err == MESH_NOT_FOUND ? find_copy(fsm, arena, slot, chat, seq, entry_p) : err;
 }
 
 mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                     Mesh__Entry **entry_p)
+                                     store_on_cold on_cold, Mesh__Entry **entry_p)
 {
-    mesh_err err = store_entry_read_row(fsm, arena, chat, seq, entry_p);
+    mesh_err err = store_entry_read_row(fsm, arena, chat, seq, on_cold, entry_p);
     if (err == MESH_OK) {
-        err = store_entry_resolve_fill(fsm, arena, *entry_p);
+        err = store_entry_resolve_fill(fsm, arena, on_cold, *entry_p);
     } else if (err == MESH_NOT_FOUND) {
         err = store_entry_confirm_absent(fsm, chat, seq);
     }

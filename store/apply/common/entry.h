@@ -3,6 +3,7 @@
 #ifndef STORE_ENTRY_H
 #define STORE_ENTRY_H
 
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/model/fsm_state.h"
 
 /* ---- responses ---- */
@@ -58,13 +59,13 @@ uint64_t store_entry_dedupe_deleted(store_fsm *fsm, const char *chat_id, const c
 
 /* Reads a chat entry into arena, and fills in its chat ID and its references to other messages
  * (store/apply/common/entry_resolve.h). Errors: MESH_NOT_FOUND if the entry does not exist; MESH_CORRUPT if it is
- * unreadable, or if a database file that may contain it is missing. If the entry or the message that it refers to is
- * cold, the caller must handle the miss (store/apply/cold/cold_miss.h). */
+ * unreadable, or if a database file that may contain it is missing. on_cold applies both to the entry, which then
+ * reads as MESH_NOT_FOUND, and to the message that it refers to, whose text is then left out. */
 MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                                    Mesh__Entry **entry_p);
+                                    store_on_cold on_cold, Mesh__Entry **entry_p);
 /* Like store_entry_read, but does not read the other rows that hold the quote, edited text and user names. */
 MESH_MUST mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat,
-                                               uint64_t seq, Mesh__Entry **entry_p);
+                                               uint64_t seq, store_on_cold on_cold, Mesh__Entry **entry_p);
 /* Reads only Entry.count, which is also known for a cold entry. Outputs 0 on error. Errors: as store_entry_read. */
 MESH_MUST mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t seq,
                                           uint64_t *count_p);
@@ -73,13 +74,13 @@ MESH_MUST mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, con
  * (store/apply/user/inbox_legacy.h). Such a row may omit the entry's body, and the entry's chat may be on another
  * shard. */
 MESH_MUST mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                               Mesh__Entry **entry_p);
+                                               store_on_cold on_cold, Mesh__Entry **entry_p);
 
 /* Reads a chat entry exactly as stored. If the chat has no such row here, reads the copy kept for old-format inbox rows
  * (store/apply/user/inbox_legacy.h). Errors: MESH_NOT_FOUND, even if the cause is a missing database file;
  * MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                        Mesh__Entry **entry_p);
+                                        store_on_cold on_cold, Mesh__Entry **entry_p);
 
 /* Call after a lookup found neither a chat entry nor this shard's copy of it. LevelDB also reports "not found" for the
  * keys in a missing database file. Returns MESH_CORRUPT in that case, and MESH_NOT_FOUND otherwise. */

@@ -271,14 +271,15 @@ mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entr
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold, Mesh__Entry *entry)
 {
     bool edit = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
     Mesh__Entry *of;
     if (!edit && (entry->quote == NULL || entry->quote->closed)) {
         return store_entry_resolve_names(fsm, arena, entry);
     }
-    mesh_err err = store_entry_read_row(fsm, arena, entry->chat, edit ? entry->ref_seq : entry->quote->seq, &of);
+    mesh_err err =
+        store_entry_read_row(fsm, arena, entry->chat, edit ? entry->ref_seq : entry->quote->seq, on_cold, &of);
     if (err == MESH_OK || err == MESH_NOT_FOUND) {
         store_entry_resolve_target(entry, err == MESH_OK ? of : NULL);
     }

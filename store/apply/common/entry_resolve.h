@@ -7,6 +7,7 @@
 #ifndef STORE_ENTRY_RESOLVE_H
 #define STORE_ENTRY_RESOLVE_H
 
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/model/fsm_state.h"
 
 /* Quoted text is truncated to this length. Danger: inbox rows contain quotes, so this value affects how log entries are
@@ -16,7 +17,8 @@
 /* Completes an entry that was read from its row: fills in a reply's quote, an edit's text, or the names of users.
  * entry->chat must be set. The quoted or edited message may not be stored on this shard. A quote then stays empty. For
  * an edit, entry->off is set, which tells the client to fetch the message. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
+MESH_MUST mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold,
+                                            Mesh__Entry *entry);
 /* Copies the current text of the message `target` into an edit of it, or into the quote of a reply to it. Edits and
  * replies do not store that text themselves. Pass NULL if the message is missing. */
 void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target);

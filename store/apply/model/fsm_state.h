@@ -196,6 +196,7 @@ typedef struct store_fsm {
     struct store_cold_cache *cold_cache;
     bool cold_readable; /* true only during a read that may use cold_cache */
     store_cold_miss cold_miss;
+    uint64_t cold_misses;    /* number of misses, including skipped ones */
     uint64_t cold_unhandled; /* number of misses that the code ignored; each one is a bug */
     uint64_t cold_expiries;  /* number of blocks recalled for retention, which must then scan again */
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */

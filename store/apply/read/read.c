@@ -65,12 +65,12 @@ static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *
                            Mesh__Entry **last_p)
 {
     uint64_t end = store_member_end(member, chat->head_seq);
-    mesh_err err = store_entry_read(fsm, arena, chat->slot, chat->id, end, last_p);
+    mesh_err err = store_entry_read(fsm, arena, chat->slot, chat->id, end, STORE_ON_COLD_FAIL, last_p);
     if (err == MESH_OK && (*last_p)->plain != 0 && (*last_p)->plain <= chat->expired_seq) {
         store_retention_rules_tombstone(*last_p);
     } else if (err == MESH_OK && (*last_p)->plain != 0) {
         end = (*last_p)->plain;
-        err = store_entry_read(fsm, arena, chat->slot, chat->id, end, last_p);
+        err = store_entry_read(fsm, arena, chat->slot, chat->id, end, STORE_ON_COLD_FAIL, last_p);
     }
     if (err == MESH_NOT_FOUND) {
         store_entry_log_missing(fsm, chat->id, end);
@@ -91,7 +91,8 @@ static mesh_err put_metadata_entry(store_fsm *fsm, mesh_arena *arena, const stor
     if (chat->metadata_seq <= mesh_max(summary->last->seq, chat->expired_seq)) {
         return MESH_OK;
     }
-    mesh_err err = store_entry_read_row(fsm, arena, chat->id, chat->metadata_seq, &summary->metadata_entry);
+    mesh_err err =
+        store_entry_read_row(fsm, arena, chat->id, chat->metadata_seq, STORE_ON_COLD_FAIL, &summary->metadata_entry);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
@@ -267,7 +268,7 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
     store_scan scan = store_scan_numbered(fsm->kv, &key);
     while (store_scan_next(&scan) && page->n_entries < limit) {
         Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, arena);
-        err = entry != NULL ? store_inbox_row_read(fsm, arena, ask->user, &entry) : MESH_CORRUPT;
+        err = entry != NULL ? store_inbox_row_read(fsm, arena, ask->user, STORE_ON_COLD_FAIL, &entry) : MESH_CORRUPT;
         if (err != MESH_OK) {
             break;
         }

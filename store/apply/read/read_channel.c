@@ -76,7 +76,7 @@ static mesh_err fill_reactions(store_fsm *fsm, mesh_arena *arena, const store_ch
             continue;
         }
         mesh_arena_reset(fsm->row_arena);
-        mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, &entry);
+        mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, STORE_ON_COLD_FAIL, &entry);
         if (err == MESH_NOT_FOUND || (err == MESH_OK && entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT)) {
             continue;
         }

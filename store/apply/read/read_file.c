@@ -5,7 +5,6 @@
 
 #include "store/apply/cold/cold_ids.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 
 /* Finds the seq of the message with this sender and client_msg_id. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
@@ -57,8 +56,9 @@ void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Me
         err = find_sent(fsm, arena, ask, &seq);
         err = err == MESH_NOT_FOUND ? find_picture(fsm, ask, &seq) : err;
     }
-    err = err == MESH_OK ? store_entry_read_unresolved(fsm, arena, fsm->slot, ask->chat, seq, &entry) : err;
-    store_cold_miss_clear(fsm);
+    err = err == MESH_OK
+              ? store_entry_read_unresolved(fsm, arena, fsm->slot, ask->chat, seq, STORE_ON_COLD_SKIP, &entry)
+              : err;
     store_cold_id cold = err == MESH_NOT_FOUND ? find_cold(fsm, msg) : (store_cold_id){ 0 };
     if ((err != MESH_OK && err != MESH_NOT_FOUND) || fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);

@@ -56,6 +56,7 @@ typedef struct view { /* the part of a chat that one user may see */
     size_t bytes, elements; /* size of the page so far */
     Mesh__Entry *quoted;    /* the message that was last read for a quote, or NULL */
     size_t quoted_bytes;
+    store_on_cold on_cold; /* for the entry that is being read */
 } view;
 
 /* Adds a visible range, excluding expired entries (store/apply/chat/message_retention.h). */
@@ -185,7 +186,7 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
         return MESH_OK;
     }
     mesh_arena_reset(v->fsm->row_arena);
-    mesh_err err = store_entry_read_row(v->fsm, v->fsm->row_arena, v->chat->id, entry->ref_seq, &message);
+    mesh_err err = store_entry_read_row(v->fsm, v->fsm->row_arena, v->chat->id, entry->ref_seq, v->on_cold, &message);
     if (err == MESH_OK && strcmp(message->sender, v->user) == 0) {
         entry->quote = mesh_arena_alloc(v->arena, sizeof *entry->quote);
         mesh__quote__init(entry->quote);
@@ -199,11 +200,11 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
 static mesh_err resolve(view *v, Mesh__Entry *entry)
 {
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED || entry->quote == NULL || entry->quote->closed) {
-        return store_entry_resolve_fill(v->fsm, v->arena, entry);
+        return store_entry_resolve_fill(v->fsm, v->arena, v->on_cold, entry);
     }
     if (v->quoted == NULL || v->quoted->seq != entry->quote->seq) {
         Mesh__Entry *quoted;
-        mesh_err err = store_entry_read_row(v->fsm, v->arena, entry->chat, entry->quote->seq, &quoted);
+        mesh_err err = store_entry_read_row(v->fsm, v->arena, entry->chat, entry->quote->seq, v->on_cold, &quoted);
         if (err != MESH_OK) {
             return err == MESH_NOT_FOUND ? MESH_OK : err;
         }
@@ -250,9 +251,11 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
     size_t n = 0;
     store_entry_cursor cursor = store_entry_cursor_open(v->fsm, v->chat);
     mesh_err err = MESH_OK;
+    uint64_t misses = v->fsm->cold_misses;
     while (n < limit && (seq = seek_visible(v, &cursor, seq, up)) != 0) {
+        v->on_cold = v->bytes > 0 ? STORE_ON_COLD_END_PAGE : STORE_ON_COLD_FAIL;
         if (cursor.uncached) {
-            store_cold_miss_record(v->fsm, v->chat->id, cursor.block.from);
+            store_cold_miss_record(v->fsm, v->chat->id, cursor.block.from, v->on_cold);
             break;
         }
         Mesh__Entry *entry;
@@ -261,7 +264,7 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
             break;
         }
         err = unpack(v, seq, value, &entry);
-        if (err != MESH_OK || store_cold_miss_is_pending(v->fsm)) {
+        if (err != MESH_OK || v->fsm->cold_misses != misses || store_cold_miss_is_pending(v->fsm)) {
             break;
         }
         /* Check the page limits again with the entry's full size. It may exceed the size of the row, because edited
@@ -276,7 +279,6 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
         to[n++] = entry;
         seq = up ? visible_from(v, seq + 1) : visible_upto(v, seq - 1);
     }
-    v->fsm->cold_miss.handled = v->bytes > 0;
     *n_p = n;
     *next_p = seq;
     return store_entry_cursor_close(&cursor, err);
@@ -368,12 +370,13 @@ static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mes
     if (!is_match(v, search, row)) {
         return MESH_OK;
     }
+    uint64_t misses = v->fsm->cold_misses;
     mesh_err err = unpack(v, seq, value, &entry);
-    if (store_cold_miss_is_pending(v->fsm)) {
+    if (v->fsm->cold_misses != misses) {
         if (!v->skips_cold) {
             return err;
         }
-        page->incomplete = store_cold_miss_clear(v->fsm); /* the match is returned without its quote */
+        page->incomplete = true; /* the match is returned without its quote */
     }
     /* The user sees either the whole text or none of it. */
     bool same = err == MESH_OK && entry->body.len == row->body.len && row->n_attachments == 0;
@@ -392,10 +395,12 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
     store_entry_cursor cursor = store_entry_cursor_open(v->fsm, v->chat);
     uint64_t seq = shown_upto(v, history->before > 0 ? history->before - 1 : UINT64_MAX);
     mesh_err err = MESH_OK;
+    uint64_t misses = v->fsm->cold_misses;
     for (size_t n = 0; err == MESH_OK && seq != 0 && page->n_entries < limit && n < STORE_SEARCH_ENTRIES &&
                        v->bytes < STORE_SEARCH_BYTES && search->comparisons < SEARCH_COMPARISONS &&
                        v->quoted_bytes < STORE_QUOTED_BYTES;
          n++) {
+        v->on_cold = v->skips_cold ? STORE_ON_COLD_SKIP : n > 0 ? STORE_ON_COLD_END_PAGE : STORE_ON_COLD_FAIL;
         uint64_t at = store_entry_cursor_seek(&cursor, seq, false);
         if (at == seq && !cursor.uncached) {
             err = search_row(v, search, seq, cursor.value, page);
@@ -403,10 +408,9 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
             page->incomplete = true;
             at = seq = cursor.block.from;
         } else if (at == seq) {
-            store_cold_miss_record(v->fsm, v->chat->id, cursor.block.from);
+            store_cold_miss_record(v->fsm, v->chat->id, cursor.block.from, v->on_cold);
         }
-        if (store_cold_miss_is_pending(v->fsm)) {
-            v->fsm->cold_miss.handled = n > 0;
+        if (v->fsm->cold_misses != misses && !v->skips_cold) {
             break;
         }
         /* Continue with the entry before seq. If the data is damaged and the entry with this seq is missing, the

@@ -64,20 +64,23 @@ Mesh__Entry *store_read_preview_strip(mesh_arena *arena, const Mesh__Entry *entr
 }
 
 /* Returns NULL if the entry has expired or is in cold storage. */
-static Mesh__Entry *read_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t seq)
+static Mesh__Entry *read_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, store_on_cold on_cold,
+                               uint64_t seq)
 {
     Mesh__Entry *entry = NULL;
-    mesh_err err = seq > chat->expired_seq ? store_entry_read_row(fsm, arena, chat->id, seq, &entry) : MESH_NOT_FOUND;
+    mesh_err err =
+        seq > chat->expired_seq ? store_entry_read_row(fsm, arena, chat->id, seq, on_cold, &entry) : MESH_NOT_FOUND;
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     return err == MESH_OK ? entry : NULL;
 }
 
-static const Mesh__Entry *newest_post(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t upto)
+static const Mesh__Entry *newest_post(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, store_on_cold on_cold,
+                                      uint64_t upto)
 {
     for (uint64_t back = 0; back < mesh_min(upto, SEARCH_ENTRIES); back++) {
-        const Mesh__Entry *entry = read_entry(fsm, arena, chat, upto - back);
+        const Mesh__Entry *entry = read_entry(fsm, arena, chat, on_cold, upto - back);
         if (entry == NULL || mesh_stream_entry_completes(entry)) {
-            return entry != NULL && entry->ends_stream ? read_entry(fsm, arena, chat, entry->ref_seq) : entry;
+            return entry != NULL && entry->ends_stream ? read_entry(fsm, arena, chat, on_cold, entry->ref_seq) : entry;
         }
         if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
             return entry->stream == MESH__STREAM_STATE__STREAM_OPEN ? NULL : entry;
@@ -86,7 +89,7 @@ static const Mesh__Entry *newest_post(store_fsm *fsm, mesh_arena *arena, const s
     return NULL;
 }
 
-void store_read_preview_fill(store_fsm *fsm, mesh_arena *arena, Mesh__PushLookup *lookup)
+void store_read_preview_fill(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold, Mesh__PushLookup *lookup)
 {
     char *name = store_chats_name(fsm->chats, lookup->chat, arena);
     lookup->name = name != NULL ? name : lookup->name;
@@ -97,7 +100,7 @@ void store_read_preview_fill(store_fsm *fsm, mesh_arena *arena, Mesh__PushLookup
     mesh_err err = store_chats_get(fsm->chats, lookup->chat, &chat);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     if (err == MESH_OK && !chat->deleted && store_subscriber_get(fsm, arena, chat, lookup->user) != NULL) {
-        const Mesh__Entry *post = newest_post(fsm, arena, chat, lookup->seq);
+        const Mesh__Entry *post = newest_post(fsm, arena, chat, on_cold, lookup->seq);
         lookup->post = post != NULL ? store_read_preview_strip(arena, post, STORE_PREVIEW_TEXT_AND_FILES) : NULL;
     }
 }
@@ -107,7 +110,7 @@ void store_read_preview(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     answer->body_case = MESH__MSG__BODY_PUSH_FOUND;
     answer->push_found = mesh_arena_alloc(arena, sizeof *answer->push_found);
     *answer->push_found = *msg->push_lookup;
-    store_read_preview_fill(fsm, arena, answer->push_found);
+    store_read_preview_fill(fsm, arena, STORE_ON_COLD_FAIL, answer->push_found);
 }
 
 bool store_read_preview_validate(const Mesh__Msg *msg)

@@ -3,6 +3,7 @@
 #ifndef STORE_READ_PREVIEW_H
 #define STORE_READ_PREVIEW_H
 
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/model/fsm_state.h"
 
 typedef enum store_preview { STORE_PREVIEW_NONE, STORE_PREVIEW_TEXT, STORE_PREVIEW_TEXT_AND_FILES } store_preview;
@@ -12,7 +13,7 @@ Mesh__Entry *store_read_preview_strip(mesh_arena *arena, const Mesh__Entry *entr
 
 /* Fills in `name` and `post` from a chat on this shard. `post` stays NULL if it is gone, or if the user is no longer a
  * subscriber. Sets fsm->error if a row is unreadable. */
-void store_read_preview_fill(store_fsm *fsm, mesh_arena *arena, Mesh__PushLookup *lookup);
+void store_read_preview_fill(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold, Mesh__PushLookup *lookup);
 
 store_fsm_reader store_read_preview; /* store_read_preview_fill, for a push_lookup from another shard */
 bool store_read_preview_validate(const Mesh__Msg *msg);

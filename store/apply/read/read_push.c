@@ -99,14 +99,14 @@ static mesh_err chat_of(builder *m, const Mesh__Entry *entry, size_t *at_p)
 }
 
 /* Sets *gone_p if the inbox row's message was deleted or no longer exists. Sets *size_p to the size of its text. */
-static mesh_err is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p, size_t *size_p)
+static mesh_err is_deleted(store_fsm *fsm, const Mesh__Entry *row, store_on_cold on_cold, bool *gone_p, size_t *size_p)
 {
     Mesh__Entry copy = *row, *entry = &copy;
     /* Drop the quote from the copy. It is not needed here, and store_inbox_row_expand would modify it, which would also
      * change `row`. */
     copy.quote = NULL;
     mesh_arena_reset(fsm->row_arena);
-    mesh_err err = row->deleted ? MESH_OK : store_inbox_row_expand(fsm, fsm->row_arena, &entry);
+    mesh_err err = row->deleted ? MESH_OK : store_inbox_row_expand(fsm, fsm->row_arena, on_cold, &entry);
     *gone_p = err == MESH_NOT_FOUND || entry->deleted;
     *size_p = entry->body.len;
     return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -115,7 +115,7 @@ static mesh_err is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p,
 mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
 {
     size_t ignored;
-    return is_deleted(fsm, row, gone_p, &ignored);
+    return is_deleted(fsm, row, STORE_ON_COLD_FAIL, gone_p, &ignored);
 }
 
 /* Like store_read_push_is_deleted, but limits the work for one push job. The check reads the whole message, so long
@@ -125,7 +125,8 @@ static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
     size_t size = 0;
     *gone_p = false;
-    mesh_err err = m->named < STORE_PUSH_REFERENCED ? is_deleted(m->fsm, row, gone_p, &size) : MESH_OK;
+    mesh_err err =
+        m->named < STORE_PUSH_REFERENCED ? is_deleted(m->fsm, row, STORE_ON_COLD_SKIP, gone_p, &size) : MESH_OK;
     m->named += size > STORE_INBOX_INLINE ? 1 : 0;
     return err;
 }
@@ -270,7 +271,8 @@ static void put_chats(builder *m, Mesh__PushJob *job)
         Mesh__PushChat *chat = m->chats[i].chat;
         if (m->chats[i].newest > 0) {
             /* Notify even if the preview cannot be read. */
-            bool readable = store_inbox_row_read(m->fsm, m->arena, m->user->id, &chat->last) == MESH_OK;
+            bool readable =
+                store_inbox_row_read(m->fsm, m->arena, m->user->id, STORE_ON_COLD_SKIP, &chat->last) == MESH_OK;
             store_preview preview = readable && !m->chats[i].encrypted ? m->preview : STORE_PREVIEW_NONE;
             put_name(m, chat);
             chat->inbox_seq = m->chats[i].newest;

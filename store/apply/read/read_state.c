@@ -89,7 +89,7 @@ void store_read_who(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mes
         store_entry_respond_fault(arena, answer, FAULT_INVALID);
         return;
     }
-    err = store_entry_read_unresolved(fsm, arena, chat->slot, chat->id, ask->seq, &entry);
+    err = store_entry_read_unresolved(fsm, arena, chat->slot, chat->id, ask->seq, STORE_ON_COLD_FAIL, &entry);
     if (err != MESH_OK) {
         store_entry_respond_missing(fsm, err, chat->id, ask->seq, answer);
         return;

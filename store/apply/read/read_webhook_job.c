@@ -41,7 +41,7 @@ static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
     size_t i = 0;
     mesh_err err = m->chat != NULL && m->chat->deleted
                        ? MESH_NOT_FOUND
-                       : store_entry_read_row(m->fsm, m->arena, m->job->chat, seq, of_p);
+                       : store_entry_read_row(m->fsm, m->arena, m->job->chat, seq, STORE_ON_COLD_SKIP, of_p);
     if (err != MESH_OK) {
         *of_p = NULL;
         return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -78,7 +78,7 @@ static mesh_err add_about_entry(builder *m, mesh_slot slot, Mesh__Entry *entry)
 static mesh_err read_streamed(builder *m, mesh_slot slot, Mesh__Entry **entry_p)
 {
     const Mesh__Entry *end = *entry_p;
-    mesh_err err = store_entry_read(m->fsm, m->arena, slot, end->chat, end->ref_seq, entry_p);
+    mesh_err err = store_entry_read(m->fsm, m->arena, slot, end->chat, end->ref_seq, STORE_ON_COLD_SKIP, entry_p);
     if (err == MESH_OK) {
         (*entry_p)->seq = end->seq;
         (*entry_p)->ref_seq = end->ref_seq;
@@ -99,8 +99,8 @@ static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice v
     }
     entry->chat = m->job->chat;
     entry->seq = seq;
-    mesh_err err =
-        entry->ends_stream ? read_streamed(m, slot, &entry) : store_entry_resolve_fill(m->fsm, m->arena, entry);
+    mesh_err err = entry->ends_stream ? read_streamed(m, slot, &entry)
+                                      : store_entry_resolve_fill(m->fsm, m->arena, STORE_ON_COLD_SKIP, entry);
     if (err != MESH_OK) {
         return err == MESH_NOT_FOUND ? MESH_OK : err; /* the streamed message has expired */
     }

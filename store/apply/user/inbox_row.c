@@ -168,7 +168,7 @@ static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, Mesh__Entry **entry_p)
+mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold, Mesh__Entry **entry_p)
 {
     Mesh__Entry *row = *entry_p, *entry = row;
     mesh_err err = MESH_OK;
@@ -182,7 +182,8 @@ mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *
         row->offloaded = err == MESH_NOT_FOUND && store_copy_is_cold(fsm, arena, row->chat, row->seq);
         err = err == MESH_OK ? resolve(fsm, arena, entry) : err;
     } else {
-        err = row->body_elsewhere ? store_entry_read_referenced(fsm, arena, row->chat, row->seq, &entry) : MESH_OK;
+        err = row->body_elsewhere ? store_entry_read_referenced(fsm, arena, row->chat, row->seq, on_cold, &entry)
+                                  : MESH_OK;
         err = err == MESH_OK && references ? refresh(fsm, arena, entry) : err;
     }
     if (err == MESH_OK) {
@@ -203,15 +204,17 @@ bool store_inbox_row_is_offloaded(store_fsm *fsm, const store_user *user, uint64
     store_key_inbox(&key, user->slot, user->id, inbox_seq);
     mesh_arena_reset(fsm->row_arena);
     Mesh__Entry *row = store_row_load(fsm, &key, &mesh__entry__descriptor, fsm->row_arena);
-    if (row != NULL && row->reference && store_inbox_row_expand(fsm, fsm->row_arena, &row) == MESH_CORRUPT) {
+    if (row != NULL && row->reference &&
+        store_inbox_row_expand(fsm, fsm->row_arena, STORE_ON_COLD_SKIP, &row) == MESH_CORRUPT) {
         fsm->error = MESH_CORRUPT;
     }
     return row != NULL && row->offloaded;
 }
 
-mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
+mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, store_on_cold on_cold,
+                              Mesh__Entry **entry_p)
 {
-    mesh_err err = store_inbox_row_expand(fsm, arena, entry_p);
+    mesh_err err = store_inbox_row_expand(fsm, arena, on_cold, entry_p);
     Mesh__Entry *entry = *entry_p;
     entry->before = 0;
     if (err != MESH_NOT_FOUND) {

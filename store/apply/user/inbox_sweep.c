@@ -25,7 +25,7 @@ static size_t convert_inbox_row(store_fsm *fsm, const store_key *key, mesh_slice
     if ((!legacy && (entry->counted || !fsm->sweep.counting)) || store_inbox_row_is_blank(entry)) {
         return value.size;
     }
-    if (store_inbox_row_expand(fsm, fsm->row_arena, &entry) == MESH_CORRUPT) {
+    if (store_inbox_row_expand(fsm, fsm->row_arena, STORE_ON_COLD_SKIP, &entry) == MESH_CORRUPT) {
         fsm->error = MESH_CORRUPT;
         return 0;
     }

@@ -55,8 +55,9 @@ TEST(entry_in_a_lost_table_is_reported_as_corruption)
     fsm.cold_arena = mesh_arena_new();
     snprintf(command, sizeof command, "rm %s/*.ldb", path);
     assert_int_equal(system(command), 0);
-    assert_int_equal(store_entry_read(&fsm, arena, 5, "default/room", 1, &entry), MESH_CORRUPT);
-    assert_int_equal(store_entry_read_referenced(&fsm, arena, "default/room", 1, &entry), MESH_CORRUPT);
+    assert_int_equal(store_entry_read(&fsm, arena, 5, "default/room", 1, STORE_ON_COLD_FAIL, &entry), MESH_CORRUPT);
+    assert_int_equal(store_entry_read_referenced(&fsm, arena, "default/room", 1, STORE_ON_COLD_FAIL, &entry),
+                     MESH_CORRUPT);
     mesh_buf_fini(&fsm.scratch);
     mesh_arena_destroy(&fsm.cold_arena);
     store_chats_destroy(&fsm.chats);

@@ -1,5 +1,6 @@
 /* Tests the state machine's operations on cold entries. There is no cold store: each test fetches and recalls by hand.
  */
+#include "store/apply/common/entry.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/cold_blocks.h"
 #include "tests/fixtures/store/copies.h"
@@ -94,6 +95,47 @@ static void keep_days(const cast *c, const char *days)
 {
     assert_int_equal(mesh_conf_set(c->home->conf, "store.keep_days", days), MESH_OK);
     pair_restart(c->p, 0);
+}
+
+/* ---- reactions to a miss ---- */
+
+static mesh_err read_entry(const cast *c, uint64_t seq, store_on_cold on_cold)
+{
+    Mesh__Entry *entry;
+    return store_entry_read(c->home->core->fsm, c->home->arena, state_of(c)->slot, c->chat, seq, on_cold, &entry);
+}
+
+TEST(reaction_applies_to_a_cold_entry_and_to_a_cold_quote)
+{
+    cast c = begin(0);
+    cast_done(&c, change_reply(c.home, c.ann, c.chat, 3, "reply"));
+    cast_post(&c, "last");
+    offload(&c, 2, 4);
+    store_fsm *fsm = c.home->core->fsm;
+    for (store_on_cold on_cold = STORE_ON_COLD_FAIL; on_cold <= STORE_ON_COLD_END_PAGE; on_cold++) {
+        for (int quote = 0; quote < 2; quote++) {
+            uint64_t misses = fsm->cold_misses;
+            store_cold_miss_clear(fsm);
+            assert_int_equal(read_entry(&c, quote ? 10 : 3, on_cold), quote ? MESH_OK : MESH_NOT_FOUND);
+            assert_int_equal(fsm->cold_misses, misses + 1);
+            assert_int_equal(store_cold_miss_is_pending(fsm), on_cold == STORE_ON_COLD_FAIL);
+            assert_int_equal(fsm->cold_miss.first_seq, on_cold == STORE_ON_COLD_SKIP ? 0 : 2);
+        }
+    }
+}
+
+TEST(later_reads_do_not_hide_an_ignored_miss)
+{
+    cast c = begin(0);
+    offload(&c, 2, 4);
+    offload(&c, 6, 7);
+    store_fsm *fsm = c.home->core->fsm;
+    assert_int_equal(read_entry(&c, 3, STORE_ON_COLD_FAIL), MESH_NOT_FOUND);
+    assert_int_equal(read_entry(&c, 6, STORE_ON_COLD_SKIP), MESH_NOT_FOUND);
+    assert_int_equal(read_entry(&c, 6, STORE_ON_COLD_END_PAGE), MESH_NOT_FOUND);
+    assert_int_equal(fsm->cold_miss.first_seq, 2);
+    store_cold_miss_expect_none(fsm);
+    assert_int_equal(fsm->cold_unhandled, 1);
 }
 
 /* ---- reads ---- */
