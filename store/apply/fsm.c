@@ -121,12 +121,13 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
     } else if (type->keyed && !store_fsm_owns(fsm, fsm->slot)) {
         store_entry_respond_elsewhere(fsm->arena, answer);
     } else {
-        fsm->trace = msg->trace;
-        fsm->quota_check = msg->room;
-        fsm->quotas = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL;
-        fsm->quota_fault = NULL;
-        fsm->registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
-        store_admin_begin(fsm, msg);
+        fsm->message = (store_fsm_message){
+            .trace = msg->trace,
+            .api_key = store_admin_key(msg),
+            .quota_check = msg->room,
+            .registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION,
+            .quotas = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL,
+        };
         size_t first_pending = fsm->entry.n_pending;
         if (fsm->level < STORE_GROUP_LEVEL_V1 || store_restrictions_allow(fsm, fsm->arena, msg, fsm->stamp, answer)) {
             type->apply(fsm, msg, answer);
@@ -139,14 +140,14 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         }
         store_group_presence_update(fsm, msg, first_pending);
         store_former_member_limit_ack(fsm, msg, answer);
-        fsm->api_key = NULL;
         mark_channel(fsm, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_ASK_ROOM) {
-            answer->fault->users = fsm->fault_users;
-            answer->fault->n_users = fsm->n_fault_users;
-        } else if (answer->body_case == MESH__MSG__BODY_FAULT && fsm->quota_fault != NULL) {
-            *answer->fault = *fsm->quota_fault;
+            answer->fault->users = fsm->message.fault_users;
+            answer->fault->n_users = fsm->message.n_fault_users;
+        } else if (answer->body_case == MESH__MSG__BODY_FAULT && fsm->message.quota_fault != NULL) {
+            *answer->fault = *fsm->message.quota_fault;
         }
+        fsm->message = (store_fsm_message){ .trace = msg->trace };
     }
 }
 
@@ -292,14 +293,12 @@ void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uin
     fsm->read_ms = now_ms;
     store_cold_miss_clear(fsm);
     if (store_fsm_owns(fsm, fsm->slot)) {
-        store_admin_begin(fsm, msg);
         uint64_t work = store_kv_work(fsm->kv)->done;
-        fsm->cold_readable = true;
+        fsm->message = (store_fsm_message){ .api_key = store_admin_key(msg), .cold_readable = true };
         store_message_type_of(msg)->read(fsm, arena, msg, answer);
-        fsm->cold_readable = false;
+        fsm->message = (store_fsm_message){ 0 };
         report_cold_miss(fsm, arena, answer);
         mesh_stats_add(fsm->stats, STORE_M_WORK, store_kv_work(fsm->kv)->done - work);
-        fsm->api_key = NULL;
     } else {
         store_entry_respond_elsewhere(arena, answer);
     }

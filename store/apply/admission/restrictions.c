@@ -104,7 +104,7 @@ static uint32_t lock_of(const Mesh__Msg *msg)
 static bool is_locked(store_fsm *fsm, mesh_arena *arena, request r, uint32_t lock)
 {
     store_chat *chat;
-    if (lock == 0 || fsm->api_key != NULL || store_chats_get(fsm->chats, r.chat, &chat) != MESH_OK ||
+    if (lock == 0 || fsm->message.api_key != NULL || store_chats_get(fsm->chats, r.chat, &chat) != MESH_OK ||
         (chat->locks & lock) == 0) {
         return false;
     }
@@ -150,11 +150,11 @@ bool store_restrictions_allow_logging(store_fsm *fsm, mesh_arena *arena, const M
     if (fsm->level >= STORE_GROUP_LEVEL_V1 || !store_fsm_owns_id(fsm, msg->key)) {
         return true;
     }
-    store_admin_begin(fsm, msg);
+    fsm->message = (store_fsm_message){ .api_key = store_admin_key(msg) };
     bool allowed = msg->body_case == MESH__MSG__BODY_REPORT
                        ? store_reports_allow_logging(fsm, arena, msg->report, now_ms, answer)
                        : store_restrictions_allow(fsm, arena, msg, now_ms, answer);
-    fsm->api_key = NULL;
+    fsm->message = (store_fsm_message){ 0 };
     store_fsm_evict(fsm);
     return allowed;
 }

@@ -10,7 +10,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Returns true if the write may go on to its handler. Otherwise sets `answer` to the error. Changes no rows. The fields
- * of msg must be valid, and store_admin_begin must have been called. */
+ * of msg must be valid, and fsm->message must be set. */
 bool store_restrictions_allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms,
                               Mesh__Msg *answer);
 

@@ -211,7 +211,7 @@ void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *us
     notice.own = strcmp(by, user) == 0;
     mesh_qid adder_chat;
     if (!notice.own) {
-        notice.assigned = fsm->api_key != NULL;
+        notice.assigned = fsm->message.api_key != NULL;
         notice.adder_chat = store_blocks_direct_chat(user, by, &adder_chat);
     }
     /* A former member's inbox would reject a notice that is older than the chat entry that ended the membership, so

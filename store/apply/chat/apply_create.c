@@ -248,7 +248,7 @@ bool store_apply_create_for_send(store_fsm *fsm, const Mesh__Send *send, Mesh__M
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return false;
     }
-    if (fsm->quotas != NULL && fsm->quotas->existing_only) {
+    if (fsm->message.quotas != NULL && fsm->message.quotas->existing_only) {
         store_entry_respond_detail(fsm->arena, answer, FAULT_DENIED, FAULT_DETAIL_CREATE);
         return false;
     }

@@ -191,7 +191,7 @@ mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const
     if (edit->rules != NULL && !mesh_content_timer_valid(edit->rules->disappear_s)) {
         return FAULT_INVALID;
     }
-    if (edit->rules != NULL && edit->rules->set_locks && fsm->api_key == NULL) {
+    if (edit->rules != NULL && edit->rules->set_locks && fsm->message.api_key == NULL) {
         return FAULT_DENIED;
     }
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {

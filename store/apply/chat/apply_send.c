@@ -32,7 +32,7 @@
 
 static bool may_not_create(const store_fsm *fsm)
 {
-    return fsm->quotas != NULL && fsm->quotas->existing_only;
+    return fsm->message.quotas != NULL && fsm->message.quotas->existing_only;
 }
 
 /* Creates the direct chat for the first message to a user. Both users are members from seq 1. */

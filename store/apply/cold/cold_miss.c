@@ -32,7 +32,7 @@ bool store_cold_miss_lookup(store_fsm *fsm, const char *chat, uint64_t seq, stor
     if (row == NULL) {
         return false;
     }
-    const Store__ColdBlock *block = fsm->cold_readable ? store_cold_cache_get(fsm->cold_cache, row) : NULL;
+    const Store__ColdBlock *block = fsm->message.cold_readable ? store_cold_cache_get(fsm->cold_cache, row) : NULL;
     if (block == NULL) {
         store_cold_miss_record(fsm, chat, row->first_seq, on_cold);
         return false;

@@ -303,7 +303,7 @@ Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *s
 void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry)
 {
     assert(fsm->entry.n_pending < STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS);
-    fsm->pending[fsm->entry.n_pending++] = (store_pending_entry){ entry, fsm->trace, NULL };
+    fsm->pending[fsm->entry.n_pending++] = (store_pending_entry){ entry, fsm->message.trace, NULL };
 }
 
 void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
@@ -343,7 +343,7 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
                      (entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
                       entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES);
     entry->chat_encrypted = chat->epoch != 0;
-    if (fsm->api_key != NULL) {
+    if (fsm->message.api_key != NULL) {
         store_admin_mark_entry(fsm, chat, entry);
     }
     store_retention_rules_copy_to_entry(fsm, chat, entry);

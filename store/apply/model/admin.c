@@ -8,15 +8,15 @@ static bool is_of_tenant(const Mesh__ApiKey *key, const char *id)
     return strncmp(key->user, id, strcspn(key->user, "/") + 1) == 0;
 }
 
-void store_admin_begin(store_fsm *fsm, const Mesh__Msg *msg)
+const Mesh__ApiKey *store_admin_key(const Mesh__Msg *msg)
 {
     const Mesh__ApiKey *key = msg->api_key;
-    fsm->api_key = key != NULL && mesh_qid_valid(key->user) && is_of_tenant(key, msg->key) ? key : NULL;
+    return key != NULL && mesh_qid_valid(key->user) && is_of_tenant(key, msg->key) ? key : NULL;
 }
 
 bool store_admin_allows(const store_fsm *fsm, const char *chat_id, const char *user)
 {
-    const Mesh__ApiKey *key = fsm->api_key;
+    const Mesh__ApiKey *key = fsm->message.api_key;
     return key != NULL && key->admin && strcmp(key->user, user) == 0 && is_of_tenant(key, chat_id);
 }
 

@@ -9,8 +9,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Sets fsm->api_key for the message that is about to be handled. */
-void store_admin_begin(store_fsm *fsm, const Mesh__Msg *msg);
+/* Returns the API key that authenticated msg, or NULL if there is none or it belongs to another tenant. */
+const Mesh__ApiKey *store_admin_key(const Mesh__Msg *msg);
 
 /* Returns true if `user` sent the current request with admin access to the chat `chat_id`. The chat need not exist. */
 bool store_admin_allows(const store_fsm *fsm, const char *chat_id, const char *user);

@@ -152,6 +152,24 @@ typedef struct store_fsm_entry {
     store_charge *charges;
 } store_fsm_entry;
 
+/* The state of the message that is being applied, read or checked. It is assigned as a whole before and after each
+ * message, so that neither the next message nor the deferred work inherits any of it, except `trace`. */
+typedef struct store_fsm_message {
+    uint64_t trace; /* trace ID; deferred work uses that of the log entry's last message */
+    /* The API key that authenticated the current message or read. NULL if there is none, or if the key belongs to
+     * another tenant. */
+    const Mesh__ApiKey *api_key;
+    Mesh__RoomCheck quota_check;    /* how to enforce the maximum number of chats for users on other shards */
+    bool registered_only;           /* the current message may only add registered users to a chat */
+    const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
+    const Mesh__Fault *quota_fault; /* the error for an exceeded quota or a rejected new member, or NULL */
+    /* Users who are stored on other shards, so this shard cannot check whether they may join another chat. The response
+     * FAULT_ASK_ROOM lists these users, and the router then runs the check. */
+    char **fault_users;
+    size_t n_fault_users;
+    bool cold_readable; /* true only during a read that may use cold_cache */
+} store_fsm_message;
+
 typedef struct store_fsm {
     const mesh_conf *conf; /* conf, kv and stats are borrowed */
     const mesh_hash_key *hash_key;
@@ -194,7 +212,6 @@ typedef struct store_fsm {
     bool has_copies;
     store_sweep sweep;
     struct store_cold_cache *cold_cache;
-    bool cold_readable; /* true only during a read that may use cold_cache */
     store_cold_miss cold_miss;
     uint64_t cold_misses;    /* number of misses, including skipped ones */
     uint64_t cold_unhandled; /* number of misses that the code ignored; each one is a bug */
@@ -203,18 +220,7 @@ typedef struct store_fsm {
     store_fsm_entry entry;
     mesh_arena *arena;
     uint64_t stamp;
-    uint64_t trace; /* trace ID of the current message */
-    /* The API key that authenticated the current message or read. NULL if there is none, or if the key belongs to
-     * another tenant. */
-    const Mesh__ApiKey *api_key;
-    Mesh__RoomCheck quota_check;    /* how to enforce the maximum number of chats for users on other shards */
-    bool registered_only;           /* the current message may only add registered users to a chat */
-    const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
-    const Mesh__Fault *quota_fault; /* the error for an exceeded quota or a rejected new member, or NULL */
-    /* Users who are stored on other shards, so this shard cannot check whether they may join another chat. The response
-     * FAULT_ASK_ROOM lists these users, and the router then runs the check. */
-    char **fault_users;
-    size_t n_fault_users;
+    store_fsm_message message;
     mesh_slot slot; /* slot of the current message's key */
     /* wall-clock time of the read request being served; log entry handlers must use `stamp` instead */
     uint64_t read_ms;

@@ -387,7 +387,7 @@ static mesh_fault reject_over_quota(store_fsm *fsm, const Store__SpentRow *of, M
     over->code = FAULT_RATE_LIMITED;
     over->after_ms = (uint32_t)(of->since_ms + STORE_QUOTA_PERIOD_MS - fsm->stamp);
     over->day = kind;
-    fsm->quota_fault = over;
+    fsm->message.quota_fault = over;
     return FAULT_RATE_LIMITED;
 }
 

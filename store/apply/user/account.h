@@ -45,7 +45,7 @@ store_fsm_reader store_account_read_profiles;
 mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke);
 
 /* Charges `amount` to one of the user's daily quotas. Errors: FAULT_RATE_LIMITED if too little remains (see
- * fsm->quota_fault); FAULT_UNAVAILABLE if a row is unreadable (see fsm->error). */
+ * fsm->message.quota_fault); FAULT_UNAVAILABLE if a row is unreadable (see fsm->error). */
 mesh_fault store_account_charge_quota(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount,
                                       uint64_t limit);
 

@@ -52,23 +52,23 @@ static Mesh__Fault *check_user(store_fsm *fsm, mesh_arena *arena, const char *id
 
 bool store_chat_quota_is_app(const store_fsm *fsm, const char *user)
 {
-    size_t n = fsm->quotas != NULL && fsm->quotas->apps_known ? fsm->quotas->n_apps : 0;
+    size_t n = fsm->message.quotas != NULL && fsm->message.quotas->apps_known ? fsm->message.quotas->n_apps : 0;
     size_t i = 0;
-    while (i < n && strcmp(fsm->quotas->apps[i], user) != 0) {
+    while (i < n && strcmp(fsm->message.quotas->apps[i], user) != 0) {
         i++;
     }
     return i < n;
 }
 
-/* Fills fsm->fault_users with the users who are stored on other shards. Only a user's own shard can check the user's
- * limits. */
+/* Fills fsm->message.fault_users with the users who are stored on other shards. Only a user's own shard can check the
+ * user's limits. */
 static void list_remote_users(store_fsm *fsm, const char *const *users, size_t n)
 {
-    fsm->fault_users = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->fault_users);
-    fsm->n_fault_users = 0;
+    fsm->message.fault_users = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->message.fault_users);
+    fsm->message.n_fault_users = 0;
     for (size_t i = 0; i < n; i++) {
         if (!store_fsm_owns_id(fsm, users[i]) && !store_chat_quota_is_app(fsm, users[i])) {
-            fsm->fault_users[fsm->n_fault_users++] = (char *)(uintptr_t)users[i];
+            fsm->message.fault_users[fsm->message.n_fault_users++] = (char *)(uintptr_t)users[i];
         }
     }
 }
@@ -79,47 +79,48 @@ static void list_remote_users(store_fsm *fsm, const char *const *users, size_t n
 static mesh_fault charge_quotas(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group,
                                 bool asks)
 {
-    if (fsm->n_fault_users > 0 || !store_fsm_owns_id(fsm, by)) {
+    if (fsm->message.n_fault_users > 0 || !store_fsm_owns_id(fsm, by)) {
         return asks ? FAULT_ASK_ROOM : FAULT_NONE;
     }
     uint64_t people = !group ? 0 : strcmp(users[0], by) == 0 ? n - 1 : n;
     mesh_fault fault = FAULT_NONE;
-    if (fsm->quotas->chats > 0) {
-        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->quotas->chats);
+    if (fsm->message.quotas->chats > 0) {
+        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->message.quotas->chats);
     }
-    if (fault == FAULT_NONE && fsm->quotas->invitations > 0 && people > 0) {
-        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->quotas->invitations);
+    if (fault == FAULT_NONE && fsm->message.quotas->invitations > 0 && people > 0) {
+        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people,
+                                           fsm->message.quotas->invitations);
     }
     return fault;
 }
 
 mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group)
 {
-    bool asks = fsm->quota_check == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
+    bool asks = fsm->message.quota_check == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     list_remote_users(fsm, users, n);
-    bool counts =
-        fsm->quotas != NULL && (!fsm->quotas->apps_known || fsm->quotas->chats > 0 || fsm->quotas->invitations > 0);
+    bool counts = fsm->message.quotas != NULL && (!fsm->message.quotas->apps_known || fsm->message.quotas->chats > 0 ||
+                                                  fsm->message.quotas->invitations > 0);
     mesh_fault fault = counts && n > 0 ? charge_quotas(fsm, by, users, n, group, asks) : FAULT_NONE;
     Mesh__Room ask = MESH__ROOM__INIT;
     ask.by = (char *)(uintptr_t)by;
     ask.group = group;
-    ask.known = fsm->registered_only;
-    ask.assigned = fsm->api_key != NULL;
+    ask.known = fsm->message.registered_only;
+    ask.assigned = fsm->message.api_key != NULL;
     for (size_t i = 0; i < n && fault == FAULT_NONE; i++) {
         if (!store_fsm_owns_id(fsm, users[i]) || store_chat_quota_is_app(fsm, users[i])) {
             continue;
         }
-        fsm->quota_fault = check_user(fsm, fsm->arena, users[i], &ask);
-        fault = fsm->quota_fault != NULL ? (mesh_fault)fsm->quota_fault->code : FAULT_NONE;
+        fsm->message.quota_fault = check_user(fsm, fsm->arena, users[i], &ask);
+        fault = fsm->message.quota_fault != NULL ? (mesh_fault)fsm->message.quota_fault->code : FAULT_NONE;
     }
-    return fault == FAULT_NONE && asks && fsm->n_fault_users > 0 ? FAULT_ASK_ROOM : fault;
+    return fault == FAULT_NONE && asks && fsm->message.n_fault_users > 0 ? FAULT_ASK_ROOM : fault;
 }
 
 mesh_fault store_chat_quota_check_newcomer(store_fsm *fsm, const char *user)
 {
     /* The router normally requests the check, but it cannot tell that this request adds a user to a chat. */
-    if (fsm->quota_check == MESH__ROOM_CHECK__ROOM_NONE) {
-        fsm->quota_check = MESH__ROOM_CHECK__ROOM_ASK;
+    if (fsm->message.quota_check == MESH__ROOM_CHECK__ROOM_NONE) {
+        fsm->message.quota_check = MESH__ROOM_CHECK__ROOM_ASK;
     }
     return store_chat_quota_check(fsm, user, &user, 1, true);
 }
