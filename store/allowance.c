@@ -82,24 +82,20 @@ void store_allowance_destroy(store_allowance **allowance_p)
 
 static category category_of(const Mesh__Msg *msg)
 {
+    const store_message_type *type = store_message_type_of(msg);
     if (msg->payer->login) { /* two balances, so that an expensive attach cannot block its own chat list */
-        return store_message_type_of(msg)->kind == STORE_KIND_READ ? LOGIN_READS : LOGINS;
+        return type->kind == STORE_KIND_READ ? LOGIN_READS : LOGINS;
+    }
+    if (type->message_allowance) {
+        return MESSAGES;
     }
     switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND:
-    case MESH__MSG__BODY_SEND_MORE:
-    case MESH__MSG__BODY_SEND_PAST:
-    case MESH__MSG__BODY_SEND_JUDGED:
-    case MESH__MSG__BODY_CHANGE:
-    case MESH__MSG__BODY_CHANGE_JUDGED:
-    case MESH__MSG__BODY_STREAM_WRITE:
-        return MESSAGES;
     case MESH__MSG__BODY_HISTORY:
         return msg->history->query[0] != '\0' ? SEARCHES : READS;
     case MESH__MSG__BODY_UNREAD_LOAD: /* the logged form of a read */
         return READS;
     default:
-        return store_message_type_of(msg)->kind == STORE_KIND_READ ? READS : WRITES;
+        return type->kind == STORE_KIND_READ ? READS : WRITES;
     }
 }
 

@@ -114,7 +114,7 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__Read read;
     Mesh__InboxAck ack;
     Mesh__Begin begin;
-    form.recreate = store_recreate_is_wanted(core->fsm, msg);
+    form.recreate = store_recreate_is_wanted(core->fsm, msg, store_message_type_of(msg)->posts);
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
@@ -159,7 +159,8 @@ static void batch_write(store_core *core, store_waiter waiter, const Mesh__Msg *
     mesh_fault fault = store_message_type_check_content(msg);
     fault = fault == FAULT_NONE ? may_write(core, msg) : fault;
     fault = fault == FAULT_NONE && store_former_member_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
-    if (fault == FAULT_NONE && store_post_limits_rejects(core->fsm, msg, (uint64_t)core->now.wall)) {
+    if (fault == FAULT_NONE && store_message_type_of(msg)->posts &&
+        store_post_limits_rejects(core->fsm, msg, (uint64_t)core->now.wall)) {
         static char posts[] = FAULT_DETAIL_POSTS;
         Mesh__Fault limited = MESH__FAULT__INIT;
         limited.code = FAULT_RATE_LIMITED;

@@ -189,32 +189,34 @@ static const store_message_type types[] = {
     /* Writes to a chat */
     [MESH__MSG__BODY_SEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
-        .content = store_validate_content_send, .uses_outbox = always, .body_level = send_level },
+        .content = store_validate_content_send, .uses_outbox = always, .body_level = send_level,
+        .message_allowance = true, .posts = true },
     [MESH__MSG__BODY_SEND_MORE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_more, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_level },
+        .body_level = send_level, .message_allowance = true, .posts = true },
     [MESH__MSG__BODY_SEND_PAST] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
-        .content = store_validate_content_send_past, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
+        .content = store_validate_content_send_past, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
+        .message_allowance = true },
     [MESH__MSG__BODY_SEND_MANY] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send_many, .keyed = true, .validate = store_validate_send_many,
         .content = store_validate_content_send_many, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always },
     [MESH__MSG__BODY_SEND_JUDGED] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_judged, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_level },
+        .body_level = send_level, .message_allowance = true, .posts = true },
     [MESH__MSG__BODY_CHANGE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
         .content = store_validate_content_change, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = change_level },
+        .body_level = change_level, .message_allowance = true },
     [MESH__MSG__BODY_CHANGE_JUDGED] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
         .content = store_validate_content_change_judged, .level = STORE_GROUP_LEVEL_CONVERSATION,
-        .uses_outbox = always, .body_level = change_level },
+        .uses_outbox = always, .body_level = change_level, .message_allowance = true },
     [MESH__MSG__BODY_STREAM_WRITE] = {
         .kind = STORE_KIND_WRITE, .apply = store_stream_apply, .keyed = true, .validate = store_validate_stream_write,
-        .level = STORE_GROUP_LEVEL_V1, .uses_outbox = always },
+        .level = STORE_GROUP_LEVEL_V1, .uses_outbox = always, .message_allowance = true },
     [MESH__MSG__BODY_CHAT_CREATE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_create, .keyed = true,
         .validate = store_validate_chat_create, .content = store_validate_content_chat_create,

@@ -27,6 +27,11 @@ typedef struct store_message_type {
     bool keyed;         /* applied only if this shard owns the slot of the message's key */
     bool essential;     /* accepted even when disk space is low, because users need it to keep reading messages */
     bool from_operator; /* also accepted directly from operator commands, such as `parley user export` */
+    /* Charged to the payer's balance for messages, instead of the one for other writes (store/allowance.h). */
+    bool message_allowance;
+    /* The body is a Send of a new message, as opposed to an imported one. The channel post rate applies to it, and it
+     * can recreate a deleted direct chat. */
+    bool posts;
 } store_message_type;
 
 /* Never returns NULL. For an unknown type, all fields are zero. */

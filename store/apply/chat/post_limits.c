@@ -68,11 +68,9 @@ void store_post_limits_record(store_fsm *fsm, store_chat *chat, const char *user
 bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t now_ms)
 {
     store_chat *chat;
-    bool posts = msg->body_case == MESH__MSG__BODY_SEND || msg->body_case == MESH__MSG__BODY_SEND_MORE ||
-                 msg->body_case == MESH__MSG__BODY_SEND_JUDGED;
     /* Requests from admin API keys are exempt from the rate. Whether the key really has admin access to this chat is
      * checked later, when the log entry is applied. */
-    if (!posts || (msg->api_key != NULL && msg->api_key->admin) || mesh_id_is_direct(msg->send->chat) ||
+    if ((msg->api_key != NULL && msg->api_key->admin) || mesh_id_is_direct(msg->send->chat) ||
         (chat = store_chats_cached(fsm->chats, msg->send->chat)) == NULL) {
         return false;
     }

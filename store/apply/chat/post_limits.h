@@ -14,8 +14,8 @@ bool store_post_limits_allow(store_fsm *fsm, const store_chat *chat, const char 
 /* Records a post that has been appended. */
 void store_post_limits_record(store_fsm *fsm, store_chat *chat, const char *user);
 
-/* Returns true if msg is a post that must be rejected because its channel has exceeded the limit on posts per second.
- * now_ms is the leader's wall clock. */
+/* Returns true if the post must be rejected because its channel has exceeded the limit on posts per second.
+ * The type of msg must have the column `posts` (store/apply/message_types.h). now_ms is the leader's wall clock. */
 bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t now_ms);
 
 #endif

@@ -16,13 +16,12 @@ static bool may_be_deleted(const store_fsm *fsm, const char *id)
     return chat == NULL || chat->deleted;
 }
 
-static bool depends_on_policy(const store_fsm *fsm, const Mesh__Msg *msg)
+static bool depends_on_policy(const store_fsm *fsm, const Mesh__Msg *msg, bool posts)
 {
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND:
-    case MESH__MSG__BODY_SEND_MORE:
-    case MESH__MSG__BODY_SEND_JUDGED:
+    if (posts) {
         return mesh_id_is_direct(msg->key) && may_be_deleted(fsm, msg->key);
+    }
+    switch (msg->body_case) {
     case MESH__MSG__BODY_CHAT_CREATE:
         return mesh_id_is_direct(msg->key) || msg->chat_create->chosen_id;
     case MESH__MSG__BODY_CHAT_DELETE:
@@ -32,9 +31,9 @@ static bool depends_on_policy(const store_fsm *fsm, const Mesh__Msg *msg)
     }
 }
 
-bool store_recreate_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg)
+bool store_recreate_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg, bool posts)
 {
-    return fsm->level >= STORE_GROUP_LEVEL_V1 && depends_on_policy(fsm, msg) &&
+    return fsm->level >= STORE_GROUP_LEVEL_V1 && depends_on_policy(fsm, msg, posts) &&
            mesh_conf_tenant_of(fsm->conf, msg->key, MESH_TENANT_RECREATE_CHATS) != 0;
 }
 

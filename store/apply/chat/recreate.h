@@ -8,8 +8,9 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns the value of Msg.recreate for the leader to log. Replicas must not consult their own settings. */
-bool store_recreate_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg);
+/* Returns the value of Msg.recreate for the leader to log. Replicas must not consult their own settings. `posts` is
+ * that column of the message's type (store/apply/message_types.h). */
+bool store_recreate_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg, bool posts);
 /* Returns true if the policy applies to this message of the log. */
 bool store_recreate_is_allowed(const store_fsm *fsm, const Mesh__Msg *msg);
 

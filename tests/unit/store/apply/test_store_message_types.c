@@ -53,6 +53,24 @@ TEST(writes_are_keyed_unless_their_handler_checks_the_slot)
     }
 }
 
+TEST(only_sends_of_new_messages_are_posts)
+{
+    for (unsigned n = 0; n < BODY_CASES; n++) {
+        bool posts = n == MESH__MSG__BODY_SEND || n == MESH__MSG__BODY_SEND_MORE || n == MESH__MSG__BODY_SEND_JUDGED;
+        CHECK(n, type_of(n)->posts == posts);
+    }
+}
+
+TEST(only_writes_of_one_chat_message_use_the_message_allowance)
+{
+    for (unsigned n = 0; n < BODY_CASES; n++) {
+        bool sends = type_of(n)->posts || n == MESH__MSG__BODY_SEND_PAST;
+        bool changes =
+            n == MESH__MSG__BODY_CHANGE || n == MESH__MSG__BODY_CHANGE_JUDGED || n == MESH__MSG__BODY_STREAM_WRITE;
+        CHECK(n, type_of(n)->message_allowance == (sends || changes));
+    }
+}
+
 TEST(unknown_types_fail_validation)
 {
     const unsigned unknown[] = { MESH__MSG__BODY__NOT_SET, MESH__MSG__BODY_NODE_HELLO, BODY_CASES, INT32_MAX };
