@@ -13,7 +13,11 @@
 #define INTERVAL_MS 2
 #define BUSY_INTERVAL_MS 1 /* short enough for the edge to share writes */
 #define DRAIN_MS 1500      /* long enough for receipts and background flushes */
-#define SEEDS 3            /* counts are averaged, because the number of fsyncs depends on the simulated timing */
+/* The budgets apply to the mean over seeds, because the counts depend on the simulated timing. Fsyncs vary the most,
+ * with a standard deviation of up to 5% for one seed. A workload passes if the mean of QUICK_SEEDS fits. Otherwise the
+ * mean of SEEDS decides, for which MARGIN is more than four standard errors. */
+#define QUICK_SEEDS 3
+#define SEEDS 12
 /* On failure, the test suggests a new budget: the measured count multiplied by this factor. The margin is needed
  * because unrelated changes shift the simulated timing. */
 #define MARGIN 1.06
@@ -29,10 +33,10 @@ static const char *const workload_names[WORKLOADS] = { "DIRECT", "GROUP", "CROSS
 
 /* The budgets per message, summed over all nodes, in the order of count_names. */
 static const double budgets[WORKLOADS][COUNTS] = {
-    [DIRECT] = { 9.99, 1486, 12.93, 1264, 0.78, 33.36, 2.30, 1.90 },
+    [DIRECT] = { 9.99, 1486, 12.93, 1264, 0.82, 33.36, 2.30, 1.90 },
     [GROUP] = { 11.05, 2239, 69.49, 5883, 0.83, 89.92, 13.37, 2.06 },
     [CROSS_SHARD] = { 22.22, 3660, 58.88, 6062, 4.56, 131, 3.31, 9.40 },
-    [MANY] = { 19.73, 2326, 17.25, 1937, 0.55, 40.70, 4.15, 3.19 },
+    [MANY] = { 19.73, 2326, 17.25, 1937, 0.57, 40.70, 4.15, 3.19 },
 };
 
 /* ---- allocations: the Makefile links this program with --wrap for these functions ---- */
@@ -150,8 +154,8 @@ static void read_counts(const sim *s, uint64_t counts[COUNTS])
     }
 }
 
-/* Adds one seed's share of the average to per_message. */
-static void measure(workload w, uint64_t seed, double per_message[COUNTS])
+/* Adds one seed's counts per message to `sums`. */
+static void measure(workload w, uint64_t seed, double sums[COUNTS])
 {
     sim_conf conf = { .edges = 2, .routers = 1, .shards = 1, .replicas = 1, .seed = seed, .no_readers = true };
     if (w == CROSS_SHARD) {
@@ -180,26 +184,34 @@ static void measure(workload w, uint64_t seed, double per_message[COUNTS])
     assert_string_equal(sim_violations(l.s), "");
     sim_destroy(&l.s);
     for (int i = 0; i < COUNTS; i++) {
-        per_message[i] += (double)(after[i] - before[i]) / (MESSAGES * SEEDS);
+        sums[i] += (double)(after[i] - before[i]) / MESSAGES;
     }
+}
+
+static bool fits(double count, double budget)
+{
+    return count <= budget && count * STALE >= budget;
 }
 
 static void check_budget(workload w)
 {
-    double counts[COUNTS] = { 0 };
-    bool ok = true;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        measure(w, seed, counts);
-    }
-    for (int i = 0; i < COUNTS; i++) {
-        if (counts[i] > budgets[w][i] || counts[i] * STALE < budgets[w][i]) {
-            print_error("%s: %.2f %s per message, but the budget is %.2f\n", workload_names[w], counts[i],
-                        count_names[i], budgets[w][i]);
-            ok = false;
+    double sums[COUNTS] = { 0 }, counts[COUNTS];
+    for (unsigned seed = 1; seed <= SEEDS; seed++) {
+        bool ok = true;
+        measure(w, seed, sums);
+        for (int i = 0; i < COUNTS; i++) {
+            counts[i] = sums[i] / seed;
+            ok = ok && fits(counts[i], budgets[w][i]);
+        }
+        if (ok && (seed == QUICK_SEEDS || seed == SEEDS)) {
+            return;
         }
     }
-    if (ok) {
-        return;
+    for (int i = 0; i < COUNTS; i++) {
+        if (!fits(counts[i], budgets[w][i])) {
+            print_error("%s: %.2f %s per message, but the budget is %.2f\n", workload_names[w], counts[i],
+                        count_names[i], budgets[w][i]);
+        }
     }
     print_error("If a count rose, remove the new work or justify it with `make bench-compare`. To accept a higher or a "
                 "lower count, put this row into `budgets` in " __FILE__ ":\n    [%s] = {",
