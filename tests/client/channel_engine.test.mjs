@@ -148,6 +148,48 @@ test('live reaction counts replace those of the post', async () => {
   }
 });
 
+// Starts a request and holds back its response. Returns a function that delivers the response.
+async function holdResponse({ world, server }, request) {
+  let deliver;
+  server.say = (wire, frame) => {
+    if (!frame.id) return ChannelServer.prototype.say.call(server, wire, frame);
+    delete server.say;
+    deliver = () => wire.events.text(JSON.stringify(frame));
+  };
+  request();
+  await world.run(1000);
+  return deliver;
+}
+
+test('a late response to a peek or a join does not undo a removal', async () => {
+  const where = { chat: CHANNEL };
+  for (const request of [(engine) => engine.peek(where), (engine) => engine.write('chat.join', where, 'j')]) {
+    const { world, server, device, show, chat } = await subscribe();
+    await show([]);
+    const deliver = await holdResponse({ world, server }, () => request(device.engine));
+    server.removed.add('bob');
+    server.notify('bob', 'roster');
+    await world.run(1000);
+    deliver();
+    await world.run(1000);
+    assert.equal(chat().role, 'none');
+  }
+});
+
+test('a summary does not undo an entry that is being stored', async () => {
+  const { world, server, device, chat } = await subscribe();
+  const deliver = await holdResponse({ world, server }, () => device.engine.heads([CHANNEL]));
+  device.rows.write = (batch) => {
+    delete device.rows.write;
+    deliver();
+    return device.rows.write(batch);
+  };
+  server.name = 'Renamed';
+  server.broadcast({ messages: [{ chat: CHANNEL, seq: 2, kind: 'renamed', name: server.name }] });
+  await world.run(1000);
+  assert.equal(chat().title, 'Renamed');
+});
+
 test('slow mode delays a post and the posts after it, but no other request', async () => {
   const { world, server, device, show } = await subscribe();
   await show([]);

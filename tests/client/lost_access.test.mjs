@@ -112,3 +112,17 @@ test('an unavailable chat that the server no longer lists is requested once', as
   await new Listing({ cache, query, rows: new MemoryRows(), clock, show() {} }).complete();
   assert.equal(requests, 1);
 });
+
+test('a chat list that a rejoin has overtaken is requested again', async () => {
+  const cache = new ChatCache();
+  const chat = 'd:ann.bob';
+  cache.applyState({ chat, left: true }, 0);
+  const roles = ['none', 'member'];
+  const query = async () => {
+    cache.applyState({ chat }, 0);
+    return { chats: [{ chat, kind: 'direct', inboxSeq: 1, role: roles.shift() }] };
+  };
+  const clock = { set: setImmediate, clear: clearImmediate };
+  await new Listing({ cache, query, rows: new MemoryRows(), clock, show() {}, resumeChat() {} }).complete();
+  assert.equal(cache.get(chat).role, 'member');
+});

@@ -65,6 +65,9 @@ export class ChatCache {
   #changed = new Set();
   /** @type {Map<string, string>} User ID -> ID of the direct chat with that user. */
   #direct = new Map();
+  /** @type {Map<string, number>} Chat ID -> the value of #revision after the chat's last revise(). */
+  #revised = new Map();
+  #revision = 0;
   #me = newMe();
   #isMeChanged = false;
   /**
@@ -111,6 +114,7 @@ export class ChatCache {
     this.#dirty.clear();
     this.#changed.clear();
     this.#direct.clear();
+    this.#revised = new Map();
     for (const { id, own } of drafts)
       this.edit(id).own = { chat: id, draft: own.draft, draftReplyTo: own.draftReplyTo };
     this.#me = newMe();
@@ -159,6 +163,23 @@ export class ChatCache {
     this.#dirty.add(id);
     this.#changed.add(id);
     return chat;
+  }
+
+  /**
+   * Records that a chat's details have changed on the server. A summary that was requested earlier may lack the change.
+   * @param {string} id
+   */
+  revise(id) {
+    this.#revised.set(id, ++this.#revision);
+  }
+  /**
+   * Call this before requesting summaries. The returned function reports whether a change or a resync has overtaken a
+   * chat's summary. No `await` may separate that check from applying the summary.
+   * @returns {(id: string) => boolean}
+   */
+  watchRevisions() {
+    const [revised, revision] = [this.#revised, this.#revision];
+    return (id) => revised !== this.#revised || (revised.get(id) ?? 0) > revision;
   }
 
   /**
@@ -232,7 +253,9 @@ export class ChatCache {
   }
   /** @param {import('./protocol.js').ChatState} state @param {number} now */
   applyState(state, now) {
-    applyState(this.edit(state.chat), state, now);
+    const chat = this.edit(state.chat);
+    if (Boolean(state.left) !== Boolean(chat.own.left)) this.revise(chat.id);
+    applyState(chat, state, now);
   }
 
   /** @param {import('./internal.js').Frame} frame A frame of type `state`. */

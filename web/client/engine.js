@@ -455,6 +455,7 @@ export class Engine {
   async #storeEntries(entries, emitMessages) {
     const own = entries.filter(({ sender }) => sender === this.#options.user);
     for (const entry of own) this.#mutations.arriving(entry);
+    for (const { chat, kind } of entries) if (kind !== 'text') this.#cache.revise(chat);
     const { changed, stale, gaps } = await this.#messages.applyEntries(entries);
     if (this.#isClosed) return;
     this.#optimistic.forget((chat, seq) => this.#cache.has(chat, seq));

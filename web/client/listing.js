@@ -61,14 +61,19 @@ export class Listing {
    * @param {import('./protocol.js').ChatList} page
    * @param {boolean} [isRetry] Apply only the chats that are unavailable or outdated.
    * @param {Map<string, number | undefined>} [noted] Each chat's newest entry at the time of the request.
+   * @param {(id: string) => boolean} [isOvertaken] Whether a chat's details have changed since the request.
    * @returns {Position | null} The next page, or null after the last page.
    */
-  #take({ chats = [], hasMore, nextPageToken }, isRetry = false, noted = undefined) {
+  #take({ chats = [], hasMore, nextPageToken }, isRetry = false, noted = undefined, isOvertaken = () => false) {
     const { cache, user } = this.#context;
     for (const summary of chats) {
       const chat = cache.get(summary.chat);
       const isBehind = noted && (chat?.noted ?? 0) > (noted.get(summary.chat) ?? 0);
-      if (!isRetry || chat?.unavailable || chat?.outdated) cache.applySummary(summary, user, isBehind);
+      if (isRetry && !chat?.unavailable && !chat?.outdated) continue;
+      // `heads` fetches the details of a channel that has changed, but only the list has its position.
+      if (chat?.channel && isOvertaken(chat.id))
+        cache.edit(chat.id).order = Math.max(chat.order, summary.inboxSeq ?? 0);
+      else cache.applySummary(summary, user, isBehind || isOvertaken(summary.chat));
     }
     const before = chats.at(-1)?.inboxSeq;
     return hasMore && before ? { before, pageToken: nextPageToken } : null;
@@ -134,7 +139,8 @@ export class Listing {
   async #page(position, isRetry) {
     const { query, rows, cache, show, resumeChat } = this.#context;
     const noted = new Map(cache.ids.map((id) => [id, cache.get(id)?.noted]));
-    const rest = this.#take(await query('chats', position), isRetry, noted);
+    const isOvertaken = cache.watchRevisions();
+    const rest = this.#take(await query('chats', position), isRetry, noted, isOvertaken);
     // Advance the pagination cursor, unless a resync replaced it during the request.
     if (!isRetry && this.#rest === position) this.#rest = rest;
     for (const chat of cache.resumed) await resumeChat(chat);

@@ -9,6 +9,7 @@ export class ChannelServer extends Server {
     super(world);
     this.channel = { members: [], entries: [], done: new Map(), count: 0 };
     this.chats.set(CHANNEL, this.channel);
+    this.name = 'News';
     this.removed = new Set();
     this.loss = 0; // probability that a viewer misses a `posts` event
     this.requests = [];
@@ -44,7 +45,7 @@ export class ChannelServer extends Server {
     const { entries } = this.inbox(user);
     const notice = {
       reason,
-      name: 'News',
+      name: this.name,
       count: this.channel.count,
       role: this.removed.has(user) ? 'none' : 'member',
     };
@@ -61,12 +62,14 @@ export class ChannelServer extends Server {
   }
   answer(user, frame) {
     if (frame.chat === CHANNEL && this.removed.has(user)) return { type: 'error', name: 'not_found' };
+    if (frame.type === 'chat.peek' || frame.type === 'chat.join')
+      return { type: 'chat', ...this.answer(user, { type: 'heads' }).chats[0] };
     if (frame.type !== 'heads') return super.answer(user, frame);
     if (this.removed.has(user)) return { type: 'chats' };
     const { entries, count } = this.channel;
     const last = entries.findLast(({ kind }) => kind === 'text');
     const unread = count - entries.filter(({ kind }) => kind === 'deleted').length;
-    const summary = { chat: CHANNEL, kind: 'group', channel: true, name: 'News', role: 'member', unread };
+    const summary = { chat: CHANNEL, kind: 'group', channel: true, name: this.name, role: 'member', unread };
     return { type: 'chats', chats: [{ ...summary, last: last && this.now(this.channel, last) }] };
   }
 }

@@ -174,7 +174,6 @@ export class Channels {
       // 10 s or more, so fetch the channel's summary now.
       const record = this.#context.cache.get(chat);
       if (kind === 'deleted' && record && readsLog(record) && record.count > record.seen) this.#heads.expire(chat);
-      else if (kind !== 'text') this.#heads.touch(chat);
     }
     if (entries.some(({ chat }) => this.#context.cache.get(chat)?.outdated)) this.#heads.schedule();
     this.#refocus();
@@ -230,7 +229,7 @@ export class Channels {
   confirmed({ type, fields }, answer) {
     const { cache, refetch } = this.#context;
     const id = answer.chat ?? fields.chat;
-    if (type === 'chat.join' && answer.kind) return this.#applySummary(/** @type {Summary} */ (answer));
+    if (type === 'chat.join' && answer.kind) return this.#applySummary(/** @type {Summary} */ (answer), answer.channel);
     if (!cache.get(id)?.channel) return;
     if (type === 'message.react') return void refetch({ chat: id, seq: fields.seq });
     if (CHANGES_SUMMARY.test(type)) this.#heads.expire(id);
@@ -240,12 +239,13 @@ export class Channels {
     else if (answer.seq && readsLog(cache.get(id))) this.#background(this.sync(id));
   }
 
-  /** @param {Summary} summary */
-  #applySummary(summary) {
+  /** @param {Summary} summary @param {boolean} mayBeOvertaken True to confirm the summary with a `heads` request. */
+  #applySummary(summary, mayBeOvertaken) {
     const { cache, user } = this.#context;
-    this.#heads.touch(summary.chat);
+    cache.revise(summary.chat);
     cache.applySummary(summary, user);
     cache.edit(summary.chat).order ||= 1; // a chat is listed only if its `order` is above 0
+    if (mayBeOvertaken) this.#heads.expire(summary.chat);
     this.#background(this.#save());
   }
 
@@ -351,12 +351,13 @@ export class Channels {
 
   /** @param {{chat?: string, invite?: string}} where */
   async peek(where) {
-    const { query, user } = this.#context;
+    const { cache, query, user } = this.#context;
+    const isOvertaken = cache.watchRevisions();
     /** @type {Summary} */
     const summary = await query('chat.peek', where);
     // Cache a channel, so that the user can view its posts without joining. A group is not cached, because it has
     // nothing to show to a non-member.
-    if (summary.channel) this.#applySummary(summary);
+    if (summary.channel) this.#applySummary(summary, isOvertaken(summary.chat));
     const chat = { ...newChat(summary.chat), restriction: summary.restriction };
     applySummary(chat, summary, user);
     return { ...toPublicChat(chat, [], {}), memberCount: chat.memberCount };

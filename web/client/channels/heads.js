@@ -10,8 +10,6 @@ const RETRY_CAP_MS = 60000;
 export class Heads {
   #context;
   #owner;
-  /** @type {Set<Set<string>>} For each request in flight, the chats whose details have changed since it was sent. */
-  #flights = new Set();
   /** @type {unknown} */
   #timer;
   #isScheduled = false;
@@ -30,21 +28,12 @@ export class Heads {
   }
 
   /**
-   * Records that a chat's details have changed. The response to a `heads` request that is already in flight may
-   * predate the change, so that response is ignored for this chat.
-   * @param {string} id
-   */
-  touch(id) {
-    for (const changed of this.#flights) changed.add(id);
-  }
-
-  /**
    * Marks a chat as outdated and schedules the request.
    * @param {string} id
    */
   expire(id) {
     this.#context.cache.edit(id).outdated = true;
-    this.touch(id);
+    this.#context.cache.revise(id);
     this.schedule();
   }
 
@@ -72,25 +61,21 @@ export class Heads {
 
   /** @param {string[]} ids */
   async fetch(ids) {
-    for (let i = 0; i < ids.length; i += HEADS_MAX) {
-      /** @type {Set<string>} */
-      const changed = new Set();
-      this.#flights.add(changed); // until the response is applied, because a notice can arrive together with it
-      await this.#fetchBatch(ids.slice(i, i + HEADS_MAX), changed).finally(() => this.#flights.delete(changed));
-    }
+    for (let i = 0; i < ids.length; i += HEADS_MAX) await this.#fetchBatch(ids.slice(i, i + HEADS_MAX));
   }
 
-  /** @param {string[]} ids @param {Set<string>} changed */
-  async #fetchBatch(ids, changed) {
+  /** @param {string[]} ids */
+  async #fetchBatch(ids) {
     const { cache, query, user } = this.#context;
     const noted = ids.map((id) => cache.get(id)?.noted);
+    const isOvertaken = cache.watchRevisions();
     /** @type {import('../protocol.js').ChatList} */
     const { chats = [] } = await query('heads', { chats: ids });
     for (const [i, id] of ids.entries()) {
       const summary = chats.find(({ chat }) => chat === id);
       const chat = cache.get(id);
       if (!chat) continue;
-      if (changed.has(id)) cache.edit(id).outdated = true;
+      if (isOvertaken(id)) cache.edit(id).outdated = true;
       else if (summary) cache.applySummary(summary, user, chat.noted !== noted[i]);
       else if (chat.channel) {
         cache.edit(id).outdated = false;
