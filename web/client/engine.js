@@ -460,6 +460,7 @@ export class Engine {
     if (this.#isClosed) return;
     this.#optimistic.forget((chat, seq) => this.#cache.has(chat, seq));
     for (const entry of own) this.#mutations.arrived(entry);
+    for (const { chat, kind } of entries) if (kind === 'rules' || kind === 'role') this.#mutations.rulesChanged(chat);
     this.#emitUpdates();
     this.#emitChanged(changed);
     if (entries.some(({ chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();

@@ -310,7 +310,7 @@ export interface Parts {
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again'>;
   listing: Pick<Listing, 'complete'>;
-  mutations: Pick<Mutations, 'isConverting' | 'reset' | 'resume'>;
+  mutations: Pick<Mutations, 'isConverting' | 'reset' | 'resume' | 'rulesChanged'>;
 }
 
 // ---- options ----

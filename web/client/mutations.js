@@ -326,6 +326,15 @@ export class Mutations {
     this.#intervals.set(key, slowInterval(this.#context.cache.get(item.fields.chat)));
   }
 
+  /**
+   * Makes releaseSlowed() retry the chat's messages even if the cached interval is the same as before. The cache lags
+   * behind the server, so it may never have shown the interval that delayed a message.
+   * @param {string} chat
+   */
+  rulesChanged(chat) {
+    for (const [key, { fields }] of this.#sending) if (fields.chat === chat) this.#intervals.delete(key);
+  }
+
   /** Retries each message that waits for slow mode, if the chat's interval for this user has changed. */
   releaseSlowed() {
     if (this.#delays.size === 0) return;

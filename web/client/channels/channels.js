@@ -310,6 +310,7 @@ export class Channels {
     await messages.restart(id, head);
     // Fetch the channel's summary again, because the entries that the new copy skips may have changed it.
     if (head > 0 && hasSummary) this.#heads.expire(id);
+    mutations.rulesChanged(id); // a skipped entry may have ended slow mode
     mutations.reset(); // a pending mutation may be waiting for a skipped entry
     if (hadCopy) emit('gap', { chat: id });
   }

@@ -27,6 +27,7 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
     val text = encodeFrame(frame.patch("id" to id))
     val bytes = text.toByteArray().size + ACK_BYTES
     var inFlight = false
+    var rulesChanged = false // since the last attempt
     var nextAt = 0L
     var tries = 0
 
@@ -89,8 +90,9 @@ internal class Requests(
     }
 
     /** Retries the messages that wait for a chat's slow mode, which may no longer apply to the user. */
-    fun endSlowMode(chat: String) = calls.values.forEach {
-        if (it.frame["chat"] == chat && !it.inFlight && it.delay?.chatLimit == "slow_mode") it.nextAt = 0
+    fun endSlowMode(chat: String) = calls.values.filter { it.frame["chat"] == chat }.forEach {
+        it.rulesChanged = true
+        if (!it.inFlight && it.delay?.chatLimit == "slow_mode") it.nextAt = 0
     }
 
     /** Fails the request that exceeded a proxy's size limit, because it would close the next connection too. */
@@ -120,6 +122,7 @@ internal class Requests(
                 free--
                 call.tries++
                 call.inFlight = true
+                call.rulesChanged = false
                 call.inDoubt = true
                 call.nextAt = context.now + RESEND_MS
                 write(call.text)
@@ -157,6 +160,7 @@ internal class Requests(
         val isFinal = error.retry == Retry.NO || error.retry == Retry.RESYNC || call.frame["type"] == "refresh"
         if (isFinal || call.nextAt > call.deadline) return fail(call, ServerException(error))
         call.inFlight = false
+        if (error.chatLimit == "slow_mode" && call.rulesChanged) call.nextAt = 0
         call.delay = error
         call.inDoubt = error.chatLimit != "slow_mode" // the server detects a duplicate before it applies slow mode
         if (error.retry == Retry.REAUTH) onReauth()

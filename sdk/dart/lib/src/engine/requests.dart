@@ -31,6 +31,7 @@ final class Call {
   final int? _deadline;
   late final _bytes = utf8.encode(_text).length + _ackBytes;
   bool _inFlight = false;
+  bool _rulesChanged = false; // since the last attempt
   int _nextAt = 0;
   int tries = 0;
 
@@ -96,8 +97,9 @@ final class Requests {
 
   /// Retries the messages that wait for a chat's slow mode, which may no longer apply to the user.
   void endSlowMode(String chat) {
-    for (final call in _calls.values.where((call) => call._frame['chat'] == chat && !call._inFlight)) {
-      if (call.delay?.chatLimit == 'slow_mode') call._nextAt = 0;
+    for (final call in _calls.values.where((call) => call._frame['chat'] == chat)) {
+      call._rulesChanged = true;
+      if (!call._inFlight && call.delay?.chatLimit == 'slow_mode') call._nextAt = 0;
     }
   }
 
@@ -133,6 +135,7 @@ final class Requests {
         free--;
         call.tries++;
         call._inFlight = true;
+        call._rulesChanged = false;
         call.inDoubt = true;
         call._nextAt = _context.now + _resendMs;
         _write(call._text);
@@ -173,7 +176,7 @@ final class Requests {
     final isFinal = error.retry == Retry.no || error.retry == Retry.resync || call._frame['type'] == 'refresh';
     if (isFinal || nextAt > (call._deadline ?? nextAt)) return _fail(call, ServerException(error));
     call._inFlight = false;
-    call._nextAt = nextAt;
+    call._nextAt = error.chatLimit == 'slow_mode' && call._rulesChanged ? 0 : nextAt;
     call.delay = error;
     call.inDoubt = error.chatLimit != 'slow_mode'; // the server detects a duplicate before it applies slow mode
     if (error.retry == Retry.reauth) _onReauth();
