@@ -7,10 +7,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from './cluster.mjs';
+import { Api, command, figure, offload } from './cold.mjs';
 import { Connection } from './connection.mjs';
+import { assertFeatures, assertHistory, laterTexts, writeFeatures, writeHistory } from './level10.mjs';
 import { appliedIndex, readRows, storeMetric } from './rows.mjs';
+import { numbers } from './versions.mjs';
 
-const LEVEL = 9; // old data rises to this feature level when it is opened, and no further
 export const USERS = ['ann', 'bob', 'cat', 'dan', 'eve'];
 export const ACCOUNT = { user: 'fay', password: 'a throwaway test password' };
 
@@ -93,29 +95,79 @@ export function unpack(set, data) {
   return JSON.parse(readFileSync(`${path}.json`, 'utf8'));
 }
 
-// Waits until the shard's leader reports at least LEVEL, and asserts that it reports exactly that level for the shard and
-// for the cluster. metrics() returns Prometheus text.
-export async function assertLevel(metrics) {
+// Waits until the shard's leader reports at least `expected`, and asserts that it reports exactly that level for the
+// shard and for the cluster.
+async function assertLevel(site, expected) {
   let levels;
-  const hasRisen = () => {
-    const text = metrics();
+  const hasRisen = async () => {
+    const text = await command(site, 'status', '--metrics');
     const leader = /^parley_store_leader\{node="(\w+)"[^}]*\} 1$/m.exec(text)?.[1];
     levels = ['level', 'cluster_level'].map((name) => storeMetric(text, leader, name));
-    return levels.every((level) => level >= LEVEL);
+    return levels.every((level) => level >= expected);
   };
-  await until(`the store level and the cluster level are ${LEVEL}`, hasRisen, undefined, () => `levels: ${levels}`);
-  assert.deepEqual(levels, [LEVEL, LEVEL]);
+  await until(`the store level and the cluster level are ${expected}`, hasRisen, undefined, () => `levels: ${levels}`);
+  assert.deepEqual(levels, [expected, expected]);
+}
+
+// Checks a set's level, and its records of level10.mjs if it has any, before and after finalize. Data from before
+// level 9 rises to that level when it is opened.
+export async function checkFinalize(t, site, level10) {
+  async function checkFeatures(when) {
+    await t.test(`cold history, streams, timers and keys are intact ${when} finalize`, async () => {
+      assert.ok((await figure(site, 'entries')) > 0);
+      await command(site, 'cold', 'check');
+      for (const history of level10.histories) await assertHistory(site, history);
+      for (const features of level10.features) await assertFeatures(site, features, { overdue: true });
+    });
+    await t.test(`these features accept writes ${when} finalize`, async () => {
+      const old = level10.histories.find(({ tag }) => tag === when);
+      const cold = await figure(site, 'entries');
+      const reaction = { chat: old.chat, seq: 2, reaction: '👍', client_msg_id: 'reaction' };
+      await new Api(site, site.token(`reader-${when}`)).call('message.react', reaction);
+      assert.ok((await figure(site, 'entries')) < cold, 'the reaction recalls a block');
+      const added = await writeHistory(site, `added${when}`);
+      assert.ok((await offload(site)) > 0);
+      for (const history of [old, added]) await assertHistory(site, history);
+      await assertFeatures(site, await writeFeatures(site, `new${when}`));
+    });
+  }
+  const level = level10 ? 10 : 9;
+  if (level10) await checkFeatures('before');
+  await t.test(`the store level and the cluster level are ${level} until finalize`, async () => {
+    await assertLevel(site, level);
+    const output = await command(site, 'cluster', 'finalize');
+    assert.ok(output.includes(`go back to ${level10 ? '1.0.0' : '0.1.0 or 1.0.0'}.`), output);
+    await assertLevel(site, numbers().level);
+  });
+  if (level10) await checkFeatures('after');
+}
+
+function readLog(directory, rows) {
+  const files = readdirSync(directory).filter((name) => name.endsWith('.raft'));
+  return Buffer.concat([
+    ...files.map((name) => readFileSync(join(directory, name))),
+    ...[...rows].filter(([key]) => key.startsWith('\0L')).map(([, value]) => value), // format 2 stores the log as rows
+  ]);
+}
+
+// Asserts that the last writes to each feature of level 10 are in the Raft log of a killed store, but not in its rows.
+export function assertFeaturesUnapplied(data, level10) {
+  for (const features of level10.features) {
+    const directory = join(data, features.killed);
+    const rows = readRows(directory);
+    const [log, values] = [readLog(directory, rows), Buffer.concat([...rows.values()])];
+    const recalled = level10.histories.find(({ tag }) => tag === `cold${features.tag}`).messages;
+    for (const text of [...Object.values(laterTexts(features)), recalled[1].body])
+      assert.deepEqual([log.includes(text), values.includes(text)], [true, false], `"${text}" is not unapplied`);
+    assert.ok(!values.includes(recalled[2].body), 'the recall is applied');
+  }
 }
 
 // Returns a stopped store's applied index, and how many of `messages` have a row or are only in its Raft log.
 function position(directory, messages) {
   const rows = readRows(directory);
   const keys = [...rows.keys()];
-  const files = readdirSync(directory).filter((name) => name.endsWith('.raft'));
-  const log = Buffer.concat([
-    ...files.map((name) => readFileSync(join(directory, name))),
-    ...keys.filter((key) => key.startsWith('\0L')).map((key) => rows.get(key)), // format 2 stores the log as rows
-  ]);
+  const log = readLog(directory, rows);
   const hasRow = ({ chat, seq }) => {
     const end = `${chat}\0${Buffer.from(seq.toString(16).padStart(16, '0'), 'hex').toString('latin1')}`;
     return keys.some((key) => key[0] === 'm' && key.endsWith(end));

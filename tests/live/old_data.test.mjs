@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
-import { ACCOUNT, assertLevel, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
+import { Api } from '../lib/cold.mjs';
+import { ACCOUNT, checkFinalize, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
 import { startServer } from '../lib/server.mjs';
 
-const SETS = ['format-2', 'format-3', 'format-3-35c4deb3'];
+const SETS = ['format-2', 'format-3', 'format-3-35c4deb3', 'format-3-ffee437c'];
 
 // An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
 // of `role` and `kind`.
@@ -36,7 +37,7 @@ function assertRecorded(actual, recorded) {
 for (const set of SETS) {
   test(`the server opens the data set ${set}`, async (t) => {
     const data = tempDir('old-data');
-    const { extended, settings, chats, sent, offline, users } = unpack(set, data);
+    const { extended, settings, chats, sent, offline, users, level10 } = unpack(set, data);
     // The old servers counted unread messages in chats that the user had left. The correct count is 0.
     for (const chat of Object.values(users).flatMap((user) => user.chats)) {
       if ((chat.role ?? 'none') === 'none') chat.unread = 0;
@@ -105,9 +106,11 @@ for (const set of SETS) {
       });
     }
 
-    await t.test('the store level and the cluster level are 9', () =>
-      assertLevel(() => server.command('status', '--metrics')),
-    );
+    const bob = new Api(server, server.token('bob'));
+    const readHistories = () => Promise.all(Object.values(chats).map((chat) => bob.history(chat)));
+    const histories = await readHistories();
+    await checkFinalize(t, server, level10);
+    await t.test('finalize changes no history', async () => assert.deepEqual(await readHistories(), histories));
 
     assert.deepEqual(await server.stop(), { code: 0, signal: null }, server.log);
   });

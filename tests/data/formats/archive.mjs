@@ -4,7 +4,10 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { basename, join } from 'node:path';
-import { tempDir } from '../../lib/cluster.mjs';
+import { parley, tempDir } from '../../lib/cluster.mjs';
+
+// Releases from 1.0.0 on have the features of level10.mjs.
+export const hasLevel10 = !execFileSync(parley, ['version'], { encoding: 'utf8' }).startsWith('parley 0.');
 
 // The nodes' logs, LevelDB's diagnostics, and the file that only reserves disk space.
 const OMITTED = /^(log|LOG|LOG\.old|reserve)$/i;

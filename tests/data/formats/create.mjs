@@ -5,9 +5,11 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { sleep, tempDir } from '../../lib/cluster.mjs';
+import { offload } from '../../lib/cold.mjs';
+import { writeFeatures, writeHistory } from '../../lib/level10.mjs';
 import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
 import { startServer } from '../../lib/server.mjs';
-import { archive } from './archive.mjs';
+import { archive, hasLevel10 } from './archive.mjs';
 
 const format = Number(process.argv[2]);
 assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]');
@@ -98,6 +100,12 @@ async function writeAccount() {
   assert.equal((await post(server, 'account.logout', { device: 'lost' }, token)).type, 'done');
 }
 
+// Offload first, because a device that has not received an offloaded message resyncs.
+const level10 = hasLevel10 ? { histories: [], features: [] } : undefined;
+if (level10) {
+  for (const tag of ['before', 'after']) level10.histories.push(await writeHistory(server, tag));
+  assert.ok((await offload(server)) > 0);
+}
 await connectAll();
 const { cursor, sent, ...chats } = await writeFirstHalf();
 closeAll();
@@ -117,6 +125,7 @@ for (const user of ['ann', 'bob', 'eve'])
 closeAll();
 // The first read advances delivery receipts. Read once now, so that all later reads return the same responses.
 for (const user of USERS) await readUser(server, user, extended);
+level10?.features.push(await writeFeatures(server, 'old')); // last, so that its stream is still open
 await sleep(3000);
 assert.equal((await server.kill('SIGTERM')).code, 0);
 archive(server.data, `${output}.tar.gz`);
@@ -130,4 +139,5 @@ assert.deepEqual(phone.ofType('resync'), []);
 const offline = { user: 'bob', device: 'phone', cursor, entries: phone.ofType('message') };
 phone.close();
 await server.stop();
-writeFileSync(`${output}.json`, `${JSON.stringify({ extended, settings, chats, sent, offline, users }, null, 1)}\n`);
+const set = { extended, settings, chats, sent, offline, users, level10 };
+writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

@@ -3,18 +3,23 @@
 //
 //   PARLEY=OLD_BINARY node tests/data/formats/create_crashed.mjs FORMAT COMMIT REPLICAS
 import assert from 'node:assert/strict';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Cluster, run, sleep, until } from '../../lib/cluster.mjs';
-import { assertCrashed, Session } from '../../lib/old_data.mjs';
-import { archive } from './archive.mjs';
+import { offload } from '../../lib/cold.mjs';
+import { beginFeatures, continueFeatures, editHistory, writeHistory } from '../../lib/level10.mjs';
+import { assertCrashed, assertFeaturesUnapplied, Session } from '../../lib/old_data.mjs';
+import { archive, hasLevel10 } from './archive.mjs';
 
 const [format, commit, replicas] = [Number(process.argv[2]), process.argv[3], Number(process.argv[4])];
 assert.ok(format >= 2 && [1, 3].includes(replicas), 'usage: PARLEY=OLD_BINARY node create_crashed.mjs FORMAT COMMIT 1|3');
 const output = fileURLToPath(new URL(`crashed-${commit}-${replicas}`, import.meta.url));
 
-const cluster = await Cluster.up({ edges: 1, routers: 1, replicas });
+const cluster = await Cluster.make({ edges: 1, routers: 1, replicas });
+if (hasLevel10) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
+for (const name of cluster.names()) cluster.start(name);
+await cluster.wait();
 const stores = cluster.names('store');
 await sleep(5000); // lets the shard reach its highest level
 const ann = await Session.open(cluster, 'ann', 'laptop');
@@ -32,15 +37,25 @@ async function send(target, body) {
 }
 
 // Delays the store's writes to LevelDB, as a slow disk would. This leaves time to kill the store between an ack and the
-// write of the rows.
+// write of the rows. The requests of level 10 need several round trips, and so a longer delay.
 async function slowDown(store) {
   const directory = join(cluster.data, store);
   const log = join(directory, readdirSync(directory).findLast((name) => name.endsWith('.log')));
-  const inject = ['-e', 'trace=write', '-e', 'inject=write:delay_enter=200ms', '-P', log];
-  const strace = run('strace', ['-f', '-o', '/dev/null', ...inject, '-p', cluster.nodes[store].child.pid]);
+  const inject = ['-e', 'trace=write', '-e', `inject=write:delay_enter=${hasLevel10 ? 5000 : 200}ms`, '-P', log];
+  // Trace only the worker threads. On a busy machine, a traced event loop misses its heartbeats.
+  const tasks = `/proc/${cluster.nodes[store].child.pid}/task`;
+  const workers = readdirSync(tasks).filter((id) => readFileSync(join(tasks, id, 'wchan'), 'utf8').includes('futex'));
+  const strace = run('strace', ['-o', '/dev/null', ...inject, '-p', workers.join()]);
   let messages = '';
   strace.stderr.on('data', (text) => (messages += text));
   await until('strace is attached', () => messages.includes('attached'), undefined, () => messages);
+}
+
+// Offload first, because a device that has not received an offloaded message resyncs.
+const level10 = hasLevel10 ? { histories: [], features: [] } : undefined;
+if (level10) {
+  for (const tag of ['before', 'after', 'colddan', 'coldeve']) level10.histories.push(await writeHistory(cluster, tag));
+  assert.ok((await offload(cluster)) > 0);
 }
 
 // Bob's phone acks the first message and goes offline. Cat has connected before, and the other members never have.
@@ -56,8 +71,10 @@ await rowsWritten();
 
 // Sends a burst of writes, and kills the store as soon as all are acknowledged.
 async function writeAndKill(store, newcomer) {
+  level10?.features.push({ ...(await beginFeatures(cluster, newcomer)), killed: store });
   const typo = await send({ chat }, 'A tpyo');
   const { seq } = typo;
+  await rowsWritten();
   await slowDown(store);
   const burst = [
     write('chat.add', { chat, members: [newcomer] }),
@@ -68,6 +85,10 @@ async function writeAndKill(store, newcomer) {
     typo.editedBody = 'A typo';
     burst.push(write('message.edit', { chat, seq, body: typo.editedBody }));
     burst.push(write('message.react', { chat, seq, reaction: '👍' }), ann.request('contact.add', { user: newcomer }));
+  }
+  if (level10) {
+    const history = level10.histories.find(({ tag }) => tag === `cold${newcomer}`);
+    burst.push(continueFeatures(cluster, level10.features.at(-1)), editHistory(cluster, history));
   }
   burst.push(send({ to: newcomer }, 'A new chat'), send({ to: 'bob' }, 'A long text. '.repeat(100)));
   for (const body of ['One', 'Two', 'Grüße, 你好, 👋']) burst.push(send({ chat }, body));
@@ -94,7 +115,8 @@ await cluster.stop({ quiet: true, keep: true });
 ann.close();
 
 const positions = assertCrashed(cluster.data, stores, acknowledged);
+if (level10) assertFeaturesUnapplied(cluster.data, level10);
 archive(cluster.data, `${output}.tar.gz`);
 const set = { port: cluster.port, positions, cursor: { era, inbox_seq }, bobsChats: [first.chat, chat], acknowledged };
-writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);
+writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, level10 }, null, 1)}\n`);
 console.log(positions);
