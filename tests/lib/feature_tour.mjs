@@ -32,7 +32,7 @@ export async function tourFeatures(cluster, phase) {
   await attempt(early, 'chat.archive', { chat: direct.chat });
   await call(owner, 'send', { to: early, body: 'text' });
 
-  // Before finalize, encryption is rejected or ignored. The claim `app` exempts the owner from encrypt_chats.
+  // Below level 10, encryption is rejected or ignored. The claim `app` exempts the owner from encrypt_chats.
   const secret = await attempt(owner, 'chat.create', { members: [member], encrypted: true }, { app: true });
   await attempt(member, 'keys.set', { identity: 'identity', put: [{ id: 'device', keys: 'keys' }] });
   await attempt(owner, 'chat.rules', { chat: direct.chat, encrypted: 'on' }, { app: true });
@@ -81,13 +81,13 @@ export async function tourFeatures(cluster, phase) {
     await post(owner, { mention_all: true });
     await call(owner, 'chat.convert', { chat, channel: !channel });
     await post(owner);
-    // Before finalize, a stream is rejected.
+    // Below level 10, a stream is rejected.
     for (const end of ['stream.finish', 'stream.stop']) {
       const stream = { chat, seq: (await attempt(owner, 'send', { chat, stream: true })).seq ?? seq };
       await attempt(owner, 'stream.append', { ...stream, index: 1, text: 'text' });
       await attempt(owner, end, stream);
     }
-    // Before finalize, the timer is rejected or ignored. It is long, so that no row changes during a comparison.
+    // Below level 10, the timer is rejected or ignored. It is long, so that no row changes during a comparison.
     await attempt(owner, 'chat.rules', { chat, disappear_s: 86400 });
     await call(owner, 'message.delete', { chat, seq: await post(owner, { reply_to: await post(owner) }) });
   }

@@ -3,24 +3,31 @@
 //
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
-// other. Messages are also replied to, edited and deleted in each phase, while their readers are offline.
+// other. Messages are also replied to, edited and deleted in each phase, while their readers are offline. If the
+// previous version has cold storage, streams, timers and encryption keys, each phase uses them too.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, now, parley, run, sleep, until } from '../../lib/cluster.mjs';
+import { figure } from '../../lib/cold.mjs';
 import { tourFeatures } from '../../lib/feature_tour.mjs';
+import * as level10 from '../../lib/level10.mjs';
 import { Load } from '../../lib/load.mjs';
 import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
+const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
 const SPEED = 12; // chat log lines replayed per second; at this speed, one replay lasts for half of the test's steps
 const HOLD_MS = Number(process.env.HOLD_MS ?? 3000); // minimum duration of each mix of versions
+const PHASES = ['previous', 'old-edges', 'new-edges', 'all-new', 'downgraded', 'finalized'];
+const histories = []; // one cold chat for each phase to recall, and one that stays cold
+const features = [];
 const begin = now();
 let cluster,
   load,
@@ -213,6 +220,27 @@ async function atLevel(level) {
   await until(`all nodes are at level ${level}`, () => levels() === expected, 60000, levels);
 }
 
+async function assertFeaturesIntact() {
+  for (const history of histories) await level10.assertHistory(cluster, history);
+  for (const written of features) await level10.assertFeatures(cluster, written);
+}
+
+// Uses all features, and checks what the earlier phases have stored.
+async function useFeatures(phase) {
+  await tourFeatures(cluster, phase);
+  if (!hasLevel10) return;
+  await level10.editHistory(cluster, histories[PHASES.indexOf(phase)]);
+  features.push(await level10.writeFeatures(cluster, phase));
+  await assertFeaturesIntact();
+}
+
+// Restarts all nodes on `binary`, while a stream is open if both versions support streams.
+function roll(binary, tag) {
+  install(binary);
+  const action = () => done(binary, 'cluster', 'roll');
+  return hasLevel10 ? level10.streamDuring(cluster, tag, action) : action();
+}
+
 // ---- steps ----
 
 // Defines a test that continues from the previous step, and is skipped if that step failed.
@@ -227,7 +255,7 @@ function step(name, go) {
 
 before(async () => {
   if (skip) return;
-  cluster = await Cluster.up({
+  cluster = await Cluster.make({
     shards: 2,
     replicas: 3,
     routers: 3,
@@ -236,7 +264,17 @@ before(async () => {
     binary: previous,
     env: { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 2000 } },
   });
-  for (const name of cluster.names()) supervise(name);
+  if (hasLevel10) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
+  for (const name of cluster.names()) {
+    cluster.start(name);
+    supervise(name);
+  }
+  await cluster.wait();
+  if (hasLevel10) {
+    // Offload before the load starts, because a device that has not received an offloaded message resyncs.
+    for (const tag of [...PHASES, 'never']) histories.push(await level10.writeHistory(cluster, `cold-${tag}`));
+    assert.match(await done(previous, 'cold', 'offload', '--older-than', '0'), /^offloaded [1-9]/);
+  }
   load = await Load.start(cluster, { users: 6, devices: [2, 2], seed: 17, pause: 100, patient: true });
   load.talk();
   play(talks[0]);
@@ -253,6 +291,7 @@ step('the cluster runs on the previous version', async () => {
   await mixed('all previous', () => previous);
   changes = await MessageChanges.start(cluster, { rounds: 6, devices: ['after-roll', 'after-restart'] });
   await changes.round('before');
+  await useFeatures('previous');
 });
 
 step('a roll to an incompatible release stops at the first node', async () => {
@@ -291,7 +330,7 @@ step('a shard works with a new leader and old followers', async () => {
   await done(parley, 'cluster', 'transfer-leader', '1', first);
   await mixed('shard 1: leader new, followers old', asInstalled);
   await changes.round('mixed stores');
-  await tourFeatures(cluster, 'old-edges');
+  await useFeatures('old-edges');
 });
 
 step('slots move between mixed-version shards while a leader is killed', async () => {
@@ -319,7 +358,7 @@ step('finalize names the nodes that run the previous version', async () => {
   assert.equal(code, 1);
   for (const name of cluster.names()) assert.equal(err.includes(`${name} runs`), asInstalled(name) === previous, err);
   assert.match(await done(parley, 'cluster', 'status'), /^partly upgraded, not finalized.* previous release: 4\.$/m);
-  await tourFeatures(cluster, 'new-edges');
+  await useFeatures('new-edges');
   await changes.round('new edges and routers');
 });
 
@@ -335,31 +374,29 @@ step('replicas of both versions hold the same rows', async () => {
 
 step('parley cluster roll upgrades all nodes and keeps the level', async () => {
   const pending = /(^| {2})upgraded, not finalized: .*`parley cluster finalize`/m;
-  install(parley);
-  const [out] = await Promise.all([done(parley, 'cluster', 'roll'), changes.round('rolling')]);
+  const [out] = await Promise.all([roll(parley, 'forward'), changes.round('rolling')]);
   assert.match(out, pending);
   await kill(await leader(0));
   await rebuild((await others(1))[0]);
   await mixed('all new', () => parley);
-  await tourFeatures(cluster, 'all-new');
+  await useFeatures('all-new');
   assert.match(await done(parley, 'cluster', 'status'), pending);
   assert.match((await command(parley, 'doctor')).out, pending);
   await atLevel(numbers(previousCommit()).level);
 });
 
 step('the cluster rolls back to the previous version with all data', async () => {
-  install(previous);
-  await Promise.all([done(previous, 'cluster', 'roll'), changes.round('rolling back')]);
+  await Promise.all([roll(previous, 'back'), changes.round('rolling back')]);
   await kill(await leader(1));
   await mixed('all previous again', () => previous);
+  await useFeatures('downgraded');
   await verifyMessages('after the downgrade');
   await compareReplicas('after the downgrade');
   load.talk();
 });
 
 step('the cluster rolls forward again', async () => {
-  install(parley);
-  await done(parley, 'cluster', 'roll');
+  await roll(parley, 'again');
   await mixed('all new again', () => parley);
 });
 
@@ -373,7 +410,7 @@ step('finalize survives the loss of the leader, and can be repeated', async () =
   await green('finalized');
   assert.match(await done(parley, 'cluster', 'finalize'), /^already finalized/);
   assert.doesNotMatch(await done(parley, 'cluster', 'status'), /not finalized/);
-  await tourFeatures(cluster, 'finalized');
+  await useFeatures('finalized');
 });
 
 step('devices that were offline during the upgrade receive only current text', async () => {
@@ -431,6 +468,11 @@ step('the cluster restarts on this version after a full stop', async () => {
   await load.settle(120000);
   await load.check();
   await changes.checkCatchUp('after-restart');
+  if (hasLevel10) {
+    await assertFeaturesIntact();
+    assert.ok((await figure(cluster, 'entries')) > 0);
+    await done(parley, 'cold', 'check');
+  }
   await compareReplicas('at the end');
   over = true;
   load.stop();

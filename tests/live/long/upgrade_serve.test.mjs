@@ -9,11 +9,13 @@ import { Client } from '../../lib/client.mjs';
 import { parley, tempDir } from '../../lib/cluster.mjs';
 import { attempt, offload, segments } from '../../lib/cold.mjs';
 import { tourFeatures } from '../../lib/feature_tour.mjs';
+import * as level10 from '../../lib/level10.mjs';
 import { Load } from '../../lib/load.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
+const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
 const options = { ready: (server) => server.output.includes('parley is up') };
 const exec = (binary, ...args) => execFileSync(binary, args, { encoding: 'utf8', stdio: 'pipe' });
 const level = (server) => JSON.parse(exec(parley, 'cluster', 'status', '--json', '--data', server.data)).level;
@@ -41,16 +43,19 @@ test('parley serve goes back to the previous version until it is finalized', { s
   for (const [i, binary] of [parley, previous, parley].entries()) {
     await switchTo(server, binary, i < 2 ? 'SIGKILL' : 'SIGTERM');
     assert.equal(server.output.includes('upgraded, not finalized'), binary === parley);
+    assert.equal(/Waiting for .*cold storage/.test(server.output), binary === parley && !hasLevel10);
     await tourFeatures(server, `start${i}`);
     await load.acked(30);
     assert.equal(level(server), numbers(previousCommit()).level);
   }
   assert.equal(conf(), original);
-  assert.match(
-    (await attempt(server, 'cold', 'offload', '--older-than', 0)).text,
-    /waits for `parley cluster finalize`/,
-  );
-  assert.deepEqual(segments(server), []);
+  if (!hasLevel10) {
+    assert.match(
+      (await attempt(server, 'cold', 'offload', '--older-than', 0)).text,
+      /waits for `parley cluster finalize`/,
+    );
+    assert.deepEqual(segments(server), []);
+  }
 
   assert.match(server.command('cluster', 'finalize'), /cannot be undone/);
   assert.equal(level(server), numbers().level);
@@ -63,14 +68,36 @@ test('parley serve goes back to the previous version until it is finalized', { s
   assert.ok((await offload(server)) > 0);
 });
 
+const needsLevel10 = { skip: skip ?? (!hasLevel10 && 'the previous version lacks these features') };
+
+test('each version continues the cold history, streams, timers and keys of the other', needsLevel10, async (t) => {
+  const server = await startServer({ ...options, binary: previous });
+  t.after(() => server.stop());
+  const [histories, features] = [[], []];
+  const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
+  for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+    histories.push(await level10.writeHistory(server, `cold${i}`));
+    features.push(await level10.beginFeatures(server, `round${i}`));
+    assert.ok((await offload(server)) > 0);
+    await change();
+    await level10.continueFeatures(server, features[i]);
+    await level10.editHistory(server, histories[i]);
+    for (const history of histories) await level10.assertHistory(server, history);
+    for (const written of features) await level10.assertFeatures(server, written);
+  }
+});
+
 test('a backup from before finalize keeps its level, and both versions restore it', { skip }, async (t) => {
   const server = await startServer({ ...options, binary: previous });
   t.after(() => server.stop());
   await switchTo(server, parley);
   const ann = new Client(server, 'ann');
   await ann.start();
+  await ann.send({ to: 'bob' }, 'the first message is never offloaded');
   const { chat, seq } = await ann.send({ to: 'bob' }, 'kept');
+  await ann.send({ chat }, 'nor is the last');
   ann.stop();
+  if (hasLevel10) assert.ok((await offload(server)) > 0);
 
   for (const flags of [[], ['--no-secrets']]) {
     const backup = join(tempDir('backup'), 'backup');
@@ -102,7 +129,10 @@ test('config check names exactly the settings that the previous version lacks', 
   const file = join(data, 'cluster.conf');
   exec(parley, 'init', '--data', data);
   writeFileSync(file, exec(parley, 'config', 'show', file)); // sets every setting explicitly
-  const named = [...exec(parley, 'config', 'check', file).matchAll(/^note: remove (\S+)/gm)].map(([, name]) => name);
+  const release = /[\d.]+/.exec(exec(previous, 'version'))[0];
+  const named = [...exec(parley, 'config', 'check', file).matchAll(/^note: remove (\S+) .* to (\S+),/gm)]
+    .filter(([, , unknownTo]) => unknownTo.localeCompare(release, 'en', { numeric: true }) >= 0)
+    .map(([, name]) => name);
   const known = settings(previous);
   assert.ok(known.length > 50);
   assert.deepEqual(
