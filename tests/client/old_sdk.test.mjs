@@ -1,49 +1,73 @@
-// Runs the last SDK version that had no channel support against the current server. That SDK must keep working in
-// direct chats and groups when it receives channel notices, and when a group is converted to a channel. The SDK of the
-// previous release must also be able to continue from the current SDK's storage.
+// Runs the JavaScript SDKs of earlier releases against the current server, and on the current SDK's storage. The last
+// version without channels must also keep working when it receives channel notices, and when a group is converted.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { tempDir, until } from '../lib/cluster.mjs';
-import { previousCommit } from '../lib/versions.mjs';
+import { assertCompatible } from '../sdk/lib/exchange.mjs';
+import { needs, oldClient, oldDriver, RELEASES } from '../sdk/lib/releases.mjs';
 import { Real } from './lib/real.mjs';
 
-const COMMIT = 'd5a4e5972dbb3bf99f07df5ab0efa6835faf1ac1';
-const skip = spawnSync('git', ['cat-file', '-e', COMMIT]).status !== 0 && `this clone lacks the commit ${COMMIT}`;
+const BEFORE_CHANNELS = 'd5a4e5972dbb3bf99f07df5ab0efa6835faf1ac1';
+const ALL_RELEASES = { '0.1.0': '35c4deb34a8ac138156b4a4c9da61ecd4c73f31e', ...RELEASES };
 
-async function oldSdk(commit = COMMIT) {
-  const dir = tempDir('old-sdk');
-  execFileSync('tar', ['-x', '-C', dir], { input: execFileSync('git', ['archive', commit, 'web/client']) });
-  return (await import(pathToFileURL(`${dir}/web/client/node.js`).href)).Client;
+const oldSdk = async (commit) => (await import(pathToFileURL(`${oldClient(commit)}/node.js`).href)).Client;
+
+for (const [release, commit] of Object.entries(RELEASES))
+  test(`the SDK of ${release} agrees with this server`, needs(commit), (t) =>
+    assertCompatible(t, oldDriver(commit, 'javascript')),
+  );
+
+for (const [release, commit] of Object.entries(ALL_RELEASES)) {
+  test(`the SDK of ${release} ends up with the text of a stream`, needs(commit), async (t) => {
+    const real = await Real.up();
+    const bob = real.client('bob', {}, await oldSdk(commit));
+    const ann = await real.enter('ann');
+    t.after(() => Promise.all([ann.close(), bob.close()]).then(() => real.stop()));
+    await bob.connect();
+    await bob.live();
+    const { chat } = await ann.stream({ to: 'bob' }, ['one ', 'two']);
+    await until('bob has the text', () => bob.chat(chat)?.last?.body === 'one two');
+    assert.equal(bob.chat(chat).unread, 1);
+  });
+
+  test(`the SDK of ${release} removes a caption while it changes the metadata`, needs(commit), async (t) => {
+    const real = await Real.up();
+    const bob = real.client('bob', {}, await oldSdk(commit));
+    t.after(() => bob.close().then(() => real.stop()));
+    await bob.connect();
+    const { chat, seq } = await bob.send({ to: 'ann', body: 'caption', attachments: [{ ref: 'photo' }] });
+    await bob.edit(chat, seq, '', { metadata: { sold: true } });
+    const { body, metadata } = (await bob.getChat(chat)).last;
+    assert.deepEqual([body, metadata], [undefined, { sold: true }]);
+  });
+
+  test(`the SDK of ${release} continues from the storage of this one`, needs(commit), async (t) => {
+    const real = await Real.up();
+    const file = `${tempDir('storage')}/bob`;
+    const [ann, current] = [await real.enter('ann'), await real.enter('bob', { file })];
+    const clients = [ann, current];
+    t.after(async () => {
+      await Promise.all(clients.map((client) => client.close()));
+      await real.stop();
+    });
+    await ann.send({ to: 'bob', body: 'before' });
+    await until('bob has the first message', () => current.told.includes('before'));
+    await current.close();
+    await ann.send({ to: 'bob', body: 'meanwhile' });
+
+    const previous = real.client('bob', { file }, await oldSdk(commit));
+    clients.push(previous);
+    await previous.connect();
+    await until('bob has the second message', () => previous.told.includes('meanwhile'));
+    assert.deepEqual(previous.told, ['meanwhile']);
+    assert.equal(previous.chats[0].unread, 2);
+  });
 }
 
-test('the SDK of the previous release ends up with the text of a stream', { skip }, async (t) => {
+test('an SDK without channels survives notices and conversions', needs(BEFORE_CHANNELS), async (t) => {
   const real = await Real.up();
-  const bob = real.client('bob', {}, await oldSdk(previousCommit()));
-  const ann = await real.enter('ann');
-  t.after(() => Promise.all([ann.close(), bob.close()]).then(() => real.stop()));
-  await bob.connect();
-  await bob.live();
-  const { chat } = await ann.stream({ to: 'bob' }, ['one ', 'two']);
-  await until('bob has the text', () => bob.chat(chat)?.last?.body === 'one two');
-  assert.equal(bob.chat(chat).unread, 1);
-});
-
-test('the SDK of the previous release removes a caption while it changes the metadata', { skip }, async (t) => {
-  const real = await Real.up();
-  const bob = real.client('bob', {}, await oldSdk(previousCommit()));
-  t.after(() => bob.close().then(() => real.stop()));
-  await bob.connect();
-  const { chat, seq } = await bob.send({ to: 'ann', body: 'caption', attachments: [{ ref: 'photo' }] });
-  await bob.edit(chat, seq, '', { metadata: { sold: true } });
-  const { body, metadata } = (await bob.getChat(chat)).last;
-  assert.deepEqual([body, metadata], [undefined, { sold: true }]);
-});
-
-test('an SDK without channels survives notices and conversions', { skip }, async (t) => {
-  const real = await Real.up();
-  const bob = real.client('bob', {}, await oldSdk());
+  const bob = real.client('bob', {}, await oldSdk(BEFORE_CHANNELS));
   const ann = await real.enter('ann');
   t.after(async () => {
     await Promise.all([ann.close(), bob.close()]);
@@ -98,31 +122,9 @@ test('an SDK without channels survives notices and conversions', { skip }, async
   assert.equal(bob.chats.find(({ title }) => title === 'converted').role, 'member');
 });
 
-test('the SDK of the previous release continues from the storage of this one', { skip }, async (t) => {
+test('an SDK without timers that was offline deletes a disappeared message', needs(BEFORE_CHANNELS), async (t) => {
   const real = await Real.up();
-  const file = `${tempDir('storage')}/bob`;
-  const [ann, current] = [await real.enter('ann'), await real.enter('bob', { file })];
-  const clients = [ann, current];
-  t.after(async () => {
-    await Promise.all(clients.map((client) => client.close()));
-    await real.stop();
-  });
-  await ann.send({ to: 'bob', body: 'before' });
-  await until('bob has the first message', () => current.told.includes('before'));
-  await current.close();
-  await ann.send({ to: 'bob', body: 'meanwhile' });
-
-  const previous = real.client('bob', { file }, await oldSdk(previousCommit()));
-  clients.push(previous);
-  await previous.connect();
-  await until('bob has the second message', () => previous.told.includes('meanwhile'));
-  assert.deepEqual(previous.told, ['meanwhile']);
-  assert.equal(previous.chats[0].unread, 2);
-});
-
-test('an SDK without timers that was offline deletes a disappeared message', { skip }, async (t) => {
-  const real = await Real.up();
-  const [file, Old] = [`${tempDir('old-timer')}/rows`, await oldSdk()];
+  const [file, Old] = [`${tempDir('old-timer')}/rows`, await oldSdk(BEFORE_CHANNELS)];
   const ann = await real.enter('ann');
   let bob = real.client('bob', { file }, Old);
   t.after(() => Promise.all([ann.close(), bob.close()]).then(() => real.stop()));

@@ -7,6 +7,7 @@ import { run, sleep, tempDir, until } from '../../lib/cluster.mjs';
 
 export class LiveDriver {
   results = new Map(); // call ID -> its `result` effect
+  file = join(tempDir('sdk'), 'storage');
   #command;
   #child;
   #view;
@@ -14,7 +15,7 @@ export class LiveDriver {
 
   constructor(command, cluster, user) {
     const url = `ws://127.0.0.1:${cluster.port}/v1/ws`;
-    this.#command = [...command, 'live', url, user, cluster.token(user), join(tempDir('sdk'), 'storage')];
+    this.#command = [...command, 'live', url, user, cluster.token(user), this.file];
     this.user = user;
   }
 
@@ -31,6 +32,7 @@ export class LiveDriver {
   }
 
   async kill() {
+    if (!this.#child || this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     process.kill(-this.#child.pid, 'SIGKILL'); // the whole group, because the command may be a launcher
     this.#child.stdout.destroy(); // its last line may be incomplete
     await this.#child.ended;

@@ -1,9 +1,9 @@
 // In Node, the SDK's keys exist only in the memory of the crypto library. Importing this module puts them into an
 // IndexedDB, as in a browser, so that a test can copy a device or roll it back.
-import 'fake-indexeddb/auto';
 import { randomUUID } from 'node:crypto';
 import { matrix } from '../../../../web/client/encryption/libraries.js';
 import { MemoryRows } from '../../../../web/client/storage/memory.js';
+import { createDatabase, readDatabase } from '../indexeddb.mjs';
 import { MEGOLM, roomIdOf, userIdOf } from './format.mjs';
 import { deviceOf } from './site.mjs';
 
@@ -20,37 +20,11 @@ matrix.OlmMachine.initialize = (user, device, store) => {
   return initialize(user, device, stores.get(id));
 };
 
-const resultOf = (request) =>
-  new Promise((done, fail) => Object.assign(request, { onsuccess: () => done(request.result), onerror: fail }));
-
-async function readTable(table) {
-  const indexes = [...table.indexNames].map((name) => table.index(name));
-  const [keys, values] = await Promise.all([table.getAllKeys(), table.getAll()].map(resultOf));
-  return { name: table.name, indexes, keys, values };
-}
-
-async function copyDatabase(from, to) {
-  const source = await resultOf(indexedDB.open(from));
-  const names = [...source.objectStoreNames];
-  const transaction = source.transaction(names);
-  const tables = await Promise.all(names.map((name) => readTable(transaction.objectStore(name))));
-  source.close();
-  const request = indexedDB.open(to, source.version);
-  request.onupgradeneeded = () => {
-    for (const { name, indexes, keys, values } of tables) {
-      const table = request.result.createObjectStore(name);
-      for (const index of indexes) table.createIndex(index.name, index.keyPath, { unique: index.unique });
-      for (const [i, key] of keys.entries()) table.put(values[i], key);
-    }
-  };
-  (await resultOf(request)).close();
-}
-
 // Returns a snapshot of a device's private keys and sessions.
 export async function copyKeys(device) {
   const [from, to] = [stores.get(device), randomUUID()];
   for (const { name } of await indexedDB.databases())
-    if (name.startsWith(from)) await copyDatabase(name, name.replace(from, to));
+    if (name.startsWith(from)) await createDatabase({ ...(await readDatabase(name)), name: name.replace(from, to) });
   return to;
 }
 

@@ -1,0 +1,53 @@
+// A browser with encrypted chats continues from the IndexedDB of each release. See tests/data/sdk/README.md.
+import assert from 'node:assert/strict';
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { deserialize } from 'node:v8';
+import { gunzipSync } from 'node:zlib';
+import { until } from '../lib/cluster.mjs';
+import { needs, oldClient, RELEASES, startSavedServer } from '../sdk/lib/releases.mjs';
+import { indexedClient } from './lib/encryption/indexed_client.mjs';
+import { deliver, deviceOf, readHistory, SETTINGS } from './lib/encryption/site.mjs';
+import { createDatabase } from './lib/indexeddb.mjs';
+
+// Eve runs the SDK in `folder`, and Max runs today's.
+async function assertContinues(t, release, folder) {
+  const { chat, devices, databases } = deserialize(gunzipSync(readFileSync(`tests/data/sdk/${release}/indexeddb.gz`)));
+  globalThis.indexedDB = new IDBFactory();
+  for (const database of databases) await createDatabase(database);
+  const server = await startSavedServer(release, { settings: SETTINGS });
+  await server.kill('SIGTERM');
+  const [eve, max] = [await indexedClient(folder, server, 'eve'), await indexedClient('web/client', server, 'max')];
+  t.after(() => Promise.all([eve.close(), max.close()]).then(() => server.stop()));
+  assert.deepEqual([eve.chat(chat).encrypted, eve.pending.map(({ fields }) => fields.body)], [true, ['unsent']]);
+  assert.deepEqual(await readHistory(eve, chat), ['from eve', 'from max']);
+
+  let resyncs = 0;
+  for (const client of [eve, max]) client.on('reset', () => void resyncs++);
+  await server.start();
+  await until('both have the unsent message', () => eve.received.length >= 2 && max.received.length >= 1);
+  await deliver(max, chat, 'new', eve, max);
+  for (const client of [eve, max]) {
+    assert.deepEqual(await readHistory(client, chat), ['from eve', 'from max', 'missed', 'unsent', 'new']);
+    assert.equal(await deviceOf(client), devices[client.user]);
+  }
+  assert.equal(resyncs, 0, 'both resume from their cursors');
+  await eve.send({ to: 'ann', body: 'a chat without encryption also works' });
+}
+
+for (const [release, commit] of Object.entries(RELEASES)) {
+  test(`the SDK continues from the rows and keys of ${release}`, (t) => assertContinues(t, release, 'web/client'));
+
+  test(`the SDK of ${release} exchanges encrypted messages with this one`, needs(commit), (t) =>
+    assertContinues(t, release, oldClient(commit)),
+  );
+
+  // A tab loads cipher.js when it takes over the engine, which may happen after an upgrade of the server.
+  test(`an open tab of ${release} can load this cipher`, needs(commit), (t) => {
+    const folder = oldClient(commit);
+    const filter = (path) => !path.endsWith('encryption/index.js');
+    cpSync('web/client/encryption', join(folder, 'encryption'), { recursive: true, filter });
+    return assertContinues(t, release, folder);
+  });
+}
