@@ -126,3 +126,18 @@ test('a chat list that a rejoin has overtaken is requested again', async () => {
   await new Listing({ cache, query, rows: new MemoryRows(), clock, show() {}, resumeChat() {} }).complete();
   assert.equal(cache.get(chat).role, 'member');
 });
+
+test('a channel whose summary in the chat list is overtaken is fetched with heads', async () => {
+  const cache = new ChatCache();
+  const summary = { chat: 'g:news', kind: 'group', channel: true, inboxSeq: 2 };
+  const query = async () => {
+    cache.revise(summary.chat);
+    return { chats: [summary] };
+  };
+  const expired = [];
+  const channels = { expire: (id) => expired.push(id) };
+  const listing = new Listing({ cache, channels, query, rows: new MemoryRows(), show() {} });
+  listing.restart({ chats: [summary], hasMore: true });
+  await listing.complete();
+  assert.deepEqual(expired, [summary.chat]);
+});

@@ -65,15 +65,16 @@ export class Listing {
    * @returns {Position | null} The next page, or null after the last page.
    */
   #take({ chats = [], hasMore, nextPageToken }, isRetry = false, noted = undefined, isOvertaken = () => false) {
-    const { cache, user } = this.#context;
+    const { cache, channels, user } = this.#context;
     for (const summary of chats) {
       const chat = cache.get(summary.chat);
       const isBehind = noted && (chat?.noted ?? 0) > (noted.get(summary.chat) ?? 0);
       if (isRetry && !chat?.unavailable && !chat?.outdated) continue;
       // `heads` fetches the details of a channel that has changed, but only the list has its position.
-      if (chat?.channel && isOvertaken(chat.id))
+      if (chat?.channel && isOvertaken(chat.id)) {
         cache.edit(chat.id).order = Math.max(chat.order, summary.inboxSeq ?? 0);
-      else cache.applySummary(summary, user, isBehind || isOvertaken(summary.chat));
+        channels.expire(chat.id);
+      } else cache.applySummary(summary, user, isBehind || isOvertaken(summary.chat));
     }
     const before = chats.at(-1)?.inboxSeq;
     return hasMore && before ? { before, pageToken: nextPageToken } : null;

@@ -349,6 +349,10 @@ export class Channels {
   heads(ids) {
     return this.#heads.fetch(ids);
   }
+  /** Fetches a channel's summary again soon. @param {string} id */
+  expire(id) {
+    this.#heads.expire(id);
+  }
 
   /** @param {{chat?: string, invite?: string}} where */
   async peek(where) {
