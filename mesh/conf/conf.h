@@ -197,7 +197,7 @@ bool mesh_conf_has_cold(const mesh_conf *conf); /* true if cold.dir or cold.s3_u
 /* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.
  */
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
-/* Reports the name of each explicit setting that the previous release rejects as unknown. */
+/* Reports a note for each explicit setting that an earlier release rejects as unknown. */
 void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* Warns about a default that exposes users' data and is kept only for existing installations. */
 void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
