@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT } from 'jose';
 import { until } from '../lib/cluster.mjs';
+import '../lib/crypto.mjs';
 import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT, exportJWK, generateKeyPair } from 'jose';
 import { tempDir } from '../lib/cluster.mjs';
+import '../lib/crypto.mjs';
 import { Connection } from '../lib/connection.mjs';
 import { startServer } from '../lib/server.mjs';
 

@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test';
 import { SignJWT, UnsecuredJWT, exportJWK, exportSPKI, generateKeyPair } from 'jose';
 import { Connection } from '../lib/connection.mjs';
 import { tempDir, until } from '../lib/cluster.mjs';
+import '../lib/crypto.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const jwksFile = join(tempDir('tokens'), 'jwks.json');

@@ -2,13 +2,14 @@
 // and must never crash a node.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
+import { createPrivateKey } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import tls from 'node:tls';
 import { Cluster, freePort, parley, until } from '../lib/cluster.mjs';
+import { newKeyPair } from '../lib/crypto.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-certificates-'));
 const at = (name) => join(dir, name);
@@ -156,7 +157,7 @@ test('config check validates CA files and push keys', () => {
       token_uri: 'https://localhost/token',
     });
   const compressed = openssl(['pkey'], openssl(['ec', '-conv_form', 'compressed'], ec.key));
-  const p384 = generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey.export({ type: 'pkcs8', format: 'pem' });
+  const p384 = newKeyPair('ec', { namedCurve: 'P-384' }).privateKey.export({ type: 'pkcs8', format: 'pem' });
   const badP256 = ['', half(ec.key), rsa.key, p384, damaged(ec.key), encrypted(ec.key)];
   const cases = [
     ['push.ca_file', [ec.cert + rsa.cert], ['', ec.key, ec.cert + half(rsa.cert)]],

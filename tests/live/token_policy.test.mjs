@@ -2,12 +2,13 @@
 // key rotation and one-time codes.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { createHmac, generateKeyPairSync, randomBytes, randomUUID, sign } from 'node:crypto';
+import { createHmac, randomBytes, randomUUID, sign } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Connection } from '../lib/connection.mjs';
 import { freePort, parley, until } from '../lib/cluster.mjs';
+import { newKeyPair } from '../lib/crypto.mjs';
 import { Server } from '../lib/server.mjs';
 
 const PASSWORD = 'correct horse';
@@ -21,7 +22,7 @@ function jwt(header, claims, signer) {
 const hs256 = (key, claims, header) =>
   jwt({ alg: 'HS256', ...header }, claims, (text) => createHmac('sha256', key).update(text).digest());
 
-const provider = generateKeyPairSync('ed25519');
+const provider = newKeyPair('ed25519');
 const providerKey = provider.publicKey.export({ format: 'jwk' });
 const providerToken = (claims) =>
   jwt({ alg: 'EdDSA' }, claims, (text) => sign(null, Buffer.from(text), provider.privateKey));

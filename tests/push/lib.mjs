@@ -1,12 +1,13 @@
 // Fixtures for push tests: a push node, and fake push services (gateways). A gateway is a local HTTP/2 server with a
 // certificate that is generated for the test run.
 import { execFileSync, spawn } from 'node:child_process';
-import { createECDH, generateKeyPairSync, randomBytes } from 'node:crypto';
+import { createECDH, randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import http2 from 'node:http2';
 import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { tempDir, until } from '../lib/cluster.mjs';
+import { newKeyPair } from '../lib/crypto.mjs';
 
 export const parley = resolve(process.env.PARLEY ?? 'build/asan/parley');
 const program = join(dirname(parley), 'tests/push/stand');
@@ -47,9 +48,9 @@ export const localhost = certificate('localhost', 'DNS:localhost,IP:127.0.0.1');
 export const authority = readFileSync(file('ca.pem'));
 
 const pem = { format: 'pem', type: 'pkcs8' };
-export const apnsKey = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-export const webKey = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-export const fcmKey = generateKeyPairSync('rsa', { modulusLength: 2048 });
+export const apnsKey = newKeyPair('ec', { namedCurve: 'P-256' });
+export const webKey = newKeyPair('ec', { namedCurve: 'P-256' });
+export const fcmKey = newKeyPair('rsa', { modulusLength: 2048 });
 writeFileSync(file('apns.p8'), apnsKey.privateKey.export(pem));
 writeFileSync(file('web.pem'), webKey.privateKey.export(pem));
 

@@ -1,12 +1,13 @@
 // One `parley serve` for the authorization matrix, with accounts, files, push notifications and two tenants.
 import assert from 'node:assert/strict';
-import { createHmac, generateKeyPairSync } from 'node:crypto';
+import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { freePort, tempDir } from '../../lib/cluster.mjs';
+import { newKeyPair } from '../../lib/crypto.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { request } from '../../lib/poller.mjs';
 
@@ -48,7 +49,7 @@ export class Server {
     await once(this.gateway, 'listening');
     const url = `https://127.0.0.1:${this.gateway.address().port}`;
     const file = join(tempDir('apns'), 'apns.p8');
-    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const { privateKey } = newKeyPair('ec', { namedCurve: 'P-256' });
     writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
     return {
       PUSH_APNS_KEY_FILE: file,
