@@ -1,5 +1,6 @@
 // File uploads and downloads, against a real server and against a failing file storage.
 import assert from 'node:assert/strict';
+import { File } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -49,7 +49,7 @@ test('the built-in WebSocket is used if it exists, except for a URL with credent
 test('each failed connection reports its own cause', options, async (t) => {
   const proxy = await serve(t, (_, socket) => socket.end('HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n'));
   const stopped = await serve(t);
-  await once(stopped.server.close(), 'close');
+  await new Promise((done) => stopped.server.close(done));
   const urls = [`ws://${proxy.host}`, `ws://${stopped.host}`, `wss://${proxy.host}`];
   const [status, refused, tls] = await Promise.all(urls.map(closeOf));
   assert.deepEqual(status, [1006, 'the server responded with HTTP 502']);

@@ -23,7 +23,10 @@ async function startSite(t, address = '127.0.0.1') {
     else response.end(PAGE);
   }).listen(0, address);
   await once(site, 'listening');
-  t.after(() => site.close().closeAllConnections());
+  t.after(() => {
+    site.close();
+    site.closeAllConnections();
+  });
   return { url: `http://${address}:${site.address().port}`, requests };
 }
 

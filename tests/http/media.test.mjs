@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { after, before, test } from 'node:test';
 import { Cluster, environment, freePort, parley, run, sleep, tempDir, until } from '../lib/cluster.mjs';
 import { longId } from '../lib/long_id.mjs';
@@ -176,7 +177,7 @@ test('a chunked upload is stored, and a cached download is not sent again', asyn
   const bytes = randomBytes(3 << 20);
   const file = { content_type: 'image/png', size: bytes.length };
   const { url, ref } = await call(disk, 'ann', 'upload', { to: 'bob', ...file });
-  const body = ReadableStream.from([bytes.subarray(0, 1), bytes.subarray(1, 70001), bytes.subarray(70001)]);
+  const body = Readable.from([bytes.subarray(0, 1), bytes.subarray(1, 70001), bytes.subarray(70001)]);
   const put = await fetch(new URL(url, disk.url), { method: 'PUT', body, duplex: 'half' });
   assert.equal(put.status, 200, await put.text());
   const sent = await call(disk, 'ann', 'send', { to: 'bob', client_msg_id: 'chunks', attachments: [{ ref, ...file }] });

@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { WebSocket } from '../../examples/websocket.mjs';
+import '../lib/browser_globals.mjs';
 import { tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
@@ -79,7 +80,6 @@ test('a backup taken after a deletion does not contain the text', async () => {
 
 test('the browser client applies changes so that its chat matches the history', async () => {
   globalThis.WebSocket ??= WebSocket;
-  globalThis.addEventListener ??= () => {};
   const { Parley, change } = await import('../../web/parley.js');
   const clients = [];
   const open = async (user) => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { WebSocket } from '../../examples/websocket.mjs';
+import '../lib/browser_globals.mjs';
 import { Client } from '../lib/client.mjs';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
 
@@ -52,18 +53,11 @@ test('the sender receives the read count of the last message', async () => {
   );
 });
 
-// The browser globals that web/parley.js needs.
+// The WebSocket that web/parley.js needs.
 globalThis.WebSocket = class extends WebSocket {
   static OPEN = 1;
   get readyState() {
     return this.socket ? 1 : 0;
-  }
-};
-globalThis.addEventListener ??= () => {};
-globalThis.CustomEvent ??= class extends Event {
-  constructor(type, { detail }) {
-    super(type);
-    this.detail = detail;
   }
 };
 

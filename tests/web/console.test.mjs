@@ -1,5 +1,6 @@
 // Tests the page of `parley console`. Screenshots are saved to build/screens/ for manual review.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, test } from 'node:test';
 import { increases, parseMetrics, quantile, scaleTop, sum, sumByNode, verdictOf } from '../../web/console/figures.js';
 import { run } from '../lib/cluster.mjs';
@@ -19,7 +20,7 @@ async function call(user, request, body) {
 }
 
 async function report(body, reason) {
-  const { chat, seq } = await call('ann', 'send', { to: 'bob', body, client_msg_id: crypto.randomUUID() });
+  const { chat, seq } = await call('ann', 'send', { to: 'bob', body, client_msg_id: randomUUID() });
   await call('bob', 'report', { chat, seq, reason });
   return `default/${chat} ${seq}`;
 }
