@@ -12,6 +12,7 @@ import { startServer } from '../lib/server.mjs';
 import { Real } from './lib/real.mjs';
 
 const SECRET = 'XQZJVKWY';
+const TIMER_S = 15; // long enough for the requests that need the message, also on a busy machine
 const hasSecret = (value) => JSON.stringify(value).includes(SECRET);
 const request = (server, user, type, fields, claims) =>
   post(server, type, { client_msg_id: randomUUID(), ...fields }, server.token(user, claims));
@@ -33,8 +34,8 @@ describe('disappearing messages', { concurrency: true }, () => {
       const put = { method: 'PUT', body: 'png', headers: { 'Content-Type': file.content_type } };
       assert.ok((await fetch(new URL(url, real.url), put)).ok);
       assert.equal((await call(bob, 'chat.rules', { chat, disappear_s: 9 })).type, name === 'direct' ? 'ack' : 'error');
-      await call(ann, 'chat.rules', { chat, disappear_s: 5 });
-      assert.equal((await call(bob, 'chat.get', { chat })).rules.disappear_s, 5);
+      await call(ann, 'chat.rules', { chat, disappear_s: TIMER_S });
+      assert.equal((await call(bob, 'chat.get', { chat })).rules.disappear_s, TIMER_S);
       const { seq, ts_ms } = await call(ann, 'send', { chat, body: SECRET, attachments: [{ ref, ...file }] });
       assert.match((await call(bob, 'send', { to: 'eve', forward: { chat, seq } })).message, /cannot be forwarded/);
       assert.equal((await call(bob, 'download', { chat, seq, ref })).type, 'link');
@@ -46,12 +47,12 @@ describe('disappearing messages', { concurrency: true }, () => {
         Promise.all(['history', 'search', 'chat.get'].map((type) => call(bob, type, { chat, query: SECRET })));
       assert.ok((await read()).every(hasSecret));
 
-      await sleep(ts_ms + 5000 - Date.now());
+      await sleep(ts_ms + TIMER_S * 1000 - Date.now());
       await until('only the reply is unread', async () => (await call(bob, 'chat.get', { chat })).unread === 1);
       const [{ messages }, found, summary] = await read();
       assert.ok(!hasSecret([messages, found, summary]));
-      assert.equal(messages[seq - 1].expires_ms, ts_ms + 5000);
-      assert.ok(messages.at(-1).disappeared && messages.at(-1).ts_ms >= ts_ms + 5000);
+      assert.equal(messages[seq - 1].expires_ms, ts_ms + TIMER_S * 1000);
+      assert.ok(messages.at(-1).disappeared && messages.at(-1).ts_ms >= ts_ms + TIMER_S * 1000);
       assert.deepEqual([summary.pinned, summary.last.body], [undefined, 'stays']);
       assert.equal((await call(bob, 'download', { chat, seq, ref })).name, 'not_found');
       await until('the text is purged', () => spawnSync('grep', ['-rq', SECRET, real.data]).status === 1);

@@ -453,8 +453,10 @@ test('no message is lost, duplicated or reordered across server crashes and clie
   }
   let isOver = false;
   const talks = users.map(async (user, i) => {
+    // The limit keeps a slow machine from falling behind for good.
     for (; !isOver; await sleep(15))
-      if (clients[user]) clients[user].send({ to: users[1 - i], body: `${user} ${++written[user]}` });
+      if (clients[user]?.pending.length < 50)
+        clients[user].send({ to: users[1 - i], body: `${user} ${++written[user]}` });
   });
   // Waits until both users receive messages that were written after this call.
   const flowing = () => {

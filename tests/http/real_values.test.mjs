@@ -31,13 +31,17 @@ before(async () => {
 
 after(() => server.stop());
 
-async function post(token, type, fields) {
-  const response = await fetch(`${server.url}/v1/${type}`, {
+// Retries as a client would, because the largest requests can time out on a busy machine.
+function post(token, type, fields) {
+  const request = {
     method: 'POST',
     headers: token ? { Authorization: `Bearer ${token}` } : {},
     body: JSON.stringify({ client_msg_id: randomUUID(), ...fields }),
+  };
+  return server.until(`${type} is handled`, async () => {
+    const response = await (await fetch(`${server.url}/v1/${type}`, request)).json();
+    return response.name !== 'unavailable' && response;
   });
-  return response.json();
 }
 async function must(token, type, fields) {
   const response = await post(token, type, fields);

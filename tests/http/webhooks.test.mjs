@@ -50,6 +50,7 @@ class Backend {
 
   async listen(port = 0) {
     this.server = createServer((request, response) => this.#handle(request, response));
+    this.server.keepAliveTimeout = 0; // closing an idle connection can race with the next webhook
     await new Promise((done) => this.server.listen(port, '127.0.0.1', done));
     this.port = this.server.address().port;
   }

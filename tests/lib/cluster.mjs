@@ -30,12 +30,12 @@ const LONG_MS = 60000; // long enough for a heavily loaded machine
 // Polls check() until it returns a truthy value, and returns that value. On timeout, the error includes details(). Pass
 // a shorter `ms` only to test a documented time limit; otherwise a busy machine causes false failures.
 export async function until(what, check, ms = LONG_MS, details = () => '') {
-  const end = now() + ms;
+  const start = now();
   for (;;) {
     const got = await check();
     if (got) return got;
-    if (now() > end) throw new Error(`timed out after ${ms} ms waiting for: ${what}\n${details()}`);
-    await sleep(20);
+    if (now() > start + ms) throw new Error(`timed out after ${ms} ms waiting for: ${what}\n${details()}`);
+    await sleep(Math.min(20 + (now() - start) / 20, 100)); // a long wait must not keep a core busy
   }
 }
 

@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { environment, freePort, parley, run, signToken, tempDir, until } from './cluster.mjs';
+import { environment, freePort, parley, run, signToken, tempDir, until, within } from './cluster.mjs';
 
 /**
  * @typedef {object} ServerOptions
@@ -34,7 +34,7 @@ export async function startServer(options = {}) {
 }
 
 const isHealthy = (server) =>
-  fetch(`${server.url}/healthz`).then(
+  fetch(`${server.url}/healthz`, { signal: AbortSignal.timeout(10000) }).then(
     (response) => response.ok,
     () => false,
   );
@@ -79,8 +79,11 @@ export class Server {
 
   // Sends a signal if the process is running and resolves with { code, signal } when it has exited. Keeps the data.
   async kill(signal = 'SIGKILL') {
+    if (!this.child) return undefined;
     if (this.running) this.child.kill(signal);
-    return await this.child?.ended;
+    const status = await within(this.child.ended, 60000);
+    if (!status) throw new Error(`parley serve is still running 60 s after ${signal}\n${this.log}`);
+    return status;
   }
 
   // Shuts down gracefully and starts again.
@@ -116,7 +119,7 @@ export class Server {
 
   // Runs `parley ARGS --data DATA` with the server's settings and returns its trimmed output. Throws if it fails.
   command(...args) {
-    const options = { env: this.env, encoding: 'utf8', stdio: 'pipe' };
+    const options = { env: this.env, encoding: 'utf8', stdio: 'pipe', timeout: 120000 };
     return execFileSync(this.binary, [...args, '--data', this.data], options).trim();
   }
 

@@ -54,6 +54,7 @@ test('a draining edge asks its clients to reconnect and then exits', async () =>
 });
 
 test('a client that ignores the reconnect event is closed with 4200', async () => {
+  await until('edge1 has restarted', () => cluster.log('edge1').match(/event=edge_started/g).length > 1);
   const lazy = [];
   for (let i = 0; !lazy.some((client) => client.node === 'edge1'); i++) {
     assert.ok(i < 100, 'all connections went to edge2');

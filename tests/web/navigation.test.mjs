@@ -283,6 +283,7 @@ test('the composer grows with its text, and the last message stays visible', asy
       const { model } = await import('/app/model.js');
       if (yes) delete model.changed;
       else model.changed = () => {};
+      model.changed(); // the composer's handlers need a render to see a draft that was saved meanwhile
     }, does);
   // Disable rendering, because a render scrolls to the last message and would make the test pass regardless.
   await draws(false);
