@@ -1,9 +1,15 @@
 #!/usr/bin/env bash
 # Installs the packages that parley needs on Debian 12 or 13, without prompts. cluster.sh and check.sh call it.
-#   deps.sh [run]   to build and run parley
-#   deps.sh test    also for the tests and lint
-#   deps.sh long    also for `make check-long`
-#   deps.sh peers   to build parley and run `make bench-peers`
+#
+# usage: deps.sh [GROUP…]
+#   run            to build and run parley; the default, and part of every other group
+#   test           for `make check`; Debian packages only
+#   dart, kotlin   the toolchain of that SDK
+#   s3             SeaweedFS, without which the tests against a real S3 server are skipped
+#   long           all of the above, and the tools of `make check-long`
+#   peers          for `make bench-peers`
+#
+# It starts no service, and leaves none enabled, apart from systemd and D-Bus, on which Chromium depends.
 # If every package is installed already, it does nothing and does not need root.
 set -euo pipefail
 
@@ -25,24 +31,25 @@ run_packages=(
     libutf8proc-dev                           # Unicode normalization of passwords
     libedit-dev                               # line editing in `parley chat`
     ca-certificates curl                      # readiness and status checks
+    tzdata                                    # time zones of quiet hours
 )
+runner_packages=(git procps time)
 test_packages=(
+    "${runner_packages[@]}"
+    g++ python3                                # examples
     libcmocka-dev                              # unit tests
     clang clang-format clang-tidy cppcheck shellcheck libclang-rt-dev # lint, fuzzing
-    chromium chromium-headless-shell           # browser tests
-    procps strace iproute2 nftables            # live tests
+    chromium chromium-headless-shell fonts-liberation # browser tests
+    strace iproute2 nftables                   # live tests
     nginx haproxy caddy openssl                # the proxies in docs/operations/tls-and-proxies.md
     nghttp2-server                             # third-party HTTP/2 server for the push tests
     prometheus                                 # monitoring/
-    libsqlite3-0                               # the Dart SDK's storage
-    libokhttp-java libgoogle-gson-java         # the Kotlin SDK's transport and JSON
-    libxerial-sqlite-jdbc-java                 # the Kotlin SDK's storage on the JVM
 )
 long_packages=(
-    valgrind
-    debootstrap rsync                          # the tests on Debian 13
+    valgrind llvm                              # llvm symbolizes the stack traces of the fuzzers
+    debootstrap rsync                          # the tests in a bare Debian tree
     systemd                                    # `parley install`
-    firefox-esr webkit2gtk-driver xvfb locales # web app tests in Firefox and WebKit
+    firefox-esr webkit2gtk-driver xvfb xauth locales # web app tests in Firefox and WebKit
 )
 peer_packages=(
     ejabberd erlang-p1-pgsql # the server that docs/operations/benchmarks.md compares parley with
@@ -53,22 +60,15 @@ if grep -q '^VERSION_ID="12"' /etc/os-release; then
 else
     run_packages+=(libllhttp-dev)
 fi
-# These are installed with their system services disabled. The tests and benchmarks start their own instances.
-services=(nginx haproxy caddy prometheus ejabberd postgresql)
 raft_version=0.22.1
 backports_list=/etc/apt/sources.list.d/parley-backports.list
 backports_pin=/etc/apt/preferences.d/parley-backports
+service_policy=/usr/sbin/policy-rc.d
+programs=${XDG_CACHE_HOME:-${HOME:-}/.cache}/parley # programs that Debian lacks; see toolchains.sh
 
-case "${1:-run}" in
-run | test | long | peers) ;;
-*)
-    echo "usage: scripts/deps.sh [run|test|long|peers]" >&2
-    exit 2
-    ;;
-esac
-[ $# -le 1 ] || {
-    echo "deps.sh: expected at most one argument: run, test, long or peers" >&2
-    exit 2
+die() {
+    echo "deps.sh: $*" >&2
+    exit 1
 }
 
 installed() {
@@ -84,7 +84,8 @@ as_root() {
 }
 
 apt_get() {
-    as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get -y -qq -o Dpkg::Use-Pty=0 "$@" >/dev/null
+    as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 \
+        apt-get -y -qq -o Dpkg::Use-Pty=0 -o APT::Install-Recommends=false "$@" >/dev/null
 }
 
 # Debian 12 has libraft 0.15, which can lose acknowledged writes. The version that parley is tested with is in
@@ -125,100 +126,113 @@ install_raft() {
     case "$from" in
     main) apt_get install libraft-dev ;;
     backports) apt_get install -t bookworm-backports libraft-dev ;;
-    *)
-        echo "deps.sh: libraft-dev $raft_version is not available from apt: enable bookworm-backports (Debian 12) or use Debian 13" >&2
-        exit 1
-        ;;
+    *) die "libraft-dev $raft_version is not available from apt: enable bookworm-backports (Debian 12) or use Debian 13" ;;
     esac
 }
 
-unit_files() {
-    systemctl list-unit-files --no-legend 2>/dev/null | cut -d ' ' -f 1 || true
+# Prints the links that start units at boot. systemd itself may arrive as a dependency, and must keep its own units.
+enabled_units() {
+    { find /etc/systemd/system -path '*.wants/*' ! -name 'systemd-*' ! -name 'getty@*' ! -name '*.target' 2>/dev/null || true; } | sort
 }
 
-# Installs a package without starting its service, now or at boot, because another server may be using the same port.
-# Units that existed before are left alone: postgresql.service, for example, belongs to every PostgreSQL version.
-install_disabled() (
-    policy=/usr/sbin/policy-rc.d
-    before=$(unit_files)
-    if [ ! -e "$policy" ]; then
-        trap 'as_root rm -f "$policy"' EXIT # while this file exists, no package can start or restart its service
-        printf '#!/bin/sh\nexit 101\n' | as_root tee "$policy" >/dev/null
-        as_root chmod 755 "$policy"
-    fi
-    apt_get install --no-install-recommends --no-remove "$1"
-    after=$(unit_files)
-    for unit in "$1.service" epmd.socket epmd.service; do # ejabberd depends on Erlang, which enables epmd
-        if grep -qxF "$unit" <<<"$after" && ! grep -qxF "$unit" <<<"$before"; then
-            as_root systemctl disable "$unit" >/dev/null 2>&1 || true
-        fi
+# Keeps packages from starting their services, now or at boot, because another server may be using the same port. The
+# tests start their own instances. Units that were enabled before stay enabled.
+hold_services() {
+    enabled_before=$(enabled_units)
+    own_policy=''
+    trap release_services EXIT
+    [ ! -e "$service_policy" ] || return 0
+    own_policy=1
+    printf '#!/bin/sh\nexit 101\n' | as_root tee "$service_policy" >/dev/null
+    as_root chmod 755 "$service_policy"
+}
+
+release_services() {
+    local link
+    for link in $(comm -13 <(echo "$enabled_before") <(enabled_units)); do
+        as_root systemctl disable "${link##*/}" &>/dev/null || as_root rm -f "$link"
     done
-)
-
-want=("${run_packages[@]}")
-case "${1:-run}" in
-test) want+=("${test_packages[@]}") ;;
-long) want+=("${test_packages[@]}" "${long_packages[@]}") ;;
-peers)
-    want+=("${peer_packages[@]}")
-    # Any PostgreSQL version will do. The package `postgresql` could add a second one to the existing service.
-    installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
-    ;;
-esac
-# npm installs the libraries of the web app, the lint tools and the test dependencies.
-command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
-
-# Installs a program that Debian lacks from conda-forge. Without micromamba, the tests that need the program are skipped.
-install_from_conda() { # PACKAGE[=VERSION] PROGRAM [ARGUMENT…]: an installed PROGRAM must succeed with the arguments
-    local dir=${XDG_CACHE_HOME:-$HOME/.cache}/parley/${1%=*}
-    command -v "$2" >/dev/null && { [ $# -eq 2 ] || "${@:2}" &>/dev/null; } && return
-    [ -x "$dir/bin/$2" ] || ! command -v micromamba >/dev/null && return
-    echo "deps.sh: installing $1 in $dir"
-    micromamba create -y -q -p "$dir" -c conda-forge "$1" >/dev/null ||
-        echo "deps.sh: micromamba could not install $1; the tests that need it will be skipped" >&2
+    [ -z "$own_policy" ] || as_root rm -f "$service_policy"
 }
 
-# conda-forge's package omits the SDK's `version` file, which `dart analyze` and `dart pub` read.
-complete_dart() {
-    local dir=${XDG_CACHE_HOME:-$HOME/.cache}/parley/dart-sdk
+install_from_conda() { # PACKAGE[=VERSION] PROGRAM [ARGUMENT…]: an installed PROGRAM must succeed with the arguments
+    local dir=$programs/${1%=*}
+    command -v "$2" >/dev/null && { [ $# -eq 2 ] || "${@:2}" &>/dev/null; } && return
+    [ -x "$dir/bin/$2" ] && return
+    command -v micromamba >/dev/null ||
+        die "${1/=/ } is missing, and Debian has no package for it. Put its program \`$2\` on PATH," \
+            "or install micromamba, with which this script installs it from conda-forge."
+    echo "deps.sh: installing $1 in $dir"
+    micromamba create -y -q -p "$dir" -c conda-forge "$1" >/dev/null || die "micromamba could not install $1"
+}
+
+install_dart() {
+    local dir=$programs/dart-sdk
+    install_from_conda dart-sdk=3.12 dart
+    # conda-forge's package omits the SDK's `version` file, which `dart analyze` and `dart pub` read.
     if [ -x "$dir/bin/dart" ] && [ ! -s "$dir/version" ]; then
         "$dir/bin/dart" --version | cut -d ' ' -f 4 >"$dir/version"
     fi
 }
 
-[[ ${1:-run} =~ run|peers ]] || install_from_conda seaweedfs weed # S3-compatible storage
-[ "${1:-run}" != long ] || install_from_conda geckodriver geckodriver # drives Firefox
-[ "${1:-run}" != long ] || install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
-if [[ ${1:-run} =~ test|long ]]; then # the native SDKs
-    # shellcheck source=/dev/null
-    . "$(dirname "$0")/toolchains.sh"
-    install_from_conda dart-sdk=3.12 dart
-    complete_dart
-    install_from_conda kotlin=2.3 kotlinc
-    install_from_conda ktlint=1.8 ktlint
-fi
+add_groups() { # GROUP…: adds their Debian packages to `want`, and installs their other programs
+    local group
+    for group in "$@"; do
+        case "$group" in
+        run) ;;
+        test) want+=("${test_packages[@]}") ;;
+        dart)
+            want+=("${runner_packages[@]}" libsqlite3-0)
+            install_dart
+            ;;
+        kotlin)
+            want+=("${runner_packages[@]}")
+            command -v mvn >/dev/null || want+=(maven)
+            command -v javac >/dev/null || want+=(default-jdk-headless)
+            ;;
+        s3) install_from_conda seaweedfs weed ;;
+        long)
+            add_groups test dart kotlin s3
+            want+=("${long_packages[@]}")
+            install_from_conda geckodriver geckodriver                    # drives Firefox
+            install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
+            ;;
+        peers)
+            want+=("${peer_packages[@]}")
+            # Any PostgreSQL version will do. The package `postgresql` could add a second one to the existing service.
+            installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
+            ;;
+        *)
+            echo "usage: scripts/deps.sh [run|test|dart|kotlin|s3|long|peers]…" >&2
+            exit 2
+            ;;
+        esac
+    done
+}
 
-missing=()
+want=("${run_packages[@]}")
+# npm installs the libraries of the web app, the lint tools and the test dependencies.
+command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
+add_groups "$@"
+
+missing=() raft=()
 for package in "${want[@]}"; do
-    installed "$package" || missing+=("$package")
-done
-if installed libraft-dev && ! dpkg-query -W -f '${Version}' libraft-dev | grep -q "^$raft_version"; then
-    missing+=(libraft-dev)
-fi
-[ "${#missing[@]}" -eq 0 ] && exit 0
-
-echo "deps.sh: installing ${missing[*]}"
-apt_get update
-rest=()
-for package in "${missing[@]}"; do
     if [ "$package" = libraft-dev ]; then
-        install_raft
-    elif [ "$package" = npm ]; then
-        apt_get install --no-install-recommends npm # npm's recommended packages would pull in compilers
-    elif [[ " ${services[*]} " == *" $package "* ]]; then
-        install_disabled "$package"
+        installed "$package" && dpkg-query -W -f '${Version}' "$package" | grep -q "^$raft_version" || raft=("$package")
     else
-        rest+=("$package")
+        installed "$package" || missing+=("$package")
     fi
 done
-[ "${#rest[@]}" -eq 0 ] || apt_get install "${rest[@]}"
+[ -n "${raft[*]}${missing[*]}" ] || exit 0
+
+echo "deps.sh: installing" "${raft[@]}" "${missing[@]}"
+apt_get update
+hold_services
+[ -z "${raft[*]}" ] || install_raft
+# A server must not replace one that is installed. A library may: libcurl4-openssl-dev replaces libcurl4-gnutls-dev.
+libraries=() others=()
+for package in "${missing[@]}"; do
+    if [[ $package == lib* ]]; then libraries+=("$package"); else others+=("$package"); fi
+done
+[ -z "${libraries[*]}" ] || apt_get install "${libraries[@]}"
+[ -z "${others[*]}" ] || apt_get install --no-remove "${others[@]}"

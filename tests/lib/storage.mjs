@@ -145,9 +145,7 @@ const places = [
 ];
 const sockets = '/tmp'; // where SeaweedFS creates seaweedfs-…-PORT.sock
 const weed = places.map((dir) => join(dir, 'weed')).find(existsSync);
-export const noSeaweed = weed
-  ? false
-  : 'SeaweedFS is not installed; scripts/deps.sh installs it if micromamba is available';
+export const noSeaweed = weed ? false : 'SeaweedFS is not installed; `scripts/deps.sh s3` installs it with micromamba';
 
 export async function seaweed() {
   const dir = mkdtempSync(join(tmpdir(), 'parley-weed-'));

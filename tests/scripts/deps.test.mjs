@@ -1,7 +1,7 @@
-// Runs `scripts/deps.sh peers` with mock system commands. The mock of sudo only records its arguments.
+// Runs `scripts/deps.sh` with mock system commands. The mock of sudo only records its arguments.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -15,12 +15,12 @@ const mocks = {
     *ejabberd | *postgresql*) grep -sqxF -- "$4" "$MOCK/packages" && printf '%s ' "$STATUS" ;;
     *) printf 'ii ' ;;
   esac`,
-  systemctl: 'sed "s/$/ enabled enabled/" "$MOCK/units"',
+  find: 'sed "s|^|/etc/systemd/system/multi-user.target.wants/|" "$MOCK/units"',
   sudo: `echo "$*" >>"$MOCK/log"
   case "$*" in
     tee*) cat ;;
-    *install*ejabberd) printf 'ejabberd.service\\nepmd.service\\nepmd.socket\\n' >>"$MOCK/units" ;;
-    *install*postgresql) echo postgresql.service >>"$MOCK/units" ;;
+    *install*) printf '%s\\n' ejabberd.service epmd.service epmd.socket postgresql.service |
+      sort -u -o "$MOCK/units" - "$MOCK/units" ;;
   esac`,
 };
 
@@ -37,16 +37,19 @@ function installPeers({ packages = [], units = [], status = 'ii' }) {
     execFileSync(script, ['peers'], { env: { PATH: `${dir}:${process.env.PATH}`, MOCK: dir, STATUS: status } });
     const log = readFileSync(join(dir, 'log'), 'utf8');
     const words = (pattern) => [...log.matchAll(pattern)].flatMap((match) => match[1].split(' '));
-    return { installed: words(/ install .* (\S+)$/gm), disabled: words(/^systemctl disable (.*)$/gm) };
+    return {
+      installed: words(/Install-Recommends=false install --no-remove (.*)$/gm),
+      disabled: words(/^systemctl disable (.*)$/gm),
+    };
   } finally {
     rmSync(dir, { recursive: true });
   }
 }
 
-test('new services are disabled', () => {
+test('new services are disabled, also those of dependencies', () => {
   assert.deepEqual(installPeers({}), {
     installed: ['ejabberd', 'postgresql'],
-    disabled: ['ejabberd.service', 'epmd.socket', 'epmd.service', 'postgresql.service'],
+    disabled: ['ejabberd.service', 'epmd.service', 'epmd.socket', 'postgresql.service'],
   });
 });
 
@@ -58,4 +61,13 @@ test('services that existed before stay enabled', () => {
 test('installed servers are used as they are, also if they are on hold', () => {
   const packages = ['ejabberd', 'postgresql-[0-9][0-9]'];
   assert.deepEqual(installPeers({ packages, status: 'hi' }), { installed: [], disabled: [] });
+});
+
+test('a toolchain that cannot be installed is an error that names what is missing', (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'parley-deps-'));
+  t.after(() => rmSync(dir, { recursive: true }));
+  for (const name of ['bash', 'grep']) symlinkSync(`/bin/${name}`, join(dir, name));
+  const { status, stderr } = spawnSync(script, ['dart'], { env: { PATH: dir, HOME: dir }, encoding: 'utf8' });
+  assert.equal(status, 1);
+  assert.match(stderr, /dart-sdk .* is missing.*`dart` on PATH.*install micromamba/);
 });
