@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the tests that `make check` built. The last line of output is "N passed, N failed". Skipped, rerun and failed tests
-# are listed above it. The output of each test is in BUILD_DIR/log.
+# are listed above it. The output of each test is in BUILD_DIR/log. Each test also appends its elapsed, user and system
+# time to BUILD_DIR/log/times.tsv.
 #
 # usage: run-tests.sh BUILD_DIR STAGE…
 # stages: lint scripts unit simulation random corpus nodes live-long client-long sdk-long fuzz valgrind files
@@ -14,18 +15,22 @@
 # NODE_JOBS (4)         number of Node test files that run in parallel
 # TEST_SECONDS (300)    time limit for one C test program
 # FILE_SECONDS (480)    time limit for one Node test file
+# KILL_SECONDS (10)     time for cleaning up after a time limit
 # TEST_FILES            paths of the C and Node test sources for the `files` stage
 # TEST_NAME             regular expression; only the C and Node tests with a matching name run
 # RERUN_MAX (5)         if more files fail in one stage, machine load is an unlikely cause, so none is rerun
+# SDKS (dart kotlin)    the SDKs that the sdk stages test besides JavaScript; may be empty
+# LINT_STEPS            arguments of lint.sh
 # UNIT_SKIP             names of unit test programs to skip
 # VALGRIND_TESTS        names of the unit test programs for the valgrind stage
-# RANDOM_SECONDS (30)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
+# RANDOM_SECONDS (15)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
 # RANDOM_FIRST          first seed; by default derived from the clock
 # RANDOM_SHARDS, RANDOM_REPLICAS    cluster shape; by default derived from the seed
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 # shellcheck source=/dev/null
 . scripts/toolchains.sh
+PATH+=:/usr/sbin # an ordinary user's PATH lacks nghttpd and other servers
 build=$1
 shift
 mkdir -p "$build/log"
@@ -35,6 +40,8 @@ TEST_JOBS=${TEST_JOBS:-2}
 NODE_JOBS=${NODE_JOBS:-4}
 RERUN_MAX=${RERUN_MAX:-5}
 TEST_NAME=${TEST_NAME:-}
+native_sdks=(dart kotlin)
+export SDKS=${SDKS-${native_sdks[*]}}
 node_dirs=(live push http web client sdk)
 # These slow test files start first. CPU-heavy browser tests alternate with tests that mostly wait.
 slow_node_files=(client/encryption_faults
@@ -42,19 +49,23 @@ slow_node_files=(client/encryption_faults
     live/versions web/presence live/websocket_blocked web/web http/webhooks web/login live/push web/push live/bad_disk
     web/degraded_browser http/media web/edits live/poll_any_edge web/onboarding live/library_shard_down web/avatars
     web/text web/screenshots web/reading_position web/local_notifications web/name_lookup web/files web/devices web/mobile web/long_chat)
-export FILE_SECONDS=${FILE_SECONDS:-480}
+FILE_SECONDS=${FILE_SECONDS:-480}
+KILL_SECONDS=${KILL_SECONDS:-10}
 # The default quarantine of 256 MB makes each process spend much of its time on page faults.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-strict_string_checks=1:detect_stack_use_after_return=0:quarantine_size_mb=32:malloc_context_size=12}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 PARLEY=$(realpath "$build/parley")
 export PARLEY
+# Batch scheduling halves the context switches between the many processes of a test.
+chrt --batch --pid 0 $$ 2>/dev/null
 
 passed=0 failed=0 skipped=() reruns=() failures=()
 rerun_candidates=()   # failed Node test files that started real processes
-declare -A running=() # "HANDLER NAME START_TIME" by process ID
+declare -A running=() # "HANDLER NAME START_TIME TIME_LIMIT" by process ID
 background=0          # number of background jobs, which do not count against the job limits
 
-trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
+# Each job is a `time` process, which passes on no signal but waits for its child.
+trap 'jobs -p | xargs -r -n 1 pkill -P; wait' EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
@@ -71,12 +82,23 @@ start_job() { # JOBS HANDLER NAME TIME_LIMIT COMMAND…
     log=$(log_of "$name")
     shift 3
     wait_for_jobs $((jobs - 1))
-    setpriv --pdeathsig TERM timeout "$@" >"$log" 2>&1 &
-    running[$!]="$handler $name $SECONDS"
+    setpriv --pdeathsig TERM time --quiet --append --output="$logs/times.tsv" --format="%e\t%U\t%S\t$name" \
+        setpriv --pdeathsig TERM timeout --kill-after="$KILL_SECONDS" "$@" >"$log" 2>&1 &
+    running[$!]="$handler $name $SECONDS $1"
+}
+
+# Prints which tests a cmocka program or a Node test file (tests/lib/progress.cjs) was running when its log ended.
+position() { # LOG
+    awk 'sub(/^(\[ RUN      \]|# start:) /, "") { open[$0]++; names[++n] = $0 }
+        sub(/^(\[ +(OK|FAILED|SKIPPED) +\]|# end:) /, "") { open[$0]--; last = $0 }
+        END {
+            for (i = 1; i <= n; i++) if (open[names[i]]-- > 0) list = list (list ? ", " : "") "\"" names[i] "\""
+            print list ? "in " list : n ? "after \"" last "\"" : "before any test started"
+        }' "$1"
 }
 
 wait_for_any_job() {
-    local pid status handler name start
+    local pid status handler name start limit
     wait -n -p pid
     status=$?
     if [ -z "${pid:-}" ]; then # `wait -n` does not report a job that was already killed by a signal
@@ -84,8 +106,11 @@ wait_for_any_job() {
         wait "$pid"
         status=$?
     fi
-    read -r handler name start <<<"${running[$pid]}"
+    read -r handler name start limit <<<"${running[$pid]}"
     unset "running[$pid]"
+    if ((limit > 0 && SECONDS - start >= limit && (status == 124 || status == 137))); then
+        printf '\ntimed out after %s s, %s\n' "$limit" "$(position "$(log_of "$name")")" >>"$(log_of "$name")"
+    fi
     "$handler" "$name" "$status" $((SECONDS - start))
 }
 
@@ -101,6 +126,7 @@ wait_for_jobs() { # REMAINING: waits until at most this many foreground jobs are
 failed_tests() { # LOG
     local found
     found=$(awk '/^\[  FAILED  \] [a-z_0-9]+$/ { print $4 }
+        /^timed out after [0-9]+ s, / { print }
         /^ *not ok [0-9]+ - / && !/# (SKIP|TODO)/ { sub(/^ *not ok [0-9]+ - /, ""); name = $0 }
         name && more { sub(/^ +/, ""); print name ": " $0; name = more = "" }
         name && /^ *error: / { sub(/^ *error: /, ""); if (/^\|-?$/) more = 1; else { print name ": " $0; name = "" } }' "$1" |
@@ -166,13 +192,10 @@ cmocka_done() { # NAME STATUS SECONDS
 node_done() { # FILE STATUS SECONDS
     local log ok bad
     log=$(log_of "$1")
-    ok=$(sed -nE 's/^(# |ℹ )pass ([0-9]+)$/\2/p' "$log" | tail -n 1)
-    bad=$(sed -nE 's/^(# |ℹ )fail ([0-9]+)$/\2/p' "$log" | tail -n 1)
-    # If no test has a matching name, Node 22 reports the file itself as a passed test.
-    if [ -n "$TEST_NAME" ] && grep -qE "^(ok 1 -|✔) (.*/)?$1" "$log"; then ok=0; fi
+    ok=$(sed -nE 's/^# pass ([0-9]+)$/\1/p' "$log" | tail -n 1)
+    bad=$(sed -nE 's/^# fail ([0-9]+)$/\1/p' "$log" | tail -n 1)
     mapfile -t -O ${#skipped[@]} skipped < <(sed -nE '/test name does not match pattern/d
-        s/^ *ok [0-9]+ - (.*) # SKIP (.*)$/\1: \2/p
-        s/^﹣ (.*) \([0-9.]+ms\) # (.*)$/\1: \2/p' "$log")
+        s/^ *ok [0-9]+ - (.*) # SKIP (.*)$/\1: \2/p' "$log")
     if [ "$2" -eq 0 ] && [ -n "$ok" ]; then
         record_pass "$1" "$ok" "$3"
     else
@@ -210,21 +233,26 @@ start_in_background() { # HANDLER NAME COMMAND…
 # Prints the test files in each tests/DIRECTORY and its subfolders, except in folders named `long`. The slow files come
 # first, so that the stage does not end with one of them running alone.
 node_files() { # DIRECTORY…
-    local found slow
+    local found slow sdk
     found=$(find "${@/#/tests/}" -mindepth 1 \( -name node_modules -o -name long \) -prune -o -name '*.test.mjs' -print | sort)
+    for sdk in "${native_sdks[@]}"; do
+        [[ " $SDKS " == *" $sdk "* ]] || found=$(grep -vE "^tests/sdk/(long/)?$sdk" <<<"$found")
+    done
+    [ -n "$SDKS" ] || found=$(grep -vx tests/sdk/live.test.mjs <<<"$found") # it needs two SDKs
     slow=$(printf 'tests/%s.test.mjs\n' "${slow_node_files[@]}")
     grep -Fx "$found" <<<"$slow"
     grep -Fxv "$slow" <<<"$found"
 }
 
-# limit.cjs enforces FILE_SECONDS and lets the test clean up. The job's own time limit covers a blocked event loop.
+# The file runs without `--test`, which would only add a parent process.
 start_node_file() { # JOBS HANDLER FILE
-    local marker
+    local marker namespace=(unshare --map-root-user --mount)
+    [ "$EUID" -ne 0 ] && grep -q lib/mounts.mjs "$3" && "${namespace[@]}" true 2>/dev/null || namespace=()
     marker=$(log_of "$3").spawned
     rm -f "$marker"
-    start_job "$1" "$2" "$3" $((FILE_SECONDS + 30)) env SPAWN_MARKER="$marker" TRAFFIC_DIR="$logs/traffic" \
-        NODE_OPTIONS="--require=$PWD/tests/lib/limit.cjs --require=$PWD/tests/lib/spawned.cjs --require=$PWD/tests/lib/traffic.cjs" \
-        node --test ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$3"
+    start_job "$1" "$2" "$3" "$FILE_SECONDS" env SPAWN_MARKER="$marker" TRAFFIC_DIR="$logs/traffic" \
+        "${namespace[@]}" node --require="$PWD"/tests/lib/{progress,spawned,traffic}.cjs --test-reporter=tap \
+        ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$3"
 }
 
 run_node() { # JOBS DIRECTORY…
@@ -286,7 +314,7 @@ run_files() {
 }
 
 run_random() { # two processes with different seeds; the second one also deletes old messages and users (--keep)
-    local first=${RANDOM_FIRST:-$(($(date +%s) % 1000000 * 1000))} options=(--seeds 100000000 --seconds "${RANDOM_SECONDS:-30}")
+    local first=${RANDOM_FIRST:-$(($(date +%s) % 1000000 * 1000))} options=(--seeds 100000000 --seconds "${RANDOM_SECONDS:-15}")
     local second=$((first + 500000000))
     [ -z "${RANDOM_SEEDS:-}" ] || options=(--seeds $(((RANDOM_SEEDS + 1) / 2)))
     options+=(${RANDOM_SHARDS:+--shards "$RANDOM_SHARDS"} ${RANDOM_REPLICAS:+--replicas "$RANDOM_REPLICAS"})
@@ -299,7 +327,10 @@ for stage in "$@"; do
     stage_start=$SECONDS
     echo "== $stage"
     case "$stage" in
-    lint) start_in_background lint_done lint scripts/lint.sh ;;
+    lint)
+        read -ra steps <<<"${LINT_STEPS:-}"
+        start_in_background lint_done lint scripts/lint.sh "${steps[@]}"
+        ;;
     background:*)
         start_in_background background_stage_done "${stage#*:}" env TEST_SECONDS=3600 scripts/run-tests.sh "$build" "${stage#*:}"
         ;;

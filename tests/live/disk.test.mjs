@@ -18,6 +18,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, now, sleep, until } from '../lib/cluster.mjs';
+import { mountTmpfs, noMounts } from '../lib/mounts.mjs';
 import { Recorder, checkHistory } from '../lib/recorder.mjs';
 
 const DISK_MIB = 48;
@@ -29,7 +30,7 @@ process.on('exit', () => {
 // Mounts a small tmpfs. Requires root.
 function mount() {
   const dir = mkdtempSync(join(tmpdir(), 'parley-disk-'));
-  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_MIB}m`, 'parley-test', dir]);
+  mountTmpfs(dir, DISK_MIB);
   mounts.push(dir);
   return dir;
 }
@@ -175,7 +176,7 @@ function fixture(env) {
   return s;
 }
 
-describe('with a free-space watermark', () => {
+describe('with a free-space watermark', { skip: noMounts }, () => {
   const s = fixture({ STORE_FREE_MIN_MIB: 24 });
 
   test('writes fail with disk_full below the watermark and resume above it, while reads continue', async () => {
@@ -206,7 +207,7 @@ describe('with a free-space watermark', () => {
   });
 });
 
-describe('without a watermark', () => {
+describe('without a watermark', { skip: noMounts }, () => {
   const s = fixture({ STORE_FREE_MIN_MIB: 0 });
 
   test('a full disk stops acks and is logged, and writes resume without data loss when space is freed', async () => {
@@ -237,7 +238,7 @@ describe('without a watermark', () => {
   });
 });
 
-describe('three replicas without a watermark', () => {
+describe('three replicas without a watermark', { skip: noMounts }, () => {
   let cluster;
   after(async () => {
     await cluster?.stop({ quiet: true });

@@ -4,9 +4,10 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, existsSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { tempDir } from '../lib/cluster.mjs';
+import { mountTmpfs, noMounts } from '../lib/mounts.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const MIB = 2 ** 20;
@@ -80,83 +81,85 @@ async function freeDisk() {
   await expectReads();
 }
 
-before(async () => {
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=128m', 'parley-test', disk]); // requires root
-  server = await startServer({
-    data: join(disk, 'data'),
-    settings: { STORE_FREE_MIN_MIB: 32, EDGE_RATE: 100000 },
-    ready: ({ output }) => output.includes('cluster status'),
+describe('the disk reserve', { skip: noMounts }, () => {
+  before(async () => {
+    mountTmpfs(disk, 128);
+    server = await startServer({
+      data: join(disk, 'data'),
+      settings: { STORE_FREE_MIN_MIB: 32, EDGE_RATE: 100000 },
+      ready: ({ output }) => output.includes('cluster status'),
+    });
   });
-});
 
-after(async () => {
-  await server?.stop();
-  execFileSync('umount', ['-l', disk]);
-  rmSync(disk, { recursive: true });
-});
-
-test('a new store reserves 2 MiB', () => {
-  assert.equal(reserved(), 2 * MIB);
-});
-
-test('a shutdown restores a reserve that had shrunk, even below the free space limit', async () => {
-  await asUser('ann', send);
-  await server.kill('SIGTERM');
-  truncateSync(reserve, MIB);
-  fillDisk();
-  await startReadOnly();
-  truncateSync(filler, statSync(filler).size - 4 * MIB);
-  await server.kill('SIGTERM');
-  assert.equal(reserved(), 2 * MIB);
-  rmSync(filler);
-  await server.start();
-});
-
-test('after a crash with a large write-ahead log, the server starts on a full disk and serves reads', async () => {
-  await asUser('ann', async (ann) => {
-    while (acked.length < 400) await send(ann, 9000);
+  after(async () => {
+    await server?.stop();
+    execFileSync('umount', ['-l', disk]);
+    rmSync(disk, { recursive: true });
   });
-  await server.until('the reserve covers the log', () => walBytes() > 4 * MIB && reserved() > walBytes());
-  await server.kill();
-  fillDisk();
-  await startReadOnly();
-  assert.match(server.log, /warning: the disk is full, so writes are rejected/);
-});
 
-// Each start adds a LevelDB table file, so one of these restarts also triggers a compaction on the full disk.
-test('reads work after repeated restarts, although the disk is filled again each time', async () => {
-  for (let i = 0; i < 5; i++) {
-    assert.deepEqual(await server.kill('SIGTERM'), { code: 0, signal: null });
+  test('a new store reserves 2 MiB', () => {
+    assert.equal(reserved(), 2 * MIB);
+  });
+
+  test('a shutdown restores a reserve that had shrunk, even below the free space limit', async () => {
+    await asUser('ann', send);
+    await server.kill('SIGTERM');
+    truncateSync(reserve, MIB);
     fillDisk();
     await startReadOnly();
-  }
-});
-
-test('writes resume and the reserve is recreated when space is freed', freeDisk);
-
-test('reads resume if the disk fills up while the server runs', async () => {
-  const from = server.log.length;
-  fillDisk();
-  // Each login writes to the log. Keep logging in until a write finds the disk full.
-  await server.until('the reserve is released', async () => {
-    await asUser(`user${++attempts}`, () => {});
-    return server.log.includes('event=reserve_released', from);
+    truncateSync(filler, statSync(filler).size - 4 * MIB);
+    await server.kill('SIGTERM');
+    assert.equal(reserved(), 2 * MIB);
+    rmSync(filler);
+    await server.start();
   });
-  await server.logged('event=database_open', from);
-  await expectReadOnly();
-  await freeDisk();
-});
 
-test('a reserve that is deleted while the server runs is recreated', async () => {
-  rmSync(reserve);
-  await server.until('the reserve is allocated', () => reserved() > 2 * MIB);
-});
+  test('after a crash with a large write-ahead log, the server starts on a full disk and serves reads', async () => {
+    await asUser('ann', async (ann) => {
+      while (acked.length < 400) await send(ann, 9000);
+    });
+    await server.until('the reserve covers the log', () => walBytes() > 4 * MIB && reserved() > walBytes());
+    await server.kill();
+    fillDisk();
+    await startReadOnly();
+    assert.match(server.log, /warning: the disk is full, so writes are rejected/);
+  });
 
-test('a sparse copy of the reserve is replaced', async () => {
-  await server.kill('SIGTERM');
-  const { size } = statSync(reserve);
-  truncateSync(reserve, 0);
-  truncateSync(reserve, size);
-  await server.start();
-  await server.until('the reserve is allocated', () => reserved() >= statSync(reserve).size);
+  // Each start adds a LevelDB table file, so one of these restarts also triggers a compaction on the full disk.
+  test('reads work after repeated restarts, although the disk is filled again each time', async () => {
+    for (let i = 0; i < 5; i++) {
+      assert.deepEqual(await server.kill('SIGTERM'), { code: 0, signal: null });
+      fillDisk();
+      await startReadOnly();
+    }
+  });
+
+  test('writes resume and the reserve is recreated when space is freed', freeDisk);
+
+  test('reads resume if the disk fills up while the server runs', async () => {
+    const from = server.log.length;
+    fillDisk();
+    // Each login writes to the log. Keep logging in until a write finds the disk full.
+    await server.until('the reserve is released', async () => {
+      await asUser(`user${++attempts}`, () => {});
+      return server.log.includes('event=reserve_released', from);
+    });
+    await server.logged('event=database_open', from);
+    await expectReadOnly();
+    await freeDisk();
+  });
+
+  test('a reserve that is deleted while the server runs is recreated', async () => {
+    rmSync(reserve);
+    await server.until('the reserve is allocated', () => reserved() > 2 * MIB);
+  });
+
+  test('a sparse copy of the reserve is replaced', async () => {
+    await server.kill('SIGTERM');
+    const { size } = statSync(reserve);
+    truncateSync(reserve, 0);
+    truncateSync(reserve, size);
+    await server.start();
+    await server.until('the reserve is allocated', () => reserved() >= statSync(reserve).size);
+  });
 });

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { mountTmpfs } from '../lib/mounts.mjs';
 import { Load } from '../lib/load.mjs';
 
 const REBUILT_MS = 60000;
@@ -69,7 +70,7 @@ test('a store recovers when its directory is a mount point or a symlink', async 
   mkdirSync(mount);
   symlinkSync(other, link);
   try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=256m', 'parley-test', mount], { stdio: 'pipe' });
+    mountTmpfs(mount, 256);
     mounted = mount;
   } catch (error) {
     t.diagnostic(`skipping the mount point because mounting failed: ${error.message}`);

@@ -17,7 +17,7 @@ class Tree {
       'scripts/run-tests.sh',
       'scripts/toolchains.sh',
       'scripts/npm-install.sh',
-      'tests/lib/limit.cjs',
+      'tests/lib/progress.cjs',
       'tests/lib/spawned.cjs',
       'tests/lib/traffic.cjs',
     ]) {
@@ -131,6 +131,32 @@ test('no file is rerun if more than five fail', (t) => {
   assert.deepEqual([status, summary, tree.runs('real0')], [1, '6 passed, 6 failed', 1]);
 });
 
+const HANGS = [
+  ["test('first', () => {}); test('waits', () => new Promise(() => setInterval(() => {}, 100)));", 'in "waits"'],
+  ["test('outer', (t) => t.test('blocks', block));", 'in "outer", "blocks"'],
+  ["test('leaks', () => void setInterval(() => {}, 100));", 'after "leaks"'],
+  ['block();', 'before any test started'],
+];
+
+test('a file that times out names the test, also if its event loop is blocked', (t) => {
+  const tree = new Tree(t);
+  tree.env = { FILE_SECONDS: '6', KILL_SECONDS: '1' };
+  const head = `import { test } from 'node:test';
+    process.on('SIGTERM', () => process.exit(1));
+    const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);`;
+  for (const [i, [code]] of HANGS.entries()) writeFileSync(tree.path(`tests/live/hang${i}.test.mjs`), head + code);
+  const { stdout } = tree.run('live');
+  for (const [i, [, position]] of HANGS.entries())
+    assert.ok(stdout.includes(`failed: tests/live/hang${i}.test.mjs: timed out after 6 s, ${position}\n`), stdout);
+});
+
+test('a C program that times out names the test', (t) => {
+  const tree = new Tree(t);
+  tree.env = { TEST_SECONDS: '2' };
+  tree.program('unit', 'test_hangs', 'echo "[ RUN      ] sleeps"; sleep 60');
+  assert.match(tree.run('unit').stdout, /^failed: test_hangs: timed out after 2 s, in "sleeps"$/m);
+});
+
 test('lint runs alongside later stages, and its failure fails the run', (t) => {
   const tree = new Tree(t);
   const script = '#!/bin/sh\nuntil [ -e test_stable.runs ]; do sleep 0.05; done\nexit 1\n';
@@ -153,6 +179,18 @@ test('slow Node files start first, and each file runs once', (t) => {
   for (const name of ['avatars', 'fast', 'page']) tree.nodeFile('web', name, { failures: 0, spawns: false });
   const { stdout } = tree.run('web');
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['page', 'avatars', 'fast']);
+});
+
+test('SDKS selects the test files of the native SDKs', (t) => {
+  const tree = new Tree(t);
+  for (const name of ['common', 'dart', 'kotlin']) tree.nodeFile('sdk', name, { failures: 0, spawns: false });
+  function ran(env) {
+    tree.env = { NODE_JOBS: '1', ...env };
+    return tree.run('sdk').stdout.match(/\w+(?=\.test\.mjs)/g);
+  }
+  assert.deepEqual(ran({}), ['common', 'dart', 'kotlin']);
+  assert.deepEqual(ran({ SDKS: 'kotlin' }), ['common', 'kotlin']);
+  assert.deepEqual(ran({ SDKS: '' }), ['common']);
 });
 
 test('the results of a background stage are counted, and its failure is final', (t) => {

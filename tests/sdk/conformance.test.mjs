@@ -5,13 +5,12 @@ import { test } from 'node:test';
 import { Driver } from '../../sdk/conformance/runner/driver.mjs';
 import { mismatches } from '../../sdk/conformance/runner/match.mjs';
 import { loadScenarios, play } from '../../sdk/conformance/runner/scenarios.mjs';
-import { DRIVERS, notInstalled } from './lib/drivers.mjs';
+import { DRIVERS } from './lib/drivers.mjs';
 import { PHONE_SCENARIOS } from './lib/phone_scenarios.mjs';
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   test(`the ${sdk} SDK passes every scenario`, async (t) => {
     const command = await build();
-    if (!command) return t.skip(notInstalled(sdk));
     const scenarios = [...loadScenarios(), ...(sdk === 'javascript' ? [] : PHONE_SCENARIOS)];
     const driver = new Driver(command);
     try {

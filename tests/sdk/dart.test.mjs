@@ -6,9 +6,7 @@ import { test } from 'node:test';
 import { compiled, DART_SDK, dart } from './lib/dart.mjs';
 import { setUp } from './lib/sandbox.mjs';
 
-const skip = !dart && 'Dart is not installed; run scripts/deps.sh test';
-
-test('the Dart SDK passes its own checks', { skip }, async (t) => {
+test('the Dart SDK passes its own checks', async (t) => {
   const { server, folder, run } = await setUp(t);
   const tokens = [server.token('ann'), server.token('bob')];
   const { stdout } = await run([...compiled('test/checks.dart'), folder, server.url, ...tokens]);
@@ -18,7 +16,7 @@ test('the Dart SDK passes its own checks', { skip }, async (t) => {
   }
 });
 
-test('the installed Dart package runs its README and its terminal chat', { skip }, async (t) => {
+test('the installed Dart package runs its README and its terminal chat', async (t) => {
   const { server, folder, run } = await setUp(t);
   const readme = readFileSync(join(DART_SDK, 'README.md'), 'utf8');
   const [dependency, main, more] = [...readme.matchAll(/^```\w+\n([^]*?)^```/gm)].map((match) => match[1]);

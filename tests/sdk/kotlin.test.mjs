@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { KOTLIN_SDK, readFiles } from '../../scripts/lib/kotlin_build.mjs';
 import { app, OKHTTP, program } from './lib/kotlin.mjs';
+import { needs, RELEASES } from './lib/releases.mjs';
 import { setUp } from './lib/sandbox.mjs';
 
 for (const [major, options] of Object.entries(OKHTTP)) {
@@ -22,7 +23,8 @@ for (const [major, options] of Object.entries(OKHTTP)) {
 }
 
 const current = (path) => readFileSync(join(KOTLIN_SDK, path), 'utf8');
-const released = (path) => execFileSync('git', ['show', `ffee437c:sdk/kotlin/${path}`], { encoding: 'utf8' });
+const released = (commit) => (path) =>
+  execFileSync('git', ['show', `${commit}:sdk/kotlin/${path}`], { encoding: 'utf8' });
 
 // Calls the README's second example.
 const GROUP = `package group
@@ -33,8 +35,9 @@ suspend fun main(arguments: Array<String>) {
     client.close()
 }`;
 
-for (const [release, read] of Object.entries({ 'this release': current, '1.0.0': released })) {
-  test(`the installed Kotlin package runs the README and the terminal chat of ${release}`, async (t) => {
+for (const [release, commit] of Object.entries({ 'this release': null, ...RELEASES })) {
+  const [read, options] = commit ? [released(commit), needs(commit)] : [current, {}];
+  test(`the installed Kotlin package runs the README and the terminal chat of ${release}`, options, async (t) => {
     const { server, folder, run } = await setUp(t);
     const repository = join(folder, 'repository');
     const jar = execFileSync(process.execPath, ['scripts/package-kotlin.mjs', repository], { encoding: 'utf8' });

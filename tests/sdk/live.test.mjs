@@ -6,7 +6,7 @@ import { expectedChats, expectedMessages } from '../../sdk/conformance/runner/ex
 import { mismatches } from '../../sdk/conformance/runner/match.mjs';
 import { Client } from '../lib/client.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { DRIVERS, notInstalled } from './lib/drivers.mjs';
+import { DRIVERS } from './lib/drivers.mjs';
 import { LiveDriver } from './lib/live_driver.mjs';
 
 const MESSAGES = 1000;
@@ -93,10 +93,7 @@ async function compare(app, device, chats, messages) {
 
 test('the SDKs exchange 1,000 messages through crashes, and end with the state of the server', async (t) => {
   const commands = {};
-  for (const [sdk, build] of Object.entries(DRIVERS)) {
-    commands[sdk] = await build();
-    if (!commands[sdk]) return t.skip(notInstalled(sdk));
-  }
+  for (const [sdk, build] of Object.entries(DRIVERS)) commands[sdk] = await build();
   const cluster = await Cluster.up({ routers: 1, replicas: 3, env: { all: { STORE_CHANNEL_POSTS: 0 } } });
   t.after(() => cluster.stop({ quiet: true }));
   const owner = await witness(t, cluster, 'owner');

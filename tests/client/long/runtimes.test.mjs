@@ -31,7 +31,6 @@ after(() => real?.stop());
 for (const [name, [command, ...args]] of Object.entries(RUNTIMES)) {
   test(`the client and the server library work in ${name}`, async () => {
     const env = { ...process.env, DENO_NO_UPDATE_CHECK: '1', DENO_DIR: `${project}/cache`, DO_NOT_TRACK: '1' };
-    delete env.NODE_OPTIONS;
     const all = [...args, 'program.mjs', real.url, real.data, key, name];
     const { stdout } = await promisify(execFile)(command, all, { cwd: project, env, timeout: 60000 });
     assert.deepEqual(JSON.parse(stdout), { body: 'héllo', file: 'hi', from: 'device', usedWebSocket: true });

@@ -7,10 +7,10 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const installed = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'parley/nodejs/bin/node');
-const env = { ...process.env, NODE_OPTIONS: undefined, NODE_TEST_CONTEXT: undefined };
+const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
 const run = (node, ...args) => spawnSync(node, args, { env, encoding: 'utf8', timeout: 120_000 });
 const node = [process.execPath, installed].find((path) => run(path, '-e', 'require("node:sqlite")').status === 0);
-const skip = !node && 'no Node with SQLite; `scripts/deps.sh long` installs one if micromamba is available';
+const skip = !node && 'no Node with SQLite; `scripts/deps.sh long` installs one with micromamba';
 
 test('the SQLite example runs on a Node version that has SQLite', { skip }, () => {
   const file = fileURLToPath(new URL('../storage.test.mjs', import.meta.url));

@@ -28,6 +28,7 @@ const sourcesIn = (folder) =>
  * @param {string} [root] The package, or a copy of it.
  */
 export function compiled(program, root = DART_SDK) {
+  if (!dart) throw new Error('Dart is not installed; run scripts/deps.sh dart, or set SDKS to test other SDKs');
   const inputs = [program, execFileSync(dart, ['--version']), ...sourcesIn(root)];
   const kernel = join(OUTPUT, `${createHash('sha256').update(inputs.join('\0')).digest('hex').slice(0, 16)}.dill`);
   if (!existsSync(kernel)) {
@@ -46,5 +47,5 @@ export function compiled(program, root = DART_SDK) {
   return [dart, kernel];
 }
 
-/** Returns the command of the conformance driver, or null without a toolchain. */
-export const driver = (root = DART_SDK) => (dart ? compiled('test/driver.dart', root) : null);
+/** Returns the command of the conformance driver. */
+export const driver = (root = DART_SDK) => compiled('test/driver.dart', root);

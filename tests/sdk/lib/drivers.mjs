@@ -1,5 +1,5 @@
-// For each SDK, a function that builds its conformance driver and returns the command, or null without the toolchain.
-// The optional argument is a copy of the SDK's folder.
+// For each SDK under test, a function that builds its conformance driver and returns the command. The optional argument
+// is a copy of the SDK's folder. JavaScript is always tested. SDKS lists the others, and defaults to all of them.
 import { resolve } from 'node:path';
 import { driver as dart } from './dart.mjs';
 import { driver as kotlin } from './kotlin.mjs';
@@ -9,6 +9,6 @@ const javascript = (root = 'web/client') => [
   resolve(root, '../../sdk/conformance/javascript/driver.mjs'),
 ];
 
-export const DRIVERS = { javascript, dart, kotlin };
+const native = Object.entries({ dart, kotlin }).filter(([sdk]) => process.env.SDKS?.split(' ').includes(sdk) ?? true);
 
-export const notInstalled = (sdk) => `the ${sdk} toolchain is not installed; run scripts/deps.sh test`;
+export const DRIVERS = { javascript, ...Object.fromEntries(native) };

@@ -2,7 +2,7 @@
 import { test } from 'node:test';
 import { Driver } from '../../../sdk/conformance/runner/driver.mjs';
 import { play } from '../../../sdk/conformance/runner/scenarios.mjs';
-import { DRIVERS, notInstalled } from '../lib/drivers.mjs';
+import { DRIVERS } from '../lib/drivers.mjs';
 import { record } from '../lib/recording.mjs';
 import * as stories from '../lib/stories.mjs';
 
@@ -14,7 +14,6 @@ test('the SDKs pass newly recorded scenarios', async (t) => {
   for (const [sdk, build] of Object.entries(DRIVERS)) {
     await t.test(sdk, async (t) => {
       const command = await build();
-      if (!command) return t.skip(notInstalled(sdk));
       const driver = new Driver(command);
       for (const scenario of scenarios) await t.test(scenario.name, () => play(driver, scenario));
       driver.close();
