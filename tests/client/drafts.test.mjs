@@ -3,12 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Drafts } from '../../web/app/drafts.js';
+import { sized } from '../lib/size.mjs';
 import { Device } from './lib/device.mjs';
 import { Server } from './lib/server.mjs';
 import { World } from './lib/world.mjs';
 
 const first = Number(process.env.SEED ?? 1);
-const seeds = process.env.SEED ? 1 : Number(process.env.SEEDS ?? 15);
+const seeds = process.env.SEED ? 1 : Number(process.env.SEEDS ?? sized(5, 15));
 const CHAT = 'd:ann.bob';
 const SAVE_MS = 500; // delay before a draft is saved, as in composer.js
 

@@ -6,10 +6,11 @@ import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, parley, run, tempDir, until } from '../lib/cluster.mjs';
 import { slotOf } from '../lib/slots.mjs';
+import { sized } from '../lib/size.mjs';
 import { createGroup, readHistory, receive, recoveryKeyOf, SETTINGS, Site, textOf } from './lib/encryption/site.mjs';
 import { randomFrom } from './lib/world.mjs';
 
-const MESSAGES = 2000;
+const MESSAGES = sized(600, 2000);
 const USERS = ['ann', 'bob', 'cat', 'dan', 'eve'];
 const GUEST = 'eve'; // is removed from the group and added again
 

@@ -3,12 +3,13 @@
 // device must match the server. SEED=n runs one seed; SEEDS=n sets the number of seeds.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sized } from '../lib/size.mjs';
 import { Device } from './lib/device.mjs';
 import { Server } from './lib/server.mjs';
 import { World } from './lib/world.mjs';
 
 const first = Number(process.env.SEED ?? 1);
-const seeds = process.env.SEED ? 1 : Number(process.env.SEEDS ?? 30);
+const seeds = process.env.SEED ? 1 : Number(process.env.SEEDS ?? sized(10, 30));
 
 class Talker extends Device {
   told = [];

@@ -5,9 +5,10 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Cluster, now, sleep } from '../lib/cluster.mjs';
 import { Load, random } from '../lib/load.mjs';
+import { sized } from '../lib/size.mjs';
 
 const seed = Number(process.env.SEED ?? Date.now() % 1000000);
-const seconds = Number(process.env.SURVIVES_SECONDS ?? 20);
+const seconds = Number(process.env.SURVIVES_SECONDS ?? sized(20, 60));
 const PAUSE_MAX_MS = 30000; // latency limit, allowing for sanitizers and a busy machine
 let cluster, load;
 

@@ -34,7 +34,7 @@ static void restart(sim *s)
 
 /* ---- mass disconnect ---- */
 
-#define MANY 50000
+#define MANY test_sized(5000, 50000)
 /* The most last-seen rows that can be written in one second. Routers write 1,000 rows per second in batches of 100, and
  * eleven batches can start within one second. */
 #define MOST_PER_S 1100
@@ -78,7 +78,9 @@ TEST(last_seen_writes_are_paced_after_a_mass_disconnect)
     connect_all(s);
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge2"), *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_client *last = sim_clients(s);
-    while (strcmp(last->user, "p49999") != 0) {
+    char last_name[16];
+    snprintf(last_name, sizeof last_name, "p%05u", MANY - 1);
+    while (strcmp(last->user, last_name) != 0) {
         last = last->next;
     }
     scenario_acked(s, sim_send(last, "bob", "bye"), 1000);

@@ -84,7 +84,7 @@ static void flood_slow_disk(uint64_t seed, tally *sum)
 TEST(overloaded_store_acks_promptly_or_rejects)
 {
     tally sum = { 0 };
-    for (uint64_t seed = 90; seed < 98; seed++) {
+    for (uint64_t seed = 90; seed < 90 + test_sized(2, 8); seed++) {
         flood_slow_disk(seed, &sum);
     }
     /* some acks may be late, because one sync can take a second on this disk */

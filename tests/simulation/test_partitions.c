@@ -93,7 +93,7 @@ static uint64_t changes(sim *s)
 
 TEST(cluster_routes_around_a_cut_between_two_hosts_wherever_the_leaders_are)
 {
-    for (unsigned i = 0; i < 18; i++) {
+    for (unsigned i = 0; i < 18; i += test_sized(3, 1)) {
         sim *s = three_hosts(i / 2, i % 5 == 0 ? "edge1" : NULL);
         sim_client *ann = scenario_connect(s, "ann", "phone", "edge3");
         cut_hosts(s, 2, 3, i % 2 == 0 ? sim_cut : sim_cut_one);

@@ -17,7 +17,7 @@
 
 TEST(random_operations_match_the_model)
 {
-    for (uint64_t seed = 1; seed <= 4; seed++) {
+    for (uint64_t seed = 1; seed <= test_sized(1, 4); seed++) {
         char name[16];
         snprintf(name, sizeof name, "model%d", (int)seed);
         const char *path = kv_steps_dir_named(name);

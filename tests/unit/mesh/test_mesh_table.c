@@ -151,7 +151,7 @@ static void run_model(uint64_t seed, bool numbers)
 
 TEST(table_behaves_like_the_sorted_array_model)
 {
-    for (uint64_t seed = 1; seed <= 5; seed++) {
+    for (uint64_t seed = 1; seed <= test_sized(2, 5); seed++) {
         run_model(seed, false);
         run_model(seed, true);
     }

@@ -206,7 +206,7 @@ static void random_scenario(uint64_t seed)
 
 TEST(core_matches_the_model)
 {
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= test_sized(12, 60); seed++) {
         random_scenario(seed);
     }
 }

@@ -252,7 +252,7 @@ TEST(replaying_the_log_gives_the_same_rows)
 /* After any crash, each acknowledged message exists once with the same seq, and the seqs have no gaps. */
 TEST(crash_loses_no_acknowledged_message)
 {
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= test_sized(12, 60); seed++) {
         harness *r = seed % 2 == 0 ? fixture_ready() : fixture_ready_remote();
         fixture_connect(r, "ann bob");
         mesh_rand rand = { seed };

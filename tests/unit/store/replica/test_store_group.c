@@ -154,7 +154,7 @@ TEST(invariants_hold_under_random_faults)
     totals t = { 0 };
     const char *only = getenv("GROUP_SEED"), *many = getenv("GROUP_SEEDS");
     uint64_t first = only != NULL ? strtoull(only, NULL, 10) : 1;
-    uint64_t last = only != NULL ? first : many != NULL ? strtoull(many, NULL, 10) : 300;
+    uint64_t last = only != NULL ? first : many != NULL ? strtoull(many, NULL, 10) : test_sized(60, 300);
     for (uint64_t seed = first; seed <= last; seed++) {
         if (many != NULL) {
             fprintf(stderr, "seed %llu\n", (unsigned long long)seed);

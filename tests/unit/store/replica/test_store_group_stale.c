@@ -183,7 +183,7 @@ TEST(votes_wait_for_the_state_exchange)
 TEST(elections_after_restarts_are_fast)
 {
     mesh_ms worst = 0, worst_two = 0, worst_kill = 0;
-    for (uint64_t seed = 1; seed <= 40; seed++) {
+    for (uint64_t seed = 1; seed <= test_sized(10, 40); seed++) {
         stale_group *f = stale_new(seed);
         mesh_ms first = stale_elect(f, 3000);
         stale_put(f, 5);
@@ -223,7 +223,7 @@ TEST(elections_after_restarts_are_fast)
 TEST(ordinary_faults_never_mark_a_replica_as_stale)
 {
     uint64_t acked = 0, installs = 0;
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= test_sized(15, 60); seed++) {
         stale_group *f = stale_new(seed);
         f->g->trail = seed % 2 ? 4 * 1024 : 0;
         mesh_ms end = f->g->now.mono + 6000;

@@ -182,7 +182,7 @@ static uint64_t run_scenario(uint64_t seed, bool slow, bool restarts)
 
 TEST(receipts_match_the_model)
 {
-    for (uint64_t seed = 1; seed <= 12; seed++) {
+    for (uint64_t seed = 1; seed <= test_sized(4, 12); seed++) {
         assert_true(run_scenario(seed, false, true) ==
                     run_scenario(seed, false, false)); /* the rows must not depend on the cache */
     }
