@@ -3,7 +3,8 @@
 #
 # usage: lint.sh [fast | STEP…]
 # steps: clang-format shellcheck layout docs biome tsc dart ktlint cppcheck clang-tidy clang-analyzer
-#        The default is all steps except clang-analyzer. `fast` also skips dart, ktlint, cppcheck and clang-tidy.
+#        The default omits clang-analyzer. It includes dart and ktlint only with LINT_FILES, because they need the
+#        toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
 #
 # LINT_JOBS (one per core)    number of cppcheck and clang-tidy processes
 # LINT_FIX                    if set, the steps dart and ktlint format the files
@@ -19,8 +20,13 @@ cd "$(dirname "$0")/.." || exit 1
 jobs=${LINT_JOBS:-$(nproc)}
 tools=scripts/lint/node_modules/.bin
 
-files() { # REGEX: prints the matching paths among the files to check
-    grep -E "$1" <<<"${LINT_FILES-$(git ls-files)}" || true
+# Prints the matching paths among the files to check. Finding none in the whole tree is an error, because the step
+# would pass without checking anything.
+files() { # REGEX
+    grep -E "$1" <<<"${LINT_FILES-$(git ls-files)}" || [[ -v LINT_FILES ]] || {
+        echo "lint.sh: \`git ls-files\` lists no file that matches $1; lint needs Git and a clone" >&2
+        return 1
+    }
 }
 
 is_needed() { # REGEX
@@ -34,14 +40,14 @@ step_clang-format() {
 # Shell scripts are recognized by their extension or by their first line.
 step_shellcheck() {
     {
-        files '\.(ba)?sh$'
+        files '\.(ba)?sh$' || exit
         files . | xargs -r -d '\n' grep -sHInE '^#!.*[/ ](ba|da)?sh\b' | sed -n 's/^\([^:]*\):1:.*/\1/p' || true
     } | sort -u | xargs -r shellcheck
 }
 
 step_layout() {
     is_needed '\.[ch]$|layout' || return 0
-    node scripts/lint-layout.mjs
+    files '\.[ch]$' >/dev/null && node scripts/lint-layout.mjs
 }
 
 step_docs() {
@@ -56,16 +62,17 @@ step_biome() {
         "$tools/biome" check --error-on-warnings --max-diagnostics=none --colors=off "${paths[@]}"
 }
 
-has_tool() { # PROGRAM
+has_tool() { # PROGRAM SDK
     command -v "$1" >/dev/null && return
-    echo "skipped: $1 is not installed; see docs/clients/native-apps.md"
+    echo "lint.sh: $1 is not installed; run scripts/deps.sh $2" >&2
     return 1
 }
 
 step_dart() {
     local check=(--output=none --set-exit-if-changed)
     [ -z "${LINT_FIX:-}" ] || check=()
-    [ -n "$(files '\.dart$')" ] && has_tool dart || return 0
+    is_needed '\.dart$' || return 0
+    has_tool dart dart || return
     files '\.dart$' | sed '/\.g\.dart$/d' | xargs -r dart --suppress-analytics format "${check[@]}" || return
     [ -n "${LINT_FIX:-}" ] || (
         cd sdk/dart && dart --suppress-analytics pub get --offline >/dev/null &&
@@ -73,13 +80,12 @@ step_dart() {
     )
 }
 
+# The lock is that of scripts/lib/kotlin_build.mjs: two Maven processes must not download at the same time.
 step_ktlint() {
-    [ -n "$(files '\.kts?$')" ] && has_tool ktlint || return 0
-    local prefix conda=()
-    prefix=$(dirname "$(dirname "$(command -v ktlint)")")
-    # conda-forge's wrapper expects an activated environment.
-    [ ! -d "$prefix/conda-meta" ] || conda=("CONDA_PREFIX=$prefix" "JAVA_HOME=$prefix/lib/jvm")
-    files '\.kts?$' | xargs env "${conda[@]}" ktlint --relative ${LINT_FIX:+--format}
+    is_needed '\.kts?$' || return 0
+    files '\.kts?$' >/dev/null && has_tool mvn kotlin && mkdir -p build/sdk/kotlin &&
+        flock build/sdk/kotlin/lock mvn -B -q -f sdk/kotlin exec:exec@ktlint ${LINT_FIX:+-Dktlint.args=-F} |
+        sed '/^    at /d' # Maven's stack trace
 }
 
 # web/client is not checked here, because tests/client/types.test.mjs already runs tsc on it.
@@ -144,7 +150,7 @@ step_clang-analyzer() {
 
 steps=(clang-format shellcheck layout docs biome tsc)
 case "${1:-}" in
-'') steps+=(dart ktlint cppcheck clang-tidy) ;;
+'') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint}) ;;
 fast) ;;
 *) steps=("$@") ;;
 esac

@@ -1,6 +1,6 @@
 // Plants bugs in a temporary copy of the tree and verifies that each checker reports them in each folder. The folders
 // come from `git ls-files`, so new ones are covered automatically.
-// By default, the bugs for cppcheck and clang-tidy are planted in one source file per folder. With LINT_TEST_FULL=1
+// By default, the bugs for cppcheck and clang-tidy are planted in one source file per folder. With FULL_SIZE=1
 // (`make check-long`), they are planted in every source file, and the slow tests of tsc and clang's analyzer run too.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -9,8 +9,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { sized } from '../lib/size.mjs';
 
-const isFull = Boolean(process.env.LINT_TEST_FULL);
+const isFull = sized(false, true);
 const root = join(dirname(fileURLToPath(import.meta.url)), '../..');
 const read = (file) => readFileSync(join(root, file), 'utf8');
 const files = execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8' })
@@ -66,11 +67,10 @@ const layeredFolders = productFolders.filter((folder) => !/^examples(\/|$)/.test
 const javaScriptFolders = foldersOf(matching(/^(?!tests\/data\/).*\.(js|mjs|cjs|ts)$/));
 const docsFolders = foldersOf(matching(/^docs\/.*\.md$/));
 
-// Sort the C sources by their number of project includes, highest first. A source with more includes is more likely to
-// contain something that cppcheck cannot parse.
+// Sort the C sources by their number of project includes, lowest first, because such a source is quick to analyse.
 const sources = matching(/\.c$/)
   .map((file) => [file, read(file).split('#include "').length])
-  .sort((a, b) => b[1] - a[1])
+  .sort((a, b) => a[1] - b[1])
   .map(([file]) => file);
 
 // Each row appends `bug` to its `targets`. lint.sh must print `report` for each target, and `step` must fail.
@@ -265,6 +265,12 @@ for (const { name, targets, reportedAs = (file) => file, report, step } of check
     assert.equal(status, 1);
   });
 }
+
+test('a step that finds no files fails', () => {
+  const steps = ['clang-format', 'shellcheck', 'layout', 'cppcheck', 'clang-tidy', 'clang-analyzer', 'dart', 'ktlint'];
+  const { output } = lint(steps, ['LICENSE']);
+  assert.deepEqual(output.match(/(?<=^lint: )\S+(?= failed$)/gm), steps);
+});
 
 test('code that cppcheck cannot analyse fails lint', () => {
   const configurations = Array.from(
