@@ -2,6 +2,13 @@
 # MODE selects release, asan, tsan or fuzz. V=1 prints the full commands. See CONTRIBUTING.md.
 MODE ?= release
 B := build/$(MODE)
+# Searching the built-in rules for every header and dependency file would take most of the time of a small build.
+MAKEFLAGS += -r
+# A plain build uses all cores, unless the command line has -j. Other goals keep their order, as in `make clean all`.
+JOBS := $(shell nproc)
+ifeq ($(MAKELEVEL)$(filter-out all libparley install install-% deb build/%,$(MAKECMDGOALS)),0)
+MAKEFLAGS += -j$(JOBS)
+endif
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
 PKGS := libczmq libzmq libwebsockets libprotobuf-c jansson libjwt libsodium libuv raft libmicrohttpd libcurl openssl zlib libedit libutf8proc libisal
 WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Werror
@@ -109,6 +116,9 @@ $(B)/parley: $(B)/command/main.o $(B)/libparley.a
 # Optimizing the test cases takes longer than running them.
 build/asan/tests/unit/%.o build/asan/tests/simulation/%.o: private CFLAGS += -O0
 
+# The library's copy of the generated code is slow to optimize, and its tests send few messages.
+build/asan/pic/proto/%.o: private CFLAGS_asan += -O0
+
 # Fixtures have short names. Hide them so that they cannot override symbols in shared libraries.
 $(B)/tests/fixtures/%.o: CFLAGS += -fvisibility=hidden
 
@@ -147,11 +157,15 @@ build/web/index.html: $(shell find web -name node_modules -prune -o -name build 
     $(wildcard scripts/page*) scripts/lib/web-modules.mjs
 	@scripts/page.sh
 
+build/web-bundled/index.html: tests/web/bundle.mjs build/web/index.html
+	$(call show,GEN) node $< $(@D) || { rm -f $@; exit 1; }
+
 build-unit: $(UNIT)
 build-simulation: $(SIMULATION)
 build-random: $(RANDOM_T)
 build-live build-http build-web build-client build-sdk: $(B)/parley page
 build-live: libparley
+build-web: build/web-bundled/index.html
 build-push: $(B)/parley $(B)/tests/push/stand
 
 # ---- tests: they run under ASan and UBSan unless MODE is set on the command line ----
@@ -169,13 +183,13 @@ quick:
 	@scripts/quick.sh $(TEST_MODE) $(TEST_B) $(BASE)
 
 unit simulation random corpus live push http web client sdk:
-	$(MAKE) -s -j2 MODE=$(TEST_MODE) build-$@
+	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
 
 story: simulation
 
 fuzz:
-	$(MAKE) -s -j2 build-fuzz
+	$(MAKE) -s -j$(JOBS) build-fuzz
 	$(RUN) build/fuzz fuzz
 
 # Injects random faults into a cluster on isolated hosts for CHAOS_SECONDS (600). CHAOS_SEED repeats a run's random choices.
@@ -184,7 +198,8 @@ chaos: $(B)/parley
 	PARLEY=$(B)/parley node tests/live/chaos.mjs
 
 # Upgrades a cluster and `parley serve` under load from the version in tests/live/previous, goes back, and finalizes.
-upgrade: $(B)/parley
+upgrade:
+	$(MAKE) -s -j$(JOBS) $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade_serve.test.mjs
@@ -192,19 +207,26 @@ upgrade: $(B)/parley
 # The linters' findings depend on their versions, so lint is part of the check only on Debian 12.
 CHECK_LINT = $(if $(shell grep -s '^VERSION_ID="12"' /etc/os-release),lint,$(info lint is skipped: it needs Debian 12))
 check: check-build
-	$(RUN) build/asan $(CHECK_LINT) background:simulation scripts unit random corpus nodes
+	SDKS= $(RUN) build/asan $(CHECK_LINT) background:simulation scripts unit random corpus nodes
 
 check-build:
-	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench
+	$(MAKE) -s -j$(JOBS) MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push \
+	    build-web build-bench
 
-# Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, Debian 13, longer random tests and
+SDKS ?= dart kotlin
+check-sdk:
+	$(MAKE) -s -j$(JOBS) MODE=asan build-sdk
+	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) build/asan lint sdk
+
+# Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, bare Debian, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
-LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz long-bench long-debian13
+LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-web long-random long-fuzz long-bench \
+    long-upgrade long-debian12 long-debian13
 check-long:
 	$(MAKE) -j1 -k $(LONG)
 
 long-clang:
-	$(MAKE) -s -j2 CC=clang MODE=release B=build/clang build/clang/parley libparley
+	$(MAKE) -s -j$(JOBS) CC=clang MODE=release B=build/clang build/clang/parley libparley
 
 long-analyzer:
 	scripts/lint.sh clang-analyzer
@@ -213,7 +235,7 @@ long-analyzer:
 # TSan cannot see, so every read of a message could be reported.
 TSAN_SKIP := $(notdir $(basename $(wildcard tests/unit/mesh/test_mesh_link*.c))) test_mesh_hint_socket
 long-tsan:
-	$(MAKE) -s -j2 MODE=tsan build-unit
+	$(MAKE) -s -j$(JOBS) MODE=tsan build-unit
 	TSAN_OPTIONS="suppressions=$(CURDIR)/tests/tsan.supp history_size=7" UNIT_SKIP="$(TSAN_SKIP)" $(RUN) build/tsan unit
 
 # Valgrind runs only the pure cores, because tests that use threads, child processes or the clock do not suit it.
@@ -222,16 +244,17 @@ VALGRIND_TESTS := $(addprefix test_,edge_codec edge_core edge_http edge_delivery
     client_partial client_session)
 build-valgrind: $(filter $(addprefix %/,$(VALGRIND_TESTS)),$(UNIT))
 long-valgrind:
-	$(MAKE) -s -j2 MODE=release B=build/valgrind LTO= build-valgrind
+	$(MAKE) -s -j$(JOBS) MODE=release B=build/valgrind LTO= build-valgrind
 	VALGRIND_TESTS="$(VALGRIND_TESTS)" $(RUN) build/valgrind valgrind
 
 # These files have a longer mode than the one that `make check` runs.
 long-tests:
-	$(MAKE) -s -j2 MODE=asan build-live
-	LINT_TEST_FULL=1 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 NODE_JOBS=1 \
-	    TEST_FILES="tests/scripts/lint.test.mjs tests/live/chaos.test.mjs tests/live/crash_recovery.test.mjs \
-	    tests/client/long/stream_failover.test.mjs" \
-	    $(RUN) build/asan files
+	FULL_SIZE=1 NODE_JOBS=1 scripts/test.sh asan build/asan long/stream_failover \
+	    $$(git grep -lE 'lib/size.mjs|test_sized' tests/unit tests/simulation '*.test.mjs')
+
+# The browser tests again, with the web app's modules in separate files, as it ships.
+long-web:
+	UNBUNDLED=1 $(MAKE) web
 
 # The long tests with real processes mostly wait, so the random tests run at the same time.
 long-random: check-build
@@ -242,10 +265,17 @@ long-fuzz:
 
 # The presence benchmark replaces the stores with a stub, which a protocol change can break. No result is checked.
 long-bench:
-	$(MAKE) -s -j2 MODE=release bench BENCH_ARGS="--quick --only presence --out build/long-bench.json"
+	$(MAKE) -s -j$(JOBS) MODE=release bench BENCH_ARGS="--quick --only presence --out build/long-bench.json"
 
-long-debian13:
-	scripts/debian13.sh .ci/run
+# The upgrade from 0.1.0. long-random covers the previous release.
+long-upgrade:
+	PREVIOUS=35c4deb3 $(MAKE) upgrade
+
+# Runs the two commands of the README in a new, minimal Debian tree. They must enable no service.
+long-debian12 long-debian13: long-debian%:
+	rm -rf build/debian$*
+	scripts/debian.sh $* sh -c 'scripts/deps.sh && make -s && node tests/live/first_run.mjs && scripts/check.sh'
+	! ls build/debian$*/etc/systemd/system/multi-user.target.wants | grep -vxE 'e2scrub_reap.service|remote-fs.target'
 
 lint:
 	scripts/lint.sh
@@ -258,11 +288,16 @@ lint-flags: $(PROTO_H)
 test-scripts:
 	$(RUN) $(TEST_B) scripts
 
+# Rewrites the files that .gitattributes marks as generated.
+generate:
+	$(MAKE) -s -j$(JOBS) $(B)/parley
+	set -e; for script in scripts/generate-*.mjs; do PARLEY=$(B)/parley node $$script; done
+
 format:
 	git ls-files '*.c' '*.h' | xargs clang-format -i
 	scripts/npm-install.sh scripts/lint
 	scripts/lint/node_modules/.bin/biome format --write
-	LINT_FIX=1 scripts/lint.sh dart ktlint
+	LINT_FIX=1 LINT_FILES="$$(git diff --name-only --diff-filter=d $(or $(BASE),HEAD))" scripts/lint.sh dart ktlint
 
 include libparley/lib.mk
 -include tests/fuzz/fuzz.mk tests/bench/bench.mk
@@ -297,7 +332,7 @@ clean:
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: always all page unit simulation story random corpus live push http web client sdk fuzz chaos upgrade check check-build check-long \
+.PHONY: always all page unit simulation story random corpus live push http web client sdk fuzz chaos upgrade check check-build check-sdk check-long \
     $(LONG) build-valgrind test quick \
-    lint lint-flags test-scripts format install install-command deb clean \
+    lint lint-flags test-scripts generate format install install-command deb clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk

@@ -1,13 +1,26 @@
 #!/usr/bin/env bash
-# Installs the test dependencies and runs `make check`. `scripts/check.sh long` runs `make check-long` instead.
+# Installs what the tests need, and runs them.
+#   check.sh              lints and tests the server, the JavaScript SDK and the web app, with Debian and npm packages
+#   check.sh sdk [NAME]   lints and tests the Dart and Kotlin SDKs, or one of them; a missing toolchain is an error
+#   check.sh long         runs the slow checks
 set -euo pipefail
 cd "$(dirname "$0")/.."
-case "${1:-}" in
-'') scripts/deps.sh test ;;
-long) scripts/deps.sh long ;;
+case "$*" in
+'')
+    scripts/deps.sh test
+    exec make check
+    ;;
+sdk | 'sdk dart' | 'sdk kotlin')
+    read -ra sdks <<<"${2:-dart kotlin}"
+    scripts/deps.sh "${sdks[@]}"
+    exec make check-sdk SDKS="${sdks[*]}"
+    ;;
+long)
+    scripts/deps.sh long
+    exec make check-long
+    ;;
 *)
-    echo "usage: scripts/check.sh [long]" >&2
+    echo "usage: scripts/check.sh [sdk [dart|kotlin] | long]" >&2
     exit 2
     ;;
 esac
-exec make check"${1:+-$1}"

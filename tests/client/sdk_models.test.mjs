@@ -8,6 +8,6 @@ test('the models of the native SDKs match the schema', () => {
   for (const [path, text] of Object.entries(generateSdkModels()))
     assert.ok(
       readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8') === text,
-      `${path} is out of date; run scripts/generate-sdk-models.mjs`,
+      `${path} is out of date; run make generate`,
     );
 });

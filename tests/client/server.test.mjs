@@ -52,7 +52,7 @@ const limited = (afterMs) => (response) =>
 test('the generated types match the OpenAPI document', async () => {
   for (const [name, text] of Object.entries(generate(await (await fetch(`${real.url}/v1/openapi.json`)).json()))) {
     const stored = readFileSync(new URL(`../../web/client/server/generated/${name}`, import.meta.url), 'utf8');
-    assert.ok(stored === text, `${name} is out of date; run scripts/generate-sdk-types.mjs`);
+    assert.ok(stored === text, `${name} is out of date; run make generate`);
   }
 });
 

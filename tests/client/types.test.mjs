@@ -19,7 +19,7 @@ test('the client passes strict type checking', async () => {
 test('protocol.d.ts is up to date', () => {
   assert.ok(
     read('web/client/protocol.d.ts') === generateProtocolTypes(read('proto/client.proto')),
-    'protocol.d.ts is out of date; run scripts/generate-protocol-types.mjs',
+    'protocol.d.ts is out of date; run make generate',
   );
 });
 

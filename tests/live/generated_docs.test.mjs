@@ -10,7 +10,7 @@ const pages = generateDocs(parley);
 
 test('the settings and command references are up to date', () => {
   for (const [path, text] of pages)
-    assert.equal(readFileSync(path, 'utf8'), text, `${path} is out of date; run scripts/generate-docs.mjs`);
+    assert.equal(readFileSync(path, 'utf8'), text, `${path} is out of date; run make generate`);
 });
 
 test('the settings reference has a described row for every setting', () => {

@@ -2,6 +2,7 @@
 // log users in and drive the UI. The PARLEY environment variable selects the server binary.
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { resolve } from 'node:path';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
 import { parley, tempDir, until } from '../lib/cluster.mjs';
@@ -31,7 +32,7 @@ export const launching = {
     '--disable-sync',
     '--use-fake-device-for-media-stream',
     '--use-fake-ui-for-media-stream',
-    `${disabledFeatures},WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI`,
+    `${disabledFeatures},WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,SpareRendererForSitePerProcess`,
   ],
 };
 
@@ -121,7 +122,10 @@ export async function say(page, text) {
 export async function sayAll(page, texts) {
   await page.evaluate(async (all) => {
     const { model } = await import('/app/model.js');
+    model.changed = () => {}; // renders once instead of several times per message
     await Promise.all(all.map((body) => model.send(crypto.randomUUID(), { chat: model.openId, body })));
+    delete model.changed;
+    model.changed();
   }, texts);
   await until('the last message is in the timeline', () =>
     page.evaluate(
@@ -176,8 +180,12 @@ export async function pick(page, ...items) {
   for (const name of items) await item('menuitem', name).or(item('menuitemcheckbox', name)).click();
 }
 
+// These files test how the app loads, so they need it as it ships. The others use the copy of bundle.mjs, unless
+// UNBUNDLED is set, as in `make check-long`.
+const isUnbundled = process.env.UNBUNDLED || /\/(degraded_browser|offline|engines)\.test/.test(process.argv[1]);
+
 before(async () => {
-  server = await startServer({ data });
+  server = await startServer({ data, settings: isUnbundled ? {} : { EDGE_WEB_DIR: resolve('build/web-bundled') } });
   server.child.stderr.pipe(process.stderr); // puts the server's log next to a failure in the test output
   base = server.url;
   browser = await chromium.launch({

@@ -20,7 +20,7 @@ const link = (user, name) =>
 const problem = (page, text) => page.locator('#login-error', { hasText: text }).waitFor();
 
 test('a login link works only once', async () => {
-  const context = await browser.newContext();
+  const context = await browser.newContext({ serviceWorkers: 'block' });
   const page = await context.newPage();
   const address = link('ann', 'Ann');
   await page.goto(address);
@@ -29,7 +29,7 @@ test('a login link works only once', async () => {
   await page.goto(address); // the same user reopens the link
   await online(page, 'Ann');
 
-  const stranger = await browser.newContext();
+  const stranger = await browser.newContext({ serviceWorkers: 'block' });
   const theirs = await stranger.newPage();
   await theirs.goto(address);
   await problem(theirs, 'This login link has already been used.');
@@ -55,6 +55,7 @@ test('sign-up, login, password change, logout and account deletion', async () =>
   for (const colorScheme of ['light', 'dark']) {
     const user = `dora-${colorScheme}`;
     const context = await browser.newContext({
+      serviceWorkers: 'block',
       colorScheme,
       bypassCSP: true,
       viewport: colorScheme === 'dark' ? { width: 320, height: 600 } : { width: 1200, height: 760 },
@@ -102,7 +103,7 @@ test('sign-up, login, password change, logout and account deletion', async () =>
     await loaded;
     for (const one of [page, tab]) await online(one, 'Dora');
 
-    const phone = await browser.newContext();
+    const phone = await browser.newContext({ serviceWorkers: 'block' });
     const second = await phone.newPage();
     await second.goto(base);
     await second.fill('#user', user);
@@ -130,7 +131,7 @@ test('sign-up, login, password change, logout and account deletion', async () =>
 });
 
 test('sign-up is retried while the server is busy', async () => {
-  const context = await browser.newContext();
+  const context = await browser.newContext({ serviceWorkers: 'block' });
   const page = await context.newPage();
   let n = 0;
   await page.route('**/v1/account.create', (route) =>

@@ -95,7 +95,7 @@ test('axe finds no violations in the light and dark themes', async () => {
   await startChat(fay.page, 'gil');
   await say(fay.page, 'see https://example.org/');
   for (const colorScheme of ['light', 'dark']) {
-    const context = await browser.newContext({ colorScheme, bypassCSP: true });
+    const context = await browser.newContext({ serviceWorkers: 'block', colorScheme, bypassCSP: true });
     const page = await context.newPage();
     await page.goto(base);
     assert.deepEqual(await findings(page), [], 'the login form');

@@ -5,7 +5,7 @@ import { findings } from './axe.mjs';
 import { base, browser, token } from './lib.mjs';
 
 test('a full server is reported on the first load, and the app connects once there is capacity', async () => {
-  const context = await browser.newContext({ bypassCSP: true });
+  const context = await browser.newContext({ serviceWorkers: 'block', bypassCSP: true });
   const page = await context.newPage();
   let isFull = true; // simulates an edge that has reached `max_sockets`
   await page.routeWebSocket('**/v1/ws', (socket) => void (isFull ? socket.close() : socket.connectToServer()));

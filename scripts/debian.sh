@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# Runs a command on a copy of this checkout in a minimal Debian tree, as an ordinary user with sudo. It needs root. The
+# tree is created in build/debianRELEASE from the mirror that apt uses. Later runs reuse it; delete it to start afresh.
+#
+# usage: debian.sh 12|13 COMMAND…
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+die() {
+    echo "debian.sh: $*" >&2
+    exit 2
+}
+
+create_tree() { # SUITE
+    local mirror proxy=''
+    # shellcheck disable=SC2016 # apt's own placeholder
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Label: Debian' | sed -n 1p)
+    [ -n "$mirror" ] || die "apt has no Debian mirror; run apt-get update"
+    eval "$(apt-config shell proxy Acquire::http::Proxy)"
+    mkdir -p "$tree/etc/ssl"
+    http_proxy=${proxy:-${http_proxy:-}} debootstrap --variant=minbase --include=sudo "$1" "$tree" "$mirror" >/dev/null
+    chroot "$tree" useradd --create-home --uid 1000 tester
+    printf 'Defaults !fqdn\ntester ALL=(ALL) NOPASSWD: ALL\n' >"$tree/etc/sudoers.d/tester"
+    touch "$tree/created"
+}
+
+# apt and npm in the tree use the host's name resolution, proxy and certificate authorities.
+copy_settings() {
+    cp /etc/hosts /etc/resolv.conf "$tree/etc/"
+    apt-config dump Acquire::http Acquire::https >"$tree/etc/apt/apt.conf.d/90host"
+    cp /etc/ssl/certs/ca-certificates.crt "$tree/etc/ssl/host.crt"
+    printf 'registry=%s\ncafile=/etc/ssl/host.crt\n' "$(npm config get registry)" >"$tree/home/tester/.npmrc"
+}
+
+# The history is cloned, because .git may be a reference to a folder outside the checkout.
+copy_checkout() {
+    local copy=$tree/home/tester/parley
+    rm -rf "$tree/clone"
+    git clone -q --no-hardlinks --no-checkout . "$tree/clone"
+    cp "$(git rev-parse --git-path index)" "$tree/clone/.git/"
+    rsync -a --chown=1000:1000 --delete --exclude=/.git --exclude-from=.gitignore ./ "$copy/"
+    rsync -a --chown=1000:1000 --delete "$tree/clone/.git" "$copy/"
+}
+
+# Runs in a private mount namespace, so no mount outlives the command. Unlike chroot, pivot_root lets the tests create
+# namespaces of their own.
+enter() { # TREE COMMAND…
+    local dir
+    mount --bind "$1" "$1"
+    cd "$1"
+    for dir in dev proc sys; do mount --rbind "/$dir" "$dir"; done
+    pivot_root . mnt
+    umount -l /mnt
+    cd /home/tester/parley
+    exec setpriv --reuid tester --regid tester --init-groups \
+        env -i HOME=/home/tester USER=tester LANG=C.UTF-8 PATH=/usr/local/bin:/usr/bin:/bin "${@:2}"
+}
+
+declare -A suites=([12]=bookworm [13]=trixie)
+[[ $# -gt 1 && -v suites[$1] ]] || die "usage: scripts/debian.sh 12|13 COMMAND…"
+[ "$(id -u)" -eq 0 ] || die "debootstrap needs root"
+tree=$PWD/build/debian$1
+[ -e "$tree/created" ] || create_tree "${suites[$1]}"
+copy_settings
+copy_checkout
+exec unshare --mount --propagation private bash -euc "$(declare -f enter); enter \"\$@\"" - "$tree" "${@:2}"
