@@ -1,5 +1,5 @@
 # `make` builds build/release/parley and the web app. `make check` builds with sanitizers and runs lint and all tests.
-# MODE selects release, asan, tsan or fuzz. V=1 prints the full commands. See CONTRIBUTING.md.
+# MODE selects release, plain, asan, tsan or fuzz. V=1 prints the full commands. See CONTRIBUTING.md.
 MODE ?= release
 B := build/$(MODE)
 # Searching the built-in rules for every header and dependency file would take most of the time of a small build.
@@ -16,13 +16,16 @@ HARDEN := -fstack-protector-strong -fPIE
 CFLAGS_release := -O2 -g -fno-plt -D_FORTIFY_SOURCE=2
 # -g1 is enough for stack traces and builds faster. For a debugger, add `DEBUG=-g`.
 DEBUG ?= -g1
+# Without sanitizers or link-time optimization: the quickest way to build and run all tests.
+CFLAGS_plain := -O1 $(DEBUG)
 CFLAGS_asan := -O1 $(DEBUG) -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 CFLAGS_tsan := -O1 -g -fsanitize=thread
 CFLAGS_fuzz := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
 # gold links the test programs about three times as fast as the default linker. -no-pie halves that time, because the
 # sanitizers' metadata then needs no relocations.
-LDFLAGS_asan := -fsanitize=address,undefined -no-pie $(if $(shell command -v ld.gold),-fuse-ld=gold)
+LDFLAGS_plain := -no-pie $(if $(shell command -v ld.gold),-fuse-ld=gold)
+LDFLAGS_asan := -fsanitize=address,undefined $(LDFLAGS_plain)
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=address,undefined
 # Link-time optimization of the release build. `LTO=` turns it off, which makes relinking much faster.
@@ -114,10 +117,10 @@ $(B)/parley: $(B)/command/main.o $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
 # Optimizing the test cases takes longer than running them.
-build/asan/tests/unit/%.o build/asan/tests/simulation/%.o: private CFLAGS += -O0
+$(foreach b,build/asan build/plain,$(b)/tests/unit/%.o $(b)/tests/simulation/%.o): private CFLAGS += -O0
 
 # The library's copy of the generated code is slow to optimize, and its tests send few messages.
-build/asan/pic/proto/%.o: private CFLAGS_asan += -O0
+build/asan/pic/proto/%.o build/plain/pic/proto/%.o: private CFLAGS_$(MODE) += -O0
 
 # Fixtures have short names. Hide them so that they cannot override symbols in shared libraries.
 $(B)/tests/fixtures/%.o: CFLAGS += -fvisibility=hidden
@@ -207,16 +210,16 @@ upgrade:
 # The linters' findings depend on their versions, so lint is part of the check only on Debian 12.
 CHECK_LINT = $(if $(shell grep -s '^VERSION_ID="12"' /etc/os-release),lint,$(info lint is skipped: it needs Debian 12))
 check: check-build
-	SDKS= $(RUN) build/asan $(CHECK_LINT) background:simulation scripts unit random corpus nodes
+	SDKS= $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation nodes scripts unit random corpus
 
 check-build:
-	$(MAKE) -s -j$(JOBS) MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push \
+	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) all libparley build-unit build-simulation build-random build-corpus build-push \
 	    build-web build-bench
 
 SDKS ?= dart kotlin
 check-sdk:
-	$(MAKE) -s -j$(JOBS) MODE=asan build-sdk
-	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) build/asan lint sdk
+	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk
+	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk
 
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, bare Debian, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
@@ -258,7 +261,7 @@ long-web:
 
 # The long tests with real processes mostly wait, so the random tests run at the same time.
 long-random: check-build
-	RANDOM_SECONDS=$${RANDOM_SECONDS:-600} $(RUN) build/asan background:random live-long client-long sdk-long
+	RANDOM_SECONDS=$${RANDOM_SECONDS:-600} $(RUN) $(TEST_B) background:random live-long client-long sdk-long
 
 long-fuzz:
 	FUZZ_SECONDS=$${FUZZ_SECONDS:-20} $(MAKE) fuzz

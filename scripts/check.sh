@@ -3,17 +3,20 @@
 #   check.sh              lints and tests the server, the JavaScript SDK and the web app, with Debian and npm packages
 #   check.sh sdk [NAME]   lints and tests the Dart and Kotlin SDKs, or one of them; a missing toolchain is an error
 #   check.sh long         runs the slow checks
+# The first two build without sanitizers, unless SANITIZE=1 is set, as in CI.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+mode=plain
+[ "${SANITIZE:-}" != 1 ] || mode=asan
 case "$*" in
 '')
     scripts/deps.sh test
-    exec make check
+    exec make check MODE=$mode
     ;;
 sdk | 'sdk dart' | 'sdk kotlin')
     read -ra sdks <<<"${2:-dart kotlin}"
     scripts/deps.sh "${sdks[@]}"
-    exec make check-sdk SDKS="${sdks[*]}"
+    exec make check-sdk MODE=$mode SDKS="${sdks[*]}"
     ;;
 long)
     scripts/deps.sh long

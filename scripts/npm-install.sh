@@ -8,6 +8,7 @@ for dir in "$@"; do
     (
         cd "$dir"
         flock 9
-        [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci --no-audit --no-fund --ignore-scripts >/dev/null
+        [ node_modules/.package-lock.json -nt package-lock.json ] ||
+            npm ci --no-audit --no-fund --ignore-scripts --prefer-offline --loglevel=error >/dev/null
     ) 9<"$dir/package-lock.json"
 done

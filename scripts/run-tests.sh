@@ -11,8 +11,8 @@
 #
 # A failure is final, with one exception: a Node test file that started real processes is rerun once, alone.
 #
-# TEST_JOBS (2)         number of C test programs that run in parallel
-# NODE_JOBS (4)         number of Node test files that run in parallel
+# TEST_JOBS (3)         number of C test programs that run in parallel
+# NODE_JOBS (5)         number of Node test files that run in parallel
 # TEST_SECONDS (300)    time limit for one C test program
 # FILE_SECONDS (480)    time limit for one Node test file
 # KILL_SECONDS (10)     time for cleaning up after a time limit
@@ -31,13 +31,14 @@ cd "$(dirname "$0")/.." || exit 1
 # shellcheck source=/dev/null
 . scripts/toolchains.sh
 PATH+=:/usr/sbin # an ordinary user's PATH lacks nghttpd and other servers
+unset MAKEFLAGS MODE # some tests run make, which must not inherit the options of `make check`
 build=$1
 shift
 mkdir -p "$build/log"
 logs=$(realpath "$build/log")
 
-TEST_JOBS=${TEST_JOBS:-2}
-NODE_JOBS=${NODE_JOBS:-4}
+TEST_JOBS=${TEST_JOBS:-3}
+NODE_JOBS=${NODE_JOBS:-5}
 RERUN_MAX=${RERUN_MAX:-5}
 TEST_NAME=${TEST_NAME:-}
 native_sdks=(dart kotlin)
@@ -57,7 +58,7 @@ export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 PARLEY=$(realpath "$build/parley")
 export PARLEY
 # Batch scheduling halves the context switches between the many processes of a test.
-chrt --batch --pid 0 $$ 2>/dev/null
+[[ $(chrt --pid $$) == *IDLE* ]] || chrt --batch --pid 0 $$ 2>/dev/null
 
 passed=0 failed=0 skipped=() reruns=() failures=()
 rerun_candidates=()   # failed Node test files that started real processes
@@ -225,7 +226,7 @@ openapi_done() { # NAME STATUS SECONDS
 # Lint and the simulation tests are CPU-bound, while the Node tests mostly wait. They can therefore run at the lowest
 # priority alongside later stages.
 start_in_background() { # HANDLER NAME COMMAND…
-    start_job 1 "$1" "$2" 7200 nice -n 19 "${@:3}"
+    start_job 1 "$1" "$2" 7200 chrt --idle 0 "${@:3}"
     background=$((background + 1))
     echo "  running in the background"
 }

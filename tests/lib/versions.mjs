@@ -9,7 +9,7 @@ const NOT_HERE = 3;
 
 // Returns { binary }, or { skip: reason } if this clone cannot build the version.
 export function version(name) {
-  const mode = /^(asan|tsan|release)$/.test(basename(dirname(parley))) ? basename(dirname(parley)) : 'release';
+  const mode = /^(plain|asan|tsan|release)$/.test(basename(dirname(parley))) ? basename(dirname(parley)) : 'release';
   const { status, stdout, stderr } = spawnSync('scripts/versions.sh', [name, `build/${mode}`], { encoding: 'utf8' });
   if (status === NOT_HERE) return { skip: stderr.trim() };
   if (status !== 0) throw new Error(`cannot build ${name}: ${stderr}`);
