@@ -156,3 +156,18 @@ test(`the input box always holds what was typed: ${seeds} random seeds from ${fi
     });
   }
 });
+
+test('a confirmed draft survives a restart that comes before its state update', async () => {
+  const world = new World(1);
+  const server = new StateServer(world);
+  const page = new Page(world, server, 'ann', 'laptop');
+  await page.start();
+  page.engine.write('send', { to: 'bob', body: 'hi' }, 'first');
+  await world.run(5000);
+  server.tell = () => {};
+  page.type('half a thought');
+  await world.run(5000);
+  assert.deepEqual(page.engine.snapshot().pending, []);
+  page.crash();
+  assert.equal((await page.start()).snapshot().chats[0].draft, 'half a thought');
+});

@@ -451,12 +451,13 @@ export class Mutations {
     if (isHere) this.#outbox.remove(item);
     // Otherwise the sent message stays in `pending` until its inbox entry arrives.
     else this.#outbox.confirm(item, /** @type {any} */ (answer));
-    persist({ put: [rowOf(item)] });
     const addsEntry = item.type !== 'message.react' || !cache.get(item.fields.chat)?.channel;
     if (isChange(item) && addsEntry && !cache.has(answer.chat, answer.seq))
       optimistic.confirm({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#context.clock.wall());
+    // Until its state update arrives, a confirmed draft exists only in the chat's row. The next engine must find it.
+    persist({ put: [rowOf(item), ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });
     this.#context.channels.confirmed(item, answer);
     this.#settle(item, ({ done }) => done(answer));
     // Mark the affected chats as changed. No `changed` event is emitted for the message, because the optimistic
