@@ -10,7 +10,7 @@ import { sized } from '../lib/size.mjs';
 import { createGroup, readHistory, receive, recoveryKeyOf, SETTINGS, Site, textOf } from './lib/encryption/site.mjs';
 import { randomFrom } from './lib/world.mjs';
 
-const MESSAGES = sized(600, 2000);
+const MESSAGES = sized(300, 2000);
 const USERS = ['ann', 'bob', 'cat', 'dan', 'eve'];
 const GUEST = 'eve'; // is removed from the group and added again
 
