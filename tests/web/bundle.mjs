@@ -29,8 +29,10 @@ async function selectModules() {
 async function bundle(files) {
   const modules = Object.values((await build({ entryPoints: files, outdir: 'unused' })).metafile.outputs);
   const all = modules.map((one, i) => reexport(one, (name) => `${name} as ${name}$${i}`, `./${one.entryPoint}`));
+  const dynamic = new Set(); // these keep their preload links, so that import() still works offline
   function keepOthers({ kind, path, resolveDir }) {
     const file = relative(dir, join(resolveDir, path));
+    if (kind === 'dynamic-import') dynamic.add(file);
     const isBundled = kind !== 'dynamic-import' && (file === MAIN || files.includes(file));
     return isBundled ? null : { path: specifier(MAIN, file), external: true };
   }
@@ -46,7 +48,8 @@ async function bundle(files) {
     const text = reexport(one, (name) => `${name}$${i} as ${name}`, specifier(one.entryPoint, MAIN));
     write(one.entryPoint, text);
   }
-  write('index.html', read('index.html').replace(PRELOAD, ''));
+  const page = read('index.html').replace(PRELOAD, (link, file) => (dynamic.has(file) ? link : ''));
+  write('index.html', page);
 }
 
 // The service worker verifies each file against the manifest in its first line.

@@ -180,9 +180,10 @@ export async function pick(page, ...items) {
   for (const name of items) await item('menuitem', name).or(item('menuitemcheckbox', name)).click();
 }
 
-// These files test how the app loads, so they need it as it ships. The others use the copy of bundle.mjs, unless
+// These files test how the app loads, or import parts of it. The others use the copy of bundle.mjs, unless
 // UNBUNDLED is set, as in `make check-long`.
-const isUnbundled = process.env.UNBUNDLED || /\/(degraded_browser|offline|engines)\.test/.test(process.argv[1]);
+const isUnbundled =
+  process.env.UNBUNDLED || /\/(degraded_browser|elements|embedding|engines|offline)\.test/.test(process.argv[1]);
 
 before(async () => {
   server = await startServer({ data, settings: isUnbundled ? {} : { EDGE_WEB_DIR: resolve('build/web-bundled') } });
