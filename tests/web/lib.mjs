@@ -122,10 +122,7 @@ export async function say(page, text) {
 export async function sayAll(page, texts) {
   await page.evaluate(async (all) => {
     const { model } = await import('/app/model.js');
-    model.changed = () => {}; // renders once instead of several times per message
     await Promise.all(all.map((body) => model.send(crypto.randomUUID(), { chat: model.openId, body })));
-    delete model.changed;
-    model.changed();
   }, texts);
   await until('the last message is in the timeline', () =>
     page.evaluate(
