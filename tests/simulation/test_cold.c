@@ -4,6 +4,7 @@
 #include "store/cold/cold.h"
 #include "store/cold/fetch.h"
 #include "store/cold/owner.h"
+#include "store/cold/review.h"
 #include "tests/simulation/scenario.h"
 #include "tests/simulator/cold.h"
 #include "tests/simulator/impl.h"
@@ -364,6 +365,25 @@ TEST(daily_verification_finds_damage_and_notices_the_repair)
     w.bucket->objects->bytes.data[0] ^= 1;
     pass_days(&w, 1);
     assert_int_equal(metric(&w, STORE_M_COLD_MISSING), 0);
+    end(&w);
+}
+
+TEST(daily_verification_pauses_between_blocks)
+{
+    sim_bucket *bucket = sim_bucket_new(38);
+    bucket->conf.verify_days = 1;
+    world w = start((sim_conf){ .seed = 38, .bucket = bucket }, 0);
+    for (unsigned i = 0; i < 3; i++) {
+        add_segment(&w);
+    }
+    bucket->jobs[STORE_COLD_GET] = 0;
+    sim_age(w.s, 1);
+    for (unsigned i = 0; i < 30; i++) {
+        unsigned gets = bucket->jobs[STORE_COLD_GET];
+        sim_run(w.s, STORE_COLD_REVIEW_READ_MS - 2);
+        assert_in_range(bucket->jobs[STORE_COLD_GET], gets, gets + 1);
+    }
+    assert_int_equal(bucket->jobs[STORE_COLD_GET], 3);
     end(&w);
 }
 

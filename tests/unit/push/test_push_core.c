@@ -397,3 +397,16 @@ TEST(fcm_rounds_are_combined_and_then_deferred_to_fit_the_budget)
     f->targets[0].platform = MESH__PUSH_PLATFORM__PUSH_APNS;
     send_round(f, 8, SENT);
 }
+
+TEST(fcm_data_messages_beyond_the_budget_are_neither_combined_nor_deferred)
+{
+    const push_core_conf conf = { .has[FCM] = true, .fcm_data_only = true, .ttl = 3600000, .zone_dir = "", .seed = 1 };
+    const unsigned collapsible[] = { 8, 8, 4, 0 };
+    push_fixture *f = push_fixture_new();
+    push_core_destroy(&f->core);
+    f->core = push_core_new(&conf);
+    f->targets[0].platform = FCM;
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(send_round(f, 8, SENT), collapsible[i]);
+    }
+}

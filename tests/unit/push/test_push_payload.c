@@ -2,6 +2,7 @@
 #include "mesh/utf8.h"
 #include "push/json.h"
 #include "push/payload.h"
+#include "push/template.h"
 #include "push/text.h"
 #include "tests/fixtures/push/push.h"
 
@@ -137,4 +138,26 @@ TEST(ids_are_hashed_in_payloads)
     assert_null(strstr((char *)out.data, "ann"));
     assert_null(strstr((char *)out.data, "canary"));
     mesh_buf_fini(&out);
+}
+
+TEST(fcm_data_message_over_budget_has_no_collapse_key)
+{
+    push_payload note = make(push_fixture_new(), false);
+    note.data_only = true;
+    for (int over = 0; over < 2; over++) {
+        mesh_buf out = { 0 };
+        note.over_budget = over;
+        push_json_fcm(&note, "token:1", false, &out);
+        mesh_buf_put(&out, "", 1);
+        assert_int_equal(strstr((char *)out.data, "collapse_key") == NULL, over);
+        mesh_buf_fini(&out);
+    }
+}
+
+TEST(template_keeps_every_digit_of_a_large_integer)
+{
+    const push_template_values values = { "", "", "", "", "{\"id\":18446744073709551615,\"n\":7}" };
+    char text[64];
+    assert_true(push_template_render("{metadata.id} {metadata.n}", &values, text, sizeof text));
+    assert_string_equal(text, "18446744073709551615 7");
 }

@@ -239,7 +239,7 @@ TEST_WITH(resync_completes_without_an_unresponsive_shard, shards_fixture_setup, 
     router_advance(f, ROUTER_LIST_WAIT_MS);
     const Mesh__Msg *welcome = router_only(f, EDGE, MESH__MSG__BODY_ATTACHED);
     assert_int_equal(welcome->corr, 10);
-    assert_true(welcome->attached->resync && welcome->attached->has_more);
+    assert_true(welcome->attached->resync && welcome->attached->has_more && welcome->attached->incomplete);
     assert_true(welcome->attached->hides_last_seen);
     expect_list(welcome->attached->chats, welcome->attached->n_chats, chats, "?n");
 }

@@ -38,7 +38,7 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
     a.name = (char *)"Alice";
     a.n_chats = 1;
     a.chats = list;
-    a.has_more = true;
+    a.has_more = a.incomplete = true;
     MESH_MSG(msg, ATTACHED, attached, &a);
     msg.corr = ask->corr;
     feed_mesh(w, ROUTER1, &msg);
@@ -49,7 +49,8 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
              "\"text_code_points\":100000,\"group_members\":1000,\"page\":200,\"unacked\":256},\"node\":\"edge1\"}\n"
              "{\"type\":\"resync\",\"era\":\"" ERA_TEXT "\",\"inbox_seq\":10,\"chats\":[{\"chat\":\"d:x\","
              "\"kind\":\"direct\",\"peer\":\"bob\",\"last\":{\"chat\":\"d:x\",\"seq\":4,\"kind\":\"text\","
-             "\"sender\":\"bob\"},\"unread\":2,\"read_seq\":0,\"role\":\"none\"}],\"has_more\":true}\n"
+             "\"sender\":\"bob\"},\"unread\":2,\"read_seq\":0,\"role\":\"none\"}],\"has_more\":true,"
+             "\"incomplete\":true}\n"
              "{\"type\":\"live\",\"inbox_seq\":10,\"era\":\"" ERA_TEXT "\"}\n",
              (unsigned long long)id);
     assert_string_equal(read_output(w, id), want);

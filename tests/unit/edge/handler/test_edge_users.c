@@ -155,6 +155,20 @@ EDGE_TEST(chat_list_says_that_it_is_incomplete)
     }
 }
 
+EDGE_TEST(search_is_incomplete_if_the_chat_list_is)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    Mesh__UserChatPage page = MESH__USER_CHAT_PAGE__INIT;
+    MESH_MSG(reply, USER_CHAT_PAGE, user_chat_page, &page);
+    for (int incomplete = 0; incomplete < 2; incomplete++) {
+        page.incomplete = incomplete;
+        send_json(w, id, "{\"id\":5,\"type\":\"search\",\"query\":\"a\"}");
+        answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_USER_CHATS)->corr, &reply);
+        assert_int_equal(strstr(read_output(w, id), "\"incomplete\":true") != NULL, incomplete);
+    }
+}
+
 EDGE_TEST(chat_list_fields_depend_on_client_features)
 {
     world *w = *state;
