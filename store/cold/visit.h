@@ -72,7 +72,7 @@ bool store_cold_visit_close(store_cold_visit *v, store_scan *scan);
 Store__ColdBlockRow *store_cold_visit_block(store_cold_visit *v, const store_scan *scan);
 void store_cold_visit_start(store_cold_visit *v, store_cold_job **job_p, store_cold_awaited awaited);
 void store_cold_visit_probe(store_cold_visit *v);
-void store_cold_visit_note(store_cold_visit *v, const char *why); /* reports an error, and lets the visit go on */
+void store_cold_visit_note(store_cold_visit *v, const char *why); /* reports an error without ending the visit */
 void store_cold_visit_fail(store_cold_visit *v, const char *why); /* ends the visit */
 void store_cold_visit_damaged(store_cold_visit *v, store_cold_segment *segment, const char *why);
 void store_cold_visit_count(store_cold_visit *v, uint64_t entries, uint64_t bytes); /* adds a block to the report */

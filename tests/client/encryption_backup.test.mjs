@@ -1,4 +1,4 @@
-// Checks which keys leave the backup. Changed responses stand in for old keys and for a backup at its limit.
+// Checks which keys leave the backup. Changed responses simulate old keys and a backup at its limit.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { selectKeys } from '../../web/client/encryption/backup_cleaner.js';

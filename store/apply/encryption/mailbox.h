@@ -23,7 +23,7 @@
 bool store_mailbox_add(const store_keyring *ring, Store__KeyringDevice *device, Store__MailboxRow message,
                        store_keyring_caller from);
 /* Moves the held messages of `sender`, an ID without tenant, into all mailboxes. Returns true if it stored any.
- * They may exceed the limits, because the sender was told that they are stored. */
+ * They may exceed the limits, because the store has already acknowledged them. */
 bool store_mailbox_release(const store_keyring *ring, const char *sender);
 /* Deletes the messages up to this ID. */
 void store_mailbox_ack(const store_keyring *ring, Store__KeyringDevice *device, uint64_t upto);

@@ -14,7 +14,7 @@ const servers = [];
 const serve = (program, words) =>
   servers.push(run(program, words.split(/\s+/), { env, cwd: env.HOME, stdio: 'ignore' }));
 
-// Stands in for the Prometheus Operator's definition, and accepts any spec.
+// Replaces the Prometheus Operator's definition, and accepts any spec.
 const podMonitors = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',

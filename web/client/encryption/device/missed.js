@@ -192,7 +192,7 @@ export class Missed {
     const pin = await this.#context.identities.get(user);
     const signed = await this.#olm.directory.signedDevices(user);
     if (pin.changed || signed.length === 0) return;
-    /** @type {Map<string, {devices: string[], owed: [Row, Recipient][]}>} */
+    /** @type {Map<string, {devices: string[], unsent: [Row, Recipient][]}>} */
     const groups = new Map();
     for (const row of rows) {
       if (row.to.some((one) => one.user === user && !one.identity))
@@ -203,14 +203,14 @@ export class Missed {
       // Without this comparison, a server could refuse keys today and collect them with a forged identity later.
       for (const one of row.to.filter((one) => one.user === user && (one.identity === pin.identity || pin.verified))) {
         const devices = targetsOf(one, signed);
-        const group = groups.get(devices.join(' ')) ?? { devices, owed: [] };
+        const group = groups.get(devices.join(' ')) ?? { devices, unsent: [] };
         groups.set(devices.join(' '), group);
-        group.owed.push([row, one]);
+        group.unsent.push([row, one]);
       }
     }
     let isDropped = false;
-    for (const { devices, owed } of groups.values())
-      if (await this.#deliver({ chat, user, devices }, owed)) isDropped = true;
+    for (const { devices, unsent } of groups.values())
+      if (await this.#deliver({ chat, user, devices }, unsent)) isDropped = true;
     if (isDropped) await this.#report(chat, [{ user }], 'dropped');
     else if (!rows.some(({ to }) => to.some((one) => one.user === user))) await this.#report(chat, [{ user }], 'sent');
   }
@@ -224,10 +224,10 @@ export class Missed {
     await this.#context.save({}); // the library's store has no fence, but this fails in a replaced tab
     const devices = await reachable(this.#olm, to);
     if (devices.length === 0 && to.devices.length > 0) return false;
-    const owed = all.slice(0, SESSIONS_PER_ATTEMPT);
+    const unsent = all.slice(0, SESSIONS_PER_ATTEMPT);
     const keys = await keysOf(
       this.#olm,
-      owed.map(([row]) => row),
+      unsent.map(([row]) => row),
     );
     const reached = await sendKeys(
       this.#olm,
@@ -237,11 +237,11 @@ export class Missed {
     if (reached.length === 0 && to.devices.length > 0) return false;
     await this.#olm.advance();
     const left = to.devices.filter((device) => !reached.includes(device));
-    for (const [i, [row, one]] of owed.entries()) {
+    for (const [i, [row, one]] of unsent.entries()) {
       const rest = keys[i].key && left.length > 0 ? [{ ...one, devices: left }] : [];
       await this.#save(row, [...row.to.filter((other) => other !== one), ...rest]);
     }
-    if (all.length > owed.length) this.wake(to.chat);
+    if (all.length > unsent.length) this.wake(to.chat);
     return to.devices.length === 0 || keys.some(({ key }) => !key);
   }
 }
