@@ -131,6 +131,10 @@ test('a chat starts with its timer, and 0 turns it off only if it is the only ru
   await fails('chat.create', { disappearS: 4 }, 'invalid', /disappear_s/);
   const group = await bob.createGroup('Timed', [], { disappearS: 30 });
   assert.equal((await last(group.chat)).rules.disappearS, 30);
+  const direct = await bob.createDirect('cyd', { disappearS: 20 });
+  const { kind, rules } = await last(direct.chat);
+  assert.deepEqual([kind, rules?.disappearS], ['created', 20]);
+  await assert.rejects(bob.createDirect('cyd', { disappearS: 40 }), { name: 'conflict' });
 });
 
 for (const channel of [false, true])

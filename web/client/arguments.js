@@ -184,7 +184,7 @@ export const ASYNCHRONOUS = {
       disappearS: rules.disappearS,
     }),
   },
-  createDirect: { user, options: options({ encrypted: flag }) },
+  createDirect: { user, options: options({ encrypted: flag, disappearS: rules.disappearS }) },
   encryptChat: { chat: id },
   rename: { chat: id, name: text },
   patchMetadata: { target: record, patch: record, expected: optional(record) },

@@ -675,7 +675,7 @@ export declare class Client<M extends Metadata = Metadata> {
     members: string[],
     options?: { history?: 'all' | 'from_join'; metadata?: M; encrypted?: boolean; disappearS?: number },
   ): Promise<Sent>;
-  createDirect(user: string, options?: { encrypted?: boolean }): Promise<Sent>;
+  createDirect(user: string, options?: { encrypted?: boolean; disappearS?: number }): Promise<Sent>;
   /** Permanently enables end-to-end encryption in a direct chat, or in a group with `history: 'from_join'`. */
   encryptChat(chat: string): Promise<Sent>;
   rename(chat: string, name: string): Promise<Sent>;

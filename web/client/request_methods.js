@@ -85,15 +85,19 @@ export class RequestMethods extends ChannelMethods {
    *   disappearS?: number}} [options]
    * @returns {Promise<Sent>}
    */
-  async createGroup(name, members, { history, metadata, encrypted, disappearS } = {}) {
-    const options = { history, metadata, encrypted: encrypted || undefined, disappearS };
-    const sent = await this.#client.write('chat.create', { kind: 'group', name, members, ...options });
+  createGroup(name, members, { history, metadata, encrypted, disappearS } = {}) {
+    const options = { history, metadata, encrypted: encrypted || undefined };
+    return this.#create({ kind: 'group', name, members, ...options }, disappearS);
+  }
+  /** @param {string} user @param {{encrypted?: boolean, disappearS?: number}} [options] @returns {Promise<Sent>} */
+  createDirect(user, { encrypted, disappearS } = {}) {
+    return this.#create({ kind: 'direct', members: [user], encrypted: encrypted || undefined }, disappearS);
+  }
+  /** @param {object} fields @param {number} [disappearS] @returns {Promise<Sent>} */
+  async #create(fields, disappearS) {
+    const sent = await this.#client.write('chat.create', { ...fields, disappearS });
     if (disappearS) await this.setRules(sent.chat, { disappearS }); // release 1.0.0 ignores the field
     return sent;
-  }
-  /** @param {string} user @param {{encrypted?: boolean}} [options] @returns {Promise<Sent>} */
-  createDirect(user, { encrypted } = {}) {
-    return this.#client.write('chat.create', { kind: 'direct', members: [user], encrypted: encrypted || undefined });
   }
   /** @param {string} chat @returns {Promise<Sent>} */
   encryptChat(chat) {
