@@ -110,6 +110,16 @@ test('reported messages are listed as text, newest first', async () => {
   assert.match(await long.innerText(), /The end/);
 });
 
+test('a report shows the version that was reported after an edit', async () => {
+  const { chat, seq } = await call('ann', 'send', { to: 'bob', body: 'harmless', client_msg_id: randomUUID() });
+  await call('bob', 'report', { chat, seq });
+  await call('ann', 'message.edit', { chat, seq, body: MARKUP, client_msg_id: randomUUID() });
+  await call('bob', 'report', { chat, seq });
+  await page.press('#refresh', 'Enter');
+  await shows(page, '#reports', 'harmless');
+  assert.deepEqual(await page.locator('#reports > li:first-child blockquote').allTextContents(), ['harmless', MARKUP]);
+});
+
 test('the user lookup shows its result, or what is wrong with the ID', async () => {
   await page.fill('#user', 'not an id');
   await page.press('#user', 'Enter');
