@@ -87,6 +87,7 @@ static Client__Quote *quote(mesh_arena *arena, const Mesh__Quote *from)
     to->seq = from->seq;
     to->sender = edge_client_event_bare(from->sender);
     to->sender_name = from->sender_name;
+    to->sender_alias = from->sender_alias;
     to->body = text(arena, from->body);
     to->deleted = from->deleted;
     to->expires_ms = from->expires_ms;
@@ -99,6 +100,7 @@ static Client__Forwarded *forwarded(mesh_arena *arena, const Mesh__Forwarded *fr
     client__forwarded__init(to);
     to->sender = edge_client_event_bare(from->sender);
     to->sender_name = from->sender_name;
+    to->sender_alias = from->sender_alias;
     to->ts_ms = from->ts_ms;
     return to;
 }
@@ -324,6 +326,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->kind = (Client__EntryKind)entry->kind;
     out->sender = edge_client_event_bare(entry->sender);
     out->sender_name = entry->sender_name;
+    out->sender_alias = entry->sender_alias;
     out->client_msg_id = entry->client_msg_id;
     out->content_type = entry->content_type;
     /* In an edit entry, the flag `off` means that some member is not allowed to see the edited message. Omit the

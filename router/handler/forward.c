@@ -45,6 +45,7 @@ static void fill(const Mesh__Entry *entry, Mesh__Send *send)
     send->attachments = entry->attachments;
     send->forwarded->sender = entry->forwarded ? entry->forwarded->sender : entry->sender;
     send->forwarded->sender_name = entry->forwarded ? entry->forwarded->sender_name : entry->sender_name;
+    send->forwarded->sender_alias = entry->forwarded ? entry->forwarded->sender_alias : entry->sender_alias;
     send->forwarded->ts_ms = entry->forwarded ? entry->forwarded->ts_ms : entry->ts_ms;
 }
 

@@ -196,3 +196,16 @@ for (const [release, commit] of Object.entries(RELEASES))
       [1, 'text', { b: 2 }, undefined],
     );
   });
+
+test('asName is marked as an alias wherever it is repeated, and leaves the title of a direct chat', async () => {
+  const { chat } = await call('send', { to: 'bob', as: 'shop', body: 'plain' });
+  await becomes(() => bob.chat(chat)?.memberCount, 2);
+  const named = { chat, as: 'shop', asName: 'Amy' };
+  const { seq } = await call('send', { ...named, body: 'named' });
+  await backend.stream(named, ['streamed']);
+  await call('send', { chat, as: 'shop', body: 'reply', replyTo: seq });
+  await becomes(() => bob.chat(chat).last.quote?.senderAlias, true);
+  await call('send', { chat, as: 'shop', forward: { chat, seq } });
+  await becomes(() => bob.chat(chat).last.forwarded?.senderAlias, true);
+  assert.deepEqual([bob.chat(chat).title, bob.chat(chat).last.senderAlias], ['shop', undefined]);
+});

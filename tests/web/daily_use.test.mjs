@@ -105,3 +105,19 @@ test('the composers of a chat, a thread and a new chat handle keys alike', async
   await checkKeys(page.locator('#text'), 'c()');
   assert.deepEqual(page.problems, []);
 });
+
+test('an alias appears on its own message and in quotes of it', async () => {
+  const { chat } = await alex.createGroup('Desk', ['eve']);
+  await alex.send({ chat, body: 'first' });
+  const { seq } = await alex.send({ chat, body: 'by Amy' });
+  await alex.send({ chat, body: 'by Amy', replyTo: seq });
+  const addAlias = () => {
+    const { parse } = JSON;
+    JSON.parse = (text) =>
+      parse(text, (_, one) => (one?.body === 'by Amy' ? { ...one, sender_name: 'Amy', sender_alias: true } : one));
+  };
+  const { page } = await login('eve', 'Eve', {}, (tab) => tab.addInitScript(addAlias));
+  await openChat(page, 'Desk');
+  await bubble(page, 'first').waitFor();
+  assert.deepEqual(await page.locator('.sender, .bubble .who').allTextContents(), ['Alex Kim', 'Amy', 'Amy']);
+});

@@ -8,7 +8,7 @@ import { Model } from '../../web/app/view_model.js';
 import { Names, sanitizeName, findUsers, similarUsers } from '../../web/app/names.js';
 import { isQuietHours } from '../../web/app/quiet.js';
 import { WINDOW_MAX, PAGE, Timeline } from '../../web/app/timeline.js';
-import { formatDay, describe, formatLastSeen } from '../../web/app/format.js';
+import { authorLabel, formatDay, describe, formatLastSeen } from '../../web/app/format.js';
 
 const text = (seq, more = {}) => ({
   chat: 'g',
@@ -83,6 +83,17 @@ test('older messages, quotes, forwards and cached titles do not bring back a for
   assert.equal(names.of('bob'), 'Looked up');
   names.learnFrom(text(4, { senderName: 'Newest', tsMs: 5000 }));
   assert.equal(names.of('bob'), 'Newest');
+});
+
+test('an alias labels only its own message', () => {
+  const names = new Names();
+  const alias = { sender: 'bob', senderName: 'Amy', senderAlias: true, tsMs: 2000 };
+  const messages = [text(1), text(2, alias), text(3, alias), text(4, { quote: alias, forwarded: alias })];
+  for (const message of messages) names.learnFrom(message);
+  const labels = linesOf({ messages, pending: [] })
+    .filter(({ message, isNext }) => message && !isNext)
+    .map(({ message }) => authorLabel(names, 'ann', message));
+  assert.deepEqual(labels, ['bob', 'Amy', 'bob']);
 });
 
 test('users who share a name are labelled with their IDs', () => {

@@ -20,7 +20,7 @@ import { trimBlankLines } from './text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from './text/suggestions.js';
 import { replyInThread } from './threads/thread_composer.js';
 import { t } from './texts.js';
-import { senderLabel, textOf } from './format.js';
+import { authorLabel, textOf } from './format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -214,7 +214,7 @@ function banner(model, chat) {
   const { replyTo } = model.drafts.get(chat);
   if (!editing && !replyTo) return nothing;
   const about = model.find(editing?.seq ?? replyTo);
-  const what = editing ? t.editMessage : about ? t.replyTo(senderLabel(model.names, model.me, about.sender)) : t.reply;
+  const what = editing ? t.editMessage : about ? t.replyTo(authorLabel(model.names, model.me, about)) : t.reply;
   return html`<div id="about" class="about">
     <div class="quote"><div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${about ? textOf(about) : ''}</div></div>
     <button id="about-cancel" class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(model, chat)}>${icon('x')}</button></div>`;

@@ -1,6 +1,6 @@
 // Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
 import { voiceOf } from './media/metadata.js';
-import { sanitizeName } from './names.js';
+import { aliasOf, sanitizeName } from './names.js';
 import { plainText } from './text/parser.js';
 import { locale, t, translations } from './texts.js';
 
@@ -131,6 +131,10 @@ function describeRules({ rules = {}, previousRules, off }) {
  */
 export const senderLabel = (names, me, user) => (user === me ? t.You : names.labelOf(user));
 
+/** @param {Names} names @param {string} me @param {import('./names.js').Authored} message */
+export const authorLabel = (names, me, message) =>
+  (message.sender !== me && aliasOf(message)) || senderLabel(names, me, message.sender ?? '');
+
 const SIZES = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 /** @param {number} bytes */
 export function formatSize(bytes) {
@@ -177,7 +181,7 @@ function describeCard({ name = '', attachments, off }, who, isChannel) {
  * @param {string} me
  */
 export function describe(message, names, me, isChannel = false) {
-  const who = senderLabel(names, me, message.sender);
+  const who = authorLabel(names, me, message);
   const users = (message.users ?? []).map((user) => (user === me ? t.you : names.labelOf(user)));
   switch (message.kind) {
     case 'text':

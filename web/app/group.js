@@ -18,7 +18,7 @@ import { pickImage, cropSquare } from './media/pictures.js';
 import { isAdminOrOwner, isPermitted, RANKS } from './roles.js';
 import { avatar, avatarOf, showError } from './text.js';
 import { t } from './texts.js';
-import { senderLabel, presenceText, textOf, formatTimestamp } from './format.js';
+import { authorLabel, senderLabel, presenceText, textOf, formatTimestamp } from './format.js';
 
 export { followModeration } from './channels/moderation.js';
 export { openMember };
@@ -95,7 +95,7 @@ function pinned(model, chat) {
   const row = (/** @type {number} */ seq) => {
     const message = model.pinnedMessage(chat.id, seq);
     const words = message
-      ? html`<span class="top"><b dir="auto">${senderLabel(model.names, model.me, message.sender)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${textOf(message)}</span>`
+      ? html`<span class="top"><b dir="auto">${authorLabel(model.names, model.me, message)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${textOf(message)}</span>`
       : t.pinnedMessage;
     return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(model, chat.id, seq)}>${words}</button></li>`;
   };

@@ -2,6 +2,7 @@
 // the DOM; message.js renders the rows.
 import { DEFAULT_RULES } from '../client/chats.js';
 import { isSameDay } from './format.js';
+import { aliasOf } from './names.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('../client/index.js').Pending} Pending */
@@ -62,7 +63,12 @@ export function linesOf({ messages, atStart, atEnd, pending, seen, readSeq, me, 
     if (isNewDay) lines.push({ key: `day ${seq}`, type: 'day', ms: tsMs });
     if (message === isNew) lines.push({ key: 'new', type: 'new' });
     const isNext =
-      !isNewDay && message !== isNew && before?.kind === 'text' && !before.system && before.sender === sender;
+      !isNewDay &&
+      message !== isNew &&
+      before?.kind === 'text' &&
+      !before.system &&
+      before.sender === sender &&
+      aliasOf(before) === aliasOf(message);
     const key = keyOf(message, me);
     if (kind === 'text' && (!message.system || message.attachments))
       lines.push({ key: keys.has(key) ? `at ${seq}` : key, type: 'message', message, isNext });

@@ -10,7 +10,7 @@ import { RowWindow } from './row_window.js';
 import { avatarOf, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
 import { t } from './texts.js';
-import { senderLabel, describe, formatTimestamp } from './format.js';
+import { authorLabel, describe, formatTimestamp } from './format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -46,7 +46,7 @@ function preview(model, chat) {
   const words = describe(last, names, me, chat.channel);
   return kind !== 'text' || (chat.kind === 'direct' && sender !== me)
     ? words
-    : withSender(senderLabel(names, me, sender), words);
+    : withSender(authorLabel(names, me, last), words);
 }
 
 /** @param {Chat} chat */

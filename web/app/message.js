@@ -11,6 +11,7 @@ import { isEdited } from './media/metadata.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { daysOf, linesOf } from './lines.js';
+import { aliasOf } from './names.js';
 import { hoverBar, hoverBarKey } from './navigation/hover_bar.js';
 import { avatar, showError, hue } from './text.js';
 import { isLoneEmoji } from './text/parser.js';
@@ -22,7 +23,7 @@ import { restoreToThread } from './threads/thread_composer.js';
 import { t } from './texts.js';
 import { hasVanished } from './timeline.js';
 import {
-  senderLabel,
+  authorLabel,
   formatTime,
   formatDay,
   formatDeadline,
@@ -58,8 +59,6 @@ function showWhole(model, id) {
   model.changed();
 }
 
-const call = (/** @type {Model} */ model, /** @type {string} */ user) => senderLabel(model.names, model.me, user);
-
 /**
  * Returns the delivery status of one of the user's own messages.
  * @param {Chat} chat
@@ -86,8 +85,8 @@ const quotedText = (model, { seq = 0, body, deleted, expiresMs }) =>
 /** @param {Model} model @param {import('../client/index.js').Quote} quote */
 const quoted = (
   model,
-  { seq, sender, body, deleted, expiresMs },
-) => html`<button class="quote" type="button" data-go=${deleted && expiresMs ? nothing : seq}><span class="who">${sender ? call(model, sender) : t.reply}</span><span
+  { seq, body, deleted, expiresMs, ...by },
+) => html`<button class="quote" type="button" data-go=${deleted && expiresMs ? nothing : seq}><span class="who">${by.sender ? authorLabel(model.names, model.me, by) : t.reply}</span><span
   class="quoted" dir="auto">${quotedText(model, { seq, body, deleted, expiresMs })}</span></button>`;
 
 // Matches right-to-left scripts. Each paragraph of a message has its own text direction, so a right-to-left last
@@ -187,11 +186,12 @@ function stored(model, chat, message, isNext, root) {
   const status = streamStatus(model, chat, message);
   const card = linkCard(model, message);
   const isTextLast = !card && !status && !message.attachments?.length && !message.reactions?.length && !link;
+  const alias = aliasOf(message);
   const from =
     !isMine &&
     !isNext &&
-    chat.kind === 'group' &&
-    html`${avatar(model, { id: sender, name: names.of(sender) })}<div class="sender hue-${hue(sender)}" title=${sender}>${names.labelOf(sender)}</div>`;
+    (chat.kind === 'group' || alias) &&
+    html`${chat.kind === 'group' ? avatar(model, { id: sender, name: alias || names.of(sender) }) : nothing}<div class="sender hue-${hue(sender)}" title=${sender}>${alias || names.labelOf(sender)}</div>`;
   if (isPlaceholder)
     return bubble({
       classes,
@@ -210,12 +210,12 @@ function stored(model, chat, message, isNext, root) {
     sender: from || undefined,
     expiresMs,
     trust: trustMark(chat, message),
-    forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(call(model, forwarded.sender ?? ''))}</div>`,
+    forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(authorLabel(names, me, forwarded))}</div>`,
     quote: quote && quote.seq !== root ? quoted(model, quote) : undefined,
     text:
       model.state(CustomMessages).render(message, root > 0) ??
       body(model, idOf(message), message.body ?? '', {
-        author: isAction ? `${names.publicOf(sender)} ` : '',
+        author: isAction ? `${alias || names.publicOf(sender)} ` : '',
         time: isTextLast ? withMark : '',
         message,
       }),
@@ -282,7 +282,7 @@ function waiting(model, item, root) {
   const actions = html`<div class="actions">${upload ? nothing : html`<button class="plain retry" type="button" @click=${() => retry(model, item)}>${t.retry}</button>`}${again || nothing}<button class="plain discard" type="button" @click=${() => drop(model, item)}>${t.discard}</button></div>`;
   return bubble({
     classes: ['mine', error && 'failed'],
-    quote: replied && quoted(model, { seq: replied.seq, sender: replied.sender, body: replied.body }),
+    quote: replied && quoted(model, replied),
     text: body(model, id, fields.body ?? '', { time: error || files ? '' : `${time}${MARK_SPACE}`, message: fields }),
     attachments: files && attachments(model, files),
     time,

@@ -33,6 +33,12 @@ export function sanitizeName(text) {
   return visible.replace(/\s+/gu, ' ').trim();
 }
 
+/** @typedef {{sender?: string, senderName?: string, senderAlias?: boolean}} Authored A message, quote or forward. */
+
+/** Returns the sender name that the backend chose for this one message, or '' if it chose none. */
+export const aliasOf = (/** @type {Authored} */ { senderAlias, senderName = '' }) =>
+  senderAlias ? sanitizeName(senderName) : '';
+
 const comparable = (/** @type {string} */ name) => name.normalize('NFKC').toLowerCase();
 
 export class Names {
@@ -74,11 +80,11 @@ export class Names {
    * Records the names in a message, which are those of the time of sending. A quote has no time.
    * @param {import('../client/index.js').Message} message
    */
-  learnFrom({ sender, senderName, tsMs = 0, users = [], userNames = [], quote, forwarded }) {
-    this.learn(sender, senderName, tsMs);
+  learnFrom({ sender, senderName, senderAlias, tsMs = 0, users = [], userNames = [], quote, forwarded }) {
+    this.learn(sender, senderAlias ? '' : senderName, tsMs);
     for (const [i, name] of userNames.entries()) this.learn(users[i], name, tsMs);
-    this.learn(quote?.sender, quote?.senderName, 0);
-    this.learn(forwarded?.sender, forwarded?.senderName, forwarded?.tsMs ?? 0);
+    this.learn(quote?.sender, quote?.senderAlias ? '' : quote?.senderName, 0);
+    this.learn(forwarded?.sender, forwarded?.senderAlias ? '' : forwarded?.senderName, forwarded?.tsMs ?? 0);
   }
   /**
    * Records a name that the client repeats from its cache. Only a change of that name is new information.

@@ -6,7 +6,7 @@ import { openChat } from './open.js';
 import { isQuietHours } from './quiet.js';
 import { hasStorage, browserStorage } from './storage.js';
 import { t } from './texts.js';
-import { senderLabel, describe } from './format.js';
+import { authorLabel, describe } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
@@ -129,7 +129,7 @@ async function notifyLocally(message) {
   if (!chat || chat.request || chat.readSeq >= message.seq || isMuted || isQuietHours(client.me.settings.push)) return;
   // A notification would outlive a disappearing message, so it must not show the text.
   const words = message.expiresMs ? t.disappearingMessage : describe(message, names, me);
-  const body = chat.kind === 'direct' ? words : `${senderLabel(names, me, message.sender)}: ${words}`;
+  const body = chat.kind === 'direct' ? words : `${authorLabel(names, me, message)}: ${words}`;
   const worker = await navigator.serviceWorker.ready;
   worker.active?.postMessage({ title: model.titleOf(chat), body, chat: await hashOf(PAGE, chat.id) });
 }

@@ -266,12 +266,12 @@ export function applyEntry(chat, entry, me) {
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
-function applyPeer(chat, { sender, senderName, erased, byAdmin }, me) {
+function applyPeer(chat, { sender, senderName, senderAlias, erased, byAdmin }, me) {
   if (sender && sender !== me && !byAdmin) chat.peer ||= sender;
   // The entries of a direct chat may lack the other user's ID and name, so fetch the chat's summary if it has not
   // been loaded yet.
   if (chat.memberCount === 0 && chat.role !== 'none') chat.outdated = true;
-  if (sender === chat.peer) chat.peerName = erased ? '' : senderName || chat.peerName;
+  if (sender === chat.peer) chat.peerName = erased ? '' : (!senderAlias && senderName) || chat.peerName;
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */

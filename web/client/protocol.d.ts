@@ -557,6 +557,8 @@ export interface Quote {
   deleted?: boolean;
   /** time at which the quoted message disappears; 0 if it has no timer */
   expiresMs?: number;
+  /** sender_name is from `as_name`, and applies only to the quoted message */
+  senderAlias?: boolean;
   /** Why the content is missing. The event `changed` follows if it becomes readable. */
   undecryptable?: 'locked' | 'waiting' | 'no_key' | 'invalid';
 }
@@ -568,6 +570,8 @@ export interface Forwarded {
   senderName?: string;
   /** time of the original message */
   tsMs?: number;
+  /** sender_name is from `as_name`, and applies only to the original message */
+  senderAlias?: boolean;
 }
 
 export interface Reaction {
@@ -700,6 +704,8 @@ export interface Message<M = Metadata> {
   chatEncrypted?: boolean;
   /** the message is never unread and repeats the previous `count`, so do not notify the user */
   silent?: boolean;
+  /** sender_name is from `as_name`, and applies only to this message */
+  senderAlias?: boolean;
   /** The message is end-to-end encrypted. */
   encrypted?: boolean;
   /** Its key is not proven to come from one of the sender's devices. */

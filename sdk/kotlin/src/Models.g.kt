@@ -1163,6 +1163,7 @@ class Quote(json: Json) : Model(json) {
         body: String? = null,
         deleted: Boolean? = null,
         expiresMs: Long? = null,
+        senderAlias: Boolean? = null,
     ) : this(jsonOf(
         Field("seq", seq),
         Field("sender", sender),
@@ -1170,6 +1171,7 @@ class Quote(json: Json) : Model(json) {
         Field("body", body),
         Field("deleted", deleted),
         Field("expires_ms", expiresMs),
+        Field("sender_alias", senderAlias),
     ))
     /** position of the quoted message */
     val seq: Long get() = json.long("seq")
@@ -1183,6 +1185,8 @@ class Quote(json: Json) : Model(json) {
     val deleted: Boolean get() = json.bool("deleted")
     /** time at which the quoted message disappears; 0 if it has no timer */
     val expiresMs: Long get() = json.long("expires_ms")
+    /** sender_name is from `as_name`, and applies only to the quoted message */
+    val senderAlias: Boolean get() = json.bool("sender_alias")
 }
 
 class Forwarded(json: Json) : Model(json) {
@@ -1190,10 +1194,12 @@ class Forwarded(json: Json) : Model(json) {
         sender: String? = null,
         senderName: String? = null,
         tsMs: Long? = null,
+        senderAlias: Boolean? = null,
     ) : this(jsonOf(
         Field("sender", sender),
         Field("sender_name", senderName),
         Field("ts_ms", tsMs),
+        Field("sender_alias", senderAlias),
     ))
     /** user ID of the original author */
     val sender: String get() = json.string("sender")
@@ -1201,6 +1207,8 @@ class Forwarded(json: Json) : Model(json) {
     val senderName: String get() = json.string("sender_name")
     /** time of the original message */
     val tsMs: Long get() = json.long("ts_ms")
+    /** sender_name is from `as_name`, and applies only to the original message */
+    val senderAlias: Boolean get() = json.bool("sender_alias")
 }
 
 class Reaction(json: Json) : Model(json) {
@@ -1277,6 +1285,7 @@ class Message(json: Json) : Model(json) {
         chatDeleted: Boolean? = null,
         chatEncrypted: Boolean? = null,
         silent: Boolean? = null,
+        senderAlias: Boolean? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("seq", seq),
@@ -1328,6 +1337,7 @@ class Message(json: Json) : Model(json) {
         Field("chat_deleted", chatDeleted),
         Field("chat_encrypted", chatEncrypted),
         Field("silent", silent),
+        Field("sender_alias", senderAlias),
     ))
     val chat: String get() = json.string("chat")
     /** position in the chat: 1, 2, 3 and so on, without gaps */
@@ -1451,6 +1461,8 @@ class Message(json: Json) : Model(json) {
     val chatEncrypted: Boolean get() = json.bool("chat_encrypted")
     /** the message is never unread and repeats the previous `count`, so do not notify the user */
     val silent: Boolean get() = json.bool("silent")
+    /** sender_name is from `as_name`, and applies only to this message */
+    val senderAlias: Boolean get() = json.bool("sender_alias")
 }
 
 /** Response to `history`. */

@@ -2,6 +2,7 @@
  * change refers to. */
 #include "store/apply/chat/reply.h"
 
+#include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/cold_select.h"
 #include "store/apply/chat/group_avatar.h"
@@ -98,6 +99,7 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
         mesh__forwarded__init(entry->forwarded);
         entry->forwarded->sender = send->forwarded->sender;
         entry->forwarded->sender_name = send->forwarded->sender_name;
+        entry->forwarded->sender_alias = send->forwarded->sender_alias && fsm->level >= STORE_GROUP_LEVEL_V1_1;
         entry->forwarded->ts_ms = send->forwarded->ts_ms;
     }
     return send->reply_to != 0 ? set_reply_target(fsm, chat, by, send->reply_to, entry) : FAULT_NONE;

@@ -69,6 +69,7 @@ static Mesh__Entry *append_edit(store_fsm *fsm, store_chat *chat, const Mesh__En
     edit->ref_count = message->count;
     edit->content_type = message->content_type;
     edit->by_admin = message->by_admin;
+    edit->sender_alias = message->sender_alias && strcmp(edit->sender_name, message->sender_name) == 0;
     edit->off = store_reply_closed(chat, message->seq);
     store_entry_append(fsm, chat, edit);
     return edit;

@@ -32,6 +32,7 @@ Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry)
     } else if (entry->quote != NULL) {
         part.sender = entry->quote->sender;
         part.sender_name = entry->quote->sender_name;
+        part.sender_alias = entry->quote->sender_alias;
         part.body = entry->quote->body;
         part.deleted = entry->quote->deleted;
         part.edited_seq = entry->quote->edited_seq;
@@ -85,6 +86,7 @@ static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other)
     if (learns || erases) {
         copy->sender = other->sender;
         copy->sender_name = other->sender_name;
+        copy->sender_alias = other->sender_alias;
     }
     return learns || erases;
 }

@@ -296,6 +296,7 @@ Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *s
     entry->kind = kind;
     entry->sender = borrowed(sender);
     entry->sender_name = borrowed(sender_name);
+    entry->sender_alias = sender_name[0] != '\0' && store_names_is_alias(fsm);
     entry->client_msg_id = borrowed(client_msg_id);
     return entry;
 }

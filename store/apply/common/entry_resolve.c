@@ -28,6 +28,7 @@ static void fill_quote(Mesh__Quote *quote, const Mesh__Entry *of)
 {
     quote->sender = of->sender;
     quote->sender_name = of->sender_name;
+    quote->sender_alias = of->sender_alias;
     quote->deleted = of->deleted;
     if (!mesh_stream_entry_is_open(of)) { /* pieces do not update quotes, but the end of the stream does */
         quote->body = truncate_quote(of->body);

@@ -1,5 +1,5 @@
 // The full-screen viewer. It steps through the photos and videos of a chat with buttons, arrow keys or a swipe.
-import { formatSize, formatTimestamp, senderLabel } from '../format.js';
+import { formatSize, formatTimestamp, authorLabel } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing, render, repeat } from '../lit.js';
 import { isWide } from '../open.js';
@@ -135,7 +135,7 @@ class Viewer {
     const close = () => viewer.close();
     const canGo = (/** @type {Step} */ step) => Boolean(this.neighbor(step) || this.edges[step]);
     const about = [
-      senderLabel(this.#model.names, this.#model.me, message.sender),
+      authorLabel(this.#model.names, this.#model.me, message),
       formatTimestamp(message.tsMs ?? 0),
       position,
     ];

@@ -58,8 +58,8 @@ async function reactorsOf(model, message) {
     const page = /** @type {{messages?: Message[]}} */ (
       /** @type {unknown} */ (await model.client.request('history', { chat: message.chat, ...where }))
     );
-    for (const { kind, sender, senderName } of page.messages ?? [])
-      if (kind === 'reacted' && sender) model.names.learn(sender, senderName, 0);
+    for (const { kind, sender, senderName, senderAlias } of page.messages ?? [])
+      if (kind === 'reacted' && !senderAlias) model.names.learn(sender, senderName, 0);
     return page;
   };
   const lookup = state.lookups.get(message) ?? findReactors(message, model.me, readPage);

@@ -8,7 +8,7 @@ import { openChat, openPanel } from '../open.js';
 import { avatarOf, withSender } from '../text.js';
 import { plainText } from '../text/parser.js';
 import { t } from '../texts.js';
-import { senderLabel, formatTimestamp } from '../format.js';
+import { authorLabel, formatTimestamp } from '../format.js';
 import { MessageSearch } from './message_search.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -78,8 +78,9 @@ export function marked(words, text) {
  * @param {import('../../client/index.js').Chat} chat
  * @param {Message} message
  */
-export function foundMessage(model, { words, scope }, chat, { sender, tsMs = 0, body = '', attachments = [] }) {
-  const who = senderLabel(model.names, model.me, sender);
+export function foundMessage(model, { words, scope }, chat, message) {
+  const { sender, tsMs = 0, body = '', attachments = [] } = message;
+  const who = authorLabel(model.names, model.me, message);
   const title = scope ? who : model.fullTitleOf(chat);
   const isPlain = scope || (chat.kind === 'direct' && sender !== model.me);
   const files = attachments

@@ -4,7 +4,7 @@ import { newId } from '../../client/id.js';
 import { typeIn } from '../../client/open_chats.js';
 import { secondsLeft } from '../channels/slow_mode.js';
 import { editLast } from '../composer.js';
-import { formatDuration, senderLabel, textOf } from '../format.js';
+import { formatDuration, authorLabel, textOf } from '../format.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles, threadKey } from '../media/files.js';
@@ -113,7 +113,7 @@ function banner(model, key) {
     write(model, key, { replyTo: 0 });
     model.dom.byId('thread-text').focus();
   };
-  return html`<div class="about"><div class="quote"><div class="who">${t.replyTo(senderLabel(model.names, model.me, about.sender))}</div><div
+  return html`<div class="about"><div class="quote"><div class="who">${t.replyTo(authorLabel(model.names, model.me, about))}</div><div
     class="quoted" dir="auto">${textOf(about)}</div></div><button class="quiet" type="button" aria-label=${t.cancel} @click=${cancel}>${icon('x')}</button></div>`;
 }
 

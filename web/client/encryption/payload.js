@@ -4,7 +4,7 @@ import { withoutCiphertext } from '../encrypted.js';
 /** @typedef {import('../protocol.js').Message} Message */
 
 const CONTENT = { body: 'string', contentType: 'string', metadata: 'object' };
-const FORWARDED = { sender: 'string', senderName: 'string', tsMs: 'number' };
+const FORWARDED = { sender: 'string', senderName: 'string', senderAlias: 'boolean', tsMs: 'number' };
 const FILE = {
   ref: 'string',
   key: 'string',

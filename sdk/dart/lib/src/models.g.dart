@@ -983,7 +983,7 @@ final class Sent extends Model {
 }
 
 final class Quote extends Model {
-  Quote({int? seq, String? sender, String? senderName, String? body, bool? deleted, int? expiresMs})
+  Quote({int? seq, String? sender, String? senderName, String? body, bool? deleted, int? expiresMs, bool? senderAlias})
     : super(writeFields({
       'seq': seq,
       'sender': sender,
@@ -991,6 +991,7 @@ final class Quote extends Model {
       'body': body,
       'deleted': deleted,
       'expires_ms': expiresMs,
+      'sender_alias': senderAlias,
   }));
   const Quote.fromJson(super.json);
   /// position of the quoted message
@@ -1005,11 +1006,13 @@ final class Quote extends Model {
   bool get deleted => json['deleted'] as bool? ?? false;
   /// time at which the quoted message disappears; 0 if it has no timer
   int get expiresMs => json['expires_ms'] as int? ?? 0;
+  /// sender_name is from `as_name`, and applies only to the quoted message
+  bool get senderAlias => json['sender_alias'] as bool? ?? false;
 }
 
 final class Forwarded extends Model {
-  Forwarded({String? sender, String? senderName, int? tsMs})
-    : super(writeFields({'sender': sender, 'sender_name': senderName, 'ts_ms': tsMs}));
+  Forwarded({String? sender, String? senderName, int? tsMs, bool? senderAlias})
+    : super(writeFields({'sender': sender, 'sender_name': senderName, 'ts_ms': tsMs, 'sender_alias': senderAlias}));
   const Forwarded.fromJson(super.json);
   /// user ID of the original author
   String get sender => json['sender'] as String? ?? '';
@@ -1017,6 +1020,8 @@ final class Forwarded extends Model {
   String get senderName => json['sender_name'] as String? ?? '';
   /// time of the original message
   int get tsMs => json['ts_ms'] as int? ?? 0;
+  /// sender_name is from `as_name`, and applies only to the original message
+  bool get senderAlias => json['sender_alias'] as bool? ?? false;
 }
 
 final class Reaction extends Model {
@@ -1085,6 +1090,7 @@ final class Message extends Model {
       bool? chatDeleted,
       bool? chatEncrypted,
       bool? silent,
+      bool? senderAlias,
   })
     : super(writeFields({
       'chat': chat,
@@ -1137,6 +1143,7 @@ final class Message extends Model {
       'chat_deleted': chatDeleted,
       'chat_encrypted': chatEncrypted,
       'silent': silent,
+      'sender_alias': senderAlias,
   }));
   const Message.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1244,6 +1251,8 @@ final class Message extends Model {
   bool get chatEncrypted => json['chat_encrypted'] as bool? ?? false;
   /// the message is never unread and repeats the previous `count`, so do not notify the user
   bool get silent => json['silent'] as bool? ?? false;
+  /// sender_name is from `as_name`, and applies only to this message
+  bool get senderAlias => json['sender_alias'] as bool? ?? false;
 }
 
 /// Response to `history`.

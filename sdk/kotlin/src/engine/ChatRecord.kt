@@ -182,7 +182,8 @@ internal class ChatRecord(
         }
         if (!isDirect || entry.sender == me || entry.byAdmin) return
         if (summary.peer.isEmpty()) patch("peer" to entry.sender)
-        if (entry.sender == summary.peer && entry.senderName.isNotEmpty()) patch("peer_name" to entry.senderName)
+        val hasOwnName = entry.senderName.isNotEmpty() && !entry.senderAlias
+        if (entry.sender == summary.peer && hasOwnName) patch("peer_name" to entry.senderName)
     }
 
     /** Events and summaries can overtake each other, so a new summary decides. */

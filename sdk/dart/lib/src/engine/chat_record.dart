@@ -217,7 +217,8 @@ final class ChatRecord {
     }
     if (summary.kind != ChatKind.direct || sender == me || entry.byAdmin) return;
     if (summary.peer.isEmpty) patch({'peer': sender});
-    if (sender == summary.peer && entry.senderName.isNotEmpty) patch({'peer_name': entry.senderName});
+    final hasOwnName = entry.senderName.isNotEmpty && !entry.senderAlias;
+    if (sender == summary.peer && hasOwnName) patch({'peer_name': entry.senderName});
   }
 
   /// Events and summaries can overtake each other, so a new summary has the last word.
