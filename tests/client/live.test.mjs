@@ -493,6 +493,9 @@ test('no message is lost, duplicated or reordered across server crashes and clie
       )
       .join('\n');
   await until('the outbox is empty', () => users.every((user) => clients[user].pending.length === 0), 60000, tell);
+  // An empty outbox does not mean that the other user has the messages, and history() reads the cache.
+  const total = written.lea + written.max;
+  await until('all messages are delivered', () => users.every((user) => told[user].length >= total), 60000, tell);
   const chat = clients.lea.directWith('max').id;
   const all = [];
   for (let after = 0; ; after = all.at(-1).seq) {
