@@ -43,10 +43,11 @@ typedef enum mesh_fault {
     FAULT_ENCRYPTION_REQUIRED = 305,
     /* temporary conditions */
     FAULT_RATE_LIMITED = 400,
-    FAULT_BUSY = 401,        /* a queue is full; the client should back off */
-    FAULT_UNAVAILABLE = 402, /* a node is down or timed out; the outcome is unknown, so retry the same request */
-    FAULT_DISK_FULL = 403,   /* writes are rejected until space is freed; reads still work */
-    FAULT_RESYNC = 404,      /* the inbox cursor is no longer valid; the client must resynchronize */
+    FAULT_BUSY = 401,         /* a queue is full; the client should back off */
+    FAULT_UNAVAILABLE = 402,  /* a node is down or timed out; the outcome is unknown, so retry the same request */
+    FAULT_DISK_FULL = 403,    /* writes are rejected until space is freed; reads still work */
+    FAULT_RESYNC = 404,       /* the inbox cursor is no longer valid; the client must resynchronize */
+    FAULT_OUT_OF_ORDER = 405, /* the message names a predecessor that is not stored */
     /* internal to the cluster, never sent to clients */
     FAULT_NOT_OWNER = 500, /* sent to the wrong node, because the sender's hash ring is outdated */
     FAULT_NOT_LEADER = 501,

@@ -60,7 +60,7 @@ unsigned edge_close_status(uint32_t fault)
         { FAULT_DENIED, 403 },       { FAULT_REPLACED, 409 },      { FAULT_CONFLICT, 409 },
         { FAULT_NO_SUCH_USER, 404 }, { FAULT_REFUSED, 403 },       { FAULT_BANNED, 403 },
         { FAULT_UNSUPPORTED, 501 },  { FAULT_RATE_LIMITED, 429 },  { FAULT_BUSY, 503 },
-        { FAULT_UNAVAILABLE, 503 },  { FAULT_DISK_FULL, 503 },
+        { FAULT_UNAVAILABLE, 503 },  { FAULT_DISK_FULL, 503 },     { FAULT_OUT_OF_ORDER, 409 },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         if ((uint32_t)rows[i].fault == fault) {

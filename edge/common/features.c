@@ -3,25 +3,29 @@
 
 #include <string.h>
 
-/* Name i corresponds to bit i. */
-static char *const words[] = { "state", "edits", "requests", "channels", "events", "streams", "previews" };
+#include "mesh/version.h"
+
+/* Name i corresponds to bit i. The last name has no bit, because only the server announces it. */
+static char *const words[] = {
+    "state", "edits", "requests", "channels", "events", "streams", "previews", "pipelining"
+};
 #define WORDS (sizeof words / sizeof *words)
 
 unsigned edge_features_read(const Client__Hello *hello)
 {
     unsigned features = hello->n_features > 0 ? EDGE_FEATURE_NAMED : 0;
     for (size_t i = 0; i < hello->n_features; i++) {
-        for (size_t word = 0; word < WORDS; word++) {
+        for (size_t word = 0; word < WORDS - 1; word++) {
             features |= strcmp(hello->features[i], words[word]) == 0 ? 1u << word : 0;
         }
     }
     return (features & (EDGE_FEATURE_CHANNELS | EDGE_FEATURE_STREAMS)) != 0 ? features | EDGE_FEATURE_EDITS : features;
 }
 
-void edge_features_put(unsigned features, Client__Welcome *welcome)
+void edge_features_put(unsigned features, uint32_t level, Client__Welcome *welcome)
 {
     if ((features & EDGE_FEATURE_NAMED) != 0) {
         welcome->features = (char **)(uintptr_t)words;
-        welcome->n_features = WORDS;
+        welcome->n_features = level >= STORE_GROUP_LEVEL_V1_1 ? WORDS : WORDS - 1;
     }
 }

@@ -20,7 +20,7 @@ typedef enum edge_feature {                         /* bits of edge_session.feat
 } edge_feature;
 
 unsigned edge_features_read(const Client__Hello *hello);
-/* Lists the server's features in `welcome`, but only if the client listed at least one feature in `hello`. */
-void edge_features_put(unsigned features, Client__Welcome *welcome);
+/* Lists the features of this cluster level in `welcome`, but only if the client listed at least one in `hello`. */
+void edge_features_put(unsigned features, uint32_t level, Client__Welcome *welcome);
 
 #endif

@@ -37,6 +37,11 @@ static const char *validate_send(const edge_ctx *ctx, const Client__Send *send)
     error = error == NULL ? edge_field_check_content_type(ctx, "content_type", send->content_type) : error;
     error =
         error == NULL ? edge_field_check_count(ctx, "attachments", send->n_attachments, MESH_ATTACHMENTS_MAX) : error;
+    if (error == NULL && send->predecessor[0] != '\0') {
+        error = strcmp(send->predecessor, send->client_msg_id) == 0
+                    ? "predecessor: must differ from client_msg_id"
+                    : edge_field_check_id(ctx, "predecessor", send->predecessor);
+    }
     if (error != NULL) {
         return error;
     }
@@ -140,6 +145,10 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
     if (send->silent && !edge_policy_allows_backend_field(ctx, "silent")) {
         return;
     }
+    if (send->predecessor[0] != '\0' && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_1, "predecessor")) {
+        return;
+    }
+    to.predecessor = send->predecessor;
     if (s->name != NULL) {
         to.user_name = s->name;
     }

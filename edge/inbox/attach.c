@@ -176,7 +176,7 @@ static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
     welcome.heartbeat_ms = (uint32_t)core->heartbeat_ms;
     welcome.limits = &limits;
     welcome.node = (char *)(uintptr_t)mesh_conf_node(core->conf, core->self)->name;
-    edge_features_put(s->features, &welcome);
+    edge_features_put(s->features, mesh_ring_level(core->ring), &welcome);
     if ((s->features & EDGE_FEATURE_NAMED) != 0) {
         welcome.push_key = (char *)(uintptr_t)mesh_conf_str(core->conf, "push.web_public_key");
         welcome.default_previews = mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1 &&

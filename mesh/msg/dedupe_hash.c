@@ -38,6 +38,7 @@ static uint64_t hash_send(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_b
     Mesh__Forwarded from = MESH__FORWARDED__INIT;
     content.user_name = empty;
     content.peer = empty;
+    content.predecessor = empty;
     content.expired = false;
     omit_ciphertext(&content.epoch, &content.body);
     if (content.forwarded != NULL) {

@@ -140,7 +140,7 @@ static uint32_t append_level(const Mesh__Msg *msg)
 
 static bool needs_v1_1(const Mesh__Send *send)
 {
-    return send->silent || strlen(send->metadata) > MESH_METADATA_MAX;
+    return send->silent || send->predecessor[0] != '\0' || strlen(send->metadata) > MESH_METADATA_MAX;
 }
 
 static uint32_t send_many_level(const Mesh__Msg *msg)

@@ -62,7 +62,7 @@ static bool check_send(const char *key, const Mesh__Send *m)
     return mentions(m->mentions, m->n_mentions, m->user) && check_forwarded(m->forwarded, m->user) &&
            user_and_chat(key, m->user, m->chat) && peer && request_id(m->client_msg_id) &&
            short_string(m->content_type, TYPE_MAX_BYTES) && short_string(m->user_name, NAME_MAX_BYTES) &&
-           attachments(m->attachments, m->n_attachments);
+           (m->predecessor[0] == '\0' || request_id(m->predecessor)) && attachments(m->attachments, m->n_attachments);
 }
 
 /* A send_many request imports a batch of messages into a chat that must already exist. No message may set `peer`,

@@ -10,7 +10,7 @@ import { Cluster, parley, tempDir, until } from '../lib/cluster.mjs';
 import { deliver, SETTINGS, Site } from './lib/encryption/site.mjs';
 
 // The string fields of requests about a chat that are IDs, or that the threat model lists as visible.
-const IDS = /\.(chat|to|client_msg_id|user|users|members|mentions|after|ref|invite|invite_id)$/;
+const IDS = /\.(chat|to|client_msg_id|predecessor|user|users|members|mentions|after|ref|invite|invite_id)$/;
 const VISIBLE =
   /^(chat\.(create|update)\.(name|\w*metadata\w*)|chat\.(event|tag)\.\w+|[\w.]+reaction|report\.\w+|upload\.content_type)$/;
 

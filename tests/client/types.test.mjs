@@ -51,7 +51,7 @@ test('the errors of the README are those of the protocol and of index.d.ts', () 
   const [, ofServer] = /\n## Errors\n([\s\S]*?)\n## /.exec(read('docs/reference/errors.md'));
   const [, type] = /type ErrorName =([^;]*);/.exec(read('web/client/index.d.ts'));
   // Errors that the application never sees, because the SDK prevents them or handles them itself.
-  const unseen = ['hello_first', 'hello_twice', 'ack_beyond', 'resync'];
+  const unseen = ['hello_first', 'hello_twice', 'ack_beyond', 'resync', 'out_of_order'];
   const told = rows(table);
   assert.deepEqual(
     [...told.keys()],

@@ -67,11 +67,28 @@ static void fill_text(plan *p, char *text, size_t size)
     }
 }
 
+/* Sends several messages at once to the group, or to any user if it is NULL. */
+static void send_pipelined(plan *p, sim_client *c, const char *group)
+{
+    const char *user = any_user(p);
+    c->pipelines = true;
+    for (size_t n = 2 + plan_pick(p, 3); n > 0; n--) {
+        char text[64];
+        fill_text(p, text, sizeof text);
+        (void)(group ? sim_post(c, group, text) : sim_send(c, user, text));
+    }
+    c->pipelines = false;
+}
+
 void plan_send(plan *p)
 {
     static char text[TEXT_MAX + 1];
     sim_client *c = plan_client(p);
     const char *group = any_group(p);
+    if (plan_pick(p, 10) == 0) {
+        send_pipelined(p, c, plan_pick(p, 2) ? group : NULL);
+        return;
+    }
     fill_text(p, text, sizeof text);
     bool mentions = group && plan_pick(p, 8) == 0;
     sim_op *op = mentions                        ? sim_mention(c, group, plan_pick(p, 4) ? any_user(p) : "", text)
@@ -80,12 +97,13 @@ void plan_send(plan *p)
     op->keep = plan_pick(p, 8) != 0;
 }
 
+/* Skips pipelined sends, because a copy without the predecessor could overtake it. */
 static sim_op *any_send(plan *p)
 {
     sim_op *found = NULL;
     unsigned n = 0;
     for (sim_op *op = sim_ops(p->s); op; op = op->next_all) {
-        if (op->request->body_case == CLIENT__REQUEST__BODY_SEND && plan_pick(p, ++n) == 0) {
+        if (op->request->body_case == CLIENT__REQUEST__BODY_SEND && !op->pipelined && plan_pick(p, ++n) == 0) {
             found = op;
         }
     }

@@ -3,6 +3,7 @@
 #include "scenario.h"
 
 #include "edge/session/core_state.h"
+#include "mesh/fault.h"
 #include "mesh/version.h"
 #include "store/core_state.h"
 
@@ -67,6 +68,30 @@ static sim *upgraded_cluster(void)
     upgrade(s, "store6");
     sim_run(s, LONG_ENOUGH_MS);
     return s;
+}
+
+static void note_pipelining(void *offered, const Client__Event *e)
+{
+    for (size_t i = 0; e->body_case == CLIENT__EVENT__BODY_WELCOME && i < e->welcome->n_features; i++) {
+        *(unsigned *)offered += strcmp(e->welcome->features[i], "pipelining") == 0;
+    }
+}
+
+TEST(pipelining_is_neither_offered_nor_accepted_before_finalize)
+{
+    sim *s = upgraded_cluster();
+    sim_client *ann = sim_client_new(s, "ann", "phone");
+    unsigned offered = 0;
+    ann->observe = note_pipelining;
+    ann->observer = &offered;
+    ann->pipelines = true;
+    sim_hello(ann, "edge1");
+    sim_send(ann, "bob", "one");
+    const sim_op *second = sim_send(ann, "bob", "two");
+    WITHIN(s, 5000, second->state == OP_REFUSED);
+    assert_int_equal(second->code, FAULT_UNSUPPORTED);
+    assert_int_equal(offered, 0);
+    scenario_end(&s);
 }
 
 TEST(upgraded_cluster_keeps_its_level_until_it_is_finalized)

@@ -37,6 +37,21 @@ TEST(moderation_allows_rewrites_and_rejects_messages)
     scenario_end(&s);
 }
 
+TEST(rewritten_follower_of_a_rejected_message_is_stored_by_its_retry)
+{
+    sim *s = new_mesh(1, 950);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    ann->pipelines = true;
+    sim_send(ann, "bob", SIM_REFUSED);
+    sim_op *follower = sim_send(ann, "bob", SIM_CHANGED);
+    const sim_op *spam = sim_send(ann, "bob", SIM_REFUSED);
+    scenario_acked(s, follower, 2000);
+    assert_int_equal(follower->code, FAULT_OUT_OF_ORDER);
+    assert_int_equal(spam->code, FAULT_REFUSED);
+    assert_int_equal(sim_moderation_calls(s), 4); /* a rejection is final, whatever became of the predecessor */
+    scenario_end(&s);
+}
+
 /* Later messages do not overtake one that waits for the webhook. */
 TEST(moderated_messages_stay_in_order)
 {

@@ -431,9 +431,22 @@ static void check_members(check *k, const check_chat *chat)
     }
 }
 
+static void check_pipelined(sim *s)
+{
+    for (const sim_op *op = s->ops; op; op = op->next_all) {
+        for (const sim_op *old = op->previous; old && sim_sent(op) && !op->undone; old = old->previous) {
+            if (sim_sent(old) && !old->undone && sim_sent(old)->seq >= sim_sent(op)->seq) {
+                sim_violation(s, "%s of %s has overtaken %s", sim_sent(op)->client_msg_id, op->by->name,
+                              sim_sent(old)->client_msg_id);
+            }
+        }
+    }
+}
+
 void sim_check(sim *s)
 {
     check k = { .s = s };
+    check_pipelined(s);
     sim_check_replicas_wait(s);
     sim_check_replicas(s);
     if (sim_check_read(&k)) {

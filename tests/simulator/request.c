@@ -23,6 +23,16 @@ static void issue(sim_op *op)
     op->tries++;
     Client__Request request = *op->request;
     request.id = op->id;
+    const sim_op *predecessor = op->previous;
+    while (predecessor && predecessor->state != OP_WAITING) {
+        predecessor = predecessor->previous;
+    }
+    Client__Send send;
+    if (predecessor) {
+        send = *request.send;
+        send.predecessor = predecessor->request->send->client_msg_id;
+        request.send = &send;
+    }
     if (sim_tracing(c->s)) {
         c->s->events.size = 0;
         sim_dump(&request.base, &c->s->events);
@@ -46,6 +56,13 @@ sim_op *sim_ask(sim_client *c, const Client__Request *request, bool keep)
     assert(!err);
     mesh_buf_fini(&bytes);
     *op = (sim_op){ .by = c, .request = (Client__Request *)copy, .keep = keep, .asked = sim_now(c->s) };
+    op->pipelined = c->pipelines && request->body_case == CLIENT__REQUEST__BODY_SEND;
+    for (const sim_op *old = c->ops; op->pipelined && old; old = old->next) {
+        if (old->pipelined && strcmp(old->request->send->chat, request->send->chat) == 0 &&
+            strcmp(old->request->send->to, request->send->to) == 0) {
+            op->previous = old;
+        }
+    }
     *c->ops_end = op;
     c->ops_end = &op->next;
     *c->s->ops_end = op;

@@ -236,9 +236,11 @@ typedef struct sim_op {
     sim_op_state state;
     uint32_t code; /* code of the last error response */
     mesh_ms asked, answered;
-    Client__Event *answer;   /* the last response, or NULL; borrowed */
-    struct sim_op *next;     /* this client's next request */
-    struct sim_op *next_all; /* the next request of any client */
+    Client__Event *answer;         /* the last response, or NULL; borrowed */
+    bool pipelined;                /* see sim_client.pipelines */
+    const struct sim_op *previous; /* the client's previous pipelined send to the same target */
+    struct sim_op *next;           /* this client's next request */
+    struct sim_op *next_all;       /* the next request of any client */
 } sim_op;
 
 typedef struct sim_got { /* one inbox entry as received */
@@ -267,6 +269,7 @@ struct sim_client { /* Tests may read all fields, but may write only `codec` and
     bool polls;                      /* uses long polling (POST /v1/poll) instead of a WebSocket */
     bool plain;                      /* a legacy client that requests no optional protocol features */
     bool channels;                   /* requests the feature "channels" */
+    bool pipelines;                  /* new sends name their predecessors, and must keep their order */
     bool resync_fine;                /* a resync is not a violation, even if the client sent a cursor */
     Client__Activity activity;       /* changed by sim_activity */
     Client__Activity hello_activity; /* the activity sent in the last hello */

@@ -2924,6 +2924,7 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
         stream: Boolean? = null,
         epoch: String? = null,
         silent: Boolean? = null,
+        predecessor: String? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("to", to),
@@ -2941,6 +2942,7 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
         Field("stream", stream),
         Field("epoch", epoch),
         Field("silent", silent),
+        Field("predecessor", predecessor),
     ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
@@ -2978,6 +2980,11 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
     val epoch: String get() = json.decimal("epoch")
     /** backend only: causes no unread count or notification; excludes mentions and `stream` */
     val silent: Boolean get() = json.bool("silent")
+    /**
+     * The client_msg_id of the sender's previous message to this chat. Unless that message is stored, this one
+     * fails with out_of_order. Set it only if `welcome` lists the feature "pipelining".
+     */
+    val predecessor: String get() = json.string("predecessor")
 }
 
 /** Acknowledges that the device has stored all inbox entries up to inbox_seq. */

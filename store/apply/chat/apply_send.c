@@ -177,6 +177,11 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
         return;
     }
+    if (send->predecessor[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_V1_1 &&
+        !store_entry_dedupe_exists(fsm, send->chat, send->user, send->predecessor)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_OUT_OF_ORDER);
+        return;
+    }
     store_chat *chat;
     bool enters = false;
     /* A forward without a sender means that router/handler/forward.c did not find the original message. */

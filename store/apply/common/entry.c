@@ -138,6 +138,15 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
     return true;
 }
 
+bool store_entry_dedupe_exists(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id)
+{
+    store_key key;
+    store_key_dedupe(&key, fsm->slot, chat, user, client_msg_id);
+    const Store__DedupeRow *row = store_row_load(fsm, &key, &store__dedupe_row__descriptor, fsm->arena);
+    uint64_t seq = row != NULL ? row->seq : store_cold_ids_find(fsm, chat, user, client_msg_id).seq;
+    return seq != 0 && !store_retention_rules_is_expired(fsm, chat, seq);
+}
+
 void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
                              uint64_t hash, uint64_t seq)
 {

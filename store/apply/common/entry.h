@@ -49,6 +49,9 @@ uint64_t store_entry_dedupe_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const
 bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
                               uint64_t hash, Mesh__Msg *answer);
 
+/* Returns true if the chat has a request with this ID from the user. A cold one needs no recall. */
+bool store_entry_dedupe_exists(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id);
+
 /* Writes the dedupe row of a request. A retry of the request is acknowledged with the entry `seq`. */
 void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
                              uint64_t hash, uint64_t seq);

@@ -2475,6 +2475,7 @@ final class SendRequest extends Request<Sent> {
       bool? stream,
       String? epoch,
       bool? silent,
+      String? predecessor,
   })
     : super(writeFields({
       'chat': chat,
@@ -2493,6 +2494,7 @@ final class SendRequest extends Request<Sent> {
       'stream': stream,
       'epoch': epoch,
       'silent': silent,
+      'predecessor': predecessor,
   }));
   const SendRequest.fromJson(super.json);
   @override String get type => 'send';
@@ -2530,6 +2532,9 @@ final class SendRequest extends Request<Sent> {
   String get epoch => json['epoch'] as String? ?? '0';
   /// backend only: causes no unread count or notification; excludes mentions and `stream`
   bool get silent => json['silent'] as bool? ?? false;
+  /// The client_msg_id of the sender's previous message to this chat. Unless that message is stored, this one fails
+  /// with out_of_order. Set it only if `welcome` lists the feature "pipelining".
+  String get predecessor => json['predecessor'] as String? ?? '';
 }
 
 /// Acknowledges that the device has stored all inbox entries up to inbox_seq.

@@ -359,7 +359,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
-    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: M; epoch?: string; stream?: boolean; silent?: boolean; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
+    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: M; epoch?: string; stream?: boolean; silent?: boolean; predecessor?: string; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Replace the user's settings. */
