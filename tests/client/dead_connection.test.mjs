@@ -7,7 +7,7 @@ import { Real } from './lib/real.mjs';
 
 test('a dead connection is detected within 10 s while the user is active', async () => {
   const real = await Real.up();
-  let isCut = false;
+  const cut = new Set();
   const pairs = [];
   const proxy = createServer((near) => {
     const far = connect(real.port, '127.0.0.1');
@@ -16,7 +16,7 @@ test('a dead connection is detected within 10 s while the user is active', async
       [near, far],
       [far, near],
     ])
-      from.on('data', (bytes) => isCut || to.write(bytes)).on('error', () => {});
+      from.on('data', (bytes) => cut.has(from) || to.write(bytes)).on('error', () => {});
   }).listen(0, '127.0.0.1');
   await until('the proxy is listening', () => proxy.address());
   const client = real.client('ann', { url: `ws://127.0.0.1:${proxy.address().port}/v1/ws` });
@@ -24,14 +24,13 @@ test('a dead connection is detected within 10 s while the user is active', async
     await client.connect();
     client.setActivity('active');
     await until('the client is live', () => client.connection.live);
-    isCut = true;
+    for (const socket of pairs) cut.add(socket);
     const begin = now();
     const sent = client.send({ to: 'bob', body: 'into the void' });
-    await until('the client detects the dead connection', () => client.connection.state !== 'online');
+    await until('the client opens another connection', () => pairs.length > cut.size);
     const ms = now() - begin;
     console.log(`noticed after ${Math.round(ms)} ms`);
     assert.ok(ms < 10000, `${ms} ms`);
-    isCut = false;
     await sent;
   } finally {
     await client.close();

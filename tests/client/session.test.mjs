@@ -254,3 +254,28 @@ test('only entries received on this connection are acknowledged, and a gap cause
   harness.frame(entry(8));
   assert.deepEqual(harness.take(), ['drop', 'offline']);
 });
+
+test('a large request waits for welcome, and gets time for its upload', () => {
+  const harness = start({ activity: 'away' });
+  const { session } = harness;
+  harness.online();
+  session.request({ type: 'send', body: 'x'.repeat(40000) }, 0);
+  harness.take();
+  session.opened(0, true);
+  assert.deepEqual(harness.take(), ['attempt', 'write hello']);
+  harness.frame({ type: 'welcome', user: 'ann' });
+  harness.frame({ type: 'live' });
+  harness.pass(14000);
+  assert.ok(session.online);
+  harness.pass(100);
+  assert.ok(!session.online);
+});
+
+test('at most 8 requests follow hello', () => {
+  const { session, online, take } = start();
+  online();
+  for (let i = 0; i < 9; i++) session.request({ type: 'read' }, 0);
+  take();
+  session.opened(0, true);
+  assert.deepEqual(take(), ['attempt', 'write hello', ...Array(8).fill('write read')]);
+});

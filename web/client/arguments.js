@@ -160,6 +160,7 @@ export const SYNCHRONOUS = {
   sendEvent: { chat: id, name: id, data: optional(text) },
   watch: { users: (value, name) => list(user)([value].flat(), name) },
   setActivity: { activity: oneOf('active', 'away', 'inactive') },
+  networkChanged: {},
 };
 
 /** @type {Signatures} The asynchronous methods of Client, which reject on an invalid argument. */

@@ -388,6 +388,9 @@ export class BaseClient extends RequestMethods {
   setActivity(activity) {
     this.#show({ activity });
   }
+  networkChanged() {
+    this.#call('network', true).catch(() => {});
+  }
   /** @param {Partial<import('./internal.js').Screen>} change */
   #show(change) {
     this.#screen = { ...this.#screen, ...change };
@@ -403,7 +406,17 @@ export class BaseClient extends RequestMethods {
     document[change]('visibilitychange', this.#onVisibility);
     window[change]('online', this.#onNetwork);
     window[change]('offline', this.#onNetwork);
+    const { connection } = /** @type {any} */ (globalThis.navigator ?? {});
+    this.#networkType = connection?.type;
+    connection?.[change]?.('change', this.#onNetworkType);
   }
+  /** @type {string | undefined} Such as `wifi` or `cellular`, if the browser reports it. */
+  #networkType;
+  // The event also fires for each new estimate of the bandwidth.
+  #onNetworkType = (/** @type {{target: {type?: string}}} */ { target }) => {
+    if (target.type !== this.#networkType) this.#onNetwork();
+    this.#networkType = target.type;
+  };
   #onVisibility = () => this.setActivity(activityOfPage());
   #onNetwork = () => this.#call('network', navigator.onLine).catch(() => {});
 

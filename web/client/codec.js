@@ -90,15 +90,23 @@ export function lengthOf(text) {
 }
 
 /**
+ * Returns the unverified claims of a JWT, or none if they cannot be read.
+ * @param {string} token
+ * @returns {Record<string, any>}
+ */
+export function claimsOf(token) {
+  try {
+    return JSON.parse(atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/'))) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+/**
  * Returns the expiry time of a JWT in ms on the issuer's clock, or Infinity if it cannot be read.
  * @param {string} token
  */
 export function expiryOf(token) {
-  try {
-    const part = token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/');
-    const { exp } = JSON.parse(atob(part));
-    return Number.isFinite(exp) ? exp * 1000 : Infinity;
-  } catch {
-    return Infinity;
-  }
+  const { exp } = claimsOf(token);
+  return Number.isFinite(exp) ? exp * 1000 : Infinity;
 }

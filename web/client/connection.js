@@ -34,6 +34,9 @@ export class ConnectionDriver {
   get online() {
     return this.#session.online;
   }
+  get sendMode() {
+    return this.#session.sendMode;
+  }
   get phase() {
     return this.#session.phase;
   }

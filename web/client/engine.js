@@ -118,6 +118,7 @@ export class Engine {
       expiry: this.#expiry,
       cipher: new NoCipher(this.#cache, this.ask.bind(this)),
       isOnline: this.#isOnline.bind(this),
+      sendMode: () => this.#driver?.sendMode ?? 'none',
       isCurrent: this.#isCurrent.bind(this),
       updateSession: this.#updateSession.bind(this),
       ask: this.ask.bind(this),
@@ -300,7 +301,8 @@ export class Engine {
     if (action.do === 'welcome' || action.do === 'inbox') this.#context.cipher.received?.(action.frame);
     switch (action.do) {
       case 'attempt':
-        return void this.#persist({ put: [['k/attempt', action.attempt]] });
+        this.#persist({ put: [['k/attempt', action.attempt]] });
+        return this.#mutations.send();
       case 'connection':
         return this.#connected(action.state, action.error, action.waitMs);
       case 'welcome':
@@ -666,11 +668,11 @@ export class Engine {
   }
 
   /**
-   * Handles the browser's `online` and `offline` events.
+   * Handles a change or the loss of the device's network.
    * @param {boolean} isOnline
    */
   network(isOnline) {
-    this.#updateSession((session, now) => (isOnline ? session.hurry(now) : session.lost(now)));
+    this.#updateSession((session, now) => (isOnline ? session.networkChanged(now) : session.lost(now)));
   }
 
   /** Reconnects after the server or an invalid token closed the session. */

@@ -792,6 +792,8 @@ export declare class Client<M extends Metadata = Metadata> {
   watch(users: string[]): void;
   /** Reports whether the user is active. Browsers do this automatically. In Node, the default is `inactive`. */
   setActivity(activity: 'active' | 'away' | 'inactive'): void;
+  /** Checks the connection, or reconnects at once. Call it when the network changes. Browsers do this automatically. */
+  networkChanged(): void;
 }
 
 export interface Account {

@@ -276,6 +276,7 @@ export interface Services extends Pick<EngineOptions, 'user' | 'rows' | 'clock' 
   /** With the option `encryption`, start() replaces it before it connects. */
   cipher: Cipher;
 
+  sendMode: () => SendMode;
   isOnline: () => boolean;
   /** True if the cache is up to date on this chat, or without `chat` on all chats. */
   isCurrent: (chat?: string) => boolean;
@@ -340,6 +341,8 @@ export interface EngineOptions {
   /** Uploads a message's attachment again, for another chat. */
   copyFile: (from: MessageAt, file: Attachment, where: { chat?: string; to?: string }) => Promise<Attachment>;
 }
+/** How the outbox may send now. `early` is the time between `hello` and `welcome`. */
+export type SendMode = 'none' | 'early' | 'sequential' | 'pipelined';
 export interface SessionOptions {
   /** If omitted, a token for any user is accepted. */
   user?: string;

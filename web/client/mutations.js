@@ -34,6 +34,7 @@ const SOON_MS = 5000;
 const KEYS_CHANGING = /^(stale_keys|stale_device|waiting|crashed|closed|replaced)$/;
 const KEYS_MISSING = /^(locked|no_keys|identity_changed)$/;
 const HOLD_BASE_MS = 20;
+const NOT_EXECUTED = /^(out_of_order|busy|rate_limited)$/;
 
 // Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leave|role|rules|join|convert|ban))$/;
@@ -68,6 +69,8 @@ export class Mutations {
   #arriving = new Set();
   /** @type {Map<OutboxItem, () => void>} Items that wait for keys -> the function that ends the current pause. */
   #held = new Map();
+  /** @type {WeakSet<OutboxItem>} Followers that are back in the queue, although the server may have stored them. */
+  #inDoubt = new WeakSet();
   #lastItem = 0;
   #isSendScheduled = false;
   /** @type {unknown} The timer of a throttled `pending` event. */
@@ -242,11 +245,25 @@ export class Mutations {
 
   /** Sends the items that are ready. */
   send() {
-    if (this.#isClosed || !this.#context.isOnline()) return;
-    for (const item of this.#outbox.next()) {
+    const mode = this.#context.sendMode();
+    if (this.#isClosed || mode === 'none') return;
+    for (const item of this.#outbox.next(({ fields }) => mode === 'early' && this.#context.cache.isEncrypted(fields))) {
       if (item.fields.keepMentions) this.#sendWithMentions(item);
       else this.#request(item);
     }
+    this.#sendFollower();
+  }
+
+  #sendFollower() {
+    const item = this.#context.sendMode() === 'pipelined' && this.#outbox.nextFollower();
+    if (item) this.#request(item);
+  }
+
+  /** @param {OutboxItem} item A follower that has to be sent again. */
+  #putBack(item) {
+    if (!this.#isWanted(item)) return;
+    this.#outbox.putBack(item);
+    this.#scheduleSend();
   }
 
   /**
@@ -266,6 +283,9 @@ export class Mutations {
     );
     this.#held.delete(item);
     if (!this.#isWanted(item)) return void this.#delays.delete(identityOf(item));
+    // The chat may have become encrypted meanwhile, or the connection may have changed.
+    const mayFollow = fields && !fields.epoch && this.#context.sendMode() === 'pipelined';
+    if (this.#outbox.predecessorOf(item) && !mayFollow) return this.#putBack(item);
     if (error) return this.#notPrepared(item, error, attempt);
     if (this.#delays.delete(identityOf(item))) this.#notify();
     if (fields) return this.#transmit(item, fields, attempt);
@@ -319,20 +339,32 @@ export class Mutations {
   /** @param {OutboxItem} item @param {Record<string, any>} fields @param {number} attempt */
   #transmit(item, fields, attempt) {
     const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
+    const predecessor = this.#outbox.predecessorOf(item);
     let key = 0;
-    key = this.#context.calls.request({ ...fields, type: item.type, ...id }, (frame) => {
-      this.#sending.delete(key);
-      this.#intervals.delete(key);
-      this.#delays.delete(identityOf(item));
-      const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
-      if (hasText && this.#context.cipher.recover?.(fields, frame.name, frame.message)) this.#hold(item, attempt);
-      else this.#finish(item, frame);
-    });
+    key = this.#context.calls.request(
+      { ...fields, type: item.type, ...id, ...(predecessor && { predecessor }) },
+      (frame) => {
+        this.#sending.delete(key);
+        this.#intervals.delete(key);
+        this.#delays.delete(identityOf(item));
+        const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
+        const needsKeys = hasText && this.#context.cipher.recover?.(fields, frame.name, frame.message);
+        const isTemporary = frame.type === 'error' && (frame.retry ?? 'no') !== 'no';
+        if (isTemporary && !NOT_EXECUTED.test(frame.name)) this.#inDoubt.add(item);
+        if (predecessor && (needsKeys || isTemporary)) return this.#putBack(item);
+        if (needsKeys) this.#outbox.stopFollowers(item);
+        if (needsKeys) this.#hold(item, attempt);
+        else this.#finish(item, frame);
+      },
+    );
     // Record the request key only if the item is still in flight. The session may already have rejected it
     // synchronously.
     if (!this.#outbox.isBusy(item)) return;
     this.#sending.set(key, item);
     this.#intervals.set(key, slowInterval(this.#context.cache.get(item.fields.chat)));
+    if (item.type !== 'send' || fields.epoch || this.#intervals.get(key)) return;
+    this.#outbox.allowFollower(item);
+    this.#sendFollower();
   }
 
   /**
@@ -386,6 +418,7 @@ export class Mutations {
   delayed(key, { name, message = name, code = 0, afterMs = 0, chatLimit }) {
     const item = this.#sending.get(key);
     if (!item) return;
+    this.#outbox.stopFollowers(item);
     const last = this.#delays.get(identityOf(item));
     if (!last || last.name !== name || last.chatLimit !== chatLimit || (last.afterMs ?? 0) < afterMs) {
       this.#delays.set(identityOf(item), { name, message, code, afterMs, ...(chatLimit && { chatLimit }) });
@@ -535,7 +568,8 @@ export class Mutations {
   /** @param {string} id */
   async cancel(id) {
     const idle = this.items.filter(
-      (one) => one.id === id && !one.sent && (!this.#outbox.isBusy(one) || this.#held.has(one)),
+      (one) =>
+        one.id === id && !one.sent && !this.#inDoubt.has(one) && (!this.#outbox.isBusy(one) || this.#held.has(one)),
     );
     const item = idle.find(({ error }) => error) ?? idle[0]; // cancel(error.id) must spare the other chats' messages
     if (!item) return false;

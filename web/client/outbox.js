@@ -1,10 +1,15 @@
 // The outbox: an ordered queue of mutations that the server has not confirmed. Does no I/O; mutations.js persists and
 // sends the items.
 //
-// The items of one chat are sent one at a time, so a retried message cannot be overtaken by the next one. Different
+// The items of one chat are sent one at a time, so a retried message cannot be overtaken by the next one. The exception
+// is a follower: a message that names the one before it as its predecessor, so that the server keeps the order. Different
 // chats do not block each other. For last-write-wins values (read position, mute, draft), only the newest item is kept.
 
 /** @typedef {import('./internal.js').OutboxItem} OutboxItem */
+
+const FOLLOWERS_MAX = 32; // in all chats together, so that stalled chats cannot fill the session's window
+const FOLLOWER_LENGTH = 4096; // a follower counts once more for each such length of text
+const RETURNS_MAX = 2; // a follower that has failed this often waits for its turn, which bounds the repeated work
 
 /** @type {Record<string, string[]>} Last-write-wins request type -> the fields that identify the value. */
 const LAST_WRITE_WINS = {
@@ -32,6 +37,8 @@ const valueKeyOf = ({ type, fields }) =>
   LAST_WRITE_WINS[type] &&
   [type.replace(/^contact\..*/, 'contact'), ...LAST_WRITE_WINS[type].map((name) => fields[name])].join(' ');
 /** @param {OutboxItem} item */
+const weightOf = ({ fields }) => 1 + Math.floor((fields.body?.length ?? 0) / FOLLOWER_LENGTH);
+/** @param {OutboxItem} item */
 const subjectOf = ({ type, fields }) => fields.seq ?? type;
 /**
  * Identifies an item. The ID alone does not, because messages to different chats may have the same one.
@@ -46,6 +53,12 @@ export class Outbox {
   #inFlight = new Set();
   /** @type {WeakSet<OutboxItem>} Items that wait for their chat's rate limit, or for cold storage. */
   #slowed = new WeakSet();
+  /** @type {WeakSet<OutboxItem>} Messages that a follower may name while they are in flight. */
+  #followable = new WeakSet();
+  /** @type {WeakMap<OutboxItem, string>} Follower -> the ID of its predecessor. */
+  #predecessors = new WeakMap();
+  /** @type {WeakMap<OutboxItem, number>} */
+  #returns = new WeakMap();
   #directOf;
 
   /** @param {(user: string) => string | undefined} directOf Returns the ID of the direct chat with a user, if known. */
@@ -105,8 +118,59 @@ export class Outbox {
     this.#slowed.add(item);
   }
 
-  /** Returns the items that are ready to be sent. Each item is returned once. */
-  next() {
+  /** @param {OutboxItem} item */
+  predecessorOf(item) {
+    return this.#predecessors.get(item);
+  }
+
+  /** Lets the next message of the chat follow this one. @param {OutboxItem} item */
+  allowFollower(item) {
+    this.#followable.add(item);
+  }
+
+  /** Allows no further followers until the chat's items in flight have ended. @param {OutboxItem} item */
+  stopFollowers(item) {
+    const lane = this.#lane(item);
+    for (const one of this.#inFlight) if (this.#lane(one) === lane) this.#followable.delete(one);
+  }
+
+  /** Returns a follower to the queue. @param {OutboxItem} item */
+  putBack(item) {
+    this.stopFollowers(item);
+    this.#inFlight.delete(item);
+    this.#predecessors.delete(item);
+    this.#returns.set(item, (this.#returns.get(item) ?? 0) + 1);
+  }
+
+  /** Returns the next message that can be sent as a follower, if any. */
+  nextFollower() {
+    let room = FOLLOWERS_MAX;
+    /** @type {Map<string, OutboxItem | undefined>} The lanes that may accept a follower -> their last item so far. */
+    const lanes = new Map();
+    for (const item of this.#inFlight) {
+      if (this.#predecessors.has(item)) room -= weightOf(item);
+      if (this.#followable.has(item)) lanes.set(this.#lane(item), undefined);
+    }
+    for (const item of this.items) {
+      if (room <= 0 || lanes.size === 0) break;
+      const lane = this.#lane(item);
+      if (item.sent || item.error || !lanes.has(lane)) continue;
+      const previous = lanes.get(lane);
+      if (this.#followable.has(item)) lanes.set(lane, item);
+      else lanes.delete(lane);
+      if (!previous || this.#inFlight.has(item) || item.type !== 'send' || item.id === previous.id) continue;
+      if (weightOf(item) > room || (this.#returns.get(item) ?? 0) >= RETURNS_MAX) continue;
+      this.#inFlight.add(item);
+      this.#predecessors.set(item, previous.id);
+      return item;
+    }
+  }
+
+  /**
+   * Returns the items whose turn it is. Each item is returned once.
+   * @param {(item: OutboxItem) => boolean} [mustWait]
+   */
+  next(mustWait) {
     /** @type {Set<string>} */
     const taken = new Set(
       [...this.#inFlight].map((item) => `${this.#slowed.has(item) ? `${subjectOf(item)} ` : ''}${this.#lane(item)}`),
@@ -116,6 +180,7 @@ export class Outbox {
       const lane = this.#lane(item);
       if (item.sent || item.error || taken.has(lane) || taken.has(`${subjectOf(item)} ${lane}`)) continue;
       taken.add(lane);
+      if (mustWait?.(item)) continue;
       this.#inFlight.add(item);
       out.push(item);
     }

@@ -1,5 +1,8 @@
 // Tracks the requests of a session until their final response: retries, timeouts and client-side rate limiting. After a
 // reconnect, requests are resent in their original order. Does no I/O.
+//
+// A message that names a predecessor is not retried after an error or a reconnect, because the predecessor may be
+// rejected, and the next edge may ignore the field. It ends with a temporary error, and the outbox sends it again.
 import { bytesOf, encode } from './codec.js';
 
 /**
@@ -22,6 +25,11 @@ const PAUSE_MS = 60000;
 const COST_BYTES = 4096;
 const RATE_SHARE = 0.9; // share of the rate limit used for requests; the rest is for acks and pings
 const COST_USERS = 10; // looking up or inviting this many users costs as much as one message
+const EARLY_WINDOW = 8; // maximum requests in flight before `welcome` has announced the limits
+const EARLY_BYTES = 16384; // an edge closes the connection if a much larger frame arrives before it has verified the token
+const SLOW_BYTES_PER_MS = 4; // the slowest uplink to allow for
+const DOWNLOAD_MS = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
+const SLOW_RESPONSE = /^(history|chats|heads|search|members|refresh|keys\..*)$/; // `refresh` holds later requests
 
 /**
  * Returns true if an edge of release 0.1.0 would ignore a field of the request, and so lose the message's text. Such an
@@ -29,6 +37,10 @@ const COST_USERS = 10; // looking up or inviting this many users costs as much a
  * @param {Frame} frame
  */
 const needsNewEdge = ({ stream, metadataOnly }) => Boolean(stream || metadataOnly);
+
+/** @param {Request} request */
+const needsWelcome = ({ frame, bytes }) =>
+  bytes > EARLY_BYTES || needsNewEdge(frame) || frame.type === 'refresh' || Boolean(frame.predecessor);
 
 export class Requests {
   /** @type {Map<number, Request>} */
@@ -95,13 +107,38 @@ export class Requests {
   /** Marks all requests as unsent, because they may have been lost with the connection. */
   restart() {
     this.#pausedUntil = 0;
-    for (const request of this.#all.values()) Object.assign(request, { sent: false, at: 0 });
+    for (const request of this.#all.values()) {
+      Object.assign(request, { sent: false, at: 0 });
+      if (request.frame.predecessor) this.#giveUp(request);
+    }
+  }
+
+  /** Ends a request whose outcome is unknown. @param {Request} request */
+  #giveUp(request) {
+    const message = 'the server may not have received the request';
+    this.#end(request, { type: 'error', name: 'unavailable', message, code: 402, retry: 'same' });
+  }
+
+  /** @param {Request} request @param {Frame} frame */
+  #end({ key }, frame) {
+    this.#all.delete(key);
+    this.#act({ do: 'answer', key, frame });
+  }
+
+  /**
+   * Returns how long the requests in flight and their responses may occupy a slow link.
+   * @param {boolean} isCatchingUp
+   */
+  transferMs(isCatchingUp) {
+    const sent = [...this.#all.values()].filter((request) => request.sent);
+    const isDownloading = isCatchingUp || sent.some(({ frame }) => SLOW_RESPONSE.test(frame.type));
+    return sent.reduce((ms, { bytes }) => ms + bytes / SLOW_BYTES_PER_MS, isDownloading ? DOWNLOAD_MS : 0);
   }
 
   /** The time at which send() must be called next. */
   get due() {
     let due = Infinity;
-    const isFull = this.#inFlight >= WINDOW;
+    const isFull = this.inFlight >= WINDOW;
     for (const request of this.#all.values()) {
       if (request.sent) due = Math.min(due, request.sentAt + UNANSWERED_MS);
       else if (!isFull) due = Math.min(due, Math.max(request.at, this.#pausedUntil, this.#admittedAt(request)));
@@ -109,7 +146,7 @@ export class Requests {
     return due;
   }
 
-  get #inFlight() {
+  get inFlight() {
     let inFlight = 0;
     for (const request of this.#all.values()) if (request.sent) inFlight++;
     return inFlight;
@@ -118,14 +155,16 @@ export class Requests {
   /**
    * Sends the requests that are due.
    * @param {number} now
+   * @param {boolean} [isEarly] True between `hello` and `welcome`.
    */
-  send(now) {
+  send(now, isEarly = false) {
     for (const request of this.#all.values())
       if (request.sent && now - request.sentAt >= UNANSWERED_MS) request.sent = false;
-    let inFlight = this.#inFlight;
+    let inFlight = this.inFlight;
     for (const request of [...this.#all.values()]) {
       if (inFlight >= WINDOW || now < this.#pausedUntil) return;
       if (request.sent || request.at > now) continue;
+      if (isEarly && (inFlight >= EARLY_WINDOW || needsWelcome(request))) return;
       if (request.bytes > this.frameBytes) {
         this.#refuse(request, `the request has ${request.bytes} bytes; the limit is ${this.frameBytes}`);
         continue;
@@ -144,8 +183,7 @@ export class Requests {
 
   /** @param {Request} request @param {string} message */
   #refuse(request, message, { name, code } = { name: 'too_big', code: 102 }) {
-    this.#all.delete(request.key);
-    this.#act({ do: 'answer', key: request.key, frame: { type: 'error', name, message, code } });
+    this.#end(request, { type: 'error', name, message, code });
   }
 
   /**
@@ -168,15 +206,15 @@ export class Requests {
     if (!request) return undefined;
     const retry = frame.type === 'error' ? (frame.retry ?? 'no') : 'no';
     if (retry === 'no' || retry === 'resync') {
-      this.#all.delete(request.key);
-      this.#act({ do: 'answer', key: request.key, frame });
+      this.#end(request, frame);
       return undefined;
     }
     const least = retry === 'later' ? LATER_MS : (frame.afterMs ?? 0);
     request.sent = false;
     const wait = frame.chatLimit === 'slow_mode' ? Math.min(least, SLOW_MODE_MS) : least;
     request.at = now + wait + this.#backoff(request.tries);
-    if (retry !== 'reauth') this.#act({ do: 'delayed', key: request.key, frame: { ...frame, afterMs: least } });
+    if (request.frame.predecessor) request.tries > 1 ? this.#giveUp(request) : this.#end(request, frame);
+    else if (retry !== 'reauth') this.#act({ do: 'delayed', key: request.key, frame: { ...frame, afterMs: least } });
     // A rate limit of one chat, such as slow mode, does not pause the other requests.
     const isLimited = frame.name === 'rate_limited' && !frame.chatLimit;
     const isPause = (frame.name === 'busy' || isLimited) && least <= PAUSE_MS;

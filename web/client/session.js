@@ -9,8 +9,9 @@
 // When a WebSocket takes over from long polling, the phase goes from online back to greeting without notifying the
 // application.
 import { jitteredBackoff } from './backoff.js';
-import { expiryOf } from './codec.js';
+import { claimsOf, expiryOf } from './codec.js';
 import { Requests } from './requests.js';
+import { Watchdog } from './watchdog.js';
 
 /**
  * @typedef {import('./internal.js').Action} Action
@@ -75,6 +76,10 @@ export class Session {
   #urgentUpto = 0; // the inbox_seq of the newest entry whose ack must not wait for ACK_OWN_MS
   #isSocket = false;
   #welcomedUser = '';
+  #helloToken = '';
+  #welcomedToken = '';
+  #sendsEarly = false; // requests may follow this connection's `hello` at once
+  #watchdog = new Watchdog();
   #attempt;
   #failures = 0;
   #openedAt = 0;
@@ -129,6 +134,11 @@ export class Session {
   get phase() {
     return this.#phase;
   }
+  /** @returns {import('./internal.js').SendMode} */
+  get sendMode() {
+    if (this.online) return this.#requests.features?.includes('pipelining') ? 'pipelined' : 'sequential';
+    return this.#phase === 'greeting' && this.#sendsEarly ? 'early' : 'none';
+  }
   /** Returns the actions queued since the last call. */
   take() {
     return this.#actions.splice(0);
@@ -171,6 +181,17 @@ export class Session {
   }
 
   /**
+   * Checks that the connection has survived a change of network, or reconnects at once.
+   * @param {number} now
+   */
+  networkChanged(now) {
+    if (this.online) this.#probe(now);
+    else if (this.#phase === 'opening' || this.#phase === 'greeting')
+      this.#dueAt = Math.min(this.#dueAt, now + this.#watchdog.timeoutMs);
+    else this.hurry(now);
+  }
+
+  /**
    * Drops the connection because the device went offline.
    * @param {number} now
    */
@@ -205,7 +226,7 @@ export class Session {
   request(frame, now) {
     const key = this.#nextId++;
     this.#requests.add(key, frame);
-    if (this.online) this.#requests.send(now);
+    this.#sendRequests(now);
     return key;
   }
   /** @param {number} key */
@@ -215,7 +236,15 @@ export class Session {
   /** Retries a delayed request at once. @param {number} key @param {number} now */
   retryNow(key, now) {
     this.#requests.release(key);
-    if (this.online) this.#requests.send(now);
+    this.#sendRequests(now);
+  }
+
+  /** @param {number} now */
+  #sendRequests(now) {
+    if (this.sendMode === 'none') return;
+    const queued = this.#actions.length;
+    this.#requests.send(now, !this.online);
+    if (this.#actions.length > queued) this.#expectResponse(now);
   }
 
   /**
@@ -278,6 +307,11 @@ export class Session {
       state: this.#activity,
     };
     this.#actions.push({ do: 'write', frame });
+    // With another user's token, the requests would run as that user before `welcome` reveals the mistake.
+    const isSameUser = this.#stored !== null && claimsOf(this.#token).sub === this.#user;
+    this.#sendsEarly = isSocket && (isSameUser || this.#token === this.#welcomedToken);
+    this.#helloToken = this.#token;
+    this.#sendRequests(now);
   }
 
   /** @param {number} code @param {string} reason @param {number} now */
@@ -298,6 +332,17 @@ export class Session {
     if (this.#phase !== 'greeting' && this.#phase !== 'online') return;
     this.#lastReceivedAt = now;
     this.#pingedAt = 0;
+    const isProbed = this.#watchdog.hasPinged;
+    this.#watchdog.received(now);
+    this.#handle(frame, now, isProbed);
+    if (frame.type !== 'pong') this.#expectResponse(now);
+  }
+
+  /**
+   * @param {Frame} frame @param {number} now
+   * @param {boolean} isProbed The watchdog's pongs can be too close together to show that an entry is lost.
+   */
+  #handle(frame, now, isProbed) {
     switch (frame.type) {
       case 'welcome':
         this.#requests.features = frame.features;
@@ -316,7 +361,7 @@ export class Session {
         this.#reconnectAt = now + (frame.afterMs ?? 0) + this.#random() * (frame.jitterMs ?? 0);
         return;
       case 'pong':
-        return this.#checkHead(frame.inboxHead ?? 0, now);
+        return isProbed ? undefined : this.#checkHead(frame.inboxHead ?? 0, now);
       case 'posts':
       case 'typing':
       case 'chat.event':
@@ -326,10 +371,11 @@ export class Session {
       case 'presence':
         this.#actions.push({ do: 'hint', frame });
     }
+    if (frame.name === 'hello_first' && !this.online) return; // `hello` has failed; the next connection retries
     if (frame.type === 'error' && !this.#requests.has(frame.id ?? 0)) return this.#sessionError(frame, now);
     const refused = this.#requests.answer(frame, now);
     if (refused) this.#renew(refused, now);
-    if (this.online) this.#requests.send(now);
+    this.#sendRequests(now);
   }
 
   /** The time at which tick() must be called next. */
@@ -342,6 +388,7 @@ export class Session {
       this.#refreshAt,
       this.#pingedAt ? this.#pingedAt + answer : this.#lastReceivedAt + quiet,
       this.#requests.due,
+      this.#watchdog.due,
     );
   }
 
@@ -359,13 +406,18 @@ export class Session {
     this.#isSending = buffered > 0;
     const { quiet, answer } = this.#heartbeat();
     if (this.#pingedAt && now - this.#pingedAt >= answer) return this.#retry(now);
+    if (now >= this.#watchdog.due && this.#watchdog.hasPinged) {
+      this.#watchdog.timedOut(now);
+      return this.#retry(now);
+    }
+    if (now >= this.#watchdog.due) this.#probe(now);
     if (!this.#pingedAt && now - this.#lastReceivedAt >= quiet) this.#ping(now);
     if (now >= this.#ackAt) this.sendFrame(this.#ack(now));
     if (now >= this.#refreshAt) {
       this.#refreshAt = Infinity;
       this.#actions.push({ do: 'token' });
     }
-    this.#requests.send(now);
+    this.#sendRequests(now);
   }
 
   // ---- connecting ----
@@ -419,6 +471,7 @@ export class Session {
     this.#live = false;
     this.#seenHere = this.#acked = this.#urgentUpto = this.#pingedAt = this.#missingSeq = 0;
     this.#ackAt = this.#refreshAt = Infinity;
+    this.#watchdog.stop();
     this.#requests.restart();
   }
 
@@ -469,7 +522,9 @@ export class Session {
     }
     this.#move('online');
     this.#welcomedUser = frame.user;
+    this.#welcomedToken = this.#helloToken;
     this.#welcomeTook = now - this.#openedAt;
+    this.#watchdog.start(this.#welcomeTook);
     this.#onlineSince = now;
     this.#requests.setLimits(frame.limits ?? {});
     if (frame.serverTimeMs) this.#skewMs = frame.serverTimeMs - this.#wall();
@@ -479,7 +534,7 @@ export class Session {
     // Send the user's activity level, although `hello` already included it. The server suppresses push notifications
     // only in response to a `state` frame.
     this.sendFrame({ type: 'state', state: this.#activity });
-    this.#requests.send(now);
+    this.#sendRequests(now);
   }
 
   /**
@@ -491,7 +546,7 @@ export class Session {
   #welcomeAgain(frame, now) {
     this.#requests.restart();
     this.#actions.push({ do: 'welcome', frame });
-    this.#requests.send(now);
+    this.#sendRequests(now);
   }
 
   get #tokenLeftMs() {
@@ -592,6 +647,17 @@ export class Session {
   #ping(now) {
     if (this.#pingedAt) return;
     this.#pingedAt = now;
+    this.sendFrame({ type: 'ping' });
+  }
+
+  /** @param {number} now */
+  #expectResponse(now) {
+    if (this.online && this.#isSocket && this.#requests.inFlight > 0) this.#watchdog.expect(now);
+  }
+  /** @param {number} now */
+  #probe(now) {
+    if (this.#watchdog.hasPinged) return;
+    this.#watchdog.pinged(now, this.#requests.transferMs(!this.#live));
     this.sendFrame({ type: 'ping' });
   }
 

@@ -62,6 +62,8 @@ export class App {
       foreground: () => client.setActivity('active'),
       background: () => client.setActivity('away'),
       connect: () => client.connect(),
+      network_changed: () => client.networkChanged(),
+      send_before_sync: () => {}, // this SDK always does
     };
     return await methods[method]();
   }

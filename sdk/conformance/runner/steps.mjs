@@ -36,6 +36,7 @@ export class Steps {
   #matched;
   #calls = 0;
   #attempt = 0;
+  #helloId = 0;
 
   /** @param {import('./world.mjs').World} world */
   constructor(world) {
@@ -72,11 +73,13 @@ export class Steps {
     assert.ok(attempt > this.#attempt, `attempt is ${attempt}, and was ${this.#attempt} before`);
     for (const feature of FEATURES) assert.ok(features.includes(feature), `hello lacks the feature ${feature}`);
     this.#attempt = attempt;
+    this.#helloId = this.#matched.frame.id;
   }
 
   /** @param {Json} fields */
   welcome(fields) {
-    return this.reply({ ...WELCOME, server_time_ms: this.#world.now, ...fields });
+    const features = [...WELCOME.features, ...this.#world.settings.features];
+    return this.receive([{ ...WELCOME, id: this.#helloId, features, server_time_ms: this.#world.now, ...fields }]);
   }
 
   /** @param {Json} fields */

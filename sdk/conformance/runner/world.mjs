@@ -16,7 +16,15 @@ const ROUNDS_MAX = 500; // automatic responses without any time passing
 export class World {
   server = new Server();
   now = START_MS; // the server's clock
-  settings = { clock_ahead_ms: 0, random: 0.5, token_s: 86400, token_fails: false, unanswered: [] };
+  settings = {
+    clock_ahead_ms: 0,
+    random: 0.5,
+    token_s: 86400,
+    token_fails: false,
+    token_user: USER,
+    features: [],
+    unanswered: [],
+  };
   /** @type {'closed' | 'opening' | 'open'} */
   socket = 'closed';
   /** @type {Sent[]} The frames of the last socket that no step has matched yet. */
@@ -111,7 +119,11 @@ export class World {
 
   #tokenCommand() {
     if (this.settings.token_fails) return { do: 'token', error: 'the backend is down' };
-    const claims = { sub: USER, exp: Math.floor(this.now / 1000) + this.settings.token_s, jti: `${++this.#tokens}` };
+    const claims = {
+      sub: this.settings.token_user,
+      exp: Math.floor(this.now / 1000) + this.settings.token_s,
+      jti: `${++this.#tokens}`,
+    };
     const parts = [{ alg: 'HS256' }, claims, 'signature'];
     const token = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
     this.variables[`$token${this.#tokens}`] = token;

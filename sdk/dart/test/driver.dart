@@ -115,6 +115,10 @@ class App {
         conversation?.typing();
       case 'watch':
         client.watch(users);
+      case 'network_changed':
+        client.networkChanged();
+      case 'send_before_sync':
+        client.sendBeforeSync();
       case 'foreground':
         client.foreground();
       case 'background':

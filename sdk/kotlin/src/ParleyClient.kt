@@ -49,8 +49,17 @@ class ParleyClient private constructor(
 
     // ---- the connection ----
 
-    /** Reconnects after the status `CLOSED`, or skips the backoff. Call it when the network changes. */
+    /** Reconnects after the status `CLOSED`, or skips the backoff. */
     fun connect() = shell.update { session.connect() }
+
+    /** Checks the connection, or reconnects at once. Call it when the network changes. */
+    fun networkChanged() = shell.update { session.networkChanged() }
+
+    /**
+     * Sends queued messages with each login, instead of first learning which chats have become encrypted. This saves a
+     * round trip. Call it only if your app has no encrypted chats, because the server would see the rejected text.
+     */
+    fun sendBeforeSync() = shell.update { sendBeforeSync = true }
 
     /** Closes the connection until [connect] is called. The cache and the outbox keep working. */
     fun disconnect() = shell.update { session.disconnect() }

@@ -75,6 +75,8 @@ private class App(val client: ParleyClient, val scope: CoroutineScope, val repor
             "open" -> open(chat)
             "typing" -> conversation?.typing()
             "watch" -> client.watch(users)
+            "network_changed" -> client.networkChanged()
+            "send_before_sync" -> client.sendBeforeSync()
             "foreground" -> client.foreground()
             "background" -> client.background()
             "connect" -> client.connect()

@@ -30,6 +30,9 @@ const ENGINES = {
       ['retries', 'outbox.js', 'taken.has(lane)', 'false'],
       ['streams', 'streams/reader.js', '!next.reload', 'true'],
       ['tokens', 'session.js', 'frame.serverTimeMs - this.#wall()', '0'],
+      ['pipelining', 'outbox.js', '(this.#returns.get(item) ?? 0) >= RETURNS_MAX', 'false'],
+      ['watchdog', 'watchdog.js', '4 * this.#roundTripMs', '0'],
+      ['early_requests', 'session.js', 'claimsOf(this.#token).sub === this.#user', 'true'],
     ],
   },
   dart: {

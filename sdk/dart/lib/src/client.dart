@@ -100,8 +100,15 @@ final class ParleyClient {
 
   // ---- the connection ----
 
-  /// Reconnects after the status `closed`, or skips the backoff. Call it when the network changes.
+  /// Reconnects after the status `closed`, or skips the backoff.
   void connect() => _shell.run(_engine.session.connect);
+
+  /// Checks the connection, or reconnects at once. Call it when the network changes.
+  void networkChanged() => _shell.run(_engine.session.networkChanged);
+
+  /// Sends queued messages with each login, instead of first learning which chats have become encrypted. This saves a
+  /// round trip. Call it only if your app has no encrypted chats, because the server would see the rejected text.
+  void sendBeforeSync() => _shell.run(() => _engine.sendBeforeSync = true);
 
   /// Closes the connection until [connect] is called. The cache and the outbox keep working.
   void disconnect() => _shell.run(_engine.session.disconnect);

@@ -18,6 +18,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : G
     val channels = Channels(session.requests, cache, ::applyEntry)
     val hints = Hints(context, session, cache, streams::catchUp)
     val outbox = Outbox(context, session.requests, cache, history, ::confirmed, rows)
+    var sendBeforeSync = false
 
     init {
         cache.step(emptyList()) // messages may have disappeared while the app was not running
@@ -31,7 +32,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : G
         cache.step(hints.open)
         hints.step()
         streams.step()
-        outbox.step()
+        outbox.step(session.canPipeline)
         history.step(hints.open)
         if (session.online) {
             list.step()
@@ -44,7 +45,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : G
 
     /** Content waits until the device knows whether its chat is encrypted, which can change while it is offline. */
     override fun mustWait(frame: Json): Boolean {
-        if (frame["type"] !in WITH_CONTENT) return false
+        if (sendBeforeSync || frame["type"] !in WITH_CONTENT) return false
         if (!session.live) return true
         val chat = cache.target(frame)
         if (chat?.listed == true) return chat.summary.unavailable || (chat.outdated && !list.isComplete)

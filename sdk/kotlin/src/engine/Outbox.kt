@@ -4,6 +4,9 @@ import parley.*
 
 private const val OUTBOX_MAX = 10_000
 private const val RESYNC_WAIT_MS = 10_000L // a resync may have skipped the entry that a confirmed message waits for
+private const val FOLLOWERS_MAX = 32 // in all chats together, so that stalled chats cannot fill the session's window
+private const val FOLLOWER_LENGTH = 4096 // a follower counts once more for each such length of text
+private const val RETURNS_MAX = 2 // a follower that has failed this often waits for its turn, to bound repeated work
 private val REPLACEABLE = setOf("read", "draft", "device.push")
 
 private class Item(val number: Long, row: Json) {
@@ -18,9 +21,14 @@ private class Item(val number: Long, row: Json) {
     var keepsMentions = row.bool("keeps_mentions")
     var inDoubt = row.bool("in_doubt")
     var started = false
+    var follows = false
+    var followable = false
+    var returns = 0
     var call: Call? = null
     var sent: Sent? = null
     var error: ParleyException? = row.childOrNull("error")?.let { ServerException(ErrorFrame(it)) }
+    val isOpen get() = sent == null && error == null
+    val weight get() = 1 + frame.string("body").length / FOLLOWER_LENGTH
 
     fun toJson() = jsonOf(
         "frame" to frame,
@@ -41,7 +49,8 @@ private class Item(val number: Long, row: Json) {
 
 /**
  * The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
- * not overtaken by the next one. Chats do not block each other.
+ * not overtaken by the next one. The exception is a follower: a message that names the one before it as its
+ * predecessor, so that the server keeps the order. Chats do not block each other.
  */
 internal class Outbox(
     private val context: Context,
@@ -119,19 +128,53 @@ internal class Outbox(
         if (waiting.isNotEmpty()) context.Alarm { waiting.forEach(::remove) }.set(RESYNC_WAIT_MS)
     }
 
-    fun step() {
+    fun step(canPipeline: Boolean) {
+        val followers = items.filter { it.follows && it.isOpen }
+        val pipelined = followers.map(::laneOf).toSet()
         val taken = mutableSetOf<Any>()
         for (item in items.toList()) {
             val sent = item.sent
             if (sent != null && cache[sent.chat]?.has(sent.seq) == true) remove(item)
-            if (sent != null || item.error != null) continue
-            val lane = Pair(item.id == null, chatOf(item) ?: item.frame["to"])
+            if (!item.isOpen) continue
+            val lane = laneOf(item)
             val isBlocked = !taken.add(Triple(lane, item.seq, item.type == "send")) || lane in taken
             if (isBlocked) continue
             // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
             if (item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
-            if (!item.started) start(item)
+            if (!item.started && lane !in pipelined) start(item)
         }
+        if (canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight })
+    }
+
+    private fun laneOf(item: Item): Any = Pair(item.id == null, chatOf(item) ?: item.frame["to"])
+
+    private fun sendFollowers(free: Int) {
+        var room = free
+        val last = mutableMapOf<Any, Item>()
+        for (item in items.filter { it.isOpen }) {
+            val previous = last.put(laneOf(item), item) ?: continue
+            if (!previous.followable || previous.call?.delay != null || previous.id == item.id) continue
+            if (item.started || item.type != "send" || item.returns >= RETURNS_MAX || item.weight > room) continue
+            room -= item.weight
+            item.started = true
+            item.follows = true
+            item.followable = true
+            val wasInDoubt = item.inDoubt
+            val reply = Reply<Json>({ followerFailed(item, it, wasInDoubt) }) { confirm(item, it) }
+            item.call = requests.add(item.frame.patch("predecessor" to previous.id), reply)
+        }
+    }
+
+    /** After a temporary error, the follower returns to the queue until its chat has nothing in flight. */
+    private fun followerFailed(item: Item, error: ParleyException, wasInDoubt: Boolean) {
+        if (item.call?.delay == null && error.kind != ErrorKind.OFFLINE) return reject(item, error)
+        items.filter { it.followable && laneOf(it) == laneOf(item) }.forEach { it.followable = false }
+        item.inDoubt = wasInDoubt || item.call?.inDoubt == true
+        item.started = false
+        item.follows = false
+        item.call = null
+        item.returns++
+        save(item)
     }
 
     /** Stores which items the server may have executed, so that [cancel] also knows it after a restart. */
@@ -148,6 +191,7 @@ internal class Outbox(
 
     private fun start(item: Item) {
         item.started = true
+        item.followable = item.type == "send"
         if (!item.keepsMentions || currentVersion(item) != null) return send(item)
         history.reload(item.frame.string("chat"), item.seq) { if (item in items) send(item) }
     }

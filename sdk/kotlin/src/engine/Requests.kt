@@ -10,6 +10,12 @@ private const val PAUSE_MAX_MS = 60_000L // a longer delay is a daily quota, whi
 private const val COST_BYTES = 4096.0 // the rate limit counts this many bytes as one message
 private const val RATE_SHARE = 0.9 // the rest of the rate limit is for acks and hints
 private const val ACK_BYTES = 64 // room for an ack in the same WebSocket message
+private const val EARLY_WINDOW = 8 // requests in flight before `welcome` has announced the limits
+private const val EARLY_BYTES = 16_384 // an edge rejects much larger frames until it has verified the token
+private const val SLOW_BYTES_PER_MS = 4 // the slowest uplink to allow for
+private const val DOWNLOAD_MS = 10_000L // for a large response, whose progress a WebSocket does not report
+private val SLOW_RESPONSE = setOf("history", "chats", "heads", "search", "members", "refresh")
+private val NOT_EXECUTED = setOf("out_of_order", "busy", "rate_limited")
 
 /** Finds NULs and lone surrogates in JSON, which the server rejects. Group 1 skips backslashes and whole pairs. */
 private val UNPARSABLE = Regex("""(\\\\|[\x{10000}-\x{10ffff}])|\\u0000|\p{Cs}""")
@@ -36,6 +42,9 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
 
     /** The last temporary error. */
     var delay: ErrorFrame? = null
+
+    /** Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may be old. */
+    val follows = frame["predecessor"] != null
 }
 
 /** Retries, timeouts and pacing. After a reconnect, requests are resent in their original order. */
@@ -48,9 +57,12 @@ internal class Requests(
     private val alarm = context.Alarm()
     private val calls = mutableMapOf<Long, Call>()
     private var limits: Limits? = null // null while offline
+    private var isEarly = false // between `hello` and `welcome`
     private var lastId = 0L
     private var pausedUntil = 0L
     private var refilledAt = 0.0 // when the server's token bucket is full again
+
+    val awaitsResponse get() = calls.values.any { it.inFlight }
 
     fun newId() = ++lastId
 
@@ -65,15 +77,30 @@ internal class Requests(
 
     fun start(announced: Limits) {
         limits = announced
+        isEarly = false
+    }
+
+    /** Lets a few small requests follow `hello`. */
+    fun startEarly() {
+        limits = Limits()
+        isEarly = true
+    }
+
+    /** How long the requests in flight and their responses may occupy a slow link. */
+    fun transferMs(isCatchingUp: Boolean): Long {
+        val sent = calls.values.filter { it.inFlight }
+        val isDownloading = isCatchingUp || sent.any { it.frame["type"] in SLOW_RESPONSE }
+        return sent.sumOf { it.bytes } / SLOW_BYTES_PER_MS + if (isDownloading) DOWNLOAD_MS else 0L
     }
 
     fun stop() {
         limits = null
         pausedUntil = 0
         calls.values.removeAll { it.frame["type"] == "refresh" } // the next `hello` has the newest token
-        for (call in calls.values) {
+        for (call in calls.values.toList()) {
             call.inFlight = false
             call.nextAt = 0
+            if (call.follows) fail(call, ClientException(ErrorKind.OFFLINE, "the connection was lost"))
         }
     }
 
@@ -114,10 +141,11 @@ internal class Requests(
     }
 
     private fun sendDue(limits: Limits) {
-        var free = WINDOW - calls.values.count { it.inFlight }
+        var free = (if (isEarly) EARLY_WINDOW else WINDOW) - calls.values.count { it.inFlight }
         for (call in calls.values) {
             if (call.nextAt <= context.now) {
                 if (free == 0 || gate.mustWait(call.frame)) continue
+                if (isEarly && (call.bytes > EARLY_BYTES || call.follows)) return
                 if (!admit(call, limits)) return // later requests wait too, to preserve the order
                 free--
                 call.tries++
@@ -153,6 +181,7 @@ internal class Requests(
     }
 
     private fun rejected(call: Call, error: ErrorFrame) {
+        if (isEarly && error.name == "hello_first") return // `hello` has failed; the next connection retries
         // A subscriber does not learn that slow mode has ended, unless the channel is open.
         val afterMs = if (error.chatLimit == "slow_mode") minOf(RESEND_MS, error.afterMs) else error.afterMs
         val earliest = context.now + if (error.retry == Retry.LATER) RESEND_MS else afterMs
@@ -166,6 +195,9 @@ internal class Requests(
         if (error.retry == Retry.REAUTH) onReauth()
         val affectsAll = error.name == "busy" || (error.name == "rate_limited" && error.chatLimit.isEmpty())
         if (affectsAll && error.afterMs <= PAUSE_MAX_MS) pausedUntil = maxOf(pausedUntil, earliest)
+        if (!call.follows) return
+        call.inDoubt = call.tries > 1 || error.name !in NOT_EXECUTED
+        fail(call, ServerException(error))
     }
 
     private fun fail(call: Call, error: ParleyException) {

@@ -29,10 +29,15 @@ internal class Session(
     private val deadline = context.Alarm(::timeOut)
     private val heartbeat = context.Alarm(::ping)
     private val refresh = context.Alarm(::fetchNextToken)
+    private val watchdog: Watchdog =
+        Watchdog(context, { send(PingRequest()) }, { requests.transferMs(isCatchingUp = !live) }, ::timeOut)
     private var phase = Phase.CLOSED
     private var activity = UserActivity.ACTIVE
     private var error: ParleyException? = null
     private var token: String? = null
+    private var helloToken: String? = null
+    private var welcomedToken: String? = null
+    private var helloAt = 0L
     private var attempt = rows.child("session").long("attempt")
     private var failures = 0
     private var onlineSince = 0L
@@ -41,13 +46,14 @@ internal class Session(
     private val hasSocket get() = phase in Phase.OPENING..Phase.ONLINE
 
     val device = rows.child("session").string("device").ifEmpty(context.newId)
-    val requests = Requests(context, gate, ::write) { refresh.setWithin(context.backoff(5)) }
+    val requests = Requests(context, gate, ::writeRequest) { refresh.setWithin(context.backoff(5)) }
 
     /** The number of the current socket. The caller must discard the events of earlier ones. */
     var socket = 0
     var welcome: Welcome? = null
     var live = false
     val online get() = phase == Phase.ONLINE
+    val canPipeline get() = online && "pipelining" in welcome?.features.orEmpty()
     val connection
         get() = when (phase) {
             Phase.ONLINE -> Connection(ConnectionStatus.ONLINE, live, null)
@@ -68,6 +74,12 @@ internal class Session(
     // ---- calls from the application ----
 
     fun connect() = if (phase == Phase.CLOSED) begin() else hurry()
+
+    fun networkChanged() = when {
+        online -> watchdog.probe()
+        hasSocket -> deadline.setWithin(watchdog.timeoutMs)
+        else -> hurry()
+    }
 
     fun disconnect(cause: ParleyException? = null) {
         flushAck()
@@ -115,6 +127,11 @@ internal class Session(
             state = activity,
         )
         write(encode(hello.frame.patch("id" to requests.newId())))
+        helloAt = context.now
+        helloToken = token
+        // With another user's token, the requests would run as that user before `welcome` reveals the mistake.
+        val isSameUser = inbox.cursor != null && claims()?.get("sub") == context.user
+        if (isSameUser || token == welcomedToken) requests.startEarly()
     }
 
     fun closed(code: Int, reason: String) {
@@ -128,7 +145,13 @@ internal class Session(
     fun received(text: String) {
         for (line in text.split('\n')) {
             if (line.isEmpty() || !hasSocket) continue
-            handle(decode(line) ?: return retry(ClientException(ErrorKind.MALFORMED, "a frame is not a JSON object")))
+            val frame = decode(line)
+                ?: return retry(ClientException(ErrorKind.MALFORMED, "a frame is not a JSON object"))
+            // The watchdog's pongs can be too close together to show that an entry is lost.
+            val endsProbe = watchdog.hasPinged && frame["type"] == "pong" && frame["id"] == null
+            watchdog.received()
+            if (!endsProbe) handle(frame)
+            if (online && frame["type"] != "pong" && requests.awaitsResponse) watchdog.expect()
         }
         if (!online) return
         deadline.cancel()
@@ -183,6 +206,8 @@ internal class Session(
             return disconnect(ClientException(ErrorKind.WRONG_USER, message))
         }
         welcome = frame
+        welcomedToken = helloToken
+        watchdog.roundTripMs = context.now - helloAt
         phase = Phase.ONLINE
         error = null
         onlineSince = context.now
@@ -202,6 +227,7 @@ internal class Session(
         live = false
         missing = 0
         listOf(deadline, heartbeat, refresh).forEach { it.cancel() }
+        watchdog.stop()
         inbox.forgetAck()
         requests.stop()
         onLost()
@@ -239,10 +265,12 @@ internal class Session(
     // ---- the token ----
 
     /** Null if the token is not a JWT with an expiry time. */
-    private fun tokenLeftMs(): Long? {
+    private fun tokenLeftMs(): Long? =
+        (claims()?.get("exp") as? Number)?.let { (it.toDouble() * 1000).toLong() - context.serverMs }
+
+    private fun claims(): Json? {
         val payload = token?.split('.')?.getOrNull(1) ?: return null
-        val claims = runCatching { decode(Base64.getUrlDecoder().decode(payload).decodeToString()) }.getOrNull()
-        return (claims?.get("exp") as? Number)?.let { (it.toDouble() * 1000).toLong() - context.serverMs }
+        return runCatching { decode(Base64.getUrlDecoder().decode(payload).decodeToString()) }.getOrNull()
     }
 
     private fun planRefresh() {
@@ -283,6 +311,11 @@ internal class Session(
 
     private fun flushAck() {
         inbox.takeAck(urgent = true)?.let(::send)
+    }
+
+    private fun writeRequest(line: String) {
+        write(line)
+        if (online) watchdog.expect()
     }
 
     private fun write(line: String) {

@@ -48,6 +48,7 @@ final class Engine implements Gate {
   late final Outbox outbox;
   late final ChatListLoader _list;
   late final Streams _streams;
+  bool sendBeforeSync = false;
 
   /// Lets each part start the work that the current state calls for.
   Output step() {
@@ -55,7 +56,7 @@ final class Engine implements Gate {
     cache.step(hints.open);
     hints.step();
     _streams.step();
-    outbox.step();
+    outbox.step(canPipeline: session.canPipeline);
     history.step(hints.open);
     if (session.online) {
       _list.step();
@@ -69,7 +70,7 @@ final class Engine implements Gate {
   /// Content waits until the device knows whether its chat is encrypted, which may have changed while it was offline.
   @override
   bool mustWait(Json frame) {
-    if (!_withContent.contains(frame['type'])) return false;
+    if (sendBeforeSync || !_withContent.contains(frame['type'])) return false;
     if (!session.live) return true;
     if (cache.target(frame) case final chat? when chat.listed) {
       return chat.summary.unavailable || (chat.outdated && !_list.isComplete);

@@ -12,6 +12,9 @@ import 'requests.dart';
 
 const outboxMax = 10000;
 const _resyncWaitMs = 10000; // a resync may have skipped the entry that a confirmed message is waiting for
+const _followersMax = 32; // in all chats together, so that stalled chats cannot fill the session's window
+const _followerLength = 4096; // a follower counts once more for each such length of text
+const _returnsMax = 2; // a follower that has failed this often waits for its turn, which bounds the repeated work
 
 final class _Item {
   _Item(this.number, Json row)
@@ -30,6 +33,9 @@ final class _Item {
   bool keepsMentions;
   bool inDoubt;
   bool started = false;
+  bool follows = false;
+  bool followable = false;
+  int returns = 0;
   Call? call;
   Sent? sent;
   ParleyException? error;
@@ -38,6 +44,8 @@ final class _Item {
   Object? get type => frame['type'];
   Object? get id => frame['client_msg_id'];
   int get seq => frame['seq'] as int? ?? 0;
+  bool get isOpen => sent == null && error == null;
+  int get weight => 1 + (frame['body'] as String? ?? '').length ~/ _followerLength;
   ReadMark get mark => (seq: seq, count: readCount);
 
   Json toJson() => {
@@ -51,7 +59,8 @@ final class _Item {
 }
 
 /// The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
-/// not overtaken by the next one. Chats do not block each other.
+/// not overtaken by the next one. The exception is a follower: a message that names the one before it as its
+/// predecessor, so that the server keeps the order. Chats do not block each other.
 final class Outbox {
   Outbox(this._context, this._requests, this._cache, this._history, this._onConfirmed, Json rows) {
     for (final MapEntry(:key, :value) in rows.entries) {
@@ -142,19 +151,57 @@ final class Outbox {
     if (waiting.isNotEmpty) Alarm(_context, () => waiting.forEach(_remove)).set(_resyncWaitMs);
   }
 
-  void step() {
+  void step({required bool canPipeline}) {
+    final followers = _items.where((item) => item.follows && item.isOpen).toList();
+    final pipelined = followers.map(_laneOf).toSet();
     final taken = <Object>{};
     for (final item in _items.toList()) {
       if (item.sent case final sent?) {
         if (_cache[sent.chat]?.has(sent.seq) ?? false) _remove(item);
       } else if (item.error == null) {
-        final lane = (item.id == null, _chatOf(item) ?? item.frame['to']);
+        final lane = _laneOf(item);
         if (!taken.add((lane, item.seq, item.type == 'send')) || taken.contains(lane)) continue;
         // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
         if (item.call?.delay?.chatLimit.isEmpty ?? true) taken.add(lane);
-        if (!item.started) _start(item);
+        if (!item.started && !pipelined.contains(lane)) _start(item);
       }
     }
+    if (canPipeline) _sendFollowers(followers.fold(_followersMax, (room, item) => room - item.weight));
+  }
+
+  Object _laneOf(_Item item) => (item.id == null, _chatOf(item) ?? item.frame['to']);
+
+  void _sendFollowers(int room) {
+    final last = <Object, _Item>{};
+    for (final item in _items.where((item) => item.isOpen)) {
+      final lane = _laneOf(item);
+      final previous = last[lane];
+      last[lane] = item;
+      if (previous == null || !previous.followable || previous.call?.delay != null || previous.id == item.id) continue;
+      if (item.started || item.type != 'send' || item.returns >= _returnsMax || item.weight > room) continue;
+      room -= item.weight;
+      item.started = item.follows = item.followable = true;
+      final wasInDoubt = item.inDoubt;
+      final frame = {...item.frame, 'predecessor': previous.id};
+      item.call = _requests.add(frame, (
+        done: (response) => _confirm(item, response),
+        fail: (error) => _followerFailed(item, error, wasInDoubt),
+      ));
+    }
+  }
+
+  /// After a temporary error, the follower returns to the queue until its chat has nothing in flight.
+  void _followerFailed(_Item item, ParleyException error, bool wasInDoubt) {
+    if (item.call?.delay == null && error.kind != ErrorKind.offline) return _reject(item, error);
+    final lane = _laneOf(item);
+    for (final other in _items.where((other) => other.followable && _laneOf(other) == lane)) {
+      other.followable = false;
+    }
+    item.inDoubt = wasInDoubt || item.call?.inDoubt == true;
+    item.started = item.follows = false;
+    item.call = null;
+    item.returns++;
+    _save(item, item);
   }
 
   /// Stores which items the server may have executed, so that [cancel] also knows it after a restart.
@@ -177,6 +224,7 @@ final class Outbox {
 
   void _start(_Item item) {
     item.started = true;
+    item.followable = item.type == 'send';
     if (!item.keepsMentions || _currentVersion(item) != null) return _send(item);
     _history.reload(_chatOf(item)!, item.seq, () {
       if (_items.contains(item)) _send(item);

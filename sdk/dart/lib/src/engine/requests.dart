@@ -13,6 +13,12 @@ const _pauseMaxMs = 60000; // a longer delay is a daily quota, which does not af
 const _costBytes = 4096; // the rate limit counts this many bytes as one message
 const _rateShare = 0.9; // the rest of the rate limit is for acks and hints
 const _ackBytes = 64; // room for an ack in the same WebSocket message
+const _earlyWindow = 8; // requests in flight before `welcome` has announced the limits
+const _earlyBytes = 16384; // an edge rejects much larger frames until it has verified the token
+const _slowBytesPerMs = 4; // the slowest uplink to allow for
+const _downloadMs = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
+const _slowResponse = {'history', 'chats', 'heads', 'search', 'members', 'refresh'}; // `refresh` holds later requests
+const _notExecuted = {'out_of_order', 'busy', 'rate_limited'};
 
 /// Decides before each attempt whether a frame may leave the device.
 abstract interface class Gate {
@@ -40,6 +46,9 @@ final class Call {
 
   /// The last temporary error.
   ErrorFrame? delay;
+
+  /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
+  bool get _follows => _frame['predecessor'] != null;
 }
 
 /// Retries, timeouts and pacing. After a reconnect, requests are resent in their original order.
@@ -53,6 +62,7 @@ final class Requests {
   final Alarm _alarm;
   final _calls = <int, Call>{};
   Limits? _limits; // null while offline
+  bool _isEarly = false; // between `hello` and `welcome`
   int _lastId = 0;
   int _pausedUntil = 0;
   double _refilledAt = 0; // when the server's token bucket is full again
@@ -70,15 +80,34 @@ final class Requests {
 
   void forget(Call? call) => _calls.remove(call?._id);
 
-  void start(Limits limits) => _limits = limits;
+  /// Lets a few small requests follow `hello`.
+  void startEarly() {
+    _limits = Limits();
+    _isEarly = true;
+  }
+
+  void start(Limits limits) {
+    _limits = limits;
+    _isEarly = false;
+  }
+
+  bool get awaitsResponse => _calls.values.any((call) => call._inFlight);
+
+  /// How long the requests in flight and their responses may occupy a slow link.
+  int transferMs({required bool isCatchingUp}) {
+    final sent = _calls.values.where((call) => call._inFlight);
+    final isDownloading = isCatchingUp || sent.any((call) => _slowResponse.contains(call._frame['type']));
+    return sent.fold(isDownloading ? _downloadMs : 0, (ms, call) => ms + call._bytes ~/ _slowBytesPerMs);
+  }
 
   void stop() {
     _limits = null;
     _pausedUntil = 0;
     _calls.removeWhere((_, call) => call._frame['type'] == 'refresh'); // the next `hello` has the newest token
-    for (final call in _calls.values) {
+    for (final call in _calls.values.toList()) {
       call._inFlight = false;
       call._nextAt = 0;
+      if (call._follows) _fail(call, const ClientException(ErrorKind.offline, 'the connection was lost'));
     }
   }
 
@@ -127,10 +156,11 @@ final class Requests {
   }
 
   void _sendDue(Limits limits) {
-    var free = _window - _calls.values.where((call) => call._inFlight).length;
+    var free = (_isEarly ? _earlyWindow : _window) - _calls.values.where((call) => call._inFlight).length;
     for (final call in _calls.values) {
       if (call._nextAt <= _context.now) {
         if (free == 0 || _gate.mustWait(call._frame)) continue;
+        if (_isEarly && (call._bytes > _earlyBytes || call._follows)) return;
         if (!_admit(call, limits)) return; // later requests wait too, to preserve the order
         free--;
         call.tries++;
@@ -169,6 +199,7 @@ final class Requests {
   }
 
   void _rejected(Call call, ErrorFrame error) {
+    if (_isEarly && error.name == 'hello_first') return; // `hello` has failed; the next connection retries
     // A subscriber does not learn that slow mode has ended, unless the channel is open.
     final afterMs = error.chatLimit == 'slow_mode' ? min(_resendMs, error.afterMs) : error.afterMs;
     final earliest = _context.now + (error.retry == Retry.later ? _resendMs : afterMs);
@@ -182,6 +213,9 @@ final class Requests {
     if (error.retry == Retry.reauth) _onReauth();
     final affectsAll = error.name == 'busy' || (error.name == 'rate_limited' && error.chatLimit.isEmpty);
     if (affectsAll && error.afterMs <= _pauseMaxMs) _pausedUntil = max(_pausedUntil, earliest);
+    if (!call._follows) return;
+    call.inDoubt = call.tries > 1 || !_notExecuted.contains(error.name);
+    _fail(call, ServerException(error));
   }
 
   void _fail(Call call, ParleyException error) {

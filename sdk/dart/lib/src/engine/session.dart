@@ -8,6 +8,7 @@ import '../views.dart';
 import 'context.dart';
 import 'inbox.dart';
 import 'requests.dart';
+import 'watchdog.dart';
 
 const _features = ['state', 'edits', 'requests', 'channels', 'events', 'streams', 'previews'];
 const _tokenMs = 30000; // timeout of the token callback
@@ -31,7 +32,7 @@ final class Session {
     : device = rows['device'] as String? ?? _context.newId(),
       _attempt = rows['attempt'] as int? ?? 0 {
     _inbox = Inbox(_context, readModel(rows['cursor'], SyncCursor.fromJson), _flushAck);
-    requests = Requests(_context, gate, _write, () => _refresh.setWithin(_context.backoff(5)));
+    requests = Requests(_context, gate, _writeRequest, () => _refresh.setWithin(_context.backoff(5)));
     _context.skewMs = rows['skew'] as int? ?? 0;
     _context.save('device', device);
   }
@@ -47,6 +48,12 @@ final class Session {
   late final _deadline = Alarm(_context, _deadlinePassed);
   late final _heartbeat = Alarm(_context, _ping);
   late final _refresh = Alarm(_context, _fetchNextToken);
+  late final Watchdog _watchdog = Watchdog(
+    _context,
+    () => send(PingRequest()),
+    () => requests.transferMs(isCatchingUp: !live),
+    () => _retry(_noResponse),
+  );
 
   /// The number of the current socket. The caller must discard the events of earlier ones.
   int socket = 0;
@@ -56,6 +63,8 @@ final class Session {
   var _activity = UserActivity.active;
   ParleyException? _error;
   String? _token;
+  String? _helloToken, _welcomedToken;
+  int _helloAt = 0;
   int _attempt;
   int _failures = 0;
   int _onlineSince = 0;
@@ -63,6 +72,7 @@ final class Session {
   int _missing = 0; // the inbox entry that the last pong announced, if it has not arrived
 
   bool get online => _phase == _Phase.online;
+  bool get canPipeline => online && welcome!.features.contains('pipelining');
   bool get _hasSocket => _phase == _Phase.opening || _phase == _Phase.greeting || online;
 
   Connection get connection => switch (_phase) {
@@ -75,6 +85,11 @@ final class Session {
   // ---- calls from the application ----
 
   void connect() => _phase == _Phase.closed ? _begin() : _hurry();
+
+  void networkChanged() {
+    if (online) return _watchdog.probe();
+    _hasSocket ? _deadline.setWithin(_watchdog.timeoutMs) : _hurry();
+  }
 
   void disconnect([ParleyException? error]) {
     _flushAck();
@@ -122,6 +137,10 @@ final class Session {
       state: _activity,
     );
     _write(jsonEncode({...hello.frame, 'id': requests.newId()}));
+    _helloAt = _context.now;
+    _helloToken = _token;
+    // With another user's token, the requests would run as that user before `welcome` reveals the mistake.
+    if (_token == _welcomedToken || (_inbox.cursor != null && _claims?['sub'] == _context.user)) requests.startEarly();
   }
 
   void closed(int code, String reason) {
@@ -137,7 +156,11 @@ final class Session {
       if (line.isEmpty || !_hasSocket) continue;
       final frame = _parse(line);
       if (frame == null) return _retry(const ClientException(ErrorKind.malformed, 'a frame is not a JSON object'));
-      _handle(frame);
+      // The watchdog's pongs can be too close together to show that an entry is lost.
+      final endsProbe = _watchdog.hasPinged && frame['type'] == 'pong' && frame['id'] == null;
+      _watchdog.received();
+      if (!endsProbe) _handle(frame);
+      if (online && frame['type'] != 'pong' && requests.awaitsResponse) _watchdog.expect();
     }
     if (!online) return;
     _deadline.cancel();
@@ -210,6 +233,8 @@ final class Session {
       return disconnect(ClientException(ErrorKind.wrongUser, 'the token is for ${frame.user}, not ${_context.user}'));
     }
     welcome = frame;
+    _welcomedToken = _helloToken;
+    _watchdog.roundTripMs = _context.now - _helloAt;
     _phase = _Phase.online;
     _error = null;
     _onlineSince = _context.now;
@@ -230,6 +255,7 @@ final class Session {
     for (final alarm in [_deadline, _heartbeat, _refresh]) {
       alarm.cancel();
     }
+    _watchdog.stop();
     _inbox.forgetAck();
     requests.stop();
     onLost();
@@ -254,10 +280,14 @@ final class Session {
 
   /// Null if the token is not a JWT with an expiry time.
   int? get _tokenLeftMs {
+    final expiry = _claims?['exp'];
+    return expiry is num ? (expiry * 1000).floor() - _context.serverMs : null;
+  }
+
+  Json? get _claims {
     try {
       final claims = base64.decode(base64.normalize(_token?.split('.').elementAtOrNull(1) ?? ''));
-      final expiry = _parse(utf8.decode(claims))?['exp'];
-      return expiry is num ? (expiry * 1000).floor() - _context.serverMs : null;
+      return _parse(utf8.decode(claims));
     } on FormatException {
       return null;
     }
@@ -299,6 +329,11 @@ final class Session {
 
   void _flushAck() {
     if (_inbox.takeAck(urgent: true) case final ack?) send(ack);
+  }
+
+  void _writeRequest(String line) {
+    _write(line);
+    if (online) _watchdog.expect();
   }
 
   void _write(String line) {
