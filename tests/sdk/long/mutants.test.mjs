@@ -21,7 +21,7 @@ const ENGINES = {
       ['close_codes', 'session.js', 'kind === 43', 'false'],
       ['connection', 'session.js', 'now - this.#onlineSince >= STEADY_MS', 'true'],
       ['disappearing', 'expiry.js', 'endOf(message?.quote)', 'Infinity'],
-      ['encrypted', 'encrypted.js', 'this.#cache.isEncrypted(fields)', 'false'],
+      ['encrypted', 'encrypted.js', '!isCiphertext(entry)', 'true'],
       ['gaps', 'session.js', 'frame.inboxSeq !== at.inboxSeq + 1', 'false'],
       ['outbox', 'mutations.js', 'await this.#context.persist({ put: [rowOf(item, item)] })', 'null'],
       ['recorded/edits', 'chats.js', 'entry.thread === now.seq', 'false'],
