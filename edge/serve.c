@@ -213,6 +213,7 @@ static mesh_err on_api_request(void *arg, uint64_t caller, const edge_http_head 
                               .token = head->token,
                               .address = head->address,
                               .last_event = head->last_event,
+                              .gzip = edge_http_head_accepts_gzip(head),
                               .codec = edge_http_head_is(head->content_type, "application/x-protobuf") ? EDGE_PROTOBUF
                                                                                                        : EDGE_JSON,
                               .body = body };

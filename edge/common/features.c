@@ -6,9 +6,8 @@
 #include "mesh/version.h"
 
 /* Name i corresponds to bit i. The last name has no bit, because only the server announces it. */
-static char *const words[] = {
-    "state", "edits", "requests", "channels", "events", "streams", "previews", "pipelining"
-};
+static char *const words[] = { "state",   "edits",    "requests", "channels", "events",
+                               "streams", "previews", "backlog",  "deflate",  "pipelining" };
 #define WORDS (sizeof words / sizeof *words)
 
 unsigned edge_features_read(const Client__Hello *hello)

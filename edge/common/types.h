@@ -26,6 +26,7 @@
 #define EDGE_PAGE_MAX 200        /* maximum items in one page of a list */
 #define EDGE_SEARCH_LIMIT_MAX 50 /* results per page of a search */
 #define EDGE_CHATS_MAX 100       /* maximum chats in one page of `chats` */
+#define EDGE_CHATS_PAGES_MAX 5   /* maximum pages of `chats` that are joined into one response */
 #define EDGE_IMPORT_MAX 200      /* maximum messages in one `chat.import` request */
 #define EDGE_SLOW_S_MAX 86400    /* longest interval of slow mode */
 #define EDGE_REASON_MAX 500      /* maximum code points in the reason of a `report` request */

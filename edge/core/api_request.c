@@ -11,6 +11,7 @@
 #include "edge/auth/request_types.h"
 #include "edge/codec/json.h"
 #include "edge/common/metrics.h"
+#include "edge/core/compression.h"
 #include "edge/core/core.h"
 #include "edge/core/dispatch.h"
 #include "edge/core/key_wait.h"
@@ -362,13 +363,14 @@ static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge
     if (web->sse) {
         edge_sse_wrap(s, reply);
     }
-    s->queue = (edge_sendq){ 0 };
     web->status = 0;
     web->after_ms = 0;
     if (web->long_poll) {
         mesh_buf_fini(&web->last_response);
         mesh_buf_put(&web->last_response, reply->body.data, reply->body.size);
     }
+    edge_compression_reply(turn, core, s, reply);
+    s->queue = (edge_sendq){ 0 };
 }
 
 bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply)

@@ -130,6 +130,7 @@ static bool resume(const mesh_turn *turn, edge_core *core, edge_session *s, cons
      * wrongly conclude that a newer session has replaced this one. edge_attach_failed then attaches again with this
      * value. */
     s->web->attempt = hello->attempt;
+    s->web->gzip = call->gzip;
     s->web->resend = hello->last->answer != s->web->n_responses;
     if (!s->web->resend) {
         mesh_buf_fini(&s->web->last_response);

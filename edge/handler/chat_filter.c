@@ -52,7 +52,7 @@ static bool matches(const Client__Chats *filter, const Mesh__Summary *chat)
            (kind && (!filter->unread || chat->unread > 0) && edge_json_contains(chat->metadata, filter->metadata));
 }
 
-static void reply_chats(const edge_ctx *ctx, const Mesh__Msg *response)
+void edge_chat_filter_reply(const edge_ctx *ctx, const Mesh__Msg *response)
 {
     const Mesh__ChatList *from = response->chat_list;
     Client__ChatList list = CLIENT__CHAT_LIST__INIT;
@@ -85,7 +85,7 @@ static bool on_candidates(const edge_ctx *ctx, const Mesh__Msg *response, mesh_s
         }
     }
     MESH_MSG(msg, CHAT_LIST, chat_list, &kept);
-    edge_profiles_complete(ctx, &msg, reply_chats);
+    edge_profiles_complete(ctx, &msg, edge_chat_filter_reply);
     return true;
 }
 

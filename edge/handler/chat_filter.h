@@ -7,5 +7,7 @@
 bool edge_chat_filter_is_set(const Client__Chats *chats);
 /* Handles a `chats` request that has a filter. `limit` is the page size. */
 void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats, uint32_t limit);
+/* Responds with all chats of a ChatList. */
+void edge_chat_filter_reply(const edge_ctx *ctx, const Mesh__Msg *response);
 
 #endif

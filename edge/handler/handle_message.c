@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/common/features.h"
 #include "edge/common/unicode.h"
 #include "edge/handler/chat_filter.h"
+#include "edge/handler/chat_pages.h"
 #include "edge/handler/encrypted.h"
 #include "edge/handler/handle_edit.h"
 #include "edge/handler/handle_media.h"
@@ -26,6 +28,7 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/page_token.h"
+#include "mesh/num.h"
 #include "mesh/version.h"
 
 static const char *validate_send(const edge_ctx *ctx, const Client__Send *send)
@@ -220,7 +223,7 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_PAGE);
 }
 
-static void request_chats(const edge_ctx *ctx, uint64_t before, char *page_token, uint32_t limit);
+static void request_chats(const edge_ctx *ctx, uint64_t before, char *page_token, uint32_t limit, uint32_t pages);
 
 /* Handles a page of the user's chat list. A client without channel support does not see channels, so a page of only
  * channels would reach it empty. An empty page has no position to continue from. In that case, this function requests
@@ -240,12 +243,12 @@ static bool on_chats(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice 
     if (before != 0) {
         uint32_t limit;
         memcpy(&limit, saved.data, sizeof limit);
-        request_chats(ctx, before, response->chat_list->next_page_token, limit);
+        request_chats(ctx, before, response->chat_list->next_page_token, limit, 1);
     }
     return before != 0;
 }
 
-static void request_chats(const edge_ctx *ctx, uint64_t before, char *page_token, uint32_t limit)
+static void request_chats(const edge_ctx *ctx, uint64_t before, char *page_token, uint32_t limit, uint32_t pages)
 {
     Mesh__Chats to = MESH__CHATS__INIT;
     to.user = ctx->session->user;
@@ -254,7 +257,10 @@ static void request_chats(const edge_ctx *ctx, uint64_t before, char *page_token
     to.limit = limit;
     MESH_MSG(msg, CHATS, chats, &to);
     edge_request *r = edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_CHAT_LIST);
-    if (r != NULL) {
+    if (r != NULL && pages > 1 && (ctx->session->features & EDGE_FEATURE_CHANNELS) != 0 &&
+        edge_session_accepts_compression(ctx->session)) {
+        edge_chat_pages_join(r, limit, (uint32_t)mesh_min(pages, EDGE_CHATS_PAGES_MAX));
+    } else if (r != NULL) {
         r->on_response = on_chats;
         mesh_buf_put(&r->saved, &limit, sizeof limit);
     }
@@ -275,7 +281,7 @@ void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
     if (edge_chat_filter_is_set(chats)) {
         edge_chat_filter_handle(ctx, chats, limit);
     } else {
-        request_chats(ctx, chats->before, edge_chat_page_token(ctx->session, chats), limit);
+        request_chats(ctx, chats->before, edge_chat_page_token(ctx->session, chats), limit, chats->pages);
     }
 }
 

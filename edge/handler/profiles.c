@@ -72,7 +72,7 @@ static void take_missing(const edge_ctx *ctx, const Mesh__Msg *list, Mesh__Cards
 {
     const mesh_ring *ring = ctx->core->ring;
     ask->users = mesh_arena_alloc(ctx->turn->arena, (count_items(list) + 1) * sizeof *ask->users);
-    for (size_t i = 0; i < count_items(list); i++) {
+    for (size_t i = 0; i < count_items(list) && ask->n_users < EDGE_PAGE_MAX; i++) {
         item one = item_at(list, i);
         if (*one.missing &&
             (ask->n_users == 0 || mesh_ring_shard_of(ring, one.user) == mesh_ring_shard_of(ring, ask->users[0]))) {

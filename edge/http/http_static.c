@@ -1,6 +1,7 @@
 /* Serves the web app's files, /healthz, /metrics and CORS preflights, and formats HTTP responses. */
 #include "edge/http/http_static.h"
 #include "edge/codec/json.h"
+#include "edge/common/deflate.h"
 #include "edge/common/http_date.h"
 #include "edge/net/peer_uid.h"
 
@@ -14,7 +15,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include "mesh/alloc.h"
 #include "mesh/log.h"
@@ -23,7 +23,6 @@
 #define PATH_LENGTH_MAX 256
 #define STORAGE_MAX 256
 #define PRECOMPRESSED "+gzip"
-#define GZIP (MAX_WBITS + 16) /* windowBits value that selects the gzip format */
 
 typedef struct web_file {
     char *path; /* URL path, such as "/chat.js" */
@@ -127,25 +126,6 @@ static bool name_served(const char *name)
     return true;
 }
 
-/* Compresses a file with gzip. Drops the result if it saves less than 10%, as with images and fonts. */
-static void compress_file(web_file *file)
-{
-    z_stream z = { 0 };
-    if (deflateInit2(&z, Z_BEST_COMPRESSION, Z_DEFLATED, GZIP, 8, Z_DEFAULT_STRATEGY) != Z_OK) {
-        return;
-    }
-    z.next_in = file->bytes.data;
-    z.avail_in = (uInt)file->bytes.size;
-    z.next_out = mesh_buf_grow(&file->gzipped, file->bytes.size);
-    z.avail_out = (uInt)file->bytes.size;
-    bool smaller = deflate(&z, Z_FINISH) == Z_STREAM_END;
-    file->gzipped.size -= z.avail_out;
-    (void)deflateEnd(&z);
-    if (!smaller || file->gzipped.size > file->bytes.size * 9 / 10) {
-        mesh_buf_fini(&file->gzipped);
-    }
-}
-
 static void describe_file(web_file *file, const char *path)
 {
     uint8_t hash[16];
@@ -161,7 +141,7 @@ static void describe_file(web_file *file, const char *path)
         file->gzipped = file->bytes;
         mesh_buf_init(&file->bytes);
     } else {
-        compress_file(file);
+        file->gzipped = edge_deflate(mesh_buf_slice(&file->bytes), EDGE_DEFLATE_BEST, true);
     }
     file->type = type_of(file->path);
 }
@@ -340,7 +320,7 @@ void edge_http_static_respond_api(edge_reply *from, const char *origin, bool kee
     mesh_buf_printf(out, "HTTP/1.1 %u %s\r\nContent-Length: %zu\r\nConnection: %s\r\n", from->status,
                     STATUSES[row].reason, from->body.size, keep_alive ? "keep-alive" : "close");
     edge_http_date_put(mesh_clock_now().wall, out);
-    mesh_buf_printf(out, "Content-Type: %s\r\n", from->type);
+    mesh_buf_printf(out, "Content-Type: %s\r\n%s", from->type, from->gzip ? "Content-Encoding: gzip\r\n" : "");
     mesh_buf_puts(out, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n");
     if (from->status == 401) {
         mesh_buf_puts(out, STATUSES[row].header);

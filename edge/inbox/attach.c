@@ -106,6 +106,7 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
     attach.receipts = core->receipts;
     edge_activity_attach(turn, s, &attach);
     attach.state = (s->features & EDGE_FEATURE_STATE) != 0;
+    attach.backlog = (s->features & EDGE_FEATURE_BACKLOG) != 0 && mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1_1;
     attach.user_name = attach.fresh && s->name != NULL ? s->name : (char *)"";
     attach.edge = (char *)(uintptr_t)mesh_conf_node(core->conf, core->self)->name;
     Mesh__Token token = MESH__TOKEN__INIT;

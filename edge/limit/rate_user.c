@@ -296,6 +296,16 @@ bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session 
     return true;
 }
 
+bool edge_rate_user_compress(const mesh_turn *turn, edge_core *core, const edge_session *s, size_t size)
+{
+    edge_token_bucket *bucket = &find_or_add(turn, core, s->user)->searches;
+    int64_t cost = (int64_t)(size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_READ_BYTES);
+    (void)is_full(turn, core, bucket); /* refills it */
+    bool affordable = bucket->level - cost >= core->burst * EDGE_TOKEN_BUCKET_REQUEST / 2;
+    edge_token_bucket_charge(bucket, core->burst, affordable ? cost : 0);
+    return affordable;
+}
+
 bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms)
 {
     int64_t cost =

@@ -26,6 +26,7 @@ edge_session *edge_http_session_open(const mesh_turn *turn, edge_core *core, con
     s->address = call->address;
     s->web = mesh_alloc(sizeof *s->web);
     s->web->until = MESH_NEVER;
+    s->web->gzip = call->gzip;
     edge_http_session_await(core, s, call->caller);
     mesh_stats_set(core->stats, EDGE_METRIC_SESSIONS, edge_session_count(core));
     return s;

@@ -23,6 +23,7 @@ typedef struct edge_api_request { /* the slices are borrowed during edge_api_req
     mesh_slice last_event; /* the Last-Event-ID header */
     uint64_t address;      /* client address; see edge_conn_limit_key */
     edge_codec_kind codec; /* encoding of the body */
+    bool gzip;             /* the client accepts a gzip response */
     mesh_slice body;
 } edge_api_request;
 
@@ -34,6 +35,7 @@ typedef struct edge_reply {
     const char *allow; /* value of the Allow header for status 405; NULL if the allowed method is POST */
     /* One frame, or any number of frames for a long poll. The code that sends the response frees it. */
     mesh_buf body;
+    bool gzip; /* the body is compressed */
 } edge_reply;
 
 typedef struct edge_poll_cursor { /* the sync position that the client has after receiving one poll response */
@@ -47,6 +49,7 @@ typedef struct edge_poll_cursor { /* the sync position that the client has after
 typedef struct edge_http_session {
     bool long_poll;    /* true for long polling, where the session serves many requests */
     bool wait_expired; /* the poll has timed out: respond even without events */
+    bool gzip;         /* the waiting request accepts a gzip response */
     uint64_t caller;   /* ID of the HTTP request that is waiting for a response; 0: none */
     /* HTTP status of the latest error that is queued for the next response, or 0 if there is none. */
     unsigned status;

@@ -4,9 +4,38 @@
 #include <assert.h>
 #include <string.h>
 
+#include "mesh/num.h"
+
 size_t edge_sendq_size(const edge_sendq *queue)
 {
     return queue->frames.size - queue->start;
+}
+
+/* An unlisted type counts as secret. Live entries are not worth compressing, because one sender would cause that work
+ * for every recipient. */
+enum { SECRET, HARMLESS, DOWNLOAD };
+static const uint8_t classes[] = {
+    [CLIENT__EVENT__BODY_PAGE] = DOWNLOAD,      [CLIENT__EVENT__BODY_SEARCH] = DOWNLOAD,
+    [CLIENT__EVENT__BODY_CHATS] = DOWNLOAD,     [CLIENT__EVENT__BODY_CHAT] = DOWNLOAD,
+    [CLIENT__EVENT__BODY_MEMBERS] = DOWNLOAD,   [CLIENT__EVENT__BODY_RESYNC] = DOWNLOAD,
+    [CLIENT__EVENT__BODY_STATE] = DOWNLOAD,     [CLIENT__EVENT__BODY_WHO] = DOWNLOAD,
+    [CLIENT__EVENT__BODY_BLOCKS] = DOWNLOAD,    [CLIENT__EVENT__BODY_CONTACTS] = DOWNLOAD,
+    [CLIENT__EVENT__BODY_CARDS] = DOWNLOAD,     [CLIENT__EVENT__BODY_USERS] = DOWNLOAD,
+    [CLIENT__EVENT__BODY_CHAT_LIST] = DOWNLOAD, [CLIENT__EVENT__BODY_BANS] = DOWNLOAD,
+    [CLIENT__EVENT__BODY_USER_BANS] = DOWNLOAD, [CLIENT__EVENT__BODY_REPORTS] = DOWNLOAD,
+    [CLIENT__EVENT__BODY_WELCOME] = HARMLESS,   [CLIENT__EVENT__BODY_MESSAGE] = HARMLESS,
+    [CLIENT__EVENT__BODY_LIVE] = HARMLESS,      [CLIENT__EVENT__BODY_ACK] = HARMLESS,
+    [CLIENT__EVENT__BODY_DONE] = HARMLESS,      [CLIENT__EVENT__BODY_PONG] = HARMLESS,
+    [CLIENT__EVENT__BODY_POLLED] = HARMLESS,    [CLIENT__EVENT__BODY_PRESENCE] = HARMLESS
+};
+
+void edge_sendq_classify(edge_sendq *queue, Client__Event__BodyCase type, size_t from, bool catching_up)
+{
+    if ((size_t)type >= sizeof classes || classes[type] == SECRET) {
+        queue->verbatim = (uint32_t)edge_sendq_size(queue);
+    } else if (catching_up || (classes[type] == DOWNLOAD && queue->frames.size - from >= EDGE_COMPRESSION_MIN)) {
+        queue->download = (uint32_t)edge_sendq_size(queue);
+    }
 }
 
 /* Returns the size of the first frame in bytes. The edge encoded these frames, so they are well-formed. */
@@ -35,11 +64,11 @@ mesh_slice edge_sendq_chunk(edge_sendq *queue, edge_codec_kind codec)
     }
     rest.data += queue->start;
     if (queue->chunk == 0 && rest.size <= EDGE_CHUNK) {
-        queue->chunk = rest.size;
+        queue->chunk = (uint32_t)rest.size;
     } else if (queue->chunk == 0) {
         size_t next = frame_size(codec, rest);
         do {
-            queue->chunk += next;
+            queue->chunk += (uint32_t)next;
             next = queue->chunk == rest.size
                        ? 0
                        : frame_size(codec, (mesh_slice){ rest.data + queue->chunk, rest.size - queue->chunk });
@@ -51,8 +80,10 @@ mesh_slice edge_sendq_chunk(edge_sendq *queue, edge_codec_kind codec)
 void edge_sendq_take(edge_sendq *queue, size_t bytes)
 {
     assert(bytes <= queue->chunk);
-    queue->chunk -= bytes;
-    queue->start += bytes;
+    queue->chunk -= (uint32_t)bytes;
+    queue->start += (uint32_t)bytes;
+    queue->download -= (uint32_t)mesh_min(bytes, queue->download);
+    queue->verbatim -= (uint32_t)mesh_min(bytes, queue->verbatim);
     if (edge_sendq_size(queue) == 0) {
         edge_sendq_drop(queue);
     } else if (queue->start > queue->frames.size / 2) {
@@ -64,6 +95,5 @@ void edge_sendq_take(edge_sendq *queue, size_t bytes)
 void edge_sendq_drop(edge_sendq *queue)
 {
     mesh_buf_fini(&queue->frames);
-    queue->start = 0;
-    queue->chunk = 0;
+    *queue = (edge_sendq){ 0 };
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/common/features.h"
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_types.h"
@@ -88,6 +89,11 @@ void edge_session_move(edge_session *s, edge_state to)
 bool edge_session_is_active(const edge_session *s)
 {
     return s->activity.is_explicit && s->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
+}
+
+bool edge_session_accepts_compression(const edge_session *s)
+{
+    return s->web != NULL ? s->web->gzip : (s->features & EDGE_FEATURE_DEFLATE) != 0;
 }
 
 mesh_ms edge_session_silence(const edge_core *core)
@@ -207,6 +213,13 @@ static void end_put(const mesh_turn *turn, edge_core *core, edge_session *s)
     edge_session_ready(core, s);
 }
 
+static void encode(edge_session *s, const Client__Event *event)
+{
+    size_t from = s->queue.frames.size;
+    edge_codec_put_event(s->codec, event, &s->queue.frames);
+    edge_sendq_classify(&s->queue, event->body_case, from, s->state == EDGE_REPLAYING);
+}
+
 void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event)
 {
     if (begin_put(turn, s)) {
@@ -214,7 +227,7 @@ void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, c
         if (s->state == EDGE_SINGLE_REQUEST) { /* a single HTTP request has no request ID */
             copy.id = 0;
         }
-        edge_codec_put_event(s->codec, &copy, &s->queue.frames);
+        encode(s, &copy);
         end_put(turn, core, s);
     }
 }
@@ -237,7 +250,7 @@ static void end_put_delayed(const mesh_turn *turn, edge_core *core, edge_session
 void edge_session_put_delayed(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event)
 {
     if (begin_put(turn, s)) {
-        edge_codec_put_event(s->codec, event, &s->queue.frames);
+        encode(s, event);
         end_put_delayed(turn, core, s);
     }
 }
@@ -265,6 +278,7 @@ void edge_session_push(const mesh_turn *turn, edge_core *core, edge_session *s, 
         s->progress_at = turn->now.mono;
     }
     edge_codec_push_put(&core->push[form], s->codec, inbox_seq, &s->queue.frames);
+    edge_sendq_classify(&s->queue, CLIENT__EVENT__BODY_MESSAGE, 0, s->state == EDGE_REPLAYING);
     edge_session_ready(core, s);
 }
 

@@ -257,12 +257,13 @@ void edge_session_unqueue_ack(edge_core *core, edge_session *s);
  * as seen, so the user's other devices get no push notification. Returns false for a client that never reports its
  * state, although presence shows that client's user as active. */
 bool edge_session_is_active(const edge_session *s);
+bool edge_session_accepts_compression(const edge_session *s);
 
 /* ---- sending events ---- */
 /* Queues an event, unless the session is closed. If the queue exceeds EDGE_SENDQ_HARD_MAX, closes the session as slow.
  */
 void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event);
-/* Like edge_session_put, for events already encoded in the session's codec. */
+/* Like edge_session_put, for events already encoded in the session's codec. They must contain no credential. */
 void edge_session_put_ready(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames);
 /* Like the two functions above, for events that may wait to share a write (edge/session/write_delay.h). */
 void edge_session_put_delayed(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "edge/core/compression.h"
 #include "mesh/num.h"
 
 #define CLOSE_REASON_MAX 123 /* a control frame holds 125 bytes, including the 2-byte code */
@@ -113,7 +114,8 @@ static bool write_piece(edge_ws *ws, edge_ws_socket *s, mesh_slice pending, mesh
      * of it is written, so this fragment is the last one if it covers all of `pending`. */
     size_t size = mesh_min(pending.size, EDGE_WS_PIECE);
     bool last = size == pending.size;
-    int how = s->mid_message ? LWS_WRITE_CONTINUATION : s->kind == EDGE_JSON ? LWS_WRITE_TEXT : LWS_WRITE_BINARY;
+    bool text = s->kind == EDGE_JSON && pending.data[0] != 0;
+    int how = s->mid_message ? LWS_WRITE_CONTINUATION : text ? LWS_WRITE_TEXT : LWS_WRITE_BINARY;
     if (!last) {
         how |= LWS_WRITE_NO_FIN;
     }
@@ -159,6 +161,10 @@ void edge_ws_write(edge_ws *ws, edge_ws_socket *s, mesh_time now)
         uint16_t code = 0;
         const char *reason = NULL;
         mesh_slice pending = edge_core_pending(ws->conf.core, s->id, &code, &reason);
+        if (!s->mid_message && pending.size >= EDGE_COMPRESSION_MIN) {
+            edge_compression_message(ws->conf.core, s->id, now);
+            pending = edge_core_pending(ws->conf.core, s->id, &code, &reason);
+        }
         if (pending.size == 0 && code != 0) {
             start_close(ws, s, code, reason, now);
         } else if (pending.size == 0) {

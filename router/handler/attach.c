@@ -272,6 +272,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     s->receipts = attach->receipts;
     s->active = attach->active;
     s->wants_state = attach->state;
+    s->wants_backlog = attach->backlog;
     router_presence_attached(core, s, attach);
     if (!attach->fresh) {
         set_verified(turn, core, s); /* This is a reattach, so a store has already accepted the session's token. */

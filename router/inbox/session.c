@@ -42,9 +42,14 @@ void router_session_close(const mesh_turn *turn, router_core *core, router_sessi
     router_session_remove(core, s);
 }
 
+static uint64_t credit_of(const router_session *s)
+{
+    return s->in_backlog ? ROUTER_BACKLOG_CREDIT : ROUTER_CREDIT;
+}
+
 static bool may_send(const router_session *s, uint64_t inbox_seq)
 {
-    return s->state == ROUTER_LIVE && s->next == inbox_seq && s->next - 1 - s->acked < ROUTER_CREDIT;
+    return s->state == ROUTER_LIVE && s->next == inbox_seq && s->next - 1 - s->acked < credit_of(s);
 }
 
 static void add_target(router_core *core, size_t n, router_session *s, uint64_t era, uint64_t inbox_seq)
@@ -141,7 +146,7 @@ void router_session_pull(const mesh_turn *turn, router_core *core, router_sessio
         return;
     }
     Mesh__InboxRead read = MESH__INBOX_READ__INIT;
-    uint64_t credit = ROUTER_CREDIT - (s->next - 1 - s->acked);
+    uint64_t credit = credit_of(s) - (s->next - 1 - s->acked);
     read.user = s->user->qid;
     read.after = s->next - 1;
     read.limit = credit < ROUTER_PULL_ROWS ? (uint32_t)credit : ROUTER_PULL_ROWS;
@@ -192,6 +197,8 @@ void router_session_page(const mesh_turn *turn, router_core *core, const router_
             s->next++;
         }
     }
+    s->in_backlog =
+        s->wants_backlog && s->next <= s->head && mesh_wire_size(page) <= page->n_entries * ROUTER_BACKLOG_ENTRY;
     if (s->next > next) {
         router_session_pull(turn, core, s);
     }

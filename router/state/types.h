@@ -15,8 +15,12 @@
 /* Number of sessions whose socket age router/handler/attach.c remembers. If an age is evicted, the session's edge must
  * report it again. */
 #define ROUTER_AGES 4096
-#define ROUTER_LIVE_TARGETS 1000  /* sessions per Live message; more are split across messages */
-#define ROUTER_CREDIT 256         /* maximum unacknowledged entries per session */
+#define ROUTER_LIVE_TARGETS 1000 /* sessions per Live message; more are split across messages */
+#define ROUTER_CREDIT 256        /* maximum unacknowledged entries per session */
+/* The credit of a session with Attach.backlog while it catches up on entries of at most ROUTER_BACKLOG_ENTRY bytes on
+ * average. Larger entries would overflow the edge's send queue, and be read again. */
+#define ROUTER_BACKLOG_CREDIT 2048
+#define ROUTER_BACKLOG_ENTRY 1024
 #define ROUTER_RING_RESEND_MS 500 /* minimum interval for resending the ring to a store that has an old one */
 #define ROUTER_HEADS_MS 5000      /* interval at which edges are sent the last inbox position of each session */
 #define ROUTER_LEASE_RENEW_MS 500

@@ -103,14 +103,14 @@ test('events that leave the access unchanged do not repeat a rejected load', asy
   assert.equal(client.history.mock.callCount(), 1);
 });
 
-test('an unavailable chat that the server no longer lists is requested once', async () => {
+test('an unavailable chat that the server no longer lists is requested once by ID and once in the list', async () => {
   const cache = new ChatCache();
   cache.edit('g').unavailable = true;
   let requests = 0;
   const query = async () => (++requests < 5 ? {} : assert.fail());
   const clock = { set: setImmediate, clear: clearImmediate };
   await new Listing({ cache, query, rows: new MemoryRows(), clock, show() {} }).complete();
-  assert.equal(requests, 1);
+  assert.equal(requests, 2);
 });
 
 test('a chat list that a rejoin has overtaken is requested again', async () => {

@@ -3,6 +3,7 @@
 // cheaper than compiling the schemas in every process, and adds no requests to the servers under test.
 const { subscribe } = require('node:diagnostics_channel');
 const { appendFileSync } = require('node:fs');
+const { gunzipSync } = require('node:zlib');
 
 const directory = process.env.TRAFFIC_DIR;
 const test = process.argv[1];
@@ -19,9 +20,10 @@ const isFromEdge = (header) =>
 function recordBody(message, exchange) {
   const { push } = message;
   const chunks = [];
+  const decode = message.headers['content-encoding'] === 'gzip' ? gunzipSync : (bytes) => bytes;
   message.push = (chunk) => {
     if (chunk !== null) chunks.push(chunk);
-    else if (message.complete) record({ ...exchange, body: Buffer.concat(chunks).toString() });
+    else if (message.complete) record({ ...exchange, body: decode(Buffer.concat(chunks)).toString() });
     return push.call(message, chunk);
   };
 }

@@ -98,7 +98,8 @@ export class ConnectionDriver {
     const { url, open } = this.#options;
     const transport = open(url, {
       opened: () =>
-        this.#transport === transport && this.update((session, now) => session.opened(now, transport.isSocket)),
+        this.#transport === transport &&
+        this.update((session, now) => session.opened(now, transport.isSocket, transport.inflates)),
       text: (text) => {
         if (this.#transport === transport)
           this.update((session, now) => {

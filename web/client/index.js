@@ -9,7 +9,7 @@ import { sendLegacyOutbox } from './storage/tab.js';
 import { withFallback } from './transport/fallback.js';
 import { openPoll } from './transport/poll.js';
 import { put } from './transport/put.js';
-import { openSocket } from './transport/websocket.js';
+import { builtInInflate, openSocket } from './transport/websocket.js';
 
 export { Accounts } from './accounts.js';
 export { ParleyError } from './errors.js';
@@ -25,7 +25,7 @@ const browser = {
       typeof requestIdleCallback === 'function' ? requestIdleCallback(() => done()) : setTimeout(done, IDLE_MS),
     ),
   put,
-  open: withFallback(openSocket, openPoll),
+  open: withFallback((url, events) => openSocket(url, events, WebSocket, builtInInflate()), openPoll),
   rows: async (name, { file, storage, user }) => {
     if (file === null) return new MemoryRows();
     try {

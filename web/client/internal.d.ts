@@ -65,7 +65,11 @@ export interface Transport {
   readonly buffered: number;
   /** True for a WebSocket, whose `send` accepts several frames, one per line. */
   readonly isSocket?: boolean;
+  /** True if it can read the compressed messages of the feature `deflate`. */
+  readonly inflates?: boolean;
 }
+/** Decompresses raw deflate data to text. Fails as soon as the output exceeds `size` bytes. */
+export type Inflate = (bytes: Uint8Array, size: number) => string | Promise<string>;
 export interface TransportEvents {
   opened(): void;
   text(text: string): void;

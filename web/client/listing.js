@@ -9,6 +9,8 @@ const BACKOFF_BASE_MS = 2000;
 // Delay before outdated chats are fetched, so that a burst of inbox entries causes only one request.
 const OUTDATED_MS = 20;
 const BACKOFF_CAP_MS = 60000;
+const PAGE = 100; // chats per page, and per `heads` request
+const PAGES = 5; // pages that the server may join into one response
 
 export class Listing {
   #context;
@@ -120,14 +122,16 @@ export class Listing {
     this.#context.clock.clear(this.#timer);
   }
 
-  // Reads the server's chat list from the start, until no cached chat is unavailable or outdated or the list ends.
+  // Fetches the outdated and unavailable chats by ID. `heads` omits a channel that the user can no longer read, so the
+  // list is searched for any chat that it does not return.
   async #retry() {
     const { cache } = this.#context;
     const missing = [...cache.outdated, ...cache.unavailable];
+    const ids = [...new Set(missing.map(({ id }) => id))];
+    while (ids.length > 0) await this.#page({ chats: ids.splice(0, PAGE) }, true);
     /** @type {Position | null} */
     let position = {};
-    do position = await this.#page(position, true);
-    while (position && (cache.isIncomplete || cache.outdated.length > 0));
+    while (position && missing.some((chat) => cache.get(chat.id) === chat)) position = await this.#page(position, true);
     // The server's list can omit a chat, for example after a restore from backup. Clear the flags of such a chat, so
     // that it is not requested forever. A chat that changed during the request keeps them. An outdated channel stays
     // outdated, because a `heads` request updates it.
@@ -136,12 +140,14 @@ export class Listing {
         Object.assign(cache.edit(chat.id), { unavailable: false, outdated: Boolean(chat.channel && chat.outdated) });
   }
 
-  /** @param {Position} position @param {boolean} isRetry */
+  /** @param {Position | {chats: string[]}} position @param {boolean} isRetry */
   async #page(position, isRetry) {
     const { query, rows, cache, show, resumeChat } = this.#context;
     const noted = new Map(cache.ids.map((id) => [id, cache.get(id)?.noted]));
     const isOvertaken = cache.watchRevisions();
-    const rest = this.#take(await query('chats', position), isRetry, noted, isOvertaken);
+    const size = { limit: PAGE, pages: isRetry ? undefined : PAGES };
+    const page = await ('chats' in position ? query('heads', position) : query('chats', { ...position, ...size }));
+    const rest = this.#take(page, isRetry, noted, isOvertaken);
     // Advance the pagination cursor, unless a resync replaced it during the request.
     if (!isRetry && this.#rest === position) this.#rest = rest;
     for (const chat of cache.resumed) await resumeChat(chat);

@@ -1,5 +1,6 @@
 // Entry point of @parley/client for Node 18 and later, Bun and Deno.
 import { randomBytes } from 'node:crypto';
+import { inflateRawSync } from 'node:zlib';
 import { BaseClient } from './client.js';
 import { FileRows } from './storage/file.js';
 import { MemoryRows } from './storage/memory.js';
@@ -31,11 +32,14 @@ async function openFile(file, user) {
 /** @param {string} url */
 const socketClass = (url) => ('Bun' in globalThis || 'Deno' in globalThis ? WebSocket : nodeSocketClass(url));
 
+/** @type {import('./internal.js').Inflate} */
+const inflate = (bytes, size) => inflateRawSync(bytes, { maxOutputLength: Math.max(size, 1) }).toString();
+
 /** @type {import('./client.js').Platform} */
 const node = {
   newId: () => randomBytes(12).toString('hex'),
   put,
-  open: withFallback((url, events) => openSocket(url, events, socketClass(url)), openPoll),
+  open: withFallback((url, events) => openSocket(url, events, socketClass(url), inflate), openPoll),
   rows: async (_, { file, storage, user }) =>
     storage ? OwnRows.open(storage, user) : file ? openFile(file, user) : new MemoryRows(),
 };

@@ -115,7 +115,7 @@ export class Session {
     wall,
     attempt = 0,
     cursor = null,
-    features = ['state', 'edits', 'requests', 'channels', 'streams', 'events', 'previews'],
+    features = ['state', 'edits', 'requests', 'channels', 'streams', 'events', 'previews', 'backlog'],
   }) {
     this.#features = features;
     this.#user = user;
@@ -280,8 +280,9 @@ export class Session {
    * Sends `hello` on a transport that has just opened, or that has replaced the current one.
    * @param {number} now
    * @param {boolean} [isSocket] False for long polling, which receives nothing while an ack is pending.
+   * @param {boolean} [inflates] The transport can read compressed messages.
    */
-  opened(now, isSocket = false) {
+  opened(now, isSocket = false, inflates = false) {
     if (this.#phase !== 'opening' && this.#phase !== 'greeting' && this.#phase !== 'online') return;
     this.#isSocket = isSocket;
     let due = this.#dueAt;
@@ -301,7 +302,7 @@ export class Session {
       token: this.#token,
       device: this.#device,
       cursor: this.#stored ?? undefined,
-      features: this.#features,
+      features: inflates ? [...this.#features, 'deflate'] : this.#features,
       client: this.#name,
       attempt: this.#attempt,
       state: this.#activity,

@@ -66,7 +66,10 @@ export class Server {
       case 'chats':
         return { type: 'chats', chats: this.chats.filter(({ inbox_seq }) => inbox_seq < (request.before || Infinity)) };
       case 'heads':
-        return { type: 'chats', chats: this.chats.filter(({ chat }) => request.chats.includes(chat)) };
+        return {
+          type: 'chats',
+          chats: this.chats.filter(({ chat }) => request.chats.includes(chat)).map(({ inbox_seq: _, ...head }) => head),
+        };
       case 'chat.get':
         return summary ? { type: 'chat', ...summary } : NOT_FOUND;
       case 'history':

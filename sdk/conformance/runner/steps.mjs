@@ -72,6 +72,7 @@ export class Steps {
     const { attempt, features = [] } = this.#matched.frame;
     assert.ok(attempt > this.#attempt, `attempt is ${attempt}, and was ${this.#attempt} before`);
     for (const feature of FEATURES) assert.ok(features.includes(feature), `hello lacks the feature ${feature}`);
+    assert.ok(!features.includes('deflate'), 'hello asks for compression, but this transport delivers only text');
     this.#attempt = attempt;
     this.#helloId = this.#matched.frame.id;
   }

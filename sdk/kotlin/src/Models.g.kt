@@ -3121,6 +3121,7 @@ class ChatsRequest(json: Json) : Request<ChatList>("chats", json) {
         noArchived: Boolean? = null,
         tag: String? = null,
         metadata: Json? = null,
+        pages: Long? = null,
     ) : this(jsonOf(
         Field("before", before),
         Field("limit", limit),
@@ -3131,6 +3132,7 @@ class ChatsRequest(json: Json) : Request<ChatList>("chats", json) {
         Field("no_archived", noArchived),
         Field("tag", tag),
         Field("metadata", metadata),
+        Field("pages", pages),
     ))
     override fun readResponse(frame: Json) = ChatList(frame)
     /** pagination: the smallest inbox_seq of the previous page; 0 for the newest page */
@@ -3157,6 +3159,11 @@ class ChatsRequest(json: Json) : Request<ChatList>("chats", json) {
     val tag: String get() = json.string("tag")
     /** only chats whose metadata has each key of this object, with an equal value */
     val metadata: Json get() = json.child("metadata")
+    /**
+     * Lets the server join up to this many pages (at most 5) into one response. It does so only without a
+     * filter, and if the client accepts compression.
+     */
+    val pages: Long get() = json.long("pages")
 }
 
 /** Lists a chat's members, sorted by user ID and starting after `after`. limit is 1..200, default 200. */

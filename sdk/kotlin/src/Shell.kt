@@ -158,8 +158,9 @@ internal class Shell(
         update { result.fold(session::tokenGiven, session::tokenFailed) }
     }
 
-    private inner class Listener(private val number: Int) : SocketListener {
-        override fun opened() = ifCurrent { it.opened() }
+    private inner class Listener(private val number: Int) : InflatingListener {
+        override fun opened() = ifCurrent { it.opened(inflates = false) }
+        override fun openedInflating() = ifCurrent { it.opened(inflates = true) }
         override fun received(text: String) = ifCurrent { it.received(text) }
         override fun closed(code: Int, reason: String) = ifCurrent { it.closed(code, reason) }
         private fun ifCurrent(work: (Session) -> Unit) = update { if (session.socket == number) work(session) }

@@ -5,6 +5,7 @@ import okhttp3.OkHttpClient
 import okhttp3.Response
 import okhttp3.WebSocket
 import okhttp3.WebSocketListener
+import okio.ByteString
 import java.util.concurrent.Executors
 import java.util.concurrent.TimeUnit
 
@@ -20,6 +21,11 @@ interface SocketListener {
     fun opened()
     fun received(text: String)
     fun closed(code: Int, reason: String)
+}
+
+/** Lets the default transport report that it reads compressed messages, which an application's transport does not. */
+internal interface InflatingListener : SocketListener {
+    fun openedInflating()
 }
 
 /** Its methods must not block. */
@@ -58,8 +64,11 @@ internal class OkHttpSocket(http: OkHttpClient, url: String, private val listene
 
     override fun onOpen(webSocket: WebSocket, response: Response) {
         isOpen = true
-        listener.opened()
+        if (listener is InflatingListener) listener.openedInflating() else listener.opened()
     }
+
+    // OkHttp passes an exception to onFailure.
+    override fun onMessage(webSocket: WebSocket, bytes: ByteString) = listener.received(inflate(bytes.toByteArray()))
 
     override fun onMessage(webSocket: WebSocket, text: String) = listener.received(text)
     override fun onClosing(webSocket: WebSocket, code: Int, reason: String) = listener.closed(code, reason)

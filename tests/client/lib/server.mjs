@@ -90,6 +90,8 @@ export class Server {
   answer(user, frame) {
     const { type } = frame;
     if (type === 'history') return this.history(frame);
+    if (type === 'heads')
+      return { type: 'chats', chats: this.summaries(user).filter(({ chat }) => frame.chats.includes(chat)) };
     if (type === 'chats') return { type: 'chats', ...this.chatsBefore(user, frame.before) };
     if (type === 'members')
       return {

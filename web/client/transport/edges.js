@@ -61,6 +61,9 @@ export function withEdges(open, region, fetcher = (...args) => fetch(...args)) {
       get isSocket() {
         return transport?.isSocket;
       },
+      get inflates() {
+        return transport?.inflates;
+      },
       get buffered() {
         return transport?.buffered ?? 0;
       },

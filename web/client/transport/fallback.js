@@ -95,6 +95,9 @@ export function withFallback(openSocket, openPoll) {
       get isSocket() {
         return transport.isSocket;
       },
+      get inflates() {
+        return transport.inflates;
+      },
       get buffered() {
         return transport.buffered;
       },

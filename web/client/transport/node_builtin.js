@@ -96,11 +96,12 @@ class BuiltInWebSocket {
   /** @param {any} socket */
   #use(socket) {
     this.#socket = socket;
+    socket.binaryType = 'arraybuffer';
     socket.onopen = () => {
       unwatch(this.#id);
       this.onopen?.();
     };
-    socket.onmessage = (/** @type {{data: string}} */ event) => this.onmessage?.(event);
+    socket.onmessage = (/** @type {{data: string | ArrayBuffer}} */ event) => this.onmessage?.(event);
     socket.onclose = (/** @type {{code: number, reason: string}} */ event) => {
       unwatch(this.#id);
       this.onclose?.(event);

@@ -1,5 +1,5 @@
-// A minimal WebSocket client (RFC 6455) for Node versions and URLs that node_builtin.js cannot serve. It supports text
-// messages over ws:// and wss://, with the interface of the browser's WebSocket.
+// A minimal WebSocket client (RFC 6455) for Node versions and URLs that node_builtin.js cannot serve. It supports
+// ws:// and wss://, with the interface of the browser's WebSocket.
 import { createHash, randomBytes } from 'node:crypto';
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
@@ -15,7 +15,7 @@ const acceptOf = (key) => createHash('sha1').update(`${key}258EAFA5-E914-47DA-95
 
 export class NodeWebSocket {
   /** @type {Callback | null} */ onopen = null;
-  /** @type {((event: {data: string}) => void) | null} */ onmessage = null;
+  /** @type {((event: {data: string | ArrayBuffer}) => void) | null} */ onmessage = null;
   /** @type {((event: {code: number, reason: string}) => void) | null} */ onclose = null;
   /** @type {import('node:stream').Duplex | null} */
   #socket = null;
@@ -24,6 +24,7 @@ export class NodeWebSocket {
   /** @type {Buffer[]} */
   #pieces = [];
   #size = 0; // total bytes in #pieces
+  #isBinary = false;
   #isClosing = false;
   #isClosed = false;
 
@@ -135,10 +136,12 @@ export class NodeWebSocket {
     }
     if (opcode === OP.ping) return this.#write(OP.pong, payload);
     if (opcode > OP.binary) return;
+    if (opcode !== OP.more) this.#isBinary = opcode === OP.binary;
     this.#pieces.push(payload);
     this.#size += payload.length;
     if (!isLast) return;
-    const data = Buffer.concat(this.#pieces).toString();
+    const bytes = Buffer.concat(this.#pieces);
+    const data = this.#isBinary ? new Uint8Array(bytes).buffer : bytes.toString();
     this.#pieces = [];
     this.#size = 0;
     this.onmessage?.({ data });

@@ -2648,6 +2648,7 @@ final class ChatsRequest extends Request<ChatList> {
       bool? noArchived,
       String? tag,
       Json? metadata,
+      int? pages,
   })
     : super(writeFields({
       'before': before,
@@ -2659,6 +2660,7 @@ final class ChatsRequest extends Request<ChatList> {
       'no_archived': noArchived,
       'tag': tag,
       'metadata': metadata,
+      'pages': pages,
   }));
   const ChatsRequest.fromJson(super.json);
   @override String get type => 'chats';
@@ -2682,6 +2684,9 @@ final class ChatsRequest extends Request<ChatList> {
   String get tag => json['tag'] as String? ?? '';
   /// only chats whose metadata has each key of this object, with an equal value
   Json get metadata => json['metadata'] as Json? ?? const {};
+  /// Lets the server join up to this many pages (at most 5) into one response. It does so only without a filter, and
+  /// if the client accepts compression.
+  int get pages => json['pages'] as int? ?? 0;
 }
 
 /// Lists a chat's members, sorted by user ID and starting after `after`. limit is 1..200, default 200.

@@ -137,7 +137,7 @@ final class Shell {
     final session = engine.session;
     void ifCurrent(void Function() work) => session.socket == number ? run(work) : null;
     _socket = _connect((
-      opened: () => ifCurrent(session.opened),
+      opened: () => ifCurrent(() => session.opened(inflates: _socket is IoSocket)),
       received: (text) => ifCurrent(() => session.received(text)),
       closed: (code, reason) => ifCurrent(() {
         _socket = null;

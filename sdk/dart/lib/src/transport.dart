@@ -1,5 +1,7 @@
 import 'dart:io';
 
+import 'inflate.dart';
+
 /// A socket that fails to open reports `closed` with the code 1006.
 typedef SocketListener = ({
   void Function() opened,
@@ -17,7 +19,7 @@ abstract interface class ParleySocket {
   void close();
 }
 
-/// The default [Transport], on the WebSocket of `dart:io`.
+/// The default [Transport], on the WebSocket of `dart:io`. Only this one receives compressed messages.
 final class IoSocket implements ParleySocket {
   IoSocket(Uri url, SocketListener listener) {
     _run(url, listener);
@@ -45,7 +47,7 @@ final class IoSocket implements ParleySocket {
       socket.done.ignore(); // a failed write also ends the stream below
       _isClosed ? close() : listener.opened();
       await for (final message in socket) {
-        if (message is String) listener.received(message);
+        listener.received(message is String ? message : inflate(message as List<int>));
       }
       listener.closed(socket.closeCode ?? WebSocketStatus.abnormalClosure, socket.closeReason ?? '');
     } catch (error) {

@@ -5,7 +5,8 @@ import parley.*
 private const val BURST_MS = 20L // the entries that arrive within this time cause one request
 private const val UNAVAILABLE_MS = 2_000L
 private const val DELAY_MAX_MS = 60_000L
-private const val HEADS_MAX = 100
+private const val CHATS_MAX = 100
+private const val PAGES = 5L // the server may join this many pages into one response
 
 /** Outdated chats, with their revisions at the start of a refresh. */
 private typealias Wanted = List<Pair<ChatRecord, Int>>
@@ -57,21 +58,19 @@ internal class ChatListLoader(
     private fun refresh() {
         if (call != null || rest != null) return
         rounds++
-        fetchHeads(outdated(readsLog = true)) { scan(ChatsRequest(), outdated(readsLog = false)) }
+        fetchHeads(cache.all.filter { it.outdated }.map { it to it.revision }, emptyList())
     }
 
-    private fun outdated(readsLog: Boolean): Wanted =
-        cache.all.filter { it.outdated && it.readsLog == readsLog }.map { it to it.revision }
-
-    private fun fetchHeads(wanted: Wanted, done: () -> Unit) {
-        val batch = wanted.take(HEADS_MAX).ifEmpty { return done() }
+    private fun fetchHeads(wanted: Wanted, omitted: Wanted) {
+        val batch = wanted.take(CHATS_MAX).ifEmpty { return scan(ChatsRequest(), omitted) }
         fetch(HeadsRequest(chats = batch.map { (chat) -> chat.id })) { page ->
-            markAbsent(batch.without(page))
-            fetchHeads(wanted.drop(HEADS_MAX), done)
+            val (channels, others) = batch.without(page).partition { (chat) -> chat.readsLog }
+            markAbsent(channels)
+            fetchHeads(wanted.drop(CHATS_MAX), omitted + others)
         }
     }
 
-    /** Reads the list until it has passed all wanted chats. An entry moves its chat up, so one page is typical. */
+    /** Searches the list for chats that `heads` has omitted, such as a channel that the user can no longer read. */
     private fun scan(request: ChatsRequest?, wanted: Wanted) {
         if (request == null || wanted.isEmpty()) return markAbsent(wanted)
         fetch(request) { scan(pageAfter(it), wanted.without(it)) }
@@ -106,6 +105,7 @@ internal class ChatListLoader(
     }
 
     private fun pageAfter(page: ChatList) = page.chats.lastOrNull()?.takeIf { page.hasMore }?.let {
-        ChatsRequest(before = it.inboxSeq, pageToken = page.nextPageToken.ifEmpty { null })
+        val token = page.nextPageToken.ifEmpty { null }
+        ChatsRequest(before = it.inboxSeq, pageToken = token, limit = CHATS_MAX.toLong(), pages = PAGES)
     }
 }

@@ -228,6 +228,7 @@ internal class ChatRecord(
         val old = summary
         summary = next
         patch("last" to null, "encrypted" to (old.encrypted || next.encrypted))
+        patch("inbox_seq" to maxOf(old.inboxSeq, next.inboxSeq)) // `heads` omits it
         // No entries arrived while the user was away.
         if (isDirect && old.role == Role.NONE && next.role != Role.NONE && last != null) invalidate()
         rechecks = if (next.role == old.role) maxOf(0, rechecks - 1) else 0

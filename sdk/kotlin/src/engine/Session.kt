@@ -3,7 +3,7 @@ package parley.engine
 import parley.*
 import java.util.Base64
 
-private val FEATURES = listOf("state", "edits", "requests", "channels", "events", "streams", "previews")
+private val FEATURES = listOf("state", "edits", "requests", "channels", "events", "streams", "previews", "backlog")
 private const val TOKEN_MS = 30_000L // timeout of the token callback
 private const val WELCOME_MS = 10_000L
 private const val DISK_FULL_MS = 120_000L // a server with a full disk delays `welcome` until there is space
@@ -113,7 +113,7 @@ internal class Session(
         if (online) refresh.setWithin(context.backoff(6))
     }
 
-    fun opened() {
+    fun opened(inflates: Boolean) {
         phase = Phase.GREETING
         attempt = maxOf(context.wallMs, attempt + 1)
         save()
@@ -121,7 +121,7 @@ internal class Session(
             token = token,
             device = device,
             cursor = inbox.cursor,
-            features = FEATURES,
+            features = if (inflates) FEATURES + "deflate" else FEATURES,
             client = "parley-kotlin",
             attempt = attempt,
             state = activity,

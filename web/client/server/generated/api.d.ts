@@ -209,7 +209,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** List the user's chats, ordered by their latest message, newest first. */
   'chats': {
-    request: { before?: number; limit?: number; unread?: boolean; kind?: "any" | "group" | "direct" | "channel"; archived?: boolean; noArchived?: boolean; tag?: string; pageToken?: string; metadata?: Partial<M>; as?: string; asName?: string; strict?: boolean };
+    request: { before?: number; limit?: number; unread?: boolean; kind?: "any" | "group" | "direct" | "channel"; archived?: boolean; noArchived?: boolean; tag?: string; pageToken?: string; metadata?: Partial<M>; pages?: number; as?: string; asName?: string; strict?: boolean };
     response: ChatListData<M> & IgnoredData & { id?: number; type: "chats" };
   };
   /** List the servers that a client can connect to, best first. */

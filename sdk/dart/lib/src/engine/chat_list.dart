@@ -10,7 +10,8 @@ import 'requests.dart';
 const _burstMs = 20; // the entries that arrive within this time cause one request
 const _unavailableMs = 2000;
 const _delayMaxMs = 60000;
-const _headsMax = 100;
+const _pageMax = 100;
+const _pages = 5; // the server may join this many pages into one response
 
 /// Fetches summaries: the rest of the list after a resync, and those of outdated chats.
 final class ChatListLoader {
@@ -60,23 +61,24 @@ final class ChatListLoader {
   void _refresh() {
     if (_call != null || _rest != null) return;
     _rounds++;
-    _Wanted outdated({required bool readsLog}) => {
+    _fetchHeads({
       for (final chat in _cache.all)
-        if (chat.outdated && chat.readsLog == readsLog) chat: chat.revision,
-    };
-    _fetchHeads(outdated(readsLog: true), () => _scan(ChatsRequest(), outdated(readsLog: false)));
+        if (chat.outdated) chat: chat.revision,
+    }, {});
   }
 
-  void _fetchHeads(_Wanted wanted, void Function() done) {
-    if (wanted.isEmpty) return done();
-    final batch = Map.fromEntries(wanted.entries.take(_headsMax));
+  void _fetchHeads(_Wanted wanted, _Wanted omitted) {
+    if (wanted.isEmpty) return _scan(ChatsRequest(), omitted);
+    final batch = Map.fromEntries(wanted.entries.take(_pageMax));
     _fetch(HeadsRequest(chats: [for (final chat in batch.keys) chat.id]), (page) {
-      _markAbsent(_without(batch, page));
-      _fetchHeads(Map.fromEntries(wanted.entries.skip(_headsMax)), done);
+      for (final MapEntry(key: chat, value: revision) in _without(batch, page).entries) {
+        chat.readsLog ? _markAbsent({chat: revision}) : omitted[chat] = revision;
+      }
+      _fetchHeads(Map.fromEntries(wanted.entries.skip(_pageMax)), omitted);
     });
   }
 
-  /// Reads the list until it has passed all wanted chats. An entry moves its chat to the top, so one page is typical.
+  /// Searches the list for chats that `heads` has omitted, such as a channel that the user can no longer read.
   void _scan(ChatsRequest? request, _Wanted wanted) {
     if (request == null || wanted.isEmpty) return _markAbsent(wanted);
     _fetch(request, (page) => _scan(_pageAfter(page), _without(wanted, page)));
@@ -118,5 +120,5 @@ typedef _Wanted = Map<ChatRecord, int>;
 
 ChatsRequest? _pageAfter(ChatList page) {
   if (!page.hasMore || page.chats.isEmpty) return null;
-  return ChatsRequest(before: page.chats.last.inboxSeq, pageToken: page.json['next_page_token'] as String?);
+  return ChatsRequest(before: page.chats.last.inboxSeq, pageToken: page.json['next_page_token'] as String?, limit: _pageMax, pages: _pages);
 }

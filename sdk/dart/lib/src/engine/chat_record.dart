@@ -272,6 +272,7 @@ final class ChatRecord {
     patch({
       'last': null,
       if (old.encrypted) 'encrypted': true,
+      'inbox_seq': max(old.inboxSeq, next.inboxSeq), // `heads` omits it
       if (next.kind == ChatKind.direct && next.peer.isEmpty) 'peer': _context.user,
       if (state != null) ...{'mentions': old.mentions, 'request': old.request}, // `state` frames are more current
     });

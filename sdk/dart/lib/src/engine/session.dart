@@ -10,7 +10,7 @@ import 'inbox.dart';
 import 'requests.dart';
 import 'watchdog.dart';
 
-const _features = ['state', 'edits', 'requests', 'channels', 'events', 'streams', 'previews'];
+const _features = ['state', 'edits', 'requests', 'channels', 'events', 'streams', 'previews', 'backlog'];
 const _tokenMs = 30000; // timeout of the token callback
 const _welcomeMs = 10000;
 const _diskFullMs = 120000; // a server with a full disk delays `welcome` until there is space
@@ -123,7 +123,7 @@ final class Session {
     if (online) _refresh.setWithin(_context.backoff(6));
   }
 
-  void opened() {
+  void opened({required bool inflates}) {
     _phase = _Phase.greeting;
     _attempt = max(_context.wallMs, _attempt + 1);
     _context.save('attempt', _attempt);
@@ -131,7 +131,7 @@ final class Session {
       token: _token,
       device: device,
       cursor: _inbox.cursor,
-      features: _features,
+      features: [..._features, if (inflates) 'deflate'],
       client: 'parley-dart',
       attempt: _attempt,
       state: _activity,
