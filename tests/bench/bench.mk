@@ -30,6 +30,11 @@ bench-stream: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/stream.mjs
 
+# Prints round trips and bytes on a slow network. NETWORK_ARGS="--rate N" measures delivery under load instead.
+bench-network: $(B)/parley
+	scripts/npm-install.sh tests/http
+	PARLEY=$(B)/parley node tests/bench/network.mjs $(NETWORK_ARGS)
+
 $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
@@ -41,4 +46,5 @@ size-measure size-validate: size-%: $(B)/parley
 size-simulate: $(B)/tests/capacity/capacity
 	node scripts/size/run.mjs simulate $< $(SIZE_ARGS)
 
-.PHONY: size-measure size-validate size-simulate bench bench-cold bench-compare bench-peers bench-stream build-bench
+.PHONY: size-measure size-validate size-simulate
+.PHONY: bench bench-cold bench-compare bench-network bench-peers bench-stream build-bench
