@@ -120,5 +120,10 @@ typedef _Wanted = Map<ChatRecord, int>;
 
 ChatsRequest? _pageAfter(ChatList page) {
   if (!page.hasMore || page.chats.isEmpty) return null;
-  return ChatsRequest(before: page.chats.last.inboxSeq, pageToken: page.json['next_page_token'] as String?, limit: _pageMax, pages: _pages);
+  return ChatsRequest(
+    before: page.chats.last.inboxSeq,
+    pageToken: page.json['next_page_token'] as String?,
+    limit: _pageMax,
+    pages: _pages,
+  );
 }
