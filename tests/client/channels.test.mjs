@@ -76,9 +76,11 @@ test('a subscriber joins by invite, follows posts and changes live, and leaves',
   await ann.edit(chat, first.seq, 'edited');
   await ann.remove(chat, second.seq);
   await ann.pin(chat, first.seq);
-  await until('the changes arrive', () => bob.chat(chat).pinnedMessages.length > 0);
-  assert.ok(bob.told.includes('live'));
-  assert.ok(changed.some(({ body }) => body === 'edited') && changed.some(({ deleted }) => deleted));
+  await until('the pin arrives', () => bob.chat(chat).pinnedMessages.length > 0);
+  // A summary can show the pin before the next batch of live posts arrives.
+  await until('the deletion arrives', () => changed.some(({ deleted }) => deleted));
+  assert.ok(changed.some(({ body }) => body === 'edited'));
+  await until('the post arrives', () => bob.told.includes('live'));
   await bob.react(chat, first.seq, '👍');
   await bob.setNotify(chat, 'mentions');
   await bob.read(chat);
