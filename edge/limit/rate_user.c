@@ -15,7 +15,7 @@ struct edge_rate_user {
     unsigned sessions;
     edge_token_bucket limit;
     edge_token_bucket logins;
-    edge_token_bucket searches, events, watches;
+    edge_token_bucket searches, events, watches, compression;
     TAILQ_ENTRY(edge_rate_user) idle; /* link in core->idle_user_rates while the user has no session */
 };
 
@@ -41,7 +41,7 @@ static void evict_refilled(const mesh_turn *turn, edge_core *core)
     edge_rate_user *a;
     while ((a = TAILQ_FIRST(&core->idle_user_rates)) != NULL && is_full(turn, core, &a->limit) &&
            is_full(turn, core, &a->logins) && is_full(turn, core, &a->searches) && is_full(turn, core, &a->events) &&
-           is_full(turn, core, &a->watches)) {
+           is_full(turn, core, &a->watches) && is_full(turn, core, &a->compression)) {
         evict(core, a);
     }
 }
@@ -63,10 +63,7 @@ static edge_rate_user *find_or_add(const mesh_turn *turn, edge_core *core, const
         a = mesh_alloc(sizeof *a);
         a->user = mesh_strdup(user);
         edge_token_bucket_init(&a->limit, core->burst, turn->now.mono);
-        edge_token_bucket_init(&a->logins, core->burst, turn->now.mono);
-        edge_token_bucket_init(&a->searches, core->burst, turn->now.mono);
-        edge_token_bucket_init(&a->events, core->burst, turn->now.mono);
-        edge_token_bucket_init(&a->watches, core->burst, turn->now.mono);
+        a->logins = a->searches = a->events = a->watches = a->compression = a->limit;
         mesh_table_put(core->user_rates, mesh_table_str(a->user), a);
         TAILQ_INSERT_TAIL(&core->idle_user_rates, a, idle);
     }
@@ -298,12 +295,10 @@ bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session 
 
 bool edge_rate_user_compress(const mesh_turn *turn, edge_core *core, const edge_session *s, size_t size)
 {
-    edge_token_bucket *bucket = &find_or_add(turn, core, s->user)->searches;
+    edge_token_bucket *bucket = &find_or_add(turn, core, s->user)->compression;
     int64_t cost = (int64_t)(size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_READ_BYTES);
-    (void)is_full(turn, core, bucket); /* refills it */
-    bool affordable = bucket->level - cost >= core->burst * EDGE_TOKEN_BUCKET_REQUEST / 2;
-    edge_token_bucket_charge(bucket, core->burst, affordable ? cost : 0);
-    return affordable;
+    uint32_t ignored;
+    return edge_token_bucket_take(bucket, core->rate, core->burst, cost, turn->now.mono, &ignored);
 }
 
 bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms)

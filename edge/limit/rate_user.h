@@ -57,8 +57,7 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
  * messages. API keys are charged too. `first` is true for the first read of a request. Over the limit, sets *after_ms
  * and returns false. */
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms);
-/* Charges the compression of `size` bytes to the search bucket. Returns false instead if less than half of the bucket
- * would remain, so that downloads never block searches. */
+/* Charges the compression of `size` bytes to a bucket that limits nothing else. Returns false over the limit. */
 bool edge_rate_user_compress(const mesh_turn *turn, edge_core *core, const edge_session *s, size_t size);
 /* Charges a custom event to the user's event bucket. Over the limit, sets *after_ms and returns false. */
 bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms);

@@ -8,12 +8,23 @@ import { startServer } from '../lib/server.mjs';
 import { frame, handshake, OP, Raw } from '../lib/ws.mjs';
 
 const LONG = 'a long text '.repeat(400);
+const sockets = [];
 const repeat = (length, make) => Array.from({ length }, (_, i) => make(i));
 
+// The server stops gracefully, so that a sanitizer can report leaks.
+async function start(t, settings) {
+  const server = await startServer({ settings });
+  t.after(async () => {
+    for (const socket of sockets.splice(0)) socket.destroy();
+    assert.equal((await server.stop()).code, 0, server.log);
+  });
+  return server;
+}
+
 // Connects a device that never acknowledges. Each of its `events` has the `size` of its message, and `compressed`.
-async function login(t, server, user, features, cursor) {
+async function login(server, user, features, cursor) {
   const ws = new Raw('127.0.0.1', server.port);
-  t.after(() => ws.socket.destroy());
+  sockets.push(ws.socket);
   ws.send(handshake('127.0.0.1', { 'Sec-WebSocket-Extensions': 'permessage-deflate' }));
   await ws.head();
   const events = [];
@@ -51,11 +62,10 @@ const post = (server, user, path, frames, encoding = 'gzip') =>
     body: frames.map((one) => JSON.stringify(one)).join('\n'),
   }).then(async (response) => ({ gzip: response.headers.has('content-encoding'), text: await response.text() }));
 
-test('downloads', async (t) => {
-  const server = await startServer({ settings: { EDGE_RATE: 100000, EDGE_BURST: 100000 } });
-  t.after(() => server.kill());
-  const ann = await login(t, server, 'ann', ['deflate', 'channels']);
-  const plain = await login(t, server, 'ann', ['channels']);
+test('downloads', { timeout: 300000 }, async (t) => {
+  const server = await start(t, { EDGE_RATE: 100000, EDGE_BURST: 100000 });
+  const ann = await login(server, 'ann', ['deflate', 'channels']);
+  const plain = await login(server, 'ann', ['channels']);
   const { chat } = await ann.ask({ type: 'chat.create', name: 'Team', members: ['bob'] });
   const history = { type: 'history', chat };
 
@@ -94,8 +104,8 @@ test('downloads', async (t) => {
     await ann.ask(upload);
     assert.equal((await ann.ask(history)).compressed, true);
   });
-  await t.test('up to five pages of chats are joined, and fewer large ones', async (t) => {
-    const cat = await login(t, server, 'cat', ['deflate', 'channels']);
+  await t.test('up to five pages of chats are joined, and fewer large ones', async () => {
+    const cat = await login(server, 'cat', ['deflate', 'channels']);
     await cat.ask(...repeat(13, (i) => ({ type: 'send', to: `peer${i}`, body: 'hi' })));
     const list = (fields) => cat.ask({ type: 'chats', ...fields });
     await until('all are listed', async () => (await list()).chats?.length === 13);
@@ -112,19 +122,19 @@ test('downloads', async (t) => {
     const large = await list({ limit: 1, pages: 5 });
     assert.deepEqual([large.chats.length, (await list(after(large))).chats.length], [2, 11]);
   });
-  await t.test('the window is larger only for a backlog of small entries', async (t) => {
+  await t.test('the window is larger only for a backlog of small entries', async () => {
     for (const [user, body, hundreds, wide] of [
       ['dan', 'hi', 21, 2048],
       ['eve', 'x'.repeat(1100), 3, 256],
     ]) {
-      const writer = await login(t, server, user, []);
+      const writer = await login(server, user, []);
       const { era } = await writer.find(({ type }) => type === 'live');
       for (let i = 0; i < hundreds; i++) await writer.ask(...repeat(100, () => ({ type: 'send', to: user, body })));
       for (const [features, window] of [
         [['deflate', 'backlog'], wide],
         [['deflate'], 256],
       ]) {
-        const { events, find, ask } = await login(t, server, user, features, { era });
+        const { events, find, ask } = await login(server, user, features, { era });
         await find(({ inbox_seq }) => inbox_seq === window);
         await sleep(50);
         await ask({ type: 'chats' });
@@ -137,7 +147,7 @@ test('downloads', async (t) => {
     }
   });
   await t.test('pages whose every character is escaped stay below 5 MiB', async (t) => {
-    const fay = await login(t, server, 'fay', []);
+    const fay = await login(server, 'fay', []);
     const send = (to) => fay.ask({ type: 'send', to, body: '\u0001'.repeat(86000) });
     let sent;
     for (const to of ['a', 'b', 'c', 'd', 'd', 'd', 'd']) sent = await send(to);
@@ -149,13 +159,15 @@ test('downloads', async (t) => {
   });
 });
 
-test('compression stops when the user has used half of the burst', async (t) => {
-  const server = await startServer({ settings: { EDGE_RATE: 1, EDGE_BURST: 100 } });
-  t.after(() => server.kill());
-  const cat = await login(t, server, 'cat', []);
+test('compression stops at a rate limit per user, and leaves the one for searches alone', async (t) => {
+  const server = await start(t, { EDGE_RATE: 1, EDGE_BURST: 60 });
+  const cat = await login(server, 'cat', []);
   const { chat } = await cat.ask({ type: 'chat.create', name: 'Team', members: ['ann', 'bob'] });
+  const { chat: empty } = await cat.ask({ type: 'chat.create', name: 'Empty', members: ['bob'] });
   await cat.ask({ type: 'send', chat, body: '\u0001'.repeat(100000) }); // 600 kB of JSON cost 37 messages
   const pages = await Promise.all(['ann', 'ann', 'bob'].map((user) => post(server, user, 'history', [{ chat }])));
   assert.ok(pages.every(({ text }) => text.length > 600000));
   assert.deepEqual([pages[0].gzip !== pages[1].gzip, pages[2].gzip], [true, true]);
+  for (let i = 0; i < 10; i++)
+    assert.equal(JSON.parse((await post(server, 'bob', 'search', [{ chat: empty, query: 'a' }])).text).type, 'search');
 });
