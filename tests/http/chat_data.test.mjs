@@ -229,6 +229,8 @@ test('member lists and chat lists carry the avatars of users on all shards', asy
     const list = (await call('buyer', 'chats', {})).chats;
     return list?.length === users.length && list;
   });
+  const joined = await call('buyer', 'chats', { limit: 2, pages: 5 });
+  assert.deepEqual(joined, await call('buyer', 'chats', { limit: 10 }));
   const filtered = (await call('buyer', 'chats', { kind: 'direct' })).chats;
   assert.deepEqual(
     filtered.map((one) => one.peer_avatar),
