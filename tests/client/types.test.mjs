@@ -62,3 +62,12 @@ test('the errors of the README are those of the protocol and of index.d.ts', () 
     [...rows(ofServer)].filter(([name]) => !unseen.includes(name)),
   );
 });
+
+test('every public method and function has a description', () => {
+  for (const { types } of Object.values(JSON.parse(read('web/client/package.json')).exports)) {
+    const lines = read(`web/client/${types}`).split('\n');
+    const signature = /^( {2}(?!constructor|[A-Z])(static )?|export (declare )?function )\w+\??[<(]/;
+    const missing = lines.filter((line, i) => signature.test(line) && !lines[i - 1].endsWith('*/'));
+    assert.deepEqual(missing, [], `${types} has no description for:\n${missing.join('\n')}`);
+  }
+});

@@ -1,4 +1,7 @@
-// The public API of @parley/client. See README.md for an overview.
+/**
+ * The public API of @parley/client. See README.md for an overview.
+ * @module @parley/client
+ */
 import type {
   Attachment,
   Audience,
@@ -86,6 +89,7 @@ export interface Storage {
    * in a crash.
    */
   write(batch: { clear: [from: string, to: string][]; put: [key: string, value: Json][] }): unknown;
+  /** Releases the storage when the client closes. */
   close(): unknown;
 }
 
@@ -455,6 +459,7 @@ export interface Encryption extends Readonly<EncryptionStatus> {
    * reads the history of all encrypted chats. A device also does this by itself.
    */
   cleanBackup(): Promise<number>;
+  /** Lists the user's encryption devices. */
   devices(): Promise<EncryptionDevice[]>;
   /** Locks a device. It receives no later keys. The ID `evicted` locks all evicted devices, which are not listed. */
   removeDevice(id: string): Promise<void>;
@@ -565,38 +570,50 @@ export declare class Client<M extends Metadata = Metadata> {
   close(): Promise<void>;
   /**
    * Deletes all local data, including unsent mutations, and closes the client. If this device has encryption keys, it
-   * first waits up to 3 s for the server to remove the device.
+   * first waits up to 3 s for the server to remove the device. Call it when the user logs out, before you revoke the
+   * token.
    */
   erase(): Promise<void>;
   /** Adds a listener. Returns a function that removes it. Throws a TypeError for an unknown event. */
   on<E extends keyof Events>(event: E, listener: (detail: Events<M>[E]) => unknown): () => void;
+  /** Removes a listener. */
   off<E extends keyof Events>(event: E, listener: (detail: Events<M>[E]) => unknown): void;
-  /**
-   * Adds a listener that is called once. If you omit the listener, returns a promise for the next event, which rejects
-   * if the connection closes first. A `message` listener may await `once('message')`. The next message is then
-   * delivered without waiting for that listener to finish.
-   */
+  /** Adds a listener for the next event only. Returns a function that removes it. */
   once<E extends keyof Events>(event: E, listener: (detail: Events<M>[E]) => unknown): () => void;
+  /**
+   * Resolves with the next event, or rejects if the connection closes first. A `message` listener may await
+   * `once('message')`. The next message is then delivered without waiting for that listener to finish.
+   */
   once<E extends keyof Events>(event: E): Promise<Events<M>[E]>;
 
   /** The server's WebSocket URL. */
   readonly url: string;
   /** The option `tenant`, or `default`. */
   readonly tenant: string;
+  /** The option `user`. */
   readonly user: string;
+  /** The detail of the last `connection` event. */
   readonly connection: Connection;
   /** All chats: pinned ones first, then by most recent message. Chats that have only imported messages come last. A channel is listed only while the user is in it. */
   readonly chats: Chat<M>[];
+  /** The number of unread messages in all chats. */
   readonly unread: number;
+  /** The user's settings, presence visibility, status, blocked users and contacts. */
   readonly me: Me;
   readonly encryption: Encryption;
+  /** The mutations that the server has not confirmed yet. */
   readonly pending: Pending[];
   /** The last known presence of the users passed to `watch`. It may be stale for users who are no longer watched. */
   readonly presence: ReadonlyMap<string, PersonNow>;
+  /** Returns the chat with this ID, if the device knows it. */
   chat(id: string): Chat<M> | undefined;
   /** Returns the direct chat with this user, if there is one. */
   directWith(user: string): Chat<M> | undefined;
 
+  /**
+   * Sends a message to `chat`, or `to` a user. Resolves with its `chat` and `seq` when the server has stored it. Until
+   * then, the message is in `pending`, and survives a restart if the client has a persistent storage.
+   */
   send<K extends keyof NewMessage, T = never>(
     message: NewMessage<M> & (({ [_ in K]?: unknown } & Recipient<K>) | Opaque<T>),
   ): Promise<Sent>;
@@ -605,18 +622,20 @@ export declare class Client<M extends Metadata = Metadata> {
    * A request that was sent before a restart may take effect even if the result is true.
    */
   cancel(id: string): Promise<boolean>;
+  /** Returns a page of a chat's messages, by default the newest. Fetches only what is not on the device. */
   history(chat: string, options?: HistoryOptions): Promise<History<M>>;
 
   /**
    * Sends one message whose text grows while `pieces` yields. Resolves when the stream has ended. If `pieces` throws or
    * `signal` aborts, the message is marked as interrupted and the call rejects. An encrypted chat gets one ordinary
-   * message at the end.
+   * message at the end. Readers see the text grow in `open` chats, while the message's `stream` is `open`.
    */
   stream(message: NewStream<M>, pieces: PieceSource, options?: StreamOptions): Promise<Streamed>;
-  /** Ends a streamed message, which keeps its text so far. */
+  /** Ends a streamed message, which keeps its text so far. Its sender gets the `state` `stopped`. */
   stopStream(chat: string, seq: number): Promise<void>;
   /**
-   * Searches the messages on this device, in any script. Every word must match as a prefix. Returns the newest first.
+   * Searches the texts and file names on this device, in any script. Every word must match as a prefix, and a quoted
+   * phrase as a whole. Returns the newest first.
    */
   search(words: string, options?: { chat?: string; limit?: number }): Promise<Message<M>[]>;
   /** Searches a chat's older messages on the server, until a page has matches or 2,000 messages have been scanned. */
@@ -627,8 +646,8 @@ export declare class Client<M extends Metadata = Metadata> {
    */
   searchServer(words: string, options?: { chat?: string; after?: string; limit?: number }): Promise<SearchPage<M>>;
   /**
-   * Edits, deletions and reactions are applied optimistically in `changed` and `history`. `pending` lists the
-   * unconfirmed ones.
+   * Replaces a message's text. Edits, deletions and reactions are applied optimistically in `changed` and `history`.
+   * `pending` lists the unconfirmed ones.
    *
    * The message keeps its mentions, unless `options` has `mentions` or `mentionAll`. Then both are replaced. It
    * keeps its metadata, unless `options.metadata` replaces it.
@@ -643,7 +662,9 @@ export declare class Client<M extends Metadata = Metadata> {
   editMetadata(chat: string, seq: number, metadata: M): Promise<Sent>;
   /** Deletes a message for everyone, or with `forMe` only for this user. */
   remove(chat: string, seq: number, options?: { forMe?: boolean }): Promise<Sent>;
+  /** Adds the user's reaction to a message, or removes it if `on` is false. */
   react(chat: string, seq: number, reaction: string, on?: boolean): Promise<Sent>;
+  /** Pins a message for all members, or unpins it if `on` is false. */
   pin(chat: string, seq: number, on?: boolean): Promise<Sent>;
   /** Lists the members who have received and read this message. */
   who(chat: string, seq: number, options?: { after?: string; limit?: number }): Promise<WhoList>;
@@ -670,14 +691,23 @@ export declare class Client<M extends Metadata = Metadata> {
    */
   file(chat: string, seq: number, ref: string): Promise<Blob>;
 
+  /**
+   * Creates a group that the user owns. The result has its ID in `chat`. `history` determines whether new members can
+   * read earlier messages, and `disappearS` is the lifetime of messages in seconds.
+   */
   createGroup(
     name: string,
     members: string[],
     options?: { history?: 'all' | 'from_join'; metadata?: M; encrypted?: boolean; disappearS?: number },
   ): Promise<Sent>;
+  /**
+   * Creates the direct chat with a user. The result has its ID in `chat`. `disappearS` is the lifetime of messages in
+   * seconds. If the chat exists without that timer, the error is `conflict`.
+   */
   createDirect(user: string, options?: { encrypted?: boolean; disappearS?: number }): Promise<Sent>;
   /** Permanently enables end-to-end encryption in a direct chat, or in a group with `history: 'from_join'`. */
   encryptChat(chat: string): Promise<Sent>;
+  /** Changes the name of a group or channel. */
   rename(chat: string, name: string): Promise<Sent>;
   /** Replaces the chat's metadata. An empty object removes it. */
   setMetadata(chat: string, metadata: M): Promise<Sent>;
@@ -690,19 +720,29 @@ export declare class Client<M extends Metadata = Metadata> {
   getChat(chat: string): Promise<import('./protocol.js').Summary<M>>;
   /** Sets the group's avatar to the result of `upload({ chat }, …)`. Omit `picture` to remove the avatar. */
   setPicture(chat: string, picture?: Attachment): Promise<Sent>;
+  /** Adds users to a group or channel. */
   addMembers(chat: string, members: string[]): Promise<Sent>;
+  /** Removes users from a group or channel. To keep a user from joining again, use `ban`. */
   removeMembers(chat: string, members: string[]): Promise<Sent>;
+  /** Leaves a group or channel. */
   leave(chat: string): Promise<Sent>;
   /** Deletes a group or channel and its messages for everyone. Only the owner can do so. */
   deleteChat(chat: string): Promise<Sent>;
   /** Sets a member's role. `owner` transfers ownership. */
   setRole(chat: string, user: string, role: Role): Promise<Sent>;
+  /**
+   * Changes a chat's permissions and other rules. `join` and `read` can open it to `anyone`, `listSubscribers` can hide
+   * subscribers from each other, and `slowS` sets slow mode. `disappearS` makes later messages of any chat disappear
+   * after 5 seconds to 4 weeks. 0 turns slow mode or the timer off. At its `expiresMs`, a message becomes `deleted` and
+   * causes a `changed` event, even while the device is offline.
+   */
   setRules(chat: string, rules: Omit<ChatRules, 'locks'>): Promise<Sent>;
   /** Lists a chat's members. For the next page, pass the last user ID as `after`. */
   members(chat: string, options?: { after?: string; limit?: number }): Promise<MemberList<M>>;
   /** Accepts or declines a message request. */
   answer(chat: string, accept: boolean): Promise<void>;
 
+  /** Creates a channel, which is a group with any number of subscribers. The result has its ID in `chat`. */
   createChannel(name: string, subscribers?: string[]): Promise<Sent>;
   /** Converts a group to a channel or back, keeping its ID and history. Only the owner can do this. */
   convert(chat: string, to: 'channel' | 'group'): Promise<Sent>;
@@ -712,12 +752,18 @@ export declare class Client<M extends Metadata = Metadata> {
   heads(chats: string[]): Promise<Chat<M>[]>;
   /** Joins a group or channel. Succeeds without a change if the user is already a member. */
   join(target: JoinTarget): Promise<Chat<M>>;
-  /** Returns a chat's title and member count without joining it. */
+  /**
+   * Returns a chat's title and member count without joining it. If anyone can read it, `open` and `history` then work.
+   */
   peek(target: JoinTarget): Promise<Chat<M>>;
-  /** Creates an invite link that expires at `untilMs` and admits `uses` users. By default it has no limits. */
+  /**
+   * Creates an invite link that expires at `untilMs` and admits `uses` users. By default it has no limits. Only this
+   * call returns the link's secret, in `invite`.
+   */
   createInvite(chat: string, options?: { untilMs?: number; uses?: number }): Promise<Invite & { invite: string }>;
   /** Lists a chat's invite links, without their secrets. */
   invites(chat: string): Promise<Invite[]>;
+  /** Revokes an invite link. Users who have joined with it stay in the chat. */
   revokeInvite(chat: string, inviteId: string): Promise<void>;
   /** Removes a user from a group or channel and keeps the user out, or mutes the user. */
   ban(chat: string, user: string, options?: BanOptions): Promise<void>;
@@ -728,25 +774,38 @@ export declare class Client<M extends Metadata = Metadata> {
 
   /** Marks the chat as read up to `seq`, or completely if `seq` is omitted. An unknown chat is `not_found`. */
   read(chat: string, seq?: number): Promise<void>;
+  /** Marks all chats as read. */
   readAll(): Promise<void>;
+  /** Marks a chat as unread on all of the user's devices, or removes the mark if `on` is false. */
   markUnread(chat: string, on?: boolean): Promise<void>;
-  /** Mutes a chat until `untilMs` (ms since the Unix epoch). 0 unmutes it. */
+  /**
+   * Mutes a chat until `untilMs` (ms since the Unix epoch). 0 unmutes it. This applies to all of the user's devices.
+   */
   muteChat(chat: string, untilMs: number): Promise<void>;
+  /** Pins a chat to the top of the list on all of the user's devices, or unpins it if `on` is false. */
   pinChat(chat: string, on?: boolean): Promise<void>;
+  /** Archives a chat on all of the user's devices, or restores it if `on` is false. */
   archiveChat(chat: string, on?: boolean): Promise<void>;
   /** Replaces the user's private tags of a chat. A chat can have 10. */
   tagChat(chat: string, tags: string[]): Promise<void>;
   /** Asks the server for the unread counts of all chats together, including those that are not on this device. */
   unreadTotals(): Promise<Required<UnreadTotals>>;
-  /** Asks the server for one page of matching chats. A page can be empty. Continue while it has `next`. */
+  /**
+   * Asks the server for one page of matching chats. A page can be empty. While it has `next`, pass that as `before`.
+   */
   filterChats(filter: ChatFilter): Promise<ChatList<M>>;
   /** Saves a draft of at most 4,000 characters and syncs it to the user's other devices. An empty body deletes it. */
   saveDraft(chat: string, body: string, replyTo?: number): Promise<void>;
 
+  /** Blocks a user, or unblocks the user if `on` is false. */
   block(user: string, on?: boolean): Promise<void>;
+  /** Lists the blocked users. For the next page, pass the last user ID as `after`. */
   blocks(options?: { after?: string; limit?: number }): Promise<BlockList>;
+  /** Adds a user to the contacts, optionally under a name of your choice. */
   addContact(user: string, name?: string): Promise<void>;
+  /** Removes a user from the contacts. */
   removeContact(user: string): Promise<void>;
+  /** Lists the contacts. For the next page, pass the last user ID as `after`. */
   contacts(options?: { after?: string; limit?: number }): Promise<ContactList>;
   /** Sets the user's display name. */
   setName(name: string): Promise<void>;
@@ -765,9 +824,11 @@ export declare class Client<M extends Metadata = Metadata> {
   saveSettings(settings: Settings): Promise<void>;
   /** Sets who can see the user's online status and last seen time. Replaces both. */
   setAudience(audience: Audience): Promise<void>;
+  /** Sets the status that other users see with the user's presence. */
   setStatus(status: Status): Promise<void>;
   /**
-   * Registers this device for push notifications. Call it on every start. Without an argument, unregisters the device.
+   * Registers this device for push notifications, with the result of `pushManager.subscribe()` or an object such as
+   * `{platform: 'apns', token, app}`. Call it on every start. Without an argument, unregisters the device.
    */
   registerPush(registration?: DevicePush | PushSubscriptionLike): Promise<void>;
 
@@ -814,7 +875,7 @@ export declare class Accounts {
   about(): Promise<{ accounts: boolean; signUp: boolean }>;
   /** Creates an account. Rejects with `conflict` if the user ID is taken. */
   signUp(who: { user: string; password: string; name?: string; tenant?: string }): Promise<Account>;
-  /** Rejects with `unauthorized` if the user does not exist or the password is incorrect. */
+  /** Logs in with a password. Rejects with `unauthorized` if the user does not exist or the password is incorrect. */
   logIn(who: { user: string; password: string; tenant?: string }): Promise<Account>;
   /** Logs in with the code of a single-use login link. */
   enter(code: string): Promise<Account>;
@@ -834,7 +895,7 @@ export declare class Accounts {
 
 /** A page of `searchServer`. It is the last one if `next` is absent. */
 export interface SearchPage<M = Metadata> {
-  /** Present if this page skipped old messages, because cold storage is unavailable. */
+  /** Present if this page skipped old messages, because cold storage is unavailable, or chats beyond 17,000. */
   incomplete?: boolean;
   messages: Message<M>[];
   next?: string;
@@ -846,6 +907,7 @@ export declare function marks(text: string, words: string): [number, number][];
 /** The result of `pushManager.subscribe()`. */
 export interface PushSubscriptionLike {
   endpoint: string;
+  /** Returns the subscription with its encryption keys. */
   toJSON(): { keys?: Record<string, string> };
   options?: { applicationServerKey?: ArrayBuffer | null };
 }

@@ -1,4 +1,7 @@
-// The public API of @parley/client/encryption. It needs the packages @matrix-org/matrix-sdk-crypto-wasm and jose.
+/**
+ * The public API of @parley/client/encryption. It needs the packages @matrix-org/matrix-sdk-crypto-wasm and jose.
+ * @module @parley/client/encryption
+ */
 import type { EncryptionProvider, Options } from '../index.js';
 
 export interface EncryptionOptions {

@@ -1,4 +1,7 @@
-// The public API of @parley/client/react. See docs/clients/react.md for an overview.
+/**
+ * The public API of @parley/client/react. See docs/clients/react.md for an overview.
+ * @module @parley/client/react
+ */
 import type { ReactElement, ReactNode } from 'react';
 import type { Chat, Client, Connection, Message, Metadata, ParleyError, Pending, PersonNow } from '../index.js';
 
@@ -13,9 +16,11 @@ export declare function ParleyProvider<M extends Metadata = Metadata>(props: {
 
 /** Returns the provider's client, for methods such as `send` and `read`. */
 export declare function useClient<M extends Metadata = Metadata>(): Client<M>;
+/** Returns the current state of the connection. */
 export declare function useConnection(): Connection;
 /** Returns all chats, in the order of `client.chats`. */
 export declare function useChats<M extends Metadata = Metadata>(): Chat<M>[];
+/** Returns one chat, or undefined if the client does not know it. */
 export declare function useChat<M extends Metadata = Metadata>(chat: ChatId): Chat<M> | undefined;
 /** Returns the counts of one chat, or the totals of all chats if no chat is given. */
 export declare function useUnread(chat?: ChatId): { unread: number; mentions: number };

@@ -1,4 +1,7 @@
-// The public API of @parley/client/server. See docs/clients/server-sdk.md for an overview.
+/**
+ * The public API of @parley/client/server. See docs/clients/server-sdk.md for an overview.
+ * @module @parley/client/server
+ */
 import type { Metadata } from '../protocol.js';
 import type { EventVariant, Requests, Webhooks } from './generated/api.js';
 

@@ -1,4 +1,7 @@
-// The public API of @parley/client/ui. Importing it defines the elements. See docs/clients/elements.md for an overview.
+/**
+ * The public API of @parley/client/ui. Importing it defines the elements. See docs/clients/elements.md for an overview.
+ * @module @parley/client/ui
+ */
 import type { Client, Message, Metadata } from '../index.js';
 
 /** The attribute `no-FEATURE` turns a feature off. */
