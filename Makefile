@@ -224,12 +224,14 @@ check-sdk:
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, bare Debian, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
 LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-web long-random long-fuzz long-bench \
-    long-upgrade long-dist long-helm long-debian12 long-debian13
+    long-upgrade long-dist long-docs long-helm long-debian12 long-debian13
 check-long:
 	$(MAKE) -j1 -k $(LONG)
 
 long-clang:
 	$(MAKE) -s -j$(JOBS) CC=clang MODE=release B=build/clang build/clang/parley libparley
+
+long-docs: docs
 
 long-analyzer:
 	scripts/lint.sh clang-analyzer
@@ -308,6 +310,11 @@ generate:
 	$(MAKE) -s -j$(JOBS) $(B)/parley
 	set -e; for script in scripts/generate-*.mjs; do PARLEY=$(B)/parley node $$script; done
 
+# Builds the manual and the JavaScript reference as a static site in build/docs. Needs `scripts/deps.sh docs`.
+docs:
+	scripts/npm-install.sh scripts/docs
+	node scripts/docs/build.mjs
+
 format:
 	git ls-files '*.c' '*.h' | xargs clang-format -i
 	scripts/npm-install.sh scripts/lint
@@ -361,5 +368,5 @@ clean:
 .SECONDARY:
 .PHONY: always all page unit simulation story random corpus live push http web client sdk fuzz chaos upgrade check check-build check-sdk check-long \
     $(LONG) build-valgrind test quick \
-    lint lint-flags test-scripts generate format install install-command deb dist clean \
+    lint lint-flags test-scripts generate docs format install install-command deb dist clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk

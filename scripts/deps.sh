@@ -7,6 +7,7 @@
 #   dart, kotlin   the toolchain of that SDK
 #   s3             SeaweedFS, without which the tests against a real S3 server are skipped
 #   helm           Helm and a Kubernetes API server, for `make long-helm`
+#   docs           MkDocs, for `make docs`
 #   long           all of the above, and the tools of `make check-long`
 #   peers          for `make bench-peers`
 #
@@ -199,8 +200,9 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             install_from_conda kubernetes-server kube-apiserver
             install_from_conda etcd etcd
             ;;
+        docs) want+=(mkdocs mkdocs-material python3-pymdownx) ;;
         long)
-            add_groups test dart kotlin s3 helm
+            add_groups test dart kotlin s3 helm docs
             want+=("${long_packages[@]}")
             install_from_conda geckodriver geckodriver                    # drives Firefox
             install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
@@ -211,7 +213,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
             ;;
         *)
-            echo "usage: scripts/deps.sh [run|test|dart|kotlin|s3|helm|long|peers]…" >&2
+            echo "usage: scripts/deps.sh [run|test|dart|kotlin|s3|helm|docs|long|peers]…" >&2
             exit 2
             ;;
         esac

@@ -92,7 +92,7 @@ step_ktlint() {
 step_tsc() {
     local project errors status=0
     is_needed '^(web|scripts|sdk/conformance)/.*\.(m?js|ts|json)$' || return 0
-    scripts/npm-install.sh scripts/lint web tests/client || return # tests/client provides @types/node
+    scripts/npm-install.sh scripts/lint scripts/docs web tests/client || return # tests/client provides @types/node
     for project in web/app/tsconfig*.json web/console/tsconfig.json; do
         "$tools/tsc" -p "$project" || status=1
     done

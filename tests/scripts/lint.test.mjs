@@ -27,7 +27,7 @@ after(() => rmSync(copy, { recursive: true, force: true }));
 // The copy shares the original tree's node_modules. Preserving the timestamps keeps npm-install.sh from reinstalling
 // the packages.
 for (const file of files) cpSync(join(root, file), join(copy, file), { preserveTimestamps: true });
-for (const folder of ['scripts/lint', 'tests/client']) {
+for (const folder of ['scripts/docs', 'scripts/lint', 'tests/client']) {
   execFileSync('scripts/npm-install.sh', [folder], { cwd: root });
   symlinkSync(join(root, folder, 'node_modules'), join(copy, folder, 'node_modules'));
 }

@@ -1,0 +1,17 @@
+# build.mjs adds the folders and the navigation, which it reads from docs/README.md.
+site_name: parley
+use_directory_urls: false
+theme:
+  name: material
+  font: false # the default fonts come from another host
+  palette: { primary: white }
+  logo: icon.svg
+  favicon: icon.svg
+  features: [navigation.tabs, search.highlight]
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      # The same anchors as in the repository's Markdown.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } }
