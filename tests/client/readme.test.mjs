@@ -34,23 +34,24 @@ test('the Web Push example subscribes only once the service worker is active', a
   let registered;
   const subscribe = async ({ applicationServerKey }) => {
     assert.ok(isActive, 'no active service worker');
-    return { toJSON: () => ({ endpoint: applicationServerKey }) };
+    return { endpoint: applicationServerKey };
   };
   const registration = { pushManager: { subscribe } };
   const ready = new Promise(setImmediate).then(() => (isActive = true) && registration);
   const scope = {
     url: '',
     token: '',
-    device: '',
+    user: '',
     button: {},
     Notification: { requestPermission: async () => 'granted' },
     navigator: { serviceWorker: { register: async () => registration, ready } },
-    Parley: class {
-      addEventListener = (_, listener) => listener({ detail: { push_key: 'key' } });
+    Client: class {
+      connect = async () => (this.connection = {});
+      live = async () => (this.connection.server = { pushKey: 'key' });
       registerPush = (...args) => (registered = args);
     },
   };
-  new Function(...Object.keys(scope), program)(...Object.values(scope));
+  await new Function(...Object.keys(scope), `return (async () => {${program}})()`)(...Object.values(scope));
   await scope.button.onclick();
-  assert.deepEqual(registered, [{ endpoint: 'key' }, 'key']);
+  assert.deepEqual(registered, [{ endpoint: 'key' }]);
 });
