@@ -54,6 +54,19 @@ test('pipelined messages', async (t) => {
       Array.from({ length: 45 }, (_, i) => i + 1),
     );
   });
+  await t.test('the messages behind a rejected one can be cancelled', async (t) => {
+    const fay = await server.enter('fay');
+    t.after(() => fay.close());
+    // The edge rejects the first at once. The store rejects the second together with its followers.
+    for (const [round, flaw] of [{ contentType: 'x'.repeat(1000) }, { replyTo: 999 }].entries()) {
+      const ids = [0, 1, 2, 3].map((i) => `m${round}-${i}`);
+      const sends = ids.map((id, i) => fay.send({ to: 'gus', body: id, clientMsgId: id, ...(i === 0 && flaw) }));
+      const results = Promise.allSettled(sends);
+      const cancelled = await sends[0].catch(() => Promise.all(ids.slice(2).map((id) => fay.cancel(id))));
+      assert.deepEqual(cancelled, [true, true]);
+      assert.equal((await results)[1].value.seq, round + 1);
+    }
+  });
 });
 
 test('all chats together have at most 32 followers, and fewer long ones', () => {

@@ -83,6 +83,12 @@ export class Calls {
     call.answer(frame);
   }
 
+  /** Drops a request and returns true, unless it has been sent. @param {number} key */
+  withdraw(key) {
+    this.#context.updateSession((session) => session.withdraw(key) && this.#waiting.delete(key));
+    return !this.#waiting.has(key);
+  }
+
   /** @param {number} key */
   #forget(key) {
     this.#waiting.delete(key);

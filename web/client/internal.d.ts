@@ -312,7 +312,7 @@ export interface Services extends Pick<EngineOptions, 'user' | 'rows' | 'clock' 
 
 /** What the parts may call on each other. These members are not yet set while their constructors run. */
 export interface Parts {
-  calls: Pick<Calls, 'request'>;
+  calls: Pick<Calls, 'request' | 'withdraw'>;
   channels: Pick<Channels, 'confirmed' | 'expire' | 'focusFields'>;
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again' | 'restOf'>;

@@ -34,7 +34,7 @@ const SOON_MS = 5000;
 const KEYS_CHANGING = /^(stale_keys|stale_device|waiting|crashed|closed|replaced)$/;
 const KEYS_MISSING = /^(locked|no_keys|identity_changed)$/;
 const HOLD_BASE_MS = 20;
-const NOT_EXECUTED = /^(out_of_order|busy|rate_limited)$/;
+const NOT_EXECUTED = /^(out_of_order|busy|rate_limited|disk_full)$/;
 
 // Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leave|role|rules|join|convert|ban))$/;
@@ -71,6 +71,9 @@ export class Mutations {
   #held = new Map();
   /** @type {WeakSet<OutboxItem>} Followers that are back in the queue, although the server may have stored them. */
   #inDoubt = new WeakSet();
+  /** @type {Map<OutboxItem, (() => void)[]>} Follower -> the cancel() calls that wait for its response. */
+  #cancelling = new Map();
+  #areFollowersPaused = false;
   #lastItem = 0;
   #isSendScheduled = false;
   /** @type {unknown} The timer of a throttled `pending` event. */
@@ -88,7 +91,7 @@ export class Mutations {
 
   /** @param {OutboxItem[]} items The items read from storage. */
   load(items) {
-    this.#outbox.items = items;
+    this.#outbox.load(items);
     this.#lastItem = items.at(-1)?.n ?? 0;
     this.#trimRejected();
   }
@@ -255,6 +258,7 @@ export class Mutations {
   }
 
   #sendFollower() {
+    if (this.#areFollowersPaused) return;
     const item = this.#context.sendMode() === 'pipelined' && this.#outbox.nextFollower();
     if (item) this.#request(item);
   }
@@ -263,7 +267,17 @@ export class Mutations {
   #putBack(item) {
     if (!this.#isWanted(item)) return;
     this.#outbox.putBack(item);
-    this.#scheduleSend();
+    this.#pauseFollowers();
+  }
+
+  // Waits one timer tick, so that the application can react to a rejection by cancelling the messages behind it.
+  #pauseFollowers() {
+    if (this.#areFollowersPaused) return;
+    this.#areFollowersPaused = true;
+    this.#context.clock.set(() => {
+      this.#areFollowersPaused = false;
+      this.send();
+    }, 0);
   }
 
   /**
@@ -344,6 +358,8 @@ export class Mutations {
     key = this.#context.calls.request(
       { ...fields, type: item.type, ...id, ...(predecessor && { predecessor }) },
       (frame) => {
+        for (const resume of this.#cancelling.get(item) ?? []) resume();
+        this.#cancelling.delete(item);
         this.#sending.delete(key);
         this.#intervals.delete(key);
         this.#delays.delete(identityOf(item));
@@ -488,6 +504,7 @@ export class Mutations {
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
     if (type === 'error') return this.#reject(item, errorData(/** @type {any} */ (frame)));
+    if (item.type === 'send') this.#outbox.remember(item.id);
     const isArriving = this.#arriving.has(`${answer.chat} ${answer.seq}`);
     const isHere = item.type !== 'send' || (cache.has(answer.chat, answer.seq) && !isArriving);
     if (isHere) this.#outbox.remove(item);
@@ -511,6 +528,8 @@ export class Mutations {
 
   /** @param {OutboxItem} item @param {ErrorData} error */
   #reject(item, error) {
+    this.#outbox.stopFollowers(item);
+    this.#pauseFollowers();
     const refused = this.#outbox.refuse(item, error);
     // The start of a stream has no text to keep, and its caller may still send an ordinary message instead.
     const isText = item.type === 'send' && !item.fields.stream;
@@ -565,14 +584,32 @@ export class Mutations {
     this.#context.emit('pending', this.pending);
   }
 
-  /** @param {string} id */
+  /** Stops sending an item and returns true, unless the server may have it. @param {OutboxItem} item */
+  #withdraw(item) {
+    if (this.#held.has(item)) return true;
+    if (this.#inDoubt.has(item)) return false;
+    if (!this.#outbox.isBusy(item)) return true;
+    const [key] = [...this.#sending].find(([, one]) => one === item) ?? [];
+    if (!key) return Boolean(this.#outbox.predecessorOf(item)); // a follower that is still being prepared
+    if (!this.#context.calls.withdraw(key)) return false;
+    this.#sending.delete(key);
+    this.#intervals.delete(key);
+    return true;
+  }
+
+  /** @param {string} id @returns {Promise<boolean>} */
   async cancel(id) {
-    const idle = this.items.filter(
-      (one) =>
-        one.id === id && !one.sent && !this.#inDoubt.has(one) && (!this.#outbox.isBusy(one) || this.#held.has(one)),
-    );
-    const item = idle.find(({ error }) => error) ?? idle[0]; // cancel(error.id) must spare the other chats' messages
-    if (!item) return false;
+    const open = this.items.filter((one) => one.id === id && !one.sent);
+    // cancel(error.id) must spare the other chats' messages.
+    const item = open.find(({ error }) => error) ?? open.find((one) => this.#withdraw(one));
+    if (!item) {
+      const follower = open.find((one) => this.#outbox.isReturning(one) && !this.#inDoubt.has(one));
+      if (!follower || this.#isClosed) return false;
+      await new Promise((/** @type {import('./internal.js').Resolve} */ resume) => {
+        this.#cancelling.set(follower, [...(this.#cancelling.get(follower) ?? []), resume]);
+      });
+      return !this.#isClosed && this.cancel(id);
+    }
     this.#outbox.remove(item);
     await this.#context.persist({ put: [rowOf(item)] });
     this.#settle(item, ({ fail }) =>

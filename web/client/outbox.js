@@ -9,6 +9,7 @@
 
 const FOLLOWERS_MAX = 32; // in all chats together, so that stalled chats cannot fill the session's window
 const FOLLOWER_LENGTH = 4096; // a follower counts once more for each such length of text
+const RECENT_MAX = 1000; // IDs of confirmed messages to remember
 const RETURNS_MAX = 2; // a follower that has failed this often waits for its turn, which bounds the repeated work
 
 /** @type {Record<string, string[]>} Last-write-wins request type -> the fields that identify the value. */
@@ -59,11 +60,21 @@ export class Outbox {
   #predecessors = new WeakMap();
   /** @type {WeakMap<OutboxItem, number>} */
   #returns = new WeakMap();
+  /** @type {Set<string>} The IDs of the most recently confirmed messages. */
+  #recent = new Set();
+  /** @type {WeakSet<OutboxItem>} Items from an earlier run of the client. */
+  #restored = new WeakSet();
   #directOf;
 
   /** @param {(user: string) => string | undefined} directOf Returns the ID of the direct chat with a user, if known. */
   constructor(directOf) {
     this.#directOf = directOf;
+  }
+
+  /** @param {OutboxItem[]} items The items read from storage. */
+  load(items) {
+    this.items = items;
+    this.#restored = new WeakSet(items);
   }
 
   /** @param {Pick<OutboxItem, 'id' | 'fields'>} wanted */
@@ -134,6 +145,27 @@ export class Outbox {
     for (const one of this.#inFlight) if (this.#lane(one) === lane) this.#followable.delete(one);
   }
 
+  /** Returns true for a follower in flight whose chat has had an error since it left. @param {OutboxItem} item */
+  isReturning(item) {
+    return this.#inFlight.has(item) && this.#predecessors.has(item) && !this.#followable.has(item);
+  }
+
+  /** @param {string} id The ID of a confirmed message. */
+  remember(id) {
+    const [oldest] = this.#recent.add(id);
+    if (this.#recent.size > RECENT_MAX) this.#recent.delete(oldest);
+  }
+
+  /**
+   * A repetition of a stored message must wait for its turn, because the server would accept its follower ahead of the
+   * messages before it. After a restart, a program may repeat messages that are older than the restored ones.
+   * @param {OutboxItem} item @param {OutboxItem} previous
+   */
+  #mayRepeat(item, previous) {
+    const isFirstNew = this.#restored.has(previous) && !this.#restored.has(item);
+    return isFirstNew || item.id === previous.id || this.#recent.has(item.id);
+  }
+
   /** Returns a follower to the queue. @param {OutboxItem} item */
   putBack(item) {
     this.stopFollowers(item);
@@ -158,7 +190,7 @@ export class Outbox {
       const previous = lanes.get(lane);
       if (this.#followable.has(item)) lanes.set(lane, item);
       else lanes.delete(lane);
-      if (!previous || this.#inFlight.has(item) || item.type !== 'send' || item.id === previous.id) continue;
+      if (!previous || this.#inFlight.has(item) || item.type !== 'send' || this.#mayRepeat(item, previous)) continue;
       if (weightOf(item) > room || (this.#returns.get(item) ?? 0) >= RETURNS_MAX) continue;
       this.#inFlight.add(item);
       this.#predecessors.set(item, previous.id);

@@ -29,7 +29,8 @@ const EARLY_WINDOW = 8; // maximum requests in flight before `welcome` has annou
 const EARLY_BYTES = 16384; // an edge closes the connection if a much larger frame arrives before it has verified the token
 const SLOW_BYTES_PER_MS = 4; // the slowest uplink to allow for
 const DOWNLOAD_MS = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
-const SLOW_RESPONSE = /^(history|chats|heads|search|members|refresh|keys\..*)$/; // `refresh` holds later requests
+const FEW_CHATS = 4; // `heads` for more chats has a large response
+const SLOW_RESPONSE = /^(history|chats|search|members|refresh|keys\..*)$/; // `refresh` holds later requests
 
 /**
  * Returns true if an edge of release 0.1.0 would ignore a field of the request, and so lose the message's text. Such an
@@ -41,6 +42,9 @@ const needsNewEdge = ({ stream, metadataOnly }) => Boolean(stream || metadataOnl
 /** @param {Request} request */
 const needsWelcome = ({ frame, bytes }) =>
   bytes > EARLY_BYTES || needsNewEdge(frame) || frame.type === 'refresh' || Boolean(frame.predecessor);
+
+/** @param {Request} request */
+const hasSlowResponse = ({ frame }) => SLOW_RESPONSE.test(frame.type) || frame.chats?.length > FEW_CHATS;
 
 export class Requests {
   /** @type {Map<number, Request>} */
@@ -98,6 +102,11 @@ export class Requests {
     this.#all.delete(key);
   }
 
+  /** Drops a request if it has never been sent. @param {number} key */
+  withdraw(key) {
+    return this.#all.get(key)?.tries === 0 && this.#all.delete(key);
+  }
+
   /** Ends the retry delay of a request. @param {number} key */
   release(key) {
     const request = this.#all.get(key);
@@ -113,10 +122,11 @@ export class Requests {
     }
   }
 
-  /** Ends a request whose outcome is unknown. @param {Request} request */
+  /** Ends a follower. If it was sent, its outcome is unknown. @param {Request} request */
   #giveUp(request) {
     const message = 'the server may not have received the request';
-    this.#end(request, { type: 'error', name: 'unavailable', message, code: 402, retry: 'same' });
+    const error = request.tries > 0 ? { name: 'unavailable', code: 402 } : { name: 'busy', code: 401 };
+    this.#end(request, { type: 'error', ...error, message, retry: 'same' });
   }
 
   /** @param {Request} request @param {Frame} frame */
@@ -131,7 +141,7 @@ export class Requests {
    */
   transferMs(isCatchingUp) {
     const sent = [...this.#all.values()].filter((request) => request.sent);
-    const isDownloading = isCatchingUp || sent.some(({ frame }) => SLOW_RESPONSE.test(frame.type));
+    const isDownloading = isCatchingUp || sent.some(hasSlowResponse);
     return sent.reduce((ms, { bytes }) => ms + bytes / SLOW_BYTES_PER_MS, isDownloading ? DOWNLOAD_MS : 0);
   }
 

@@ -233,6 +233,10 @@ export class Session {
   forget(key) {
     this.#requests.forget(key);
   }
+  /** Drops a request if it has never been sent. @param {number} key */
+  withdraw(key) {
+    return this.#requests.withdraw(key);
+  }
   /** Retries a delayed request at once. @param {number} key @param {number} now */
   retryNow(key, now) {
     this.#requests.release(key);

@@ -155,6 +155,9 @@ internal class Outbox(
             val previous = last.put(laneOf(item), item) ?: continue
             if (!previous.followable || previous.call?.delay != null || previous.id == item.id) continue
             if (item.started || item.type != "send" || item.returns >= RETURNS_MAX || item.weight > room) continue
+            // The server would accept the follower of a stored message ahead of the messages before it.
+            val stored = chatOf(item)?.let { cache[it] }?.timeline?.all.orEmpty()
+            if (stored.any { it.clientMsgId == item.id && it.sender == context.user }) continue
             room -= item.weight
             item.started = true
             item.follows = true

@@ -14,8 +14,9 @@ private const val EARLY_WINDOW = 8 // requests in flight before `welcome` has an
 private const val EARLY_BYTES = 16_384 // an edge rejects much larger frames until it has verified the token
 private const val SLOW_BYTES_PER_MS = 4 // the slowest uplink to allow for
 private const val DOWNLOAD_MS = 10_000L // for a large response, whose progress a WebSocket does not report
-private val SLOW_RESPONSE = setOf("history", "chats", "heads", "search", "members", "refresh")
-private val NOT_EXECUTED = setOf("out_of_order", "busy", "rate_limited")
+private const val FEW_CHATS = 4 // `heads` for more chats has a large response
+private val SLOW_RESPONSE = setOf("history", "chats", "search", "members", "refresh")
+private val NOT_EXECUTED = setOf("out_of_order", "busy", "rate_limited", "disk_full")
 
 /** Finds NULs and lone surrogates in JSON, which the server rejects. Group 1 skips backslashes and whole pairs. */
 private val UNPARSABLE = Regex("""(\\\\|[\x{10000}-\x{10ffff}])|\\u0000|\p{Cs}""")
@@ -45,6 +46,7 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
 
     /** Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may be old. */
     val follows = frame["predecessor"] != null
+    val isSlow = frame["type"] in SLOW_RESPONSE || (frame["chats"] as? List<*>).orEmpty().size > FEW_CHATS
 }
 
 /** Retries, timeouts and pacing. After a reconnect, requests are resent in their original order. */
@@ -89,7 +91,7 @@ internal class Requests(
     /** How long the requests in flight and their responses may occupy a slow link. */
     fun transferMs(isCatchingUp: Boolean): Long {
         val sent = calls.values.filter { it.inFlight }
-        val isDownloading = isCatchingUp || sent.any { it.frame["type"] in SLOW_RESPONSE }
+        val isDownloading = isCatchingUp || sent.any { it.isSlow }
         return sent.sumOf { it.bytes } / SLOW_BYTES_PER_MS + if (isDownloading) DOWNLOAD_MS else 0L
     }
 

@@ -179,6 +179,8 @@ final class Outbox {
       last[lane] = item;
       if (previous == null || !previous.followable || previous.call?.delay != null || previous.id == item.id) continue;
       if (item.started || item.type != 'send' || item.returns >= _returnsMax || item.weight > room) continue;
+      // The server would accept the follower of a stored message ahead of the messages before it.
+      if (_isStored(item)) continue;
       room -= item.weight;
       item.started = item.follows = item.followable = true;
       final wasInDoubt = item.inDoubt;
@@ -189,6 +191,9 @@ final class Outbox {
       ));
     }
   }
+
+  bool _isStored(_Item item) =>
+      _cache[_chatOf(item)]?.timeline.all.any((it) => it.clientMsgId == item.id && it.sender == _context.user) ?? false;
 
   /// After a temporary error, the follower returns to the queue until its chat has nothing in flight.
   void _followerFailed(_Item item, ParleyException error, bool wasInDoubt) {

@@ -17,8 +17,9 @@ const _earlyWindow = 8; // requests in flight before `welcome` has announced the
 const _earlyBytes = 16384; // an edge rejects much larger frames until it has verified the token
 const _slowBytesPerMs = 4; // the slowest uplink to allow for
 const _downloadMs = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
-const _slowResponse = {'history', 'chats', 'heads', 'search', 'members', 'refresh'}; // `refresh` holds later requests
-const _notExecuted = {'out_of_order', 'busy', 'rate_limited'};
+const _fewChats = 4; // `heads` for more chats has a large response
+const _slowResponse = {'history', 'chats', 'search', 'members', 'refresh'}; // `refresh` holds later requests
+const _notExecuted = {'out_of_order', 'busy', 'rate_limited', 'disk_full'};
 
 /// Decides before each attempt whether a frame may leave the device.
 abstract interface class Gate {
@@ -49,6 +50,7 @@ final class Call {
 
   /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
   bool get _follows => _frame['predecessor'] != null;
+  bool get _isSlow => _slowResponse.contains(_frame['type']) || (_frame['chats'] as List? ?? []).length > _fewChats;
 }
 
 /// Retries, timeouts and pacing. After a reconnect, requests are resent in their original order.
@@ -96,7 +98,7 @@ final class Requests {
   /// How long the requests in flight and their responses may occupy a slow link.
   int transferMs({required bool isCatchingUp}) {
     final sent = _calls.values.where((call) => call._inFlight);
-    final isDownloading = isCatchingUp || sent.any((call) => _slowResponse.contains(call._frame['type']));
+    final isDownloading = isCatchingUp || sent.any((call) => call._isSlow);
     return sent.fold(isDownloading ? _downloadMs : 0, (ms, call) => ms + call._bytes ~/ _slowBytesPerMs);
   }
 
