@@ -19,6 +19,7 @@ export class World {
   settings = {
     clock_ahead_ms: 0,
     random: 0.5,
+    in_background: false,
     token_s: 86400,
     token_fails: false,
     token_user: USER,
@@ -46,11 +47,11 @@ export class World {
 
   /** Starts the SDK from the first `writes` storage writes. */
   start(writes = this.#writes) {
-    const { clock_ahead_ms, random } = this.settings;
+    const { clock_ahead_ms, random, in_background } = this.settings;
     this.#writes = writes;
     this.socket = 'closed';
     this.sent = [];
-    return this.execute({ do: 'start', user: USER, now_ms: this.now + clock_ahead_ms, random, writes });
+    return this.execute({ do: 'start', user: USER, now_ms: this.now + clock_ahead_ms, random, writes, in_background });
   }
 
   /** @param {Json[]} frames */

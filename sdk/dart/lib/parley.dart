@@ -1,14 +1,16 @@
 /// The parley client. Start with [ParleyClient.start].
 library;
 
+export 'src/background.dart';
 export 'src/client.dart';
 export 'src/clock.dart';
 export 'src/engine/cache.dart' show CacheLimits;
-export 'src/errors.dart';
+export 'src/errors.dart' hide cannotEncrypt, storageError;
 export 'src/files.dart';
+export 'src/logout.dart' show LogoutResult;
 export 'src/model.dart' show Json, Model, Request;
 export 'src/models.g.dart';
-export 'src/push.dart';
+export 'src/push.dart' hide pushHash;
 export 'src/sqlite_storage.dart';
 export 'src/storage.dart';
 export 'src/transport.dart';

@@ -23,7 +23,8 @@ Future<void> main(List<String> arguments) async {
     switch (command) {
       case {'do': 'start', 'user': final String user, 'now_ms': final int now, 'random': final num random}:
         world = World(wallMs: now, writes: world.writes.take(command['writes'] as int));
-        app = App(await world.start(user, random: random.toDouble()), world.effects.add);
+        final inBackground = command['in_background'] == true;
+        app = App(await world.start(user, random: random.toDouble(), inBackground: inBackground), world.effects.add);
       case {'do': 'token', 'token': final String token}:
         world.token.complete(token);
       case {'do': 'token', 'error': final Object error}:

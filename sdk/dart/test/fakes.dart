@@ -18,24 +18,29 @@ class World implements ParleyClock, ParleySocket {
   @override
   int get elapsedMs => wallMs;
 
-  Future<ParleyClient> start(String user, {double random = 0.5, CacheLimits limits = (chats: 100, messages: 200)}) =>
-      ParleyClient.start(
-        url: 'http://parley.test',
-        user: user,
-        storage: _LoggingStorage(this),
-        cacheLimits: limits,
-        clock: this,
-        random: () => random,
-        token: () {
-          effects.add({'is': 'token'});
-          return (token = Completer()).future;
-        },
-        transport: (_, listener) {
-          effects.add({'is': 'open'});
-          socket = listener;
-          return this;
-        },
-      );
+  Future<ParleyClient> start(
+    String user, {
+    double random = 0.5,
+    bool inBackground = false,
+    CacheLimits limits = (chats: 100, messages: 200),
+  }) => ParleyClient.start(
+    url: 'http://parley.test',
+    user: user,
+    storage: _LoggingStorage(this),
+    cacheLimits: limits,
+    clock: this,
+    inBackground: inBackground,
+    random: () => random,
+    token: () {
+      effects.add({'is': 'token'});
+      return (token = Completer()).future;
+    },
+    transport: (_, listener) {
+      effects.add({'is': 'open'});
+      socket = listener;
+      return this;
+    },
+  );
 
   /// Advances the time, and returns when the client is idle.
   Future<void> run([int ms = 0]) async {

@@ -14,6 +14,9 @@ class ServerException(val frame: ErrorFrame) : ParleyException(frame.name, frame
 class ClientException(kind: ErrorKind, message: String, cause: Throwable? = null) :
     ParleyException(kind.name.lowercase(), message, cause)
 
+internal fun cannotEncrypt() =
+    ClientException(ErrorKind.ENCRYPTION_REQUIRED, "the chat is encrypted, and this SDK cannot encrypt")
+
 /** The server's errors (docs/reference/errors.md), followed by those of the SDK. */
 enum class ErrorKind {
     /** An error of a newer server. */

@@ -5,6 +5,7 @@ import kotlinx.coroutines.CompletableDeferred
 import okhttp3.Call
 import okhttp3.Callback
 import okhttp3.MediaType
+import okhttp3.OkHttpClient
 import okhttp3.RequestBody
 import okhttp3.Response
 import okio.BufferedSink
@@ -60,7 +61,10 @@ suspend fun ParleyClient.download(chat: String, seq: Long, ref: String, output: 
 /** A relative link keeps the path prefix of a reverse proxy. */
 private fun ParleyClient.resolve(link: FileLink) = "${url.resolve(link.url.removePrefix("/"))}"
 
-private suspend fun ParleyClient.transfer(request: okhttp3.Request.Builder, consume: (Response) -> Unit) {
+private suspend fun ParleyClient.transfer(request: okhttp3.Request.Builder, consume: (Response) -> Unit) =
+    http.exchange(request) { if (it.isSuccessful) consume(it) else error("the HTTP status is ${it.code}") }
+
+internal suspend fun OkHttpClient.exchange(request: okhttp3.Request.Builder, consume: (Response) -> Unit) {
     val failure = CompletableDeferred<Throwable?>()
     val callback = object : Callback {
         override fun onFailure(call: Call, e: IOException) {
@@ -68,13 +72,10 @@ private suspend fun ParleyClient.transfer(request: okhttp3.Request.Builder, cons
         }
 
         override fun onResponse(call: Call, response: Response) {
-            val result = runCatching {
-                response.use { if (it.isSuccessful) consume(it) else error("the HTTP status is ${it.code}") }
-            }
-            failure.complete(result.exceptionOrNull())
+            failure.complete(runCatching { response.use(consume) }.exceptionOrNull())
         }
     }
-    val call = http.newCall(request.build()).apply { enqueue(callback) }
+    val call = newCall(request.build()).apply { enqueue(callback) }
     try {
         failure.await()?.let { throw ClientException(ErrorKind.TRANSFER, it.message ?: "$it", it) }
     } finally {

@@ -6,10 +6,13 @@ import kotlinx.coroutines.NonCancellable
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.StateFlow
 import kotlinx.coroutines.flow.filterIsInstance
+import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.launch
 import kotlinx.coroutines.withContext
 import okhttp3.HttpUrl
 import okhttp3.OkHttpClient
 import parley.engine.*
+import java.io.File
 import java.util.UUID
 import kotlin.random.Random
 
@@ -21,6 +24,9 @@ class ParleyClient private constructor(
     internal val url: HttpUrl,
     internal val http: OkHttpClient,
     private val shell: Shell,
+    private val logouts: Logouts,
+    /** The storage was damaged at this start. The cache is loaded again, but unsent changes may be lost. */
+    val storageWasRebuilt: Boolean,
 ) {
     val user: String = shell.read { context.user }
     val device: String = shell.read { session.device }
@@ -64,7 +70,7 @@ class ParleyClient private constructor(
     /** Closes the connection until [connect] is called. The cache and the outbox keep working. */
     fun disconnect() = shell.update { session.disconnect() }
 
-    /** Reports that the user sees the app, which is the initial state. Checks the connection, or reconnects at once. */
+    /** Reports that the user sees the app, the default. Checks the connection, or reconnects, also after `replaced`. */
     fun foreground() = shell.update { session.setActivity(UserActivity.ACTIVE) }
 
     /** Reports that the app is hidden, so that the server sends push notifications. */
@@ -72,6 +78,42 @@ class ParleyClient private constructor(
 
     /** Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox. */
     suspend fun close() = shell.stop()
+
+    /**
+     * Closes the client, and deletes the user's data including unsent messages. Then tries for up to 5 s to end the
+     * device's push notifications.
+     */
+    suspend fun logout(): LogoutResult = shell.stopWith { rows ->
+        logouts.rows += "logout/$device" to shell.read { session.credentials }.patch("url" to socketUrl(url))
+        shell.keeper?.let { usingFiles { it.spool.wipe() } }
+        rows.wipe(logouts.rows)
+        val changed = shell.read {
+            outbox.clear()
+            cache.clear()
+            context.take().changed
+        }
+        shell.publish(changed)
+        logouts.finish(rows)
+    }
+
+    /** [finishLogout] cannot open the storage while this client has it. */
+    private suspend fun finishEarlierLogouts() {
+        connection.first { it.live }
+        for ((key, row) in logouts.rows) {
+            if (logouts.unregister(row) == LogoutResult.PENDING) continue
+            shell.update {
+                logouts.rows -= key
+                context.save(key) { null }
+            }
+        }
+    }
+
+    private suspend fun begin() {
+        if (storageWasRebuilt) shell.log("storage_rebuilt", "the storage was damaged; unsent changes may be lost")
+        shell.update { context.save("format") { jsonOf("version" to FORMAT_VERSION) } }
+        if (logouts.rows.isNotEmpty()) shell.scope.launch { finishEarlierLogouts() }
+        shell.watchSpool()
+    }
 
     // ---- reading ----
 
@@ -194,28 +236,69 @@ class ParleyClient private constructor(
             dispatcher: CoroutineDispatcher = Dispatchers.Default,
             clock: ParleyClock = ParleyClock(),
             random: () -> Double = Random::nextDouble,
+        ): ParleyClient =
+            start(url, user, token, storage, cacheLimits, http, transport, dispatcher, clock, random, directory = null)
+
+        /**
+         * Like the other `start`, with more options. [directory] is shared with [ParleyBackground]. With
+         * [inBackground], the user is not active until [foreground]. [log] receives diagnostic events, on any thread.
+         */
+        suspend fun start(
+            url: String,
+            user: String,
+            token: suspend () -> String,
+            storage: ParleyStorage,
+            cacheLimits: CacheLimits = CacheLimits(),
+            http: OkHttpClient = defaultHttp,
+            transport: Transport = Transport { address, listener -> OkHttpSocket(http, address, listener) },
+            dispatcher: CoroutineDispatcher = Dispatchers.Default,
+            clock: ParleyClock = ParleyClock(),
+            random: () -> Double = Random::nextDouble,
+            directory: File? = null,
+            log: (event: String, detail: String) -> Unit = { _, _ -> },
+            inBackground: Boolean = false,
         ): ParleyClient {
             val base = baseUrl(url)
-            val socketUrl = "${base.resolve("v1/ws")}".replaceFirst("http", "ws")
-            val context = Context(user, random) { "${UUID.randomUUID()}".replace("-", "") }
+            val context = Context(user, random, ::newId)
             context.wallMs = clock.wallMs
-            val engine = try {
-                withContext(dispatcher) { Engine(context, loadRows(storage), cacheLimits) }
+            val rows = Rows(storage)
+            var shell: Shell? = null
+            try {
+                val stored = withContext(dispatcher) { rows.load() }
+                val engine = withContext(dispatcher) { Engine(context, stored, cacheLimits) }
+                val keeper = directory?.let { usingFiles { SpoolKeeper(Spool(it), engine, "$base") } }
+                context.now = clock.elapsedMs
+                if (inBackground) engine.session.setActivity(UserActivity.INACTIVE)
+                engine.session.connect() // first, so that `connection` never starts as CLOSED
+                val connect = { listener: SocketListener -> transport.open(socketUrl(base), listener) }
+                shell = Shell(engine, rows, clock, dispatcher, connect, token, keeper, log)
+                val logouts = Logouts(stored, transport, clock)
+                return ParleyClient(base, http, shell, logouts, rows.wasRebuilt).also { it.begin() }
             } catch (error: Exception) {
-                withContext(NonCancellable) { storage.close() }
+                withContext(NonCancellable) { shell?.stop() ?: rows.close() }
                 throw error
             }
-            engine.context.now = clock.elapsedMs
-            engine.session.connect() // first, so that `connection` never starts as CLOSED
-            val shell = Shell(engine, storage, clock, dispatcher, { transport.open(socketUrl, it) }, token)
-            return ParleyClient(base, http, shell).also { shell.update {} }
+        }
+
+        /** Retries a [logout] whose result was `PENDING`, and closes [storage]. */
+        suspend fun finishLogout(
+            storage: ParleyStorage,
+            http: OkHttpClient = defaultHttp,
+            transport: Transport = Transport { address, listener -> OkHttpSocket(http, address, listener) },
+        ): LogoutResult {
+            val rows = Rows(storage)
+            try {
+                return Logouts(rows.load(), transport, ParleyClock()).finish(rows)
+            } finally {
+                withContext(NonCancellable) { rows.close() }
+            }
         }
     }
 }
 
-private suspend fun loadRows(storage: ParleyStorage): Json = usingStorage {
-    storage.load().mapValues { (key, text) -> checkNotNull(decode(text)) { "the row $key is damaged" } }
-}
+internal fun newId() = "${UUID.randomUUID()}".replace("-", "")
+
+private fun socketUrl(base: HttpUrl) = "${base.resolve("v1/ws")}".replaceFirst("http", "ws")
 
 private fun baseUrl(text: String): HttpUrl {
     val base = text.replace(Regex("^ws"), "http").trimEnd('/').removeSuffix("/v1/ws") + "/"

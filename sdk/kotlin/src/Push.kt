@@ -21,12 +21,14 @@ suspend fun ParleyClient.unregisterPush() {
  * the cache belongs to a new chat, so this waits up to [timeoutMs] for it to arrive.
  */
 suspend fun ParleyClient.resolvePush(payload: Json, timeoutMs: Long = 10_000): PushTarget? {
+    if (connection.value.status == ConnectionStatus.OFFLINE) connect() // a push shows that the network is back
     val chat = payload.string("chat_id").ifEmpty {
         val hash = payload.string("chat").ifEmpty { return null }
-        fun find(all: List<Chat>) = all.find { pushHash(it.id) == hash }?.id
+        fun find(all: List<Chat>) = all.find { pushHash(device, it.id) == hash }?.id
         find(chats.value) ?: withTimeoutOrNull(timeoutMs) { chats.mapNotNull(::find).first() } ?: return null
     }
     return PushTarget(chat, "${payload["seq"]}".toLongOrNull())
 }
 
-private fun ParleyClient.pushHash(chat: String) = okio.Buffer().writeUtf8("$device\u0000$chat").sha256().hex().take(32)
+internal fun pushHash(device: String, chat: String) =
+    okio.Buffer().writeUtf8("$device\u0000$chat").sha256().hex().take(32)

@@ -3,6 +3,7 @@ package parley
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineDispatcher
 import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.SupervisorJob
 import kotlinx.coroutines.cancelChildren
@@ -17,6 +18,7 @@ import kotlinx.coroutines.flow.asStateFlow
 import kotlinx.coroutines.flow.buffer
 import kotlinx.coroutines.flow.callbackFlow
 import kotlinx.coroutines.launch
+import kotlinx.coroutines.withContext
 import parley.engine.*
 
 /**
@@ -25,13 +27,15 @@ import parley.engine.*
  */
 internal class Shell(
     private val engine: Engine,
-    private val storage: ParleyStorage,
+    private val storage: Rows,
     private val clock: ParleyClock,
     dispatcher: CoroutineDispatcher,
     private val connect: (SocketListener) -> ParleySocket,
     private val token: suspend () -> String,
+    val keeper: SpoolKeeper?,
+    private val logHook: (String, String) -> Unit,
 ) {
-    private val scope = CoroutineScope(SupervisorJob() + dispatcher)
+    val scope = CoroutineScope(SupervisorJob() + dispatcher)
     private val wakeups = Channel<Unit>(Channel.CONFLATED)
     private val calls = mutableSetOf<CompletableDeferred<*>>()
     private val listeners = mutableSetOf<SendChannel<Model>>()
@@ -39,6 +43,8 @@ internal class Shell(
     private var socket: ParleySocket? = null
     private var timer: Job? = null
     private var stopReason: ParleyException? = null
+    private var logged: Connection? = null
+    private var last: (suspend (Rows) -> Unit)? = null
     private val loop = scope.launch { serve() }
 
     /** Each collector has its own queue, so a slow one neither loses events nor delays the client. */
@@ -79,9 +85,14 @@ internal class Shell(
     suspend fun <T> call(work: Engine.(Reply<T>) -> Unit): T {
         val result = CompletableDeferred<T>()
         fun later(deliver: () -> Unit) = engine.context.act(Action.Complete(deliver))
+        fun fail(error: ParleyException) = later {
+            log("call_failed", error.name)
+            result.completeExceptionally(error)
+        }
         read {
             stopReason?.let { throw it }
-            work(Reply({ later { result.completeExceptionally(it) } }) { later { result.complete(it) } })
+            session.shortenBackoff()
+            work(Reply(::fail) { later { result.complete(it) } })
             calls.add(result)
         }
         wakeups.trySend(Unit)
@@ -95,6 +106,35 @@ internal class Shell(
     suspend fun stop() {
         halt(null)
         loop.join()
+    }
+
+    /** Stops the shell, and runs [work] after the last step, while the storage is still open. */
+    suspend fun <T> stopWith(work: suspend (Rows) -> T): T {
+        val result = CompletableDeferred<T>()
+        read {
+            stopReason?.let { throw it }
+            last = { rows -> runCatching { work(rows) }.fold(result::complete, result::completeExceptionally) }
+            halt(null)
+        }
+        loop.join()
+        return result.await()
+    }
+
+    /** A failure of the application's hook must not stop the client. */
+    fun log(event: String, detail: String) {
+        runCatching { logHook(event, detail) }
+    }
+
+    /** Imports the spool, now and then periodically. */
+    suspend fun watchSpool() {
+        if (keeper == null) return
+        keeper.importRequests(this)
+        scope.launch {
+            while (loop.isActive) {
+                clock.sleep(SPOOL_POLL_MS)
+                keeper.importRequests(this@Shell)
+            }
+        }
     }
 
     private fun halt(cause: ParleyException?) {
@@ -118,7 +158,8 @@ internal class Shell(
 
     private suspend fun advance() {
         val output = read { step() }
-        if (output.rows.isNotEmpty()) usingStorage { storage.write(output.rows) }
+        if (output.rows.isNotEmpty()) storage.write(output.rows)
+        keeper?.update(this, output.changed)
         publish(output.changed)
         output.actions.forEach(::execute)
         timer?.cancel()
@@ -135,12 +176,20 @@ internal class Shell(
         publish(emptySet())
         read { calls.toList() }.forEach { it.completeExceptionally(checkNotNull(stopReason)) }
         read { listeners.toList() }.forEach { it.close() }
+        last?.invoke(storage)
         runCatching { storage.close() } // every successful write is already durable
         scope.coroutineContext.cancelChildren()
     }
 
-    private fun publish(changed: Set<String>) =
+    fun publish(changed: Set<String>) {
+        val connection = read { session.connection }
+        if (connection != logged) {
+            val status = if (connection.live) "live" else connection.status.name.lowercase()
+            log("connection", status + connection.error?.let { ", $it" }.orEmpty())
+        }
+        logged = connection
         read { observers.filter { it.isAffected(changed) } }.forEach { it.publish() }
+    }
 
     private fun execute(action: Action) {
         when (action) {
@@ -173,5 +222,14 @@ internal suspend fun <T> usingStorage(work: suspend () -> T): T = coroutineScope
     } catch (error: Exception) {
         ensureActive()
         throw ClientException(ErrorKind.STORAGE, "$error", error)
+    }
+}
+
+/** Runs blocking file I/O. */
+internal suspend fun <T> usingFiles(work: () -> T): T = withContext(Dispatchers.IO) {
+    try {
+        work()
+    } catch (error: Exception) {
+        throw error as? ParleyException ?: ClientException(ErrorKind.STORAGE, "$error", error)
     }
 }

@@ -2,16 +2,22 @@ package parley
 
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.withContext
+import java.io.File
+import java.nio.file.Files
 import java.sql.DriverManager
+import java.util.concurrent.atomic.AtomicBoolean
 
 private val SETUP = listOf(
-    "PRAGMA busy_timeout = 5000",
+    "PRAGMA busy_timeout = 10000",
     "PRAGMA synchronous = FULL",
     // Deleted text must not survive in free pages or in a write-ahead log.
     "PRAGMA secure_delete = ON",
     "PRAGMA journal_mode = TRUNCATE",
-    "CREATE TABLE IF NOT EXISTS parley (key TEXT PRIMARY KEY, value TEXT NOT NULL)",
 )
+private val SALVAGED = listOf("format", "session", "outbox/*", "logout/*", "chat/*")
+
+/** SQLite's messages for a corrupt file, as opposed to a locked or full one. Drivers share no exception type. */
+private val DAMAGE = Regex("disk image is malformed|malformed database schema|is not a database")
 
 /** An open SQLite database. Its calls block, and a transaction stays on one thread. */
 interface SqlDatabase : AutoCloseable {
@@ -22,45 +28,105 @@ interface SqlDatabase : AutoCloseable {
     fun query(sql: String): List<List<String>>
 }
 
-/** Stores the rows in SQLite. On Android, [open] returns an adapter for the system's database. */
-class SqliteStorage(private val open: () -> SqlDatabase) : ParleyStorage {
-    /** Uses the JDBC driver `org.xerial:sqlite-jdbc`, which must be on the class path. */
-    constructor(path: String) : this({ JdbcDatabase(path) })
+/** Stores the rows in SQLite. [load] locks the file until [close], and waits up to 10 s for that lock. */
+class SqliteStorage private constructor(
+    private val open: () -> SqlDatabase,
+    private val file: File?,
+    private val openFile: (File) -> SqlDatabase,
+) : ParleyStorage {
+    /** Uses the JDBC driver `org.xerial:sqlite-jdbc`, which must be on the class path. Replaces a damaged file. */
+    constructor(path: String) : this({ JdbcDatabase(path) }, File(path), { JdbcDatabase(it.path) })
 
-    private var database: SqlDatabase? = null
+    /** On Android, [open] returns an adapter for the system's database. Replaces a damaged file. */
+    constructor(file: File, open: (File) -> SqlDatabase) : this({ open(file) }, file, open)
 
-    override suspend fun load() = withDatabase {
-        SETUP.forEach { query(it) }
-        query("SELECT key, value FROM parley").associate { (key, value) -> key to value }
-    }
+    /** Cannot replace a damaged file, because it does not know the path. */
+    constructor(open: () -> SqlDatabase) : this(open, null, { open() })
 
-    override suspend fun write(rows: Map<String, String?>) = withDatabase {
-        execute("BEGIN IMMEDIATE")
-        try {
-            for ((key, value) in rows) {
-                when (value) {
-                    null -> execute("DELETE FROM parley WHERE key = ?", key)
-                    else -> execute("REPLACE INTO parley VALUES (?, ?)", key, value)
-                }
+    internal val inUse = AtomicBoolean()
+    private var connection: SqlDatabase? = null
+    private val database get() = connection ?: open().also { connection = it }
+
+    override suspend fun load(): Map<String, String> = withContext(Dispatchers.IO) {
+        for (isConfirmed in listOf(false, true)) {
+            try {
+                return@withContext database.readRows()
+            } catch (error: Exception) {
+                if (file == null || !file.isFile || DAMAGE !in "$error") throw error
+                if (isConfirmed) rebuild(file) // the previous holder of the lock may already have replaced the file
+                close()
             }
-            execute("COMMIT")
-        } catch (error: Exception) {
-            runCatching { execute("ROLLBACK") } // fails if SQLite has already rolled back
-            throw error
         }
+        database.readRows()
     }
+
+    override suspend fun write(rows: Map<String, String?>) = withContext(Dispatchers.IO) { database.writeRows(rows) }
 
     override suspend fun close() = withContext(Dispatchers.IO) {
-        database?.close()
-        database = null
+        connection?.close()
+        connection = null
     }
 
-    private suspend fun <T> withDatabase(work: SqlDatabase.() -> T) = withContext(Dispatchers.IO) {
-        (database ?: open().also { database = it }).work()
+    internal fun deleteDamagedFile() = file?.takeIf { it.isFile }?.let { Files.deleteIfExists(damaged(it).toPath()) }
+
+    private fun damaged(file: File) = File("$file.damaged")
+
+    private fun rebuild(file: File) {
+        val next = File("$file.rebuilt").apply { delete() }
+        openFile(next).use {
+            it.readRows()
+            it.writeRows(salvage() + ("damaged" to "")) // a row that is not JSON makes the client discard its cache
+        }
+        file.moveTo(damaged(file))
+        next.moveTo(file)
+    }
+
+    /** Reads both without and with the index, because either the index or the table may be damaged. */
+    private fun salvage(): Map<String, String> {
+        fun attempt(sql: String) = runCatching { database.query(sql) }.getOrDefault(emptyList())
+        attempt("PRAGMA writable_schema = ON") // lets SQLite read a truncated file
+        return SALVAGED.flatMap { keys ->
+            val ids = attempt("SELECT rowid FROM parley WHERE key GLOB '$keys'")
+            attempt("SELECT key, value FROM parley NOT INDEXED WHERE key GLOB '$keys'") +
+                ids.flatMap { (id) -> attempt("SELECT key, value FROM parley WHERE rowid = $id") }
+        }.associate { (key, value) -> key to value }
     }
 }
 
-private class JdbcDatabase(path: String) : SqlDatabase {
+private fun SqlDatabase.readRows(): Map<String, String> {
+    SETUP.forEach { query(it) }
+    // The mode is set once the lock is held. Otherwise, two waiting clients would each keep a shared lock.
+    transaction("EXCLUSIVE") {
+        query("PRAGMA locking_mode = EXCLUSIVE")
+        query("CREATE TABLE IF NOT EXISTS parley (key TEXT PRIMARY KEY, value TEXT NOT NULL)")
+    }
+    // A damaged index would let the load succeed, and then fail a write after every start.
+    val problems = query("PRAGMA integrity_check(1)").flatten() - "ok"
+    check(problems.isEmpty()) { "database disk image is malformed: $problems" }
+    return query("SELECT key, value FROM parley").associate { (key, value) -> key to value }
+}
+
+private fun SqlDatabase.writeRows(rows: Map<String, String?>) = transaction("IMMEDIATE") {
+    for ((key, value) in rows) {
+        when (value) {
+            null -> execute("DELETE FROM parley WHERE key = ?", key)
+            else -> execute("REPLACE INTO parley VALUES (?, ?)", key, value)
+        }
+    }
+}
+
+private fun SqlDatabase.transaction(mode: String, work: () -> Unit) {
+    execute("BEGIN $mode")
+    try {
+        work()
+        execute("COMMIT")
+    } catch (error: Exception) {
+        runCatching { execute("ROLLBACK") } // fails if SQLite has already rolled back
+        throw error
+    }
+}
+
+internal class JdbcDatabase(path: String) : SqlDatabase {
     private val connection = DriverManager.getConnection("jdbc:sqlite:$path")
 
     override fun execute(sql: String, vararg arguments: String): Unit = connection.prepareStatement(sql).use {
@@ -70,7 +136,7 @@ private class JdbcDatabase(path: String) : SqlDatabase {
 
     override fun query(sql: String): List<List<String>> = connection.prepareStatement(sql).use {
         val rows = if (it.execute()) it.resultSet else return emptyList()
-        buildList { while (rows.next()) add(List(rows.metaData.columnCount) { i -> rows.getString(i + 1) }) }
+        buildList { while (rows.next()) add(List(rows.metaData.columnCount) { i -> rows.getString(i + 1) ?: "" }) }
     }
 
     override fun close() = connection.close()

@@ -143,12 +143,12 @@ private suspend fun checkStorage(start: suspend (ParleyStorage) -> ParleyClient,
     }
 }
 
-private suspend fun test(name: String, body: suspend CoroutineScope.() -> Unit) {
+internal suspend fun test(name: String, body: suspend CoroutineScope.() -> Unit) {
     val failure = runCatching { withTimeout(20_000, body) }.exceptionOrNull()
     println(encode(jsonOf("name" to name, "error" to failure?.stackTraceToString())))
 }
 
-private suspend fun fails(kind: ErrorKind, work: suspend () -> Unit) =
+internal suspend fun fails(kind: ErrorKind, work: suspend () -> Unit) =
     assertEquals(kind, assertFailsWith<ParleyException> { work() }.kind)
 
 private suspend fun Conversation.shows(matches: (Message) -> Boolean) =

@@ -26,7 +26,8 @@ private fun simulate(commands: Sequence<Json>) {
     fun start(command: Json) {
         world = World(command.long("now_ms"), world.writes.take(command.long("writes").toInt()))
         world.scope.launch {
-            val client = world.start(command.string("user"), (command["random"] as Number).toDouble())
+            val random = (command["random"] as Number).toDouble()
+            val client = world.start(command.string("user"), random, command.bool("in_background"))
             app = App(client, world.scope, world.effects::add)
         }
     }

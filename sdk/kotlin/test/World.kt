@@ -42,7 +42,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         sleeper.invokeOnCancellation { sleepers -= sleeper }
     }
 
-    suspend fun start(user: String, random: Double) = ParleyClient.start(
+    suspend fun start(user: String, random: Double, inBackground: Boolean) = ParleyClient.start(
         "http://parley.test",
         user,
         ::fetchToken,
@@ -51,6 +51,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         dispatcher = dispatcher,
         clock = this,
         random = { random },
+        inBackground = inBackground,
     )
 
     /** Advances the time, and returns when the client is idle. */

@@ -5,6 +5,11 @@ const SETUP = [
   { login: {} },
 ];
 
+const QUICK_FAILURES = Array(6)
+  .fill([{ close: 1006 }, { opens: [0, 6400] }])
+  .flat();
+const LONG_BACKOFF = [{ call: 'background' }, ...QUICK_FAILURES, { close: 1006 }];
+
 export const PHONE_SCENARIOS = Object.entries({
   // The JavaScript SDK sends before it has caught up, because a message listener may wait for a send. Its option
   // `encryption({ required: true })` prevents plaintext instead.
@@ -36,6 +41,40 @@ export const PHONE_SCENARIOS = Object.entries({
     { call: 'cancel', client_msg_id: 'm1' },
     { view: { pending: [] } },
     { not_sent: { body: 'one' }, within_ms: 10000 },
+  ],
+  'the foreground revives a session only if it was replaced': [
+    { close: 4001 },
+    { call: 'background' },
+    { opens: [1000] },
+    { call: 'foreground' },
+    { login: {} },
+    { close: 4000 },
+    { call: 'foreground' },
+    { opens: [1000] },
+  ],
+  'an app that starts in the background is not active': [
+    { set: { in_background: true } },
+    { start: {} },
+    { login: { state: 'inactive' } },
+    { not_sent: { state: 'active' } },
+    { call: 'foreground' },
+    { sent: { type: 'state', state: 'active' } },
+  ],
+  // With the shortest jitter, 11 attempts take 225 s, and the rest of the hour has 15.
+  'an hour in the background has at most 30 connection attempts': [
+    { set: { random: 0 } },
+    { start: {} },
+    { login: {} },
+    ...LONG_BACKOFF,
+    ...[15000, 30000, 60000, 120000, 225000, 225000].flatMap((ms) => [{ opens: [ms, ms] }, { close: 1006 }]),
+    { call: 'foreground' },
+    { opens: [0, 5] },
+    ...QUICK_FAILURES,
+  ],
+  'a message does not wait for the backoff of the background': [
+    ...LONG_BACKOFF,
+    { call: 'send', chat: 'g:team', body: 'one' },
+    { opens: [0, 10000] },
   ],
   'an empty message ID is replaced': [
     { call: 'send', chat: 'g:team', body: 'one', client_msg_id: '' },

@@ -5,10 +5,10 @@ import { promisify } from 'node:util';
 import { tempDir } from '../../lib/cluster.mjs';
 import { startServer } from '../../lib/server.mjs';
 
-/** @param {import('node:test').TestContext} t */
-export async function setUp(t) {
+/** @param {import('node:test').TestContext} t @param {object} [settings] */
+export async function setUp(t, settings) {
   const server = await startServer({
-    settings: (data) => ({ MEDIA_DIR: `${data}/media`, MEDIA_FREE_MIN_MIB: 1, EDGE_RATE: 10000 }),
+    settings: (data) => ({ MEDIA_DIR: `${data}/media`, MEDIA_FREE_MIN_MIB: 1, EDGE_RATE: 10000, ...settings }),
   });
   const folder = tempDir('sdk');
   t.after(async () => {

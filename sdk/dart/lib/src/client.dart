@@ -1,5 +1,4 @@
 import 'dart:async';
-import 'dart:convert';
 import 'dart:math';
 
 import 'clock.dart';
@@ -9,9 +8,13 @@ import 'engine/engine.dart';
 import 'engine/history.dart';
 import 'engine/requests.dart';
 import 'errors.dart';
+import 'logout.dart';
 import 'model.dart';
 import 'models.g.dart';
+import 'rows.dart';
 import 'shell.dart';
+import 'spool.dart';
+import 'spool_keeper.dart';
 import 'storage.dart';
 import 'transport.dart';
 import 'value_stream.dart';
@@ -22,16 +25,22 @@ part 'stream_writer.dart';
 
 /// One user's connection, cache and outbox on this device. Its futures fail with a [ParleyException].
 final class ParleyClient {
-  ParleyClient._(this.url, this._shell) {
+  ParleyClient._(this.url, this._shell, this._keeper, this._logouts, this.storageWasRebuilt) {
     _shell.onStep = _publish;
     _shell.events.stream.drain<void>().then((_) => _closeStreams());
+    if (storageWasRebuilt) _shell.log('storage_rebuilt', 'the storage was damaged; unsent changes may be lost');
     connect();
+    _keeper?.poll();
+    if (_logouts.rows.isNotEmpty) _finishEarlierLogouts().ignore();
   }
 
   /// Loads the cache and starts connecting, without waiting for the network.
   ///
   /// [url] is the server's address, such as `https://chat.example.com`. [token] returns a new JWT for [user], and is
   /// called again before that one expires. The client closes [storage]. [random] is the source of jitter.
+  ///
+  /// [directory] is shared with `ParleyBackground`. With [inBackground], the user is not active until [foreground].
+  /// [log] receives diagnostic events.
   static Future<ParleyClient> start({
     required String url,
     required String user,
@@ -41,24 +50,49 @@ final class ParleyClient {
     Transport transport = IoSocket.new,
     ParleyClock? clock,
     double Function()? random,
+    String? directory,
+    bool inBackground = false,
+    void Function(String event, String detail)? log,
   }) async {
     final base = _baseUrl(url);
-    final socketUrl = base.resolve('v1/ws').replace(scheme: base.isScheme('https') ? 'wss' : 'ws');
     if (min(cacheLimits.chats, cacheLimits.messages) < 1) throw ArgumentError('cacheLimits must be at least 1');
     clock ??= ParleyClock();
-    final context = Context(user, random ?? Random().nextDouble, _newId)..wallMs = clock.wallMs;
+    final context = Context(user, random ?? Random().nextDouble, newId)..wallMs = clock.wallMs;
+    final rows = Rows(storage);
     try {
-      final engine = Engine(context, await storage.load(), cacheLimits);
-      return ParleyClient._(base, Shell(engine, storage, clock, (listener) => transport(socketUrl, listener), token));
+      final stored = await rows.load();
+      final engine = Engine(context, stored, cacheLimits);
+      context.save('format', {'version': formatVersion});
+      if (inBackground) engine.session.setActivity(UserActivity.inactive);
+      final shell = Shell(engine, rows, clock, (listener) => transport(_socketUrl(base), listener), token, log);
+      final keeper = directory == null ? null : SpoolKeeper(Spool(directory), shell, base);
+      return ParleyClient._(base, shell, keeper, Logouts(stored, transport, clock), rows.wasRebuilt);
     } catch (error) {
-      await storage.close();
+      await rows.close();
       throw storageError(error);
     }
   }
 
+  /// Retries a [logout] whose result was `pending`, and closes [storage].
+  static Future<LogoutResult> finishLogout(ParleyStorage storage, {Transport transport = IoSocket.new}) async {
+    final rows = Rows(storage);
+    try {
+      return await Logouts(await rows.load(), transport, ParleyClock()).finish(rows);
+    } catch (error) {
+      throw storageError(error);
+    } finally {
+      await rows.close();
+    }
+  }
+
+  /// The storage was damaged at this start. The cache is loaded again, but unsent changes may be lost.
+  final bool storageWasRebuilt;
+
   /// The server's HTTP address.
   final Uri url;
   final Shell _shell;
+  final SpoolKeeper? _keeper;
+  final Logouts _logouts;
   final _conversations = <Conversation>{};
   late final _connection = Computed(() => _engine.session.connection);
   late final _chats = Computed(() => _engine.cache.list(_engine.outbox.reads));
@@ -113,7 +147,7 @@ final class ParleyClient {
   /// Closes the connection until [connect] is called. The cache and the outbox keep working.
   void disconnect() => _shell.run(_engine.session.disconnect);
 
-  /// Reports that the user sees the app, which is the initial state. Checks the connection, or reconnects at once.
+  /// Reports that the user sees the app, the default. Checks the connection, or reconnects, also after `replaced`.
   void foreground() => _shell.run(() => _engine.session.setActivity(UserActivity.active));
 
   /// Reports that the app is hidden, so that the server sends push notifications.
@@ -121,6 +155,35 @@ final class ParleyClient {
 
   /// Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox.
   Future<void> close() => _shell.stop();
+
+  /// Closes the client, and deletes the user's data including unsent messages. Then tries for up to 5 s to end the
+  /// device's push notifications.
+  Future<LogoutResult> logout() async {
+    if (_shell.stopReason case final reason?) throw reason;
+    late final LogoutResult result;
+    await _shell.stop((rows) async {
+      _logouts.rows['logout/$device'] = {'url': '${_socketUrl(url)}', ..._engine.session.credentials};
+      _keeper?.spool.wipe();
+      await rows.wipe(_logouts.rows);
+      _engine.outbox.clear();
+      _engine.cache.clear();
+      _publish(_engine.context.take().changed);
+      result = await _logouts.finish(rows);
+    });
+    return result;
+  }
+
+  /// [finishLogout] cannot open the storage while this client has it.
+  Future<void> _finishEarlierLogouts() async {
+    await connection.firstWhere((connection) => connection.live);
+    for (final MapEntry(:key, :value) in {..._logouts.rows}.entries) {
+      if (await _logouts.unregister(value) == LogoutResult.pending) continue;
+      _shell.run(() {
+        _logouts.rows.remove(key);
+        _engine.context.save(key, null);
+      });
+    }
+  }
 
   // ---- reading ----
 
@@ -236,7 +299,7 @@ final class ParleyClient {
       _request(request, timeout.inMilliseconds).then(request.readResponse);
 
   Future<Json> _request(Request<Object?> request, int timeoutMs) => _shell.call((reply) {
-    final frame = {if (request.hasIdempotencyKey) 'client_msg_id': _newId(), ...request.frame};
+    final frame = {if (request.hasIdempotencyKey) 'client_msg_id': newId(), ...request.frame};
     void done(Json response) {
       _engine.confirmed(frame, response);
       reply.done(response);
@@ -252,6 +315,7 @@ final class ParleyClient {
   Stream<T> _events<T>() => _shell.events.stream.where((event) => event is T).cast();
 
   void _publish(Set<String> changed) {
+    _keeper?.update(changed);
     if (changed.isNotEmpty) _chats.publish();
     for (final conversation in _conversations) {
       if (changed.contains(conversation.chat)) conversation._view.publish();
@@ -263,6 +327,7 @@ final class ParleyClient {
   }
 
   void _closeStreams() {
+    _keeper?.stop();
     for (final stream in [
       _connection,
       _chats,
@@ -276,9 +341,7 @@ final class ParleyClient {
   }
 }
 
-final _secure = Random.secure();
-
-String _newId() => base64Url.encode(List.generate(15, (_) => _secure.nextInt(256)));
+Uri _socketUrl(Uri base) => base.resolve('v1/ws').replace(scheme: base.isScheme('https') ? 'wss' : 'ws');
 
 Uri _baseUrl(String text) {
   final url = Uri.tryParse(text.replaceFirst(RegExp('^ws'), 'http'));

@@ -46,6 +46,14 @@ final class ClientException extends ParleyException {
   String get name => kind.name.replaceAllMapped(RegExp('[A-Z]'), (letter) => '_${letter[0]!.toLowerCase()}');
 }
 
+const cannotEncrypt = ClientException(
+  ErrorKind.encryptionRequired,
+  'the chat is encrypted, and this SDK cannot encrypt',
+);
+
+ParleyException storageError(Object error) =>
+    error is ParleyException ? error : ClientException(ErrorKind.storage, '$error');
+
 /// The server's errors (docs/reference/errors.md), followed by those of the SDK.
 enum ErrorKind {
   /// An error of a newer server.

@@ -1,5 +1,6 @@
 // The base classes and JSON mapping of the generated models.
 import 'dart:convert' hide json;
+import 'dart:math';
 
 typedef Json = Map<String, Object?>;
 
@@ -57,3 +58,16 @@ Object? _write(Object? value) => switch (value) {
   List<Object?>() => value.map(_write).toList(),
   _ => value,
 };
+
+/// Returns null unless [text] is JSON.
+Object? tryDecode(String text) {
+  try {
+    return jsonDecode(text);
+  } on FormatException {
+    return null;
+  }
+}
+
+final _secure = Random.secure();
+
+String newId() => base64Url.encode(List.generate(15, (_) => _secure.nextInt(256)));

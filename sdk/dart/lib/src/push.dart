@@ -3,6 +3,7 @@ import 'dart:convert';
 import 'client.dart';
 import 'models.g.dart';
 import 'sha256.dart';
+import 'views.dart';
 
 /// The chat of a notification. `seq` is the message's, if the payload has it.
 typedef PushTarget = ({String chat, int? seq});
@@ -22,14 +23,17 @@ extension Push on ParleyClient {
     Map<Object?, Object?> payload, {
     Duration timeout = const Duration(seconds: 10),
   }) async {
+    if (connection.value.status == ConnectionStatus.offline) connect(); // a push shows that the network is back
     final seq = int.tryParse('${payload['seq']}');
     if (payload['chat_id'] case final String chat) return (chat: chat, seq: seq);
     final hash = payload['chat'];
     if (hash is! String || hash.isEmpty) return null;
     final checked = <String>{};
-    bool matches(String id) => checked.add(id) && sha256Hex(utf8.encode('$device\x00$id')).substring(0, 32) == hash;
+    bool matches(String id) => checked.add(id) && pushHash(device, id) == hash;
     final found = chats.expand((all) => all.map((chat) => chat.id)).where(matches);
     final first = await found.timeout(timeout, onTimeout: (sink) => sink.close()).take(1).toList();
     return first.isEmpty ? null : (chat: first.single, seq: seq);
   }
 }
+
+String pushHash(String device, String chat) => sha256Hex(utf8.encode('$device\x00$chat')).substring(0, 32);

@@ -6,16 +6,18 @@ import 'engine/context.dart';
 import 'engine/engine.dart';
 import 'errors.dart';
 import 'model.dart';
-import 'storage.dart';
+import 'rows.dart';
 import 'transport.dart';
+import 'views.dart';
 
 /// Does the engine's I/O. Events that occur during a storage write share the next write.
 final class Shell {
-  Shell(this.engine, this._storage, this.clock, this._connect, this._token);
+  Shell(this.engine, this._storage, this.clock, this._connect, this._token, this._log);
 
   final Engine engine;
   final ParleyClock clock;
-  final ParleyStorage _storage;
+  final Rows _storage;
+  final void Function(String event, String detail)? _log;
   final ParleySocket Function(SocketListener) _connect;
   final FutureOr<String> Function() _token;
 
@@ -31,11 +33,15 @@ final class Shell {
   void Function()? _cancelTimer;
   Future<void>? _draining, _stopping;
   bool _isDirty = false;
-  ParleyException? _stopReason;
+  ParleyException? stopReason;
+  Connection? _logged;
+
+  /// A failure of the application's hook must not stop the client.
+  void log(String event, String detail) => Future.sync(() => _log?.call(event, detail)).ignore();
 
   /// Passes an event or call to the engine, and schedules a step. Does nothing once the shell is stopping.
   void run(void Function() work) {
-    if (_stopReason != null) return;
+    if (stopReason != null) return;
     _setTime();
     _isDirty = true;
     _draining ??= Future.microtask(_drain);
@@ -44,33 +50,52 @@ final class Shell {
 
   /// Like [run], for work with a result. The result is delivered after its effects are stored.
   Future<T> call<T>(void Function(Reply<T>) work) {
-    if (_stopReason case final reason?) return Future.error(reason);
+    if (stopReason case final reason?) return Future.error(reason);
     final call = Completer<T>();
     void later(void Function() complete) => _results.add(() => _calls.remove(call) ? complete() : null);
     final Reply<T> reply = (
       done: (value) => later(() => call.complete(value)),
-      fail: (error) => later(() => call.completeError(error)),
+      fail: (error) => later(() {
+        log('call_failed', error.name);
+        call.completeError(error);
+      }),
     );
+    run(engine.session.shortenBackoff);
     run(() => work(reply));
     _calls.add(call);
     return call.future;
   }
 
-  Future<void> stop() {
+  /// [last] runs after the last step, while the storage is still open.
+  Future<void> stop([Future<void> Function(Rows)? last]) {
     run(engine.session.disconnect);
-    _stopReason ??= const ClientException(ErrorKind.closed, 'the client is closed');
-    return _stopping ??= _release();
+    stopReason ??= const ClientException(ErrorKind.closed, 'the client is closed');
+    return _stopping ??= _release(last);
   }
 
-  Future<void> _release() async {
+  Future<void> _release(Future<void> Function(Rows)? last) async {
     await _draining;
     _cancelTimer?.call();
     _socket?.close();
     for (final call in _calls) {
-      call.completeError(_stopReason!);
+      call.completeError(stopReason!);
     }
-    unawaited(events.close());
-    await _storage.close();
+    try {
+      await last?.call(_storage);
+    } catch (error) {
+      throw storageError(error);
+    } finally {
+      unawaited(events.close());
+      await _storage.close();
+    }
+  }
+
+  void _publish(Set<String> changed) {
+    final connection = engine.session.connection;
+    final (:status, :live, :error) = connection;
+    if (connection != _logged) log('connection', [live ? 'live' : status.name, ?error].join(', '));
+    _logged = connection;
+    onStep(changed);
   }
 
   void _setTime() => engine.context
@@ -87,7 +112,7 @@ final class Shell {
         _results = [];
         if (rows.isNotEmpty && !await _write(rows)) return;
         actions.forEach(_execute);
-        onStep(changed);
+        _publish(changed);
         for (final deliver in results) {
           deliver();
         }
@@ -106,9 +131,9 @@ final class Shell {
       await _storage.write(rows);
       return true;
     } catch (error) {
-      _stopReason = storageError(error);
-      engine.session.disconnect(_stopReason);
-      onStep(const {});
+      stopReason = storageError(error);
+      engine.session.disconnect(stopReason);
+      _publish(const {});
       stop().ignore();
       return false;
     }
@@ -146,6 +171,3 @@ final class Shell {
     ));
   }
 }
-
-ParleyException storageError(Object error) =>
-    error is ParleyException ? error : ClientException(ErrorKind.storage, '$error');

@@ -7,32 +7,38 @@ import 'errors.dart';
 typedef _Handle = Pointer<Void>;
 typedef _Text = Pointer<Uint8>;
 
-const _ok = 0, _row = 100, _done = 101;
+const _ok = 0, _busy = 5, _corrupt = 11, _notADatabase = 26, _row = 100, _done = 101;
 
-/// A blocking connection to a database.
-final class Sqlite {
+/// The file is corrupt, as opposed to locked, full or inaccessible.
+final class SqliteDamage implements Exception {
+  const SqliteDamage(this._message);
+  final String _message;
+
+  @override
+  String toString() => 'SQLite: $_message';
+}
+
+/// A blocking connection to a database. It closes when its isolate is killed, as in a hot restart.
+final class Sqlite implements Finalizable {
   Sqlite.open(String library, String path) : _library = DynamicLibrary.open(library) {
     final out = _allocate(sizeOf<IntPtr>()).cast<_Handle>();
     final status = _open(_text(path), out);
     _database = out.value;
+    _finalizer.attach(this, _database, detach: this);
     _freeAll();
     try {
       _check(status);
-    } on ParleyException {
+    } on Exception {
       close();
       rethrow;
     }
-  }
-
-  /// Continues a connection that another isolate has opened.
-  Sqlite.resume(String library, int address) : _library = DynamicLibrary.open(library) {
-    _database = Pointer.fromAddress(address);
   }
 
   final DynamicLibrary _library;
   final _allocated = <_Text>[];
   late final _Handle _database;
 
+  late final _finalizer = NativeFinalizer(_library.lookup('sqlite3_close_v2'));
   late final _malloc = _library.lookupFunction<_Text Function(Int), _Text Function(int)>('sqlite3_malloc');
   late final _free = _library.lookupFunction<Void Function(_Text), void Function(_Text)>('sqlite3_free');
   late final _open = _library
@@ -53,8 +59,6 @@ final class Sqlite {
   late final _step = _unary('sqlite3_step');
   late final _columnCount = _unary('sqlite3_column_count');
   late final _finalize = _unary('sqlite3_finalize');
-
-  int get address => _database.address;
 
   /// Runs one statement, and returns its rows. [arguments] must not contain NUL.
   List<List<String>> run(String sql, [List<String> arguments = const []]) {
@@ -85,14 +89,19 @@ final class Sqlite {
     }
   }
 
-  void close() => _unary('sqlite3_close')(_database);
+  void close() {
+    _finalizer.detach(this);
+    _unary('sqlite3_close')(_database);
+  }
 
   int Function(_Handle) _unary(String name) =>
       _library.lookupFunction<Int Function(_Handle), int Function(_Handle)>(name);
 
   int _check(int status) {
     if (status == _ok || status == _row || status == _done) return status;
-    throw ClientException(ErrorKind.storage, 'SQLite: ${_string(_error(_database))}');
+    final message = _string(_error(_database));
+    if (status == _corrupt || status == _notADatabase) throw SqliteDamage(message);
+    throw ClientException(ErrorKind.storage, 'SQLite: $message${status == _busy ? '; close the other client' : ''}');
   }
 
   _Text _allocate(int bytes) {
@@ -117,6 +126,6 @@ final class Sqlite {
     while (text[length] != 0) {
       length++;
     }
-    return utf8.decode(text.asTypedList(length));
+    return utf8.decode(text.asTypedList(length), allowMalformed: true);
   }
 }

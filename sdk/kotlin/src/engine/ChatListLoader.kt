@@ -103,9 +103,9 @@ internal class ChatListLoader(
         call = null
         alarm.set(DELAY_MAX_MS)
     }
+}
 
-    private fun pageAfter(page: ChatList) = page.chats.lastOrNull()?.takeIf { page.hasMore }?.let {
-        val token = page.nextPageToken.ifEmpty { null }
-        ChatsRequest(before = it.inboxSeq, pageToken = token, limit = CHATS_MAX.toLong(), pages = PAGES)
-    }
+internal fun pageAfter(page: ChatList) = page.chats.lastOrNull()?.takeIf { page.hasMore }?.let {
+    val token = page.nextPageToken.ifEmpty { null }
+    ChatsRequest(before = it.inboxSeq, pageToken = token, limit = CHATS_MAX.toLong(), pages = PAGES)
 }

@@ -55,7 +55,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : G
 
     override fun refusal(frame: Json): ParleyException? {
         if (frame["type"] !in WITH_CONTENT || cache.target(frame)?.summary?.encrypted != true) return null
-        return ClientException(ErrorKind.ENCRYPTION_REQUIRED, "the chat is encrypted, and this SDK cannot encrypt")
+        return cannotEncrypt()
     }
 
     /** Applies the effects of a successful request that no inbox entry reports, or none in time. */

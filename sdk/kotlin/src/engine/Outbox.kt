@@ -123,6 +123,8 @@ internal class Outbox(
         confirm(item, entry.json.filterKeys { it in keys }.patch("state" to SentState.SENT))
     }
 
+    fun clear() = items.toList().forEach(::remove)
+
     fun resynced() {
         val waiting = items.filter { it.sent != null }
         if (waiting.isNotEmpty()) context.Alarm { waiting.forEach(::remove) }.set(RESYNC_WAIT_MS)

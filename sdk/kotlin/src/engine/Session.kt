@@ -11,6 +11,9 @@ private const val STEADY_MS = 5_000L // a session that lasts this long resets th
 private const val REFRESH_MS = 60_000L // a token is replaced this long before it expires
 private const val QUIET_MS = 25_000L // a ping follows this much silence; shorter intervals keep a phone's radio awake
 private const val PONG_MS = 10_000L
+private const val QUICK_RETRIES = 6 // in the background, the long backoff starts after this many failures
+private const val IDLE_MIN_MS = 20_000L
+private const val IDLE_MAX_MS = 300_000L
 
 /**
  * The connection: login, reconnecting with backoff, heartbeats and token refresh. [onEvent] receives the server's
@@ -37,6 +40,7 @@ internal class Session(
     private var token: String? = null
     private var helloToken: String? = null
     private var welcomedToken: String? = null
+    private var wasReplaced = false
     private var helloAt = 0L
     private var attempt = rows.child("session").long("attempt")
     private var failures = 0
@@ -61,6 +65,9 @@ internal class Session(
             Phase.WAITING -> Connection(ConnectionStatus.OFFLINE, false, error)
             else -> Connection(ConnectionStatus.CONNECTING, false, error)
         }
+
+    /** What a later session needs to delete this device's push registration. */
+    val credentials get() = jsonOf("user" to context.user, "device" to device, "token" to token, "attempt" to attempt)
 
     init {
         val owner = rows.child("session")["user"] ?: context.user
@@ -90,7 +97,14 @@ internal class Session(
         flushAck() // only an active device's ack prevents a push notification
         if (next != activity) send(StateRequest(state = next))
         activity = next
-        if (next == UserActivity.ACTIVE) hurry()
+        if (next != UserActivity.ACTIVE) return
+        if (wasReplaced) connect() else hurry()
+    }
+
+    /** A call from the application does not wait for the long backoff of the background. */
+    fun shortenBackoff() {
+        if (phase != Phase.WAITING || activity == UserActivity.ACTIVE || failures <= QUICK_RETRIES) return
+        deadline.setWithin(maxOf(0, notBefore - context.now) + context.backoff(failures))
     }
 
     /** Sends a request without an ID or retries, if the session is online. */
@@ -136,7 +150,7 @@ internal class Session(
 
     fun closed(code: Int, reason: String) {
         val cause = error ?: ClientException(ErrorKind.CLOSED, "the connection closed with code $code $reason".trim())
-        if (code / 100 == 40) return leave(Phase.CLOSED, cause)
+        if (code / 100 == 40) return leave(Phase.CLOSED, cause, replaced = code == 4001)
         if (code / 100 == 43) token = null
         if (code == 1009) requests.failLargest()
         retry(cause, atOnce = code / 100 == 42)
@@ -219,7 +233,8 @@ internal class Session(
         onEvent(frame.json)
     }
 
-    private fun leave(next: Phase, cause: ParleyException?) {
+    private fun leave(next: Phase, cause: ParleyException?, replaced: Boolean = false) {
+        wasReplaced = replaced
         if (hasSocket) context.act(Action.CloseSocket)
         socket++
         phase = next
@@ -236,9 +251,16 @@ internal class Session(
     private fun retry(cause: ParleyException?, atOnce: Boolean = false) {
         if (online && context.now - onlineSince >= STEADY_MS) failures = 0
         leave(Phase.WAITING, cause)
-        val pause = if (atOnce && failures == 0) 0 else context.backoff(failures)
+        val pause = if (atOnce && failures == 0) 0 else backoff()
         failures++
         deadline.set(maxOf(0, notBefore - context.now) + pause)
+    }
+
+    /** The long backoff has little jitter, so that an hour has at most 30 attempts. */
+    private fun backoff(): Long {
+        if (activity == UserActivity.ACTIVE || failures < QUICK_RETRIES) return context.backoff(failures)
+        val longest = minOf(IDLE_MAX_MS, IDLE_MIN_MS shl minOf(failures - QUICK_RETRIES, 4))
+        return (longest * (3 + context.random()) / 4).toLong()
     }
 
     private fun timeOut() {

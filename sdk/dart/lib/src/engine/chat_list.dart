@@ -56,7 +56,7 @@ final class ChatListLoader {
     _alarm.setWithin(min(_delayMaxMs, (available.isEmpty ? _unavailableMs : _burstMs) << min(_rounds, 12)));
   }
 
-  void _continueAfter(ChatList page) => _context.save('listing', _rest = _pageAfter(page));
+  void _continueAfter(ChatList page) => _context.save('listing', _rest = pageAfter(page));
 
   void _refresh() {
     if (_call != null || _rest != null) return;
@@ -81,7 +81,7 @@ final class ChatListLoader {
   /// Searches the list for chats that `heads` has omitted, such as a channel that the user can no longer read.
   void _scan(ChatsRequest? request, _Wanted wanted) {
     if (request == null || wanted.isEmpty) return _markAbsent(wanted);
-    _fetch(request, (page) => _scan(_pageAfter(page), _without(wanted, page)));
+    _fetch(request, (page) => _scan(pageAfter(page), _without(wanted, page)));
   }
 
   _Wanted _without(_Wanted wanted, ChatList page) {
@@ -118,7 +118,7 @@ final class ChatListLoader {
 /// Outdated chats, with their revisions at the start of a refresh.
 typedef _Wanted = Map<ChatRecord, int>;
 
-ChatsRequest? _pageAfter(ChatList page) {
+ChatsRequest? pageAfter(ChatList page) {
   if (!page.hasMore || page.chats.isEmpty) return null;
   return ChatsRequest(
     before: page.chats.last.inboxSeq,

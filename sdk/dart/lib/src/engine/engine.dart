@@ -1,4 +1,3 @@
-import 'dart:convert';
 import 'dart:math';
 
 import '../errors.dart';
@@ -22,8 +21,7 @@ const _withContent = {'send', 'message.edit', 'stream.append', 'draft', 'upload'
 /// The sync engine of one device. It does no I/O: the caller sets the time in [context], passes events and calls to
 /// the parts, and then executes the output of [step].
 final class Engine implements Gate {
-  Engine(this.context, Map<String, String> stored, CacheLimits limits) {
-    final Json rows = stored.map((key, text) => MapEntry(key, jsonDecode(text)));
+  Engine(this.context, Json rows, CacheLimits limits) {
     if (rows['user'] case final owner? when owner != context.user) {
       throw ClientException(ErrorKind.wrongUser, 'the storage belongs to $owner; give each user a separate one');
     }
@@ -82,7 +80,7 @@ final class Engine implements Gate {
   @override
   ParleyException? refusal(Json frame) {
     if (!_withContent.contains(frame['type']) || cache.target(frame)?.summary.encrypted != true) return null;
-    return const ClientException(ErrorKind.encryptionRequired, 'the chat is encrypted, and this SDK cannot encrypt');
+    return cannotEncrypt;
   }
 
   /// Applies the effects of a successful request that no inbox entry reports, or none in time.

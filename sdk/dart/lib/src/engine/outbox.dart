@@ -146,6 +146,8 @@ final class Outbox {
     _confirm(item, sent.json);
   }
 
+  void clear() => _items.toList().forEach(_remove);
+
   void resynced() {
     final waiting = _items.where((item) => item.sent != null).toList();
     if (waiting.isNotEmpty) Alarm(_context, () => waiting.forEach(_remove)).set(_resyncWaitMs);

@@ -29,7 +29,7 @@ abstract interface class Gate {
 
 /// A request that has no final response yet.
 final class Call {
-  Call._(this._id, this._frame, this._reply, this._deadline) : _text = _encode({..._frame, 'id': _id});
+  Call._(this._id, this._frame, this._reply, this._deadline) : _text = encodeFrame({..._frame, 'id': _id});
 
   final int _id;
   final Json _frame;
@@ -230,4 +230,4 @@ final class Requests {
 final _unparsable = RegExp(r'(\\\\)|\\u(?:0000|d[89a-f]..)');
 
 /// Replaces NULs and lone surrogates, because the server rejects a frame that has one.
-String _encode(Json frame) => jsonEncode(frame).replaceAllMapped(_unparsable, (match) => match[1] ?? '\ufffd');
+String encodeFrame(Json frame) => jsonEncode(frame).replaceAllMapped(_unparsable, (match) => match[1] ?? '\ufffd');

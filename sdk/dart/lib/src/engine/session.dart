@@ -18,6 +18,8 @@ const _steadyMs = 5000; // a session that lasts this long resets the backoff
 const _refreshMs = 60000; // a token is replaced this long before it expires
 const _quietMs = 25000; // a ping follows this much silence; shorter intervals keep a phone's radio awake
 const _pongMs = 10000;
+const _quickRetries = 6; // in the background, the long backoff starts after this many failures
+const _idleMinMs = 20000, _idleMaxMs = 300000;
 const _noResponse = ClientException(ErrorKind.offline, 'the server does not respond');
 
 enum _Phase { closed, token, opening, greeting, online, waiting }
@@ -64,6 +66,7 @@ final class Session {
   ParleyException? _error;
   String? _token;
   String? _helloToken, _welcomedToken;
+  bool _wasReplaced = false;
   int _helloAt = 0;
   int _attempt;
   int _failures = 0;
@@ -74,6 +77,9 @@ final class Session {
   bool get online => _phase == _Phase.online;
   bool get canPipeline => online && welcome!.features.contains('pipelining');
   bool get _hasSocket => _phase == _Phase.opening || _phase == _Phase.greeting || online;
+
+  /// What a later session needs to delete this device's push registration.
+  Json get credentials => {'user': _context.user, 'device': device, 'token': _token, 'attempt': _attempt};
 
   Connection get connection => switch (_phase) {
     _Phase.online => (status: ConnectionStatus.online, live: live, error: null),
@@ -100,7 +106,13 @@ final class Session {
     _flushAck(); // only an active device's ack prevents a push notification
     if (activity != _activity) send(StateRequest(state: activity));
     _activity = activity;
-    if (activity == UserActivity.active) _hurry();
+    if (activity == UserActivity.active) _wasReplaced ? connect() : _hurry();
+  }
+
+  /// A call from the application does not wait for the long backoff of the background.
+  void shortenBackoff() {
+    if (_phase != _Phase.waiting || _activity == UserActivity.active || _failures <= _quickRetries) return;
+    _deadline.setWithin(max<int>(0, _notBefore - _context.now) + _context.backoff(_failures));
   }
 
   /// Sends a request without an ID or retries, if the session is online.
@@ -145,7 +157,7 @@ final class Session {
 
   void closed(int code, String reason) {
     final error = _error ?? ClientException(ErrorKind.closed, 'the connection closed with code $code $reason'.trim());
-    if (code ~/ 100 == 40) return _leave(_Phase.closed, error);
+    if (code ~/ 100 == 40) return _leave(_Phase.closed, error, wasReplaced: code == 4001);
     if (code ~/ 100 == 43) _token = null;
     if (code == 1009) requests.failLargest();
     _retry(error, atOnce: code ~/ 100 == 42);
@@ -245,7 +257,8 @@ final class Session {
     onEvent(frame.json);
   }
 
-  void _leave(_Phase phase, ParleyException? error) {
+  void _leave(_Phase phase, ParleyException? error, {bool wasReplaced = false}) {
+    _wasReplaced = wasReplaced;
     if (_hasSocket) _context.act(CloseSocket());
     socket++;
     _phase = phase;
@@ -264,9 +277,15 @@ final class Session {
   void _retry(ParleyException? error, {bool atOnce = false}) {
     if (online && _context.now - _onlineSince >= _steadyMs) _failures = 0;
     _leave(_Phase.waiting, error);
-    final pause = atOnce && _failures == 0 ? 0 : _context.backoff(_failures);
+    final pause = atOnce && _failures == 0 ? 0 : _backoff();
     _failures++;
     _deadline.set(max<int>(0, _notBefore - _context.now) + pause);
+  }
+
+  /// The long backoff has little jitter, so that an hour has at most 30 attempts.
+  int _backoff() {
+    if (_activity == UserActivity.active || _failures < _quickRetries) return _context.backoff(_failures);
+    return min(_idleMaxMs, _idleMinMs << min(_failures - _quickRetries, 4)) * (3 + _context.random()) ~/ 4;
   }
 
   /// Records why `hello` failed, or why the server is about to close the connection.
@@ -343,10 +362,6 @@ final class Session {
 }
 
 Json? _parse(String text) {
-  try {
-    final Object? value = jsonDecode(text);
-    return value is Json ? value : null;
-  } on FormatException {
-    return null;
-  }
+  final value = tryDecode(text);
+  return value is Json ? value : null;
 }

@@ -1,0 +1,66 @@
+import 'dart:convert';
+import 'dart:io';
+
+import 'errors.dart';
+import 'model.dart';
+import 'sqlite_storage.dart';
+import 'storage.dart';
+
+/// The layout of the rows. A storage without the row `format` has version 1.
+const formatVersion = 1;
+
+/// The rows that the server cannot restore.
+final _irreplaceable = RegExp(r'^(format|user|device|attempt|outbox/\d+|logout/.+)$');
+final _inUse = Expando<bool>();
+
+/// A storage while a client uses it: checks the format, repairs damage, and knows the keys that a logout must delete.
+final class Rows {
+  Rows(this._storage) {
+    if (_storage is! SqliteStorage) return;
+    // The file's lock does not separate two clients that share a connection.
+    if (_inUse[_storage] == true) throw const ClientException(ErrorKind.storage, 'another client uses this storage');
+    _inUse[_storage] = true;
+  }
+
+  final ParleyStorage _storage;
+  final _keys = <String>{};
+  bool wasRebuilt = false;
+
+  Future<Json> load() async {
+    final Json rows = (await _storage.load()).map((key, text) => MapEntry(key, tryDecode(text)));
+    if (rows['format'] case {'version': final int version} when version > formatVersion) {
+      throw ClientException(ErrorKind.storage, 'the storage has format $version; this SDK reads up to $formatVersion');
+    }
+    _keys.addAll(rows.keys);
+    if (!rows.containsValue(null)) return rows;
+    final Json kept = {
+      for (final MapEntry(:key, :value) in rows.entries)
+        if (_irreplaceable.hasMatch(key))
+          key: ?value
+        else if (value case {'summary': final Json summary} when summary['encrypted'] == true)
+          key: {'summary': summary},
+    };
+    await _replace(kept);
+    wasRebuilt = true;
+    return kept;
+  }
+
+  Future<void> write(Map<String, String?> rows) async {
+    await _storage.write(rows);
+    rows.forEach((key, value) => value == null ? _keys.remove(key) : _keys.add(key));
+  }
+
+  /// Deletes all of the user's data, and stores [rest] instead.
+  Future<void> wipe(Json rest) async {
+    await _replace(rest);
+    if (_storage case SqliteStorage(:final path)) {
+      final copy = File('$path.damaged');
+      if (await copy.exists()) await copy.delete();
+    }
+  }
+
+  Future<void> close() => _storage.close().whenComplete(() => _inUse[_storage] = null);
+
+  Future<void> _replace(Json rows) =>
+      write({for (final key in _keys) key: null, for (final row in rows.entries) row.key: jsonEncode(row.value)});
+}

@@ -1,0 +1,232 @@
+// Checks of the storage lock, repair, push handlers and logout. They write files into the working directory.
+package parley.test
+
+import kotlinx.coroutines.CoroutineStart
+import kotlinx.coroutines.coroutineScope
+import kotlinx.coroutines.delay
+import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.runBlocking
+import parley.*
+import java.io.File
+import java.util.concurrent.CopyOnWriteArrayList
+import kotlin.test.assertEquals
+import kotlin.test.assertFailsWith
+import kotlin.test.assertFalse
+import kotlin.test.assertNull
+import kotlin.test.assertTrue
+
+fun main(arguments: Array<String>) = runBlocking {
+    val (url, down, annToken, bobToken) = arguments
+    val bob = ParleyClient.start(url, "bob", { bobToken }, MemoryStorage())
+    with(Lifecycle(url, down, annToken, bob)) {
+        checkLock()
+        checkDamage()
+        checkHandler(bobToken)
+        checkSpool()
+        checkEncrypted()
+        checkLogout()
+    }
+    bob.close()
+}
+
+/** [down] is the URL of an unreachable server. */
+private class Lifecycle(val url: String, val down: String, val annToken: String, val bob: ParleyClient) {
+    val logged = CopyOnWriteArrayList<String>()
+
+    @Volatile var isOffline = false
+
+    suspend fun start(
+        name: String,
+        at: String = url,
+        storage: ParleyStorage = SqliteStorage("$name.db"),
+        token: String = annToken,
+    ) = ParleyClient.start(
+        at,
+        "ann",
+        { token },
+        storage,
+        transport = { to, listener -> OkHttpSocket(defaultHttp, if (isOffline) down else to, listener) },
+        directory = File(name),
+        log = { event, detail ->
+            logged.add("$name $event $detail")
+            error("a broken hook")
+        },
+    )
+
+    fun handler(name: String) = ParleyBackground(File(name), { annToken })
+    fun tokenless(name: String) = ParleyBackground(File(name), { error("no network") })
+    fun spooled(name: String) = Spool(File(name)).list().map { it.first }
+    suspend fun texts(chat: String) = bob.request(HistoryRequest(chat = chat)).messages.drop(1).joinToString { it.body }
+
+    suspend fun newChat(encrypted: Boolean? = null) =
+        bob.enqueue(ChatCreateRequest(name = "Team", members = listOf("ann"), encrypted = encrypted)).chat
+
+    suspend fun ParleyClient.queue(body: String) = coroutineScope {
+        launch(start = CoroutineStart.UNDISPATCHED) { send(to = "bob", body = body) }.cancel()
+    }
+
+    suspend fun until(isDone: suspend () -> Boolean) {
+        while (!isDone()) delay(50)
+    }
+
+    suspend fun checkLock() {
+        test("a file has one client at a time, and the next one gets its outbox") {
+            val storage = SqliteStorage("lock.db")
+            val first = start("lock", down, storage)
+            val impatient = SqliteStorage {
+                val database = JdbcDatabase("lock.db")
+                object : SqlDatabase by database {
+                    override fun query(sql: String) = database.query(sql.replace("timeout = 10000", "timeout = 1"))
+                }
+            }
+            fails(ErrorKind.STORAGE) { start("lock", down, storage) }
+            fails(ErrorKind.STORAGE) { start("lock", down, impatient) }
+            launch {
+                delay(200)
+                first.queue("kept")
+                first.close()
+            }
+            assertEquals("kept", start("lock", down).apply { close() }.pending.value.single().request.body)
+        }
+        test("the format is stored, and a newer one is left untouched") {
+            val storage = MemoryStorage()
+            start("format", down, storage).close()
+            assertEquals("""{"version":1}""", storage.load()["format"])
+            storage.write(mapOf("format" to """{"version":2}""", "new" to "not JSON"))
+            fails(ErrorKind.STORAGE) { start("format", down, storage) }
+            assertEquals("not JSON", storage.load()["new"])
+        }
+    }
+
+    // Pages have 4,096 bytes. The third one is the index, and the last one belongs to the filler.
+    fun damage(name: String, bytes: ByteArray) = when (name) {
+        "header" -> bytes.apply { fill(7, 0, 100) }
+        "index" -> bytes.apply { fill(7, 8192, 12288) }
+        "end" -> bytes.copyOf(bytes.size - 4096)
+        else -> bytes.apply { set(toString(Charsets.ISO_8859_1).indexOf("{\"filler"), -1) }
+    }
+
+    suspend fun checkDamage() = listOf("header", "index", "end", "row").forEach { name ->
+        test("a database with a damaged $name is rebuilt and reported") {
+            val first = start(name, down)
+            first.queue("kept")
+            first.close()
+            with(SqliteStorage("$name.db")) {
+                write(mapOf("chat/g:e" to """{"summary":{"encrypted":true}}"""))
+                write(mapOf("filler" to encode(jsonOf("filler" to "x".repeat(20000)))))
+                close()
+            }
+            with(File("$name.db")) { writeBytes(damage(name, readBytes())) }
+
+            assertTrue(start(name, down).apply { close() }.storageWasRebuilt)
+            assertTrue(logged.any { it.startsWith("$name storage_rebuilt") })
+            val third = start(name, down)
+            if (name != "header") {
+                assertEquals(first.device to "kept", third.device to third.pending.value.single().request.body)
+                fails(ErrorKind.ENCRYPTION_REQUIRED) { third.send("g:e", "secret") }
+                assertTrue("$name call_failed encryption_required" in logged)
+            }
+            third.logout()
+            assertFalse(third.storageWasRebuilt || File("$name.db.damaged").exists())
+        }
+    }
+
+    suspend fun checkHandler(bobToken: String) = test("a push handler works while the app runs") {
+        val chat = newChat()
+        val app = start("app")
+        val first = bob.send(chat, "one")
+        bob.send(chat, "two")
+        until { app.chat(chat)?.last?.body == "two" }
+        suspend fun fetch(push: Field) = handler("app").fetch(mapOf(push))?.messages?.joinToString { it.body }
+        assertEquals("one, two", fetch("chat" to pushHash(app.device, chat)))
+        assertTrue(handler("app").markRead(chat, first.seq))
+        until { fetch("chat_id" to chat) == "two" }
+        assertNull(fetch("chat" to "00") ?: fetch("read" to true))
+        fails(ErrorKind.DENIED) { ParleyBackground(File("app"), { bobToken }).fetch(mapOf("chat_id" to chat)) }
+        assertEquals(first.seq + 2, handler("app").reply(chat, "three")?.seq)
+        assertNull(tokenless("app").reply(chat, "four"))
+        until { texts(chat) == "one, two, three, four" && spooled("app").isEmpty() }
+        assertEquals("app connection live", logged.last { it.startsWith("app ") })
+        app.close()
+    }
+
+    suspend fun checkSpool() {
+        test("spooled replies arrive once and in order") {
+            val chat = newChat()
+            start("spool").close()
+            tokenless("spool").reply(chat, "one")
+            val file = spooled("spool").single()
+            val bytes = file.readBytes()
+            handler("spool").reply(chat, "two")
+            fails(ErrorKind.NOT_FOUND) { handler("spool").reply("g:none", "lost") }
+            assertEquals(0, spooled("spool").size)
+            file.writeBytes(bytes) // as if the handler had been killed before the response
+            tokenless("spool").reply(chat, "three")
+            val app = start("spool")
+            app.send(chat, "four")
+            app.pending.first { it.isEmpty() }
+            app.close()
+            assertEquals("one, two, three, four", texts(chat))
+        }
+        test("the spool keeps requests during an outage, is bounded, and belongs to one user") {
+            start("outage", down).close()
+            assertNull(handler("outage").reply("g:a", "hi"))
+            assertFalse(handler("outage").markRead("g:a", 1))
+            repeat(998) { File("outage/parley-spool/$it.request").createNewFile() }
+            fails(ErrorKind.OUTBOX_FULL) { handler("outage").reply("g:a", "hi") }
+            fails(ErrorKind.WRONG_USER) {
+                ParleyClient.start(down, "bob", { "" }, MemoryStorage(), directory = File("outage"))
+            }
+        }
+    }
+
+    suspend fun checkEncrypted() = test("a reply to an encrypted chat never leaves the device") {
+        val device = start("secret").apply { close() }.device
+        val chat = newChat(encrypted = true)
+        val refusal = assertFailsWith<ClientException> { handler("secret").reply(chat, "secret") }
+        assertEquals(ErrorKind.ENCRYPTION_REQUIRED, refusal.kind)
+        assertNull(tokenless("secret").reply(chat, "secret"))
+        until { handler("secret").fetch(mapOf("chat" to pushHash(device, chat))) != null }
+        val app = start("secret")
+        assertTrue(app.pending.first { it.single().error != null }.single().error is ClientException)
+        app.close()
+        fails(ErrorKind.ENCRYPTION_REQUIRED) { tokenless("secret").reply(chat, "secret") }
+    }
+
+    suspend fun checkLogout() {
+        val observer = start("observer")
+        suspend fun isRemoved() = observer.request(PushesRequest()).devices.isEmpty()
+        observer.connection.first { it.live }
+        for (name in listOf("online", "retry", "restart")) {
+            test("a logout deletes the data and the push registration ($name)") {
+                val app = start(name)
+                app.enqueue(DevicePushRequest(platform = PushPlatform.APNS, token = "ab".repeat(32)))
+                app.send(to = "bob", body = "canary")
+                app.disconnect()
+                app.queue("canary")
+                isOffline = name != "online"
+                assertEquals(if (isOffline) LogoutResult.PENDING else LogoutResult.DONE, app.logout())
+                assertEquals(!isOffline, isRemoved())
+                isOffline = false
+                assertEquals(0, app.chats.value.size + app.pending.value.size)
+                assertFalse("canary" in File("$name.db").readText())
+                fails(ErrorKind.CLOSED) { handler(name).reply("g:a", "late") }
+                val next = if (name == "restart") start(name) else null
+                if (next == null) assertEquals(LogoutResult.DONE, ParleyClient.finishLogout(SqliteStorage("$name.db")))
+                until { isRemoved() }
+                next?.close()
+            }
+        }
+        observer.close()
+        test("a logout with an invalid token says so, and keeps nothing") {
+            val storage = MemoryStorage()
+            isOffline = true
+            val app = start("invalid", url, storage, "invalid")
+            app.connection.first { it.status == ConnectionStatus.OFFLINE }
+            assertEquals(LogoutResult.PENDING, app.logout())
+            assertEquals(LogoutResult.DELETE_PUSH_TOKEN, ParleyClient.finishLogout(storage))
+            assertEquals(emptyMap(), storage.load())
+        }
+    }
+}
