@@ -21,11 +21,10 @@
 #include "mesh/msg/out.h"
 #include "mesh/wire.h"
 
-#define MESH_HINT_SOCKET_MEMBERS_MAX 200 /* larger groups get no typing indicators or read counts */
-#define MESH_HINT_SOCKET_HWM 8           /* frames queued per edge; further frames are dropped */
-#define MESH_HINT_SOCKET_DRAIN 32        /* maximum frames read per socket in one event loop iteration */
-#define MESH_HINT_SOCKET_RETRY_MS 1000   /* initial reconnect delay; doubles after each failure */
-#define MESH_HINT_SOCKET_RETRY_MAX 4000  /* maximum reconnect delay in milliseconds */
+#define MESH_HINT_SOCKET_HWM 8          /* frames queued per edge; further frames are dropped */
+#define MESH_HINT_SOCKET_DRAIN 32       /* maximum frames read per socket in one event loop iteration */
+#define MESH_HINT_SOCKET_RETRY_MS 1000  /* initial reconnect delay; doubles after each failure */
+#define MESH_HINT_SOCKET_RETRY_MAX 4000 /* maximum reconnect delay in milliseconds */
 
 typedef struct mesh_hint_socket mesh_hint_socket;
 

@@ -40,7 +40,6 @@ static void take_typing(const mesh_turn *turn, router_core *core, const Mesh__Ch
 {
     router_focus *f = router_focus_sessionless(turn, core, event->chat, event->user);
     if (f != NULL) {
-        f->open_chat->members = event->members;
         event->off ? router_focus_drop(core, f) : router_hints_start_typing(turn, core, f);
     }
 }

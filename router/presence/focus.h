@@ -63,7 +63,6 @@ struct router_open_chat { /* a chat that is open in at least one session */
     mesh_slot slot;
     struct router_focus_list focuses;
     size_t n_focuses;
-    uint32_t members;                      /* last known member count; 0 if unknown */
     uint64_t typing_version, read_version; /* incremented when typing or the read count changes */
     uint64_t read_seq;
     uint32_t read_count;

@@ -85,7 +85,6 @@ mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core)
 
 static void accept(const mesh_turn *turn, router_core *core, router_focus *f, const Mesh__MemberList *list)
 {
-    f->open_chat->members = list->member_count;
     f->silent = list->silent;
     f->read_only = list->read_only;
     if (f->silent || f->read_only) {

@@ -231,16 +231,13 @@ size_t router_hints_viewers(const mesh_turn *turn, const router_open_chat *open_
     return n;
 }
 
-/* Lists the typing users of a chat: at most ROUTER_TYPING_SHOWN, and none in a large group. */
+/* Lists the typing users of a chat: at most ROUTER_TYPING_SHOWN. */
 static void list_typing(const mesh_turn *turn, const router_open_chat *open_chat, Mesh__TypingNow *now)
 {
     mesh__typing_now__init(now);
     now->chat = (char *)(uintptr_t)open_chat->chat;
     now->users = mesh_arena_alloc_uninit(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->users);
     now->sessions = mesh_arena_alloc_uninit(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->sessions);
-    if (open_chat->members == 0 || open_chat->members > MESH_HINT_SOCKET_MEMBERS_MAX) {
-        return;
-    }
     for (router_focus *f = TAILQ_FIRST(&open_chat->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         if (f->member && f->typing_until != 0 && now->n_users < ROUTER_TYPING_SHOWN) {
             now->sessions[now->n_users] = f->key.session;

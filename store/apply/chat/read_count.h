@@ -6,7 +6,7 @@
 #include "store/apply/model/chat.h"
 
 /* Returns how many members have read the chat's last message. The result is allocated in arena. Returns NULL if the
- * chat has no message yet, or has more than MESH_HINT_SOCKET_MEMBERS_MAX members. */
-Mesh__ReadBy *store_read_count(const store_chat *chat, mesh_arena *arena);
+ * chat has no message yet. */
+Mesh__ReadBy *store_read_count(store_chat *chat, mesh_arena *arena);
 
 #endif

@@ -52,6 +52,7 @@ typedef struct store_member {
     /* True for a channel subscriber. The record is temporary and has no member row
      * (store/apply/channel/subscriber.h). */
     bool subscriber;
+    bool reader;        /* counted in store_chat.readers */
     bool admin;         /* a temporary record for admin access; see store/apply/model/admin.h */
     uint64_t posted_ms; /* time of the member's last message in slow mode */
     /* Number of membership periods. It is 0 for a user who blocked the other user before their direct chat was created.
@@ -128,6 +129,8 @@ typedef struct store_chat {
      * both from its last entry, even if that entry is not a message. The next message updates them. */
     uint64_t last_seq;
     const store_member *last_by;
+    uint32_t readers;     /* the cached result of store_chat_readers */
+    uint64_t readers_seq; /* the head_seq for which `readers` is valid */
     size_t n_members, cap_members;
     store_member **members; /* current and former members, sorted by user ID */
     size_t cache_weight;    /* the amount that this chat counts toward the cache's member limit */
@@ -175,10 +178,13 @@ char *store_chat_metadata(const store_chat *chat, mesh_arena *arena); /* a copy;
 /* Sets the avatar, or removes it if seq is 0. Copies ref. */
 void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref);
 void store_chat_save(const store_chat *chat, store_rows *rows);
-void store_chat_save_member(const store_chat *chat, const store_member *member, store_rows *rows);
+void store_chat_save_member(store_chat *chat, store_member *member, store_rows *rows);
 /* Appends a member from its row. Rows must be loaded in key order. arena is scratch space. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice user, mesh_slice value);
 
+/* Returns how many members have read the last message, without its author. Only the first call after a new entry visits
+ * all members; store_chat_save_member keeps the count current after that. */
+uint32_t store_chat_readers(store_chat *chat);
 /* Returns the number of current members and subscribers. */
 uint32_t store_chat_size(const store_chat *chat);
 /* Returns true if the member counts toward receipts and the displayed size. An API key's user does not count in a group

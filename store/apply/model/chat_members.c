@@ -201,8 +201,27 @@ uint64_t store_member_end(const store_member *member, uint64_t head)
 
 /* ---- rows ---- */
 
-void store_chat_save_member(const store_chat *chat, const store_member *member, store_rows *rows)
+static void count_reader(store_chat *chat, store_member *member)
 {
+    bool listed = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT || store_member_present(member);
+    chat->readers -= member->reader;
+    member->reader = listed && member != chat->last_by && store_chat_counts_member(chat, member) &&
+                     store_member_visible_read_seq(member, "") >= chat->last_seq;
+    chat->readers += member->reader;
+}
+
+uint32_t store_chat_readers(store_chat *chat)
+{
+    for (size_t i = 0; chat->readers_seq != chat->head_seq && i < chat->n_members; i++) {
+        count_reader(chat, chat->members[i]);
+    }
+    chat->readers_seq = chat->head_seq;
+    return chat->readers;
+}
+
+void store_chat_save_member(store_chat *chat, store_member *member, store_rows *rows)
+{
+    count_reader(chat, member);
     Store__Span spans[STORE_SPANS_MAX];
     Store__Span *list[STORE_SPANS_MAX];
     Store__MemberRow row = STORE__MEMBER_ROW__INIT;

@@ -250,16 +250,13 @@ TEST_WITH(typing_is_hidden_while_a_message_request_is_pending, steps_setup, rout
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
 }
 
-TEST_WITH(large_groups_have_no_typing_indicators, steps_setup, router_teardown)
+TEST_WITH(large_groups_have_typing_indicators, steps_setup, router_teardown)
 {
     fixture *f = *state;
-    for (uint32_t members = MESH_HINT_SOCKET_MEMBERS_MAX; members <= MESH_HINT_SOCKET_MEMBERS_MAX + 1; members++) {
-        open_chat(f, EDGE1, members, "default/ann", members);
-        send_typing(f, EDGE1, members, "default/ann", false);
-        hints(f, ROUTER_HINTS_MS);
-        assert_int_equal(only_typing(f, EDGE1)->n_users, members <= MESH_HINT_SOCKET_MEMBERS_MAX);
-        send_focus(f, EDGE1, members, "default/ann", true);
-    }
+    open_chat(f, EDGE1, 1, "default/ann", 1000);
+    send_typing(f, EDGE1, 1, "default/ann", false);
+    hints(f, ROUTER_HINTS_MS);
+    assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
 }
 
 TEST_WITH(at_most_20_typing_users_are_listed, steps_setup, router_teardown)
