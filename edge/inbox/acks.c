@@ -5,6 +5,7 @@
 
 #include "edge/common/metrics.h"
 #include "edge/inbox/attach.h"
+#include "edge/limit/load_shed.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
 
@@ -29,6 +30,10 @@ void edge_acks_expect(edge_session *s, const Mesh__Entry *entry)
 void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t inbox_seq, bool awaited)
 {
     s->acked = inbox_seq;
+    if (!s->ack_queued) { /* a longer wait pays only if another ack is likely to arrive during it */
+        bool frequent = s->ack_due != 0 && turn->now.mono - s->ack_due < EDGE_ACK_LOADED_REPEATS * EDGE_ACK_DELAY_MS;
+        s->ack_repeats = frequent ? EDGE_ACK_LOADED_REPEATS : 0;
+    }
     /* Send the ack without delay if the client waits for a response to it. Also send it at once if a delay could stall
      * delivery, which the router stops at EDGE_CREDIT unacknowledged entries. That risk exists while the client is
      * catching up, or once half that number of entries is unacknowledged. */
@@ -79,6 +84,13 @@ static bool is_being_read(const edge_session *s, mesh_ms now)
     return false;
 }
 
+/* A shard that nears overload gets fewer acks, each for more entries, before any message has to be rejected. */
+static bool yields_to_load(edge_core *core, const edge_session *s, mesh_ms now)
+{
+    return now < core->write_delay.busy_until && s->ack_repeats > 0 &&
+           edge_load_shed_is_loaded(core->load_shed, mesh_ring_shard_of(core->ring, s->user), now);
+}
+
 mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_session *s;
@@ -88,7 +100,11 @@ mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core)
         if (s->ack_due > turn->now.mono && !core->draining) {
             return s->ack_due;
         }
-        if (s->ack_due != 0 && !core->draining && is_being_read(s, turn->now.mono)) {
+        if (s->ack_due != 0 && !core->draining &&
+            (is_being_read(s, turn->now.mono) || yields_to_load(core, s, turn->now.mono))) {
+            if (s->ack_repeats > 0) {
+                s->ack_repeats--;
+            }
             edge_session_unqueue_ack(core, s);
             defer(turn, core, s);
         } else {

@@ -12,6 +12,7 @@
 #define EDGE_ACK_DELAY_MS 100 /* time for which an ack waits */
 /* The delay is repeated while a `read` of the acked message has been pending for less than this. */
 #define EDGE_ACK_READ_MS 400
+#define EDGE_ACK_LOADED_REPEATS 4 /* repetitions of the delay while the edge and the user's shard are under load */
 
 void edge_acks_expect(edge_session *s, const Mesh__Entry *entry); /* call for each entry sent to the client */
 

@@ -19,6 +19,7 @@ typedef struct shard {
      * idle period does not count as a slow response. */
     mesh_ms heard_at;
     bool slow; /* the last response took longer than EDGE_LOAD_SHED_SLOW */
+    mesh_ms loaded_until;
 } shard;
 
 struct edge_load_shed {
@@ -101,6 +102,12 @@ void edge_load_shed_served(edge_load_shed *shed, uint32_t number, mesh_ms asked,
     s->served++;
     s->heard_at = now;
     s->slow = now - asked > EDGE_LOAD_SHED_SLOW;
+    s->loaded_until = now - asked > EDGE_LOAD_SHED_LOADED ? now + EDGE_LOAD_SHED_MS : s->loaded_until;
+}
+
+bool edge_load_shed_is_loaded(edge_load_shed *shed, uint32_t number, mesh_ms now)
+{
+    return now < find(shed, number)->loaded_until;
 }
 
 void edge_load_shed_close(edge_load_shed *shed, uint32_t number)

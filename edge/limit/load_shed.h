@@ -17,9 +17,10 @@
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 
-#define EDGE_LOAD_SHED_MS 300   /* target for the maximum queueing delay */
-#define EDGE_LOAD_SHED_SLOW 250 /* a response slower than this many ms indicates queueing */
-#define EDGE_LOAD_SHED_MIN 128  /* lower bound of an edge's limit on requests in flight per shard */
+#define EDGE_LOAD_SHED_MS 300    /* target for the maximum queueing delay */
+#define EDGE_LOAD_SHED_SLOW 250  /* a response slower than this many ms indicates queueing */
+#define EDGE_LOAD_SHED_LOADED 50 /* a response slower than this many ms indicates that little capacity is left */
+#define EDGE_LOAD_SHED_MIN 128   /* lower bound of an edge's limit on requests in flight per shard */
 /* If every edge could always have EDGE_LOAD_SHED_MIN requests in flight, many edges together could queue seconds of
  * work at a shard. An edge's lower bound is therefore at most this value divided by the number of edges. */
 #define EDGE_LOAD_SHED_MIN_TOTAL 1024
@@ -36,6 +37,8 @@ bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* Returns true if requests to the shard are queueing. This is an early signal: it can be true while edge_load_shed_open
  * still accepts requests. */
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t shard, mesh_ms now);
+/* Returns true if a response within the last EDGE_LOAD_SHED_MS took longer than EDGE_LOAD_SHED_LOADED. */
+bool edge_load_shed_is_loaded(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* counts a request regardless of the limit */
 void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* Records that the shard has processed a request sent at `asked`, successfully or not. */

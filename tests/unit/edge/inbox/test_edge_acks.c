@@ -3,6 +3,8 @@
 
 #include "edge/inbox/acks.h"
 #include "edge/inbox/attach.h"
+#include "edge/limit/load_shed.h"
+#include "edge/session/core_state.h"
 
 static void receive_and_ack(world *w, edge_session_id id, uint64_t seq)
 {
@@ -134,4 +136,25 @@ EDGE_TEST(pending_read_does_not_delay_the_ack_of_another_message)
     receive_and_ack(*state, with_pending_read(*state), 12);
     advance_clock(*state, EDGE_ACK_DELAY_MS);
     assert_acked(*state, 12);
+}
+
+static void wait_under_load(world *w)
+{
+    w->core->write_delay.busy_until = MESH_NEVER;
+    edge_load_shed_served(w->core->load_shed, 0, w->now.mono - EDGE_LOAD_SHED_LOADED - 1, w->now.mono);
+    advance_clock(w, EDGE_ACK_DELAY_MS);
+}
+
+EDGE_TEST(only_frequent_acks_wait_for_a_loaded_shard_and_for_a_limited_time)
+{
+    world *w = *state;
+    edge_session_id id = with_delayed_ack(w);
+    wait_under_load(w);
+    assert_acked(w, 11);
+    receive_and_ack(w, id, 12);
+    for (unsigned i = 0; i <= EDGE_ACK_LOADED_REPEATS; i++) {
+        assert_mesh_idle(w);
+        wait_under_load(w);
+    }
+    assert_acked(w, 12);
 }
