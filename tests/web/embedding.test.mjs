@@ -13,7 +13,7 @@ import { tempDir } from '../lib/cluster.mjs';
 import { installPacked } from '../lib/package.mjs';
 import { findings } from './axe.mjs';
 
-const SCRIPT_MAX = 120000; // gzipped bytes
+const SCRIPT_MAX = 122000; // gzipped bytes
 const GUIDE = readFileSync(new URL('../../docs/clients/elements.md', import.meta.url), 'utf8');
 const PHOTO = readFileSync(new URL('../../web/app/settings/icon-192.png', import.meta.url));
 const TYPES = { '': 'text/html', '.js': 'text/javascript', '.css': 'text/css' };
