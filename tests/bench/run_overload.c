@@ -32,6 +32,8 @@ typedef struct flood {
     bool until_calm;
 } flood;
 
+static int64_t backlog; /* messages of any phase that were neither delivered nor rejected */
+
 static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *sent)
 {
     (void)c;
@@ -47,6 +49,7 @@ static void on_message(void *arg, driver_conn *c, const Client__Message *message
     flood *f = arg;
     if (c->index % 2 == 1) { /* not the sender's own copy */
         uint64_t took = now - strtoull(message->body, NULL, 16);
+        backlog--;
         f->in_time += took <= IN_TIME_US;
         f->late += took > IN_TIME_US;
         f->odd_us = took > SLOW_US ? now : f->odd_us;
@@ -58,6 +61,7 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
     (void)c;
     (void)id;
     flood *f = arg;
+    backlog--;
     f->busy += error->code == FAULT_BUSY;
     f->other += error->code != FAULT_BUSY;
     f->odd_us = mesh_clock_us();
@@ -66,6 +70,9 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
 static bool on_turn(void *arg, uint64_t now)
 {
     flood *f = arg;
+    if (now > f->begin_us + SLOW_US && (double)backlog > f->per_s * SLOW_US / 1e6) {
+        f->odd_us = now; /* a silent cluster has not recovered */
+    }
     if (f->calm_us == 0 && now >= f->odd_us + CALM_US) {
         f->calm_us = f->odd_us;
     }
@@ -77,6 +84,7 @@ static bool on_turn(void *arg, uint64_t now)
         memset(body, 'x', LOAD_BODY);
         memcpy(body, id, 16);
         body[LOAD_BODY] = '\0';
+        backlog++;
         driver_send_as(f->d, driver_get(f->d, i), id, driver_get(f->d, i + 1)->user, body);
     }
     return !f->until_calm || f->calm_us == 0;
