@@ -127,7 +127,9 @@ Future<void> checkDamage() async {
         expect(await failure(third.send(chat: 'g:e', body: 'secret')), ErrorKind.encryptionRequired);
         expect(logged.contains('$name call_failed encryption_required'), true);
       }
+      final copy = File('$name.db.rebuilt')..createSync(); // as if a repair had been interrupted
       await third.logout();
+      expect(copy.existsSync(), false);
       expect([third.storageWasRebuilt, File('$name.db.damaged').existsSync()], [false, false]);
     });
   }
@@ -174,6 +176,14 @@ Future<void> checkSpool() async {
     await app.pending.firstWhere((all) => all.isEmpty);
     await app.close();
     expect(await texts(chat), '(one, two, three, four)');
+  });
+  await check('a reply that the handler may have sent cannot be cancelled', () async {
+    await (await start('doubt', at: down)).close();
+    await handler('doubt').reply('g:a', 'hi');
+    final app = await start('doubt', at: down);
+    final pending = await app.pending.firstWhere((all) => all.isNotEmpty);
+    expect(await app.cancel(pending.single.request.clientMsgId), false);
+    await app.close();
   });
   await check('the spool keeps requests during an outage, is bounded, and belongs to one user', () async {
     await (await start('outage', at: down)).close();
@@ -234,6 +244,13 @@ Future<void> checkLogout() async {
     });
   }
   await observer.close();
+  await check('a logout deletes the rows even if it cannot delete the spool', () async {
+    final storage = MemoryStorage();
+    final app = await start('stuck', at: down, storage: storage);
+    Directory('stuck').deleteSync(recursive: true);
+    File('stuck').createSync();
+    expect([await failure(app.logout()), ...(await storage.load()).keys], [ErrorKind.storage, 'logout/${app.device}']);
+  });
   await check('a logout with an invalid token says so, and keeps nothing', () async {
     final storage = MemoryStorage();
     var sockets = 0;

@@ -85,8 +85,11 @@ class ParleyClient private constructor(
      */
     suspend fun logout(): LogoutResult = shell.stopWith { rows ->
         logouts.rows += "logout/$device" to shell.read { session.credentials }.patch("url" to socketUrl(url))
-        shell.keeper?.let { usingFiles { it.spool.wipe() } }
-        rows.wipe(logouts.rows)
+        try {
+            shell.keeper?.let { usingFiles { it.spool.wipe() } }
+        } finally {
+            rows.wipe(logouts.rows)
+        }
         val changed = shell.read {
             outbox.clear()
             cache.clear()

@@ -36,7 +36,7 @@ internal class Rows(private val storage: ParleyStorage) {
     /** Deletes all of the user's data, and stores [rest] instead. */
     suspend fun wipe(rest: Map<String, Json>) {
         replace(rest)
-        if (sqlite != null) usingFiles { sqlite.deleteDamagedFile() }
+        if (sqlite != null) usingFiles { sqlite.deleteCopies() }
     }
 
     suspend fun close() {

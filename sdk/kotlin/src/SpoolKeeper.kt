@@ -30,7 +30,8 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
     suspend fun importRequests(shell: Shell) = logFailure(shell) {
         for ((file, request) in usingFiles { spool.list() }) {
             shell.call<Unit> { reply ->
-                outbox.add(request, Reply(reply.fail) {}, keepsMentions = false)
+                val inDoubt = request is SendRequest // the handler may have sent it
+                outbox.add(request, Reply(reply.fail) {}, keepsMentions = false, inDoubt = inDoubt)
                 reply.done(Unit) // has no effect if a full outbox has failed the call
             }
             usingFiles { file.delete() }

@@ -67,12 +67,17 @@ class SqliteStorage private constructor(
         connection = null
     }
 
-    internal fun deleteDamagedFile() = file?.takeIf { it.isFile }?.let { Files.deleteIfExists(damaged(it).toPath()) }
+    internal fun deleteCopies() {
+        if (file == null || !file.isFile) return
+        for (copy in listOf(damaged(file), rebuilt(file))) Files.deleteIfExists(copy.toPath())
+    }
 
     private fun damaged(file: File) = File("$file.damaged")
 
+    private fun rebuilt(file: File) = File("$file.rebuilt")
+
     private fun rebuild(file: File) {
-        val next = File("$file.rebuilt").apply { delete() }
+        val next = rebuilt(file).apply { delete() }
         openFile(next).use {
             it.readRows()
             it.writeRows(salvage() + ("damaged" to "")) // a row that is not JSON makes the client discard its cache

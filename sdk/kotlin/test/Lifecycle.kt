@@ -127,7 +127,9 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
                 fails(ErrorKind.ENCRYPTION_REQUIRED) { third.send("g:e", "secret") }
                 assertTrue("$name call_failed encryption_required" in logged)
             }
+            val copy = File("$name.db.rebuilt").apply { createNewFile() } // as if a repair had been interrupted
             third.logout()
+            assertFalse(copy.exists())
             assertFalse(third.storageWasRebuilt || File("$name.db.damaged").exists())
         }
     }
@@ -168,6 +170,13 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
             app.pending.first { it.isEmpty() }
             app.close()
             assertEquals("one, two, three, four", texts(chat))
+        }
+        test("a reply that the handler may have sent cannot be cancelled") {
+            start("doubt", down).close()
+            handler("doubt").reply("g:a", "hi")
+            val app = start("doubt", down)
+            assertFalse(app.cancel(app.pending.first { it.isNotEmpty() }.single().request.clientMsgId))
+            app.close()
         }
         test("the spool keeps requests during an outage, is bounded, and belongs to one user") {
             start("outage", down).close()

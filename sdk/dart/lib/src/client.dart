@@ -163,8 +163,11 @@ final class ParleyClient {
     late final LogoutResult result;
     await _shell.stop((rows) async {
       _logouts.rows['logout/$device'] = {'url': '${_socketUrl(url)}', ..._engine.session.credentials};
-      _keeper?.spool.wipe();
-      await rows.wipe(_logouts.rows);
+      try {
+        _keeper?.spool.wipe();
+      } finally {
+        await rows.wipe(_logouts.rows);
+      }
       _engine.outbox.clear();
       _engine.cache.clear();
       _publish(_engine.context.take().changed);

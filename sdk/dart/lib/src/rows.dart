@@ -54,8 +54,9 @@ final class Rows {
   Future<void> wipe(Json rest) async {
     await _replace(rest);
     if (_storage case SqliteStorage(:final path)) {
-      final copy = File('$path.damaged');
-      if (await copy.exists()) await copy.delete();
+      for (final copy in [File('$path.damaged'), File('$path.rebuilt')]) {
+        if (await copy.exists()) await copy.delete();
+      }
     }
   }
 

@@ -1,4 +1,5 @@
 import 'errors.dart';
+import 'models.g.dart';
 import 'shell.dart';
 import 'spool.dart';
 
@@ -50,7 +51,8 @@ final class SpoolKeeper {
 
   Future<void> _import(Spooled spooled) async {
     await _shell.call<void>((reply) {
-      _shell.engine.outbox.add(spooled.request, (done: (_) {}, fail: reply.fail));
+      final inDoubt = spooled.request is SendRequest; // the handler may have sent it
+      _shell.engine.outbox.add(spooled.request, (done: (_) {}, fail: reply.fail), inDoubt: inDoubt);
       reply.done(null); // has no effect if a full outbox has failed the call
     });
     spool.remove(spooled.file);

@@ -81,7 +81,7 @@ internal class Outbox(
         return frame.patch("client_msg_id" to frame.string("client_msg_id").ifEmpty(context.newId))
     }
 
-    fun add(request: Request<*>, reply: Reply<Json>, keepsMentions: Boolean) {
+    fun add(request: Request<*>, reply: Reply<Json>, keepsMentions: Boolean, inDoubt: Boolean = false) {
         val frame = frameOf(request)
         val candidates = withId(frame["client_msg_id"])
         candidates.find { it.frame["chat"] == frame["chat"] && it.frame["to"] == frame["to"] }?.let { known ->
@@ -95,6 +95,7 @@ internal class Outbox(
         val count = if (request is ReadRequest) cache[request.chat]?.countAt(request.seq) else null
         val row = jsonOf("frame" to frame, "keeps_mentions" to keepsMentions, "read_count" to count)
         val item = Item(++lastNumber, row)
+        item.inDoubt = inDoubt
         item.replies += reply
         for (old in items.filter(item::supersedes)) {
             item.replies += old.replies

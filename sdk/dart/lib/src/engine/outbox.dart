@@ -92,7 +92,7 @@ final class Outbox {
       '${item.frame['chat']}': item.mark,
   };
 
-  void add(Request<Object?> request, Reply<Json> reply, {bool keepsMentions = false}) {
+  void add(Request<Object?> request, Reply<Json> reply, {bool keepsMentions = false, bool inDoubt = false}) {
     final frame = jsonDecode(jsonEncode(request.frame)) as Json; // a deep copy, which is known to be storable
     if (request.hasIdempotencyKey && (frame['client_msg_id'] ?? '') == '') frame['client_msg_id'] = _context.newId();
     bool hasSameTarget(_Item item) => item.frame['chat'] == frame['chat'] && item.frame['to'] == frame['to'];
@@ -107,6 +107,7 @@ final class Outbox {
     final item = _Item(++_lastNumber, {
       'frame': frame,
       'keeps_mentions': keepsMentions,
+      'in_doubt': inDoubt,
       if (request is ReadRequest) 'read_count': _cache[request.chat]?.markAt(request.seq).count,
     });
     item.replies.add(reply);
