@@ -282,11 +282,12 @@ long-helm:
 long-upgrade:
 	PREVIOUS=35c4deb3 $(MAKE) upgrade
 
-# Tests the portable archive in an empty root and in Debian 11, and the container image. Needs root.
+# Tests the portable archive in an empty root and in Debian 11, the container image, and release.sh. Needs root.
 long-dist:
 	$(MAKE) -s -j$(JOBS) dist
 	scripts/debian.sh 11 true
 	node --test tests/dist/archive.test.mjs
+	node --test tests/dist/release.test.mjs
 
 # Runs the two commands of the README in a new, minimal Debian tree. They must enable no service.
 long-debian12 long-debian13: long-debian%:

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Builds every artifact of the current commit in build/artifacts, with their checksums in SHA256SUMS. Publishes nothing.
-# It needs the tools of `scripts/deps.sh long`.
+# It needs the tools of `scripts/deps.sh long`. If a part fails, the artifacts of the earlier parts keep their checksums.
 #
 # usage: release.sh [PART…]
-# parts: source archive library-sources deb javascript dart kotlin chart (default: all)
+# parts: source archive deb javascript dart kotlin chart library-sources (default: all)
 set -euo pipefail
 umask 022
 cd "$(dirname "$0")/.."
@@ -39,7 +39,8 @@ part_library-sources() {
         grep '#Debian' | sort -u >"$work/sources.list"
     "${apt[@]}" update
     (cd "$work/library-sources" && "${apt[@]}" source --download-only --only-source "${sources[@]}" >/dev/null) ||
-        die "a library's source is unavailable. Debian keeps only current versions, so upgrade this host's packages."
+        die "a library's source is unavailable. Upgrade this host's packages, because Debian keeps only current" \
+            "versions, and use a mirror that has sources. Do not publish the archive without them."
     tar -C "$work" -cf "$out/parley-$version-library-sources.tar" --owner=0 --group=0 library-sources
 }
 
@@ -66,7 +67,7 @@ part_chart() {
     helm package --destination "$out" packaging/helm
 }
 
-[ $# -gt 0 ] || set -- source archive library-sources deb javascript dart kotlin chart
+[ $# -gt 0 ] || set -- source archive deb javascript dart kotlin chart library-sources
 for part in "$@"; do
     declare -F -- "part_$part" >/dev/null || die "$(sed -n 's/^# \(usage:\|parts:\)/\1/p' scripts/release.sh)"
 done
@@ -78,7 +79,6 @@ trap 'rm -rf "$work"' EXIT
 for part in "$@"; do
     echo "release.sh: building $part"
     "part_$part" >/dev/null
+    (cd "$out" && GLOBIGNORE=SHA256SUMS && sha256sum -- * >SHA256SUMS)
 done
-cd "$out"
-sums=$(sha256sum -- *)
-tee SHA256SUMS <<<"$sums"
+cat "$out/SHA256SUMS"

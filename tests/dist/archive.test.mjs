@@ -1,5 +1,5 @@
-// Tests the portable archive, the container image and scripts/release.sh. `make long-dist` builds the archive and a
-// Debian 11 tree, and runs this file as root.
+// Tests the portable archive and the container image. `make long-dist` builds the archive and a Debian 11 tree, and
+// runs this file as root.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -213,10 +213,4 @@ test('the image builds and becomes healthy under podman', async (t) => {
   const id = output('podman', 'run', '-d', '--read-only', '--user', UID, 'parley-test');
   t.after(() => output('podman', 'rm', '--force', '--volumes', id));
   await until('the container is healthy', () => spawnSync('podman', ['healthcheck', 'run', id]).status === 0);
-});
-
-test('release.sh writes a checksum for every artifact', () => {
-  assert.throws(() => output('scripts/release.sh', 'unknown'), /usage/);
-  output('scripts/release.sh', 'source', 'javascript', 'dart');
-  assert.equal(output('env', '-C', 'build/artifacts', 'sha256sum', '-c', 'SHA256SUMS').match(/: OK$/gm).length, 3);
 });
