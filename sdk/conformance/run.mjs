@@ -23,11 +23,15 @@ if (scenarios.length === 0) usage(`no scenario matches ${only}`);
 
 let driver;
 let passed = 0;
+let skipped = 0;
 for (const scenario of scenarios) {
   driver ??= new Driver(args, { trace });
   try {
-    await play(driver, scenario);
-    passed++;
+    const missing = await play(driver, scenario);
+    if (missing.length > 0) {
+      console.log(`SKIPPED ${scenario.name} (needs ${missing.join(', ')})`);
+      skipped++;
+    } else passed++;
   } catch ({ message, code }) {
     console.log(`FAILED ${scenario.name}\n${message.replace(/^/gm, '    ')}`);
     if (code === 'ERR_ASSERTION') continue;
@@ -37,4 +41,4 @@ for (const scenario of scenarios) {
 }
 driver?.close();
 console.log(`${passed} of ${scenarios.length} scenarios passed`);
-process.exitCode = passed === scenarios.length ? 0 : 1;
+process.exitCode = passed + skipped === scenarios.length ? 0 : 1;

@@ -14,7 +14,11 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
     const scenarios = [...loadScenarios(), ...(sdk === 'javascript' ? [] : PHONE_SCENARIOS)];
     const driver = new Driver(command);
     try {
-      for (const scenario of scenarios) await t.test(scenario.name, () => play(driver, scenario));
+      for (const scenario of scenarios)
+        await t.test(scenario.name, async (t) => {
+          const missing = await play(driver, scenario);
+          if (missing.length > 0) t.skip(`needs ${missing}`);
+        });
     } finally {
       driver.close();
     }

@@ -22,9 +22,28 @@ export function loadScenarios(folder = new URL('../scenarios/', import.meta.url)
  * Rejects at the first step that fails. The error has the code ERR_ASSERTION, unless the driver itself has failed.
  * @param {import('./driver.mjs').Driver} driver
  * @param {Scenario} scenario
+ * @returns {Promise<string[]>} The capabilities that the driver lacks. If there are any, the scenario was skipped.
  */
 export async function play(driver, scenario) {
-  const steps = new Steps(new World(driver));
+  const missing = await missingCapabilities(driver, scenario);
+  if (missing.length > 0) return missing;
+  const world = new World(driver);
+  await playSteps(new Steps(world), scenario).finally(() => world.close());
+  return [];
+}
+
+/** @param {import('./driver.mjs').Driver} driver @param {Scenario} scenario */
+async function missingCapabilities(driver, { steps }) {
+  const needs = steps.flatMap((step) => step.needs ?? []);
+  if (needs.length === 0) return [];
+  const world = new World(driver);
+  await world.start();
+  await world.execute({ do: 'view' });
+  return needs.filter((name) => !world.view.capabilities?.includes(name));
+}
+
+/** @param {Steps} steps @param {Scenario} scenario */
+async function playSteps(steps, scenario) {
   for (const [i, step] of scenario.steps.entries()) {
     const [[name, value], ...options] = Object.entries(step);
     try {

@@ -46,14 +46,20 @@ export class Steps {
 
   // ---- inputs ----
 
+  /** @param {string[]} capabilities */
+  needs(capabilities) {
+    this.#world.needs.push(...capabilities);
+  }
+
   /** @param {Json} settings */
   set(settings) {
     Object.assign(this.#world.settings, settings);
   }
 
   /** @param {Json} change */
-  server(change) {
-    this.#world.server.update({ ...change, entries: change.entries?.map(completed) });
+  server({ texts = 0, entries = [], ...change }) {
+    const generated = Array.from({ length: texts }, (_, i) => ({ seq: i + 1, body: `${i + 1}` }));
+    this.#world.server.update({ ...change, entries: [...generated, ...entries].map(completed) });
   }
 
   /** @param {Json} options */
@@ -137,7 +143,24 @@ export class Steps {
     return this.#world.execute({ do: 'call', id: ++this.#calls, method, args });
   }
 
+  /** @param {number} bytes */
+  put_progress(bytes) {
+    return this.#world.execute({ do: 'put_progress', bytes });
+  }
+
+  /** @param {number} status */
+  put_done(status) {
+    return this.#world.execute({ do: 'put_done', status });
+  }
+
   // ---- expectations ----
+
+  /** @param {Json | null} pattern @param {Json} options */
+  async transfer(pattern, { within_ms = SETTLE_MS }) {
+    const { transfers } = this.#world;
+    await this.#world.advance(within_ms, () => transfers.length > 0);
+    this.#check(pattern, transfers.shift());
+  }
 
   /** @param {Json} pattern @param {Json} [options] */
   async sent(pattern, { within_ms = SETTLE_MS, with: companion, after } = {}) {
@@ -184,7 +207,9 @@ export class Steps {
     const world = this.#world;
     await world.advance(SETTLE_MS);
     await world.execute({ do: 'view' });
-    this.#check(pattern, { ...world.view, messages: withoutOptional(world.view.messages) });
+    const messages = withoutOptional(world.view.messages);
+    const span = { first: messages[0], last: messages.at(-1), count: messages.length };
+    this.#check(pattern, { ...world.view, messages, span });
   }
 
   /** @param {string} chat */

@@ -1,5 +1,8 @@
 // Everything around the SDK in one scenario: the clock, the socket, the token backend and the server.
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { encode } from './match.mjs';
 import { Server } from './server.mjs';
 
@@ -22,6 +25,7 @@ export class World {
     in_background: false,
     token_s: 86400,
     token_fails: false,
+    token_ends: false,
     token_user: USER,
     features: [],
     unanswered: [],
@@ -36,6 +40,12 @@ export class World {
   variables = {};
   /** @type {Json} */
   view = {};
+  /** @type {string[]} The capabilities that the scenario needs. */
+  needs = [];
+  /** @type {Json[]} The `put` and `abort` effects that no step has matched yet. */
+  transfers = [];
+  /** @type {string | undefined} */
+  #directory;
   #driver;
   #writes = 0;
   #tokens = 0;
@@ -51,7 +61,14 @@ export class World {
     this.#writes = writes;
     this.socket = 'closed';
     this.sent = [];
-    return this.execute({ do: 'start', user: USER, now_ms: this.now + clock_ahead_ms, random, writes, in_background });
+    this.transfers = [];
+    if (this.needs.includes('files')) this.#directory ??= mkdtempSync(join(tmpdir(), 'parley-conformance-'));
+    const options = { random, writes, in_background, needs: this.needs, directory: this.#directory };
+    return this.execute({ do: 'start', user: USER, now_ms: this.now + clock_ahead_ms, ...options });
+  }
+
+  close() {
+    if (this.#directory) rmSync(this.#directory, { recursive: true, force: true });
   }
 
   /** @param {Json[]} frames */
@@ -96,6 +113,7 @@ export class World {
     } else if (effect.is === 'close') this.socket = 'closed';
     else if (effect.is === 'write') this.#writes++;
     else if (effect.is === 'result') this.results.set(effect.id, effect);
+    else if (effect.is === 'put' || effect.is === 'abort') this.transfers.push(effect);
     else if (effect.is === 'view') this.view = effect.value;
     else throw new Error(`unknown effect: ${JSON.stringify(effect)}`);
     return [];
@@ -119,6 +137,7 @@ export class World {
   }
 
   #tokenCommand() {
+    if (this.settings.token_ends) return { do: 'token', ended: true };
     if (this.settings.token_fails) return { do: 'token', error: 'the backend is down' };
     const claims = {
       sub: this.settings.token_user,
