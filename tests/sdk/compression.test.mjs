@@ -39,7 +39,8 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
     await until('the chat is listed', async () => (await call('chats', {})).chats);
     const app = await launch(t, link.port, (user) => server.token(user));
     await app.shows({ chats: [{ last: { body } }] });
-    assert.ok(link.downloaded < body.length / 2, `${link.downloaded} bytes`);
+    const copies = app.supports('prefetch') ? 2 : 1; // the prefetched page has the message too
+    assert.ok(link.downloaded / copies < body.length / 2, `${link.downloaded} bytes`);
   });
 
   test(`the ${sdk} SDK drops a connection that exceeds the declared size or the limit`, {

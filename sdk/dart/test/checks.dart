@@ -9,12 +9,17 @@ import 'package:parley/parley.dart';
 import 'package:parley/src/sha256.dart';
 
 import 'fakes.dart';
+import 'offline.dart';
 
 Future<void> main(List<String> arguments) async {
   final [folder, url, annToken, bobToken] = arguments;
   await checkSqlite(folder);
   await checkWithoutServer();
   await checkPush();
+  await checkOutboxFiles(folder, url, annToken);
+  await checkOutboxLimits(folder);
+  await checkChatList();
+  await checkStoredRows(folder);
   final ann = await ParleyClient.start(url: url, user: 'ann', token: () => annToken, storage: MemoryStorage());
   final bob = await ParleyClient.start(url: url, user: 'bob', token: () => bobToken, storage: MemoryStorage());
   final chat = (await ann.enqueue(ChatCreateRequest(name: 'Dart', members: ['bob']))).chat;
@@ -26,6 +31,7 @@ Future<void> main(List<String> arguments) async {
     await checkAgreement(ann, bob, seed);
   }
   await (ann.close(), bob.close()).wait;
+  if (hasFailed) exit(0); // a failed check leaves its clients running
 }
 
 bool hasFailed = false;
@@ -74,7 +80,7 @@ Future<void> checkSqlite(String folder) async {
   });
 }
 
-extension on World {
+extension Server on World {
   Future<void> receive(Iterable<Json> frames) {
     socket.received(frames.map(jsonEncode).join('\n'));
     return run();
@@ -178,7 +184,7 @@ Future<void> checkPush() async {
     await world.receive([entry(1, 'other', 1), entry(2, 'lunch', 1)]);
     expect(await hashed, (chat: 'lunch', seq: null));
     expect(await client.resolvePush({'chat_id': 'new', 'seq': '7'}), (chat: 'new', seq: 7));
-    expect(await client.resolvePush({'read': true}), null);
+    expect(await client.resolvePush({'read': true, 'chat_id': ''}), null);
     expect(await client.resolvePush({'chat': '00'}, timeout: Duration.zero), null);
     client.registerPush(PushPlatform.apns, 'ab', app: 'com.example').ignore();
     await world.run();

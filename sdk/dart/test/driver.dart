@@ -13,18 +13,39 @@ Future<void> main(List<String> arguments) async {
       .transform(const LineSplitter())
       .map((line) => jsonDecode(line) as Json);
   if (arguments case ['live', final url, final user, final token, final path]) {
-    final client = await ParleyClient.start(url: url, user: user, token: () => token, storage: SqliteStorage(path));
-    await commands.forEach(App(client, (effect) => print(jsonEncode([effect]))).execute);
+    final directory = '$path.shared';
+    final client = await ParleyClient.start(
+      url: url,
+      user: user,
+      token: () => token,
+      storage: SqliteStorage(path),
+      directory: directory,
+    );
+    final app = App(client, (effect) => print(jsonEncode([effect])))
+      ..handler = ParleyBackground(directory, () => token);
+    await commands.forEach(app.execute);
     return client.close();
   }
+  await simulate(commands);
+}
+
+Future<void> simulate(Stream<Json> commands) async {
   var world = World();
   late App app;
   await for (final command in commands) {
     switch (command) {
       case {'do': 'start', 'user': final String user, 'now_ms': final int now, 'random': final num random}:
         world = World(wallMs: now, writes: world.writes.take(command['writes'] as int));
-        final inBackground = command['in_background'] == true;
-        app = App(await world.start(user, random: random.toDouble(), inBackground: inBackground), world.effects.add);
+        final client = await world.start(
+          user,
+          random: random.toDouble(),
+          inBackground: command['in_background'] == true,
+          prefetchChats: (command['needs'] as List<Object?>).contains('prefetch') ? 20 : 0,
+          directory: command['directory'] as String?,
+        );
+        app = App(client, world.effects.add);
+      case {'do': 'token', 'ended': true}:
+        world.token.completeError(const SessionEnded());
       case {'do': 'token', 'token': final String token}:
         world.token.complete(token);
       case {'do': 'token', 'error': final Object error}:
@@ -37,6 +58,13 @@ Future<void> main(List<String> arguments) async {
         world.socket.closed(code, '');
       case {'do': 'tick', 'ms': final int ms}:
         await world.run(ms);
+      case {'do': 'put_progress', 'bytes': final int bytes}:
+        world.put.progress(bytes);
+      case {'do': 'put_done', 'status': final int status}:
+        world.put.done(status);
+      case {'args': {'files': [_, ...]}}:
+        app.execute(command);
+        await world.complete(app.client.cancel('')); // this call waits for the copies
       default:
         app.execute(command);
     }
@@ -52,8 +80,11 @@ class App {
     client.connection.listen((connection) => view['connection'] = connection.status.name);
     client.chats.listen((chats) => view['chats'] = chats.map(describeChat).toList());
     client.pending.listen((all) {
-      view['pending'] = [
-        for (final one in all) {...one.request.json, 'error': ?one.error?.name},
+      view['pending'] = [for (final one in all) describePending(one)];
+    });
+    client.changes.listen((all) {
+      view['changes'] = [
+        for (final one in all) {'type': one.type, 'error': ?one.error?.name},
       ];
     });
     client.presence.listen((all) {
@@ -66,7 +97,10 @@ class App {
 
   final ParleyClient client;
   final void Function(Json effect) report;
-  final Json view = {'messages': <Message>[], 'typing': <String>[]};
+  final Json view = {
+    'capabilities': ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone'],
+  };
+  late final ParleyBackground handler;
   Conversation? conversation;
 
   Future<void> execute(Json command) async {
@@ -81,7 +115,7 @@ class App {
 
   Future<Object?> call(String method, Json args) async {
     T? given<T>(String key) => args[key] as T?;
-    final Message(:chat, :seq, :body, :reaction, :off, :mentions, :users, :clientMsgId) = Message.fromJson(args);
+    final Message(:chat, :seq, :body, :reaction, :off, :mentions, :clientMsgId) = Message.fromJson(args);
     switch (method) {
       case 'send':
         return client.send(
@@ -91,6 +125,7 @@ class App {
           replyTo: given('reply_to'),
           mentions: mentions,
           clientMsgId: given('client_msg_id'),
+          files: [...?given<List<Object?>>('files')?.cast<Json>().map(outgoingFile)],
         );
       case 'history':
         final page = await client.history(
@@ -110,12 +145,40 @@ class App {
         await client.react(chat, seq, reaction, off: off);
       case 'read':
         await client.read(chat, seq);
+      case 'pin':
+        await client.pin(chat, seq, off: off);
+      case 'pin_chat':
+        await client.enqueue(ChatPinRequest(chat: chat, off: off));
+      case 'draft':
+        await client.saveDraft(chat, body, replyTo: given('reply_to'));
+      case 'retry':
+        await client.retry(clientMsgId);
+      case 'edit_pending':
+        await client.editPending(clientMsgId, body);
+      case 'cancel_change':
+        await client.cancel(client.changes.value[args['index'] as int].id);
+      case 'retry_change':
+        await client.retry(client.changes.value[args['index'] as int].id);
+      case 'push_reply':
+        return handler.reply(chat, body);
+      default:
+        await control(method, args);
+    }
+    return null;
+  }
+
+  Future<void> control(String method, Json args) async {
+    switch (method) {
       case 'open':
-        open(chat);
+        open(args);
+      case 'load_older':
+        await conversation!.loadOlder();
+      case 'load_newer':
+        await conversation!.loadNewer();
       case 'typing':
         conversation?.typing();
       case 'watch':
-        client.watch(users);
+        client.watch(WatchRequest.fromJson(args).users);
       case 'network_changed':
         client.networkChanged();
       case 'send_before_sync':
@@ -129,16 +192,40 @@ class App {
       default:
         throw ArgumentError.value(method, 'method');
     }
-    return null;
   }
 
-  void open(String chat) {
+  void open(Json args) {
     conversation?.close();
     view.addAll({'messages': <Message>[], 'typing': <String>[]});
-    conversation = chat.isEmpty ? null : client.open(chat);
-    conversation?.view.listen((shown) => view.addAll({'messages': shown.messages, 'typing': shown.typing}));
+    conversation = switch (args) {
+      {'to': final String user} => client.openDirect(user),
+      {'chat': final String chat} when chat.isNotEmpty => client.open(chat, around: args['around'] as int?),
+      _ => null,
+    };
+    conversation?.view.map(describeConversation).listen(view.addAll);
   }
 }
+
+OutgoingFile outgoingFile(Json file) =>
+    OutgoingFile(utf8.encode('${file['text']}'), contentType: '${file['content_type']}', name: '${file['name']}');
+
+Json describePending(PendingMessage message) => {
+  ...message.request.json,
+  'error': ?message.error?.name,
+  'created_ms': message.createdMs,
+  'files': [
+    for (final file in message.files) {...file.attachment.json, 'sent_bytes': file.sentBytes},
+  ],
+};
+
+Json describeConversation(ConversationView view) => {
+  'messages': view.messages,
+  'typing': view.typing,
+  'has_more': view.hasMore,
+  'has_newer': view.hasNewer,
+  'loading': view.loading,
+  'open_pending': view.pending.map(describePending).toList(),
+};
 
 Json describeChat(Chat chat) => {
   'chat': chat.id,
@@ -153,5 +240,8 @@ Json describeChat(Chat chat) => {
   'others_delivered_seq': chat.state.othersDeliveredSeq,
   'others_read_seq': chat.state.othersReadSeq,
   'pinned_messages': chat.pinnedMessages,
+  'pinned': chat.state.pinned,
+  'draft': chat.state.draft,
+  'draft_reply_to': chat.state.draftReplyTo,
   'last': ?chat.last,
 };

@@ -1,4 +1,5 @@
 import 'dart:async';
+import 'dart:io';
 
 import 'package:parley/parley.dart';
 
@@ -11,6 +12,7 @@ class World implements ParleyClock, ParleySocket {
   final _timers = <({int at, void Function() callback})>[];
   late Completer<String> token;
   late SocketListener socket;
+  late PutListener put;
   bool isDiskFull = false;
 
   @override
@@ -22,6 +24,8 @@ class World implements ParleyClock, ParleySocket {
     String user, {
     double random = 0.5,
     bool inBackground = false,
+    int prefetchChats = 0,
+    String? directory,
     CacheLimits limits = (chats: 100, messages: 200),
   }) => ParleyClient.start(
     url: 'http://parley.test',
@@ -29,6 +33,9 @@ class World implements ParleyClock, ParleySocket {
     storage: _LoggingStorage(this),
     cacheLimits: limits,
     clock: this,
+    prefetchChats: prefetchChats,
+    directory: directory,
+    uploader: _upload,
     inBackground: inBackground,
     random: () => random,
     token: () {
@@ -41,6 +48,19 @@ class World implements ParleyClock, ParleySocket {
       return this;
     },
   );
+
+  void Function() _upload(FilePut file, PutListener listener) {
+    final text = File(file.path).readAsStringSync();
+    effects.add({
+      'is': 'put',
+      'url': '${file.url}',
+      'content_type': file.contentType,
+      'write_once': file.writeOnce,
+      'text': text,
+    });
+    put = listener;
+    return () => effects.add({'is': 'abort'});
+  }
 
   /// Advances the time, and returns when the client is idle.
   Future<void> run([int ms = 0]) async {
@@ -55,6 +75,16 @@ class World implements ParleyClock, ParleySocket {
       next.callback();
     }
     wallMs = end;
+  }
+
+  /// Runs the client until [call] has ended, which may need real I/O.
+  Future<T> complete<T>(Future<T> call) async {
+    var hasEnded = false;
+    call.whenComplete(() => hasEnded = true).ignore();
+    while (!hasEnded) {
+      await run();
+    }
+    return call;
   }
 
   @override

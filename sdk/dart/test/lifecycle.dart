@@ -142,7 +142,7 @@ Future<void> checkHandler() => check('a push handler fetches, marks as read and 
   await bob.send(chat: chat, body: 'two');
   await app.chats.firstWhere((_) => app.chat(chat)?.unread == 2);
   Future<Object?> fetch(Json push) async => (await handler('app').fetch(push))?.messages.map((one) => one.body);
-  expect(await fetch({'chat': pushHash(app.device, chat)}), '(one, two)');
+  expect(await fetch({'chat_id': '', 'chat': pushHash(app.device, chat)}), '(one, two)');
   expect(await handler('app').markRead(chat, first.seq), true);
   await until(() async => '${await fetch({'chat_id': chat})}' == '(two)');
   expect(

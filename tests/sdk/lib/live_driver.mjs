@@ -65,6 +65,10 @@ export class LiveDriver {
     await until(`${this.user} shows the expected state`, matches, undefined, () => found.join('\n').slice(0, 2000));
   }
 
+  supports(capability) {
+    return this.#view.capabilities?.includes(capability) ?? false;
+  }
+
   async history(chat) {
     const all = [];
     for (let page = { has_more: true }; page.has_more; all.unshift(...(page.messages ?? [])))

@@ -70,7 +70,7 @@ final class ParleyBackground {
   }
 
   Future<ChatSummary?> _find(_Api api, Map<Object?, Object?> payload) async {
-    if (payload['chat_id'] case final String chat) return api.request(ChatGetRequest(chat: chat));
+    if (payload['chat_id'] case final String chat when chat.isNotEmpty) return api.request(ChatGetRequest(chat: chat));
     final hash = payload['chat'];
     var next = hash is String && hash.isNotEmpty ? ChatsRequest(limit: _fetchMax) : null;
     while (next != null) {

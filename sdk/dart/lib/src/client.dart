@@ -5,18 +5,25 @@ import 'clock.dart';
 import 'engine/cache.dart';
 import 'engine/context.dart';
 import 'engine/engine.dart';
+import 'engine/entries.dart';
 import 'engine/history.dart';
+import 'engine/outbox_item.dart';
 import 'engine/requests.dart';
+import 'engine/timeline.dart';
+import 'engine/window.dart';
 import 'errors.dart';
 import 'logout.dart';
 import 'model.dart';
 import 'models.g.dart';
+import 'outbox_files.dart';
 import 'rows.dart';
 import 'shell.dart';
 import 'spool.dart';
 import 'spool_keeper.dart';
+import 'sqlite_storage.dart';
 import 'storage.dart';
 import 'transport.dart';
+import 'uploader.dart';
 import 'value_stream.dart';
 import 'views.dart';
 
@@ -40,7 +47,7 @@ final class ParleyClient {
   /// called again before that one expires. The client closes [storage]. [random] is the source of jitter.
   ///
   /// [directory] is shared with `ParleyBackground`. With [inBackground], the user is not active until [foreground].
-  /// [log] receives diagnostic events.
+  /// [log] receives diagnostic events. The newest messages of the first [prefetchChats] chats are loaded in advance.
   static Future<ParleyClient> start({
     required String url,
     required String user,
@@ -53,19 +60,24 @@ final class ParleyClient {
     String? directory,
     bool inBackground = false,
     void Function(String event, String detail)? log,
+    int prefetchChats = 20,
+    Uploader uploader = ioUpload,
   }) async {
     final base = _baseUrl(url);
     if (min(cacheLimits.chats, cacheLimits.messages) < 1) throw ArgumentError('cacheLimits must be at least 1');
+    RangeError.checkNotNegative(prefetchChats, 'prefetchChats');
     clock ??= ParleyClock();
     final context = Context(user, random ?? Random().nextDouble, newId)..wallMs = clock.wallMs;
     final rows = Rows(storage);
     try {
       final stored = await rows.load();
-      final engine = Engine(context, stored, cacheLimits);
+      final engine = Engine(context, stored, cacheLimits, prefetchChats);
+      final files = OutboxFiles(_filesFolder(storage, directory), base, uploader);
       context.save('format', {'version': formatVersion});
       if (inBackground) engine.session.setActivity(UserActivity.inactive);
-      final shell = Shell(engine, rows, clock, (listener) => transport(_socketUrl(base), listener), token, log);
+      final shell = Shell(engine, rows, files, clock, (listener) => transport(_socketUrl(base), listener), token, log);
       final keeper = directory == null ? null : SpoolKeeper(Spool(directory), shell, base);
+      files.keepOnly(engine.outbox.fileIds);
       return ParleyClient._(base, shell, keeper, Logouts(stored, transport, clock), rows.wasRebuilt);
     } catch (error) {
       await rows.close();
@@ -95,8 +107,9 @@ final class ParleyClient {
   final Logouts _logouts;
   final _conversations = <Conversation>{};
   late final _connection = Computed(() => _engine.session.connection);
-  late final _chats = Computed(() => _engine.cache.list(_engine.outbox.reads));
-  late final _pending = Computed(() => _engine.outbox.pending);
+  late final _chats = Computed(() => _engine.chats.sorted.toList());
+  late final _pending = Computed(() => _engine.outbox.pending(_shell.files.pathOf));
+  late final _changes = Computed(() => _engine.outbox.changes);
   late final _presence = Computed(() => _engine.hints.presence);
   late final _settings = Computed(() => _engine.cache.settings);
 
@@ -111,11 +124,14 @@ final class ParleyClient {
   Welcome? get server => _engine.session.welcome;
   ValueStream<Connection> get connection => _connection;
 
-  /// The chat list, in display order.
+  /// The chat list, in display order. An unchanged row stays the same object.
   ValueStream<List<Chat>> get chats => _chats;
 
   /// The unsent and rejected messages of all chats, oldest first.
   ValueStream<List<PendingMessage>> get pending => _pending;
+
+  /// The other unconfirmed changes, such as edits, and the last 100 rejected ones, oldest first.
+  ValueStream<List<PendingChange>> get changes => _changes;
 
   /// The presence of the users passed to [watch], by user ID.
   ValueStream<Map<String, PersonNow>> get presence => _presence;
@@ -127,10 +143,7 @@ final class ParleyClient {
   /// The custom events of the open chats.
   Stream<ChatEventSent> get chatEvents => _events();
 
-  Chat? chat(String id) => switch (_engine.cache[id]) {
-    final chat? when chat.listed => _engine.cache.view(chat, _engine.outbox.reads),
-    _ => null,
-  };
+  Chat? chat(String id) => _engine.chats[id];
 
   // ---- the connection ----
 
@@ -154,11 +167,13 @@ final class ParleyClient {
   void background() => _shell.run(() => _engine.session.setActivity(UserActivity.inactive));
 
   /// Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox.
-  Future<void> close() => _shell.stop();
+  Future<void> close() => _shell.inOrder(_shell.stop);
 
   /// Closes the client, and deletes the user's data including unsent messages. Then tries for up to 5 s to end the
   /// device's push notifications.
-  Future<LogoutResult> logout() async {
+  Future<LogoutResult> logout() => _shell.inOrder(_logout);
+
+  Future<LogoutResult> _logout() async {
     if (_shell.stopReason case final reason?) throw reason;
     late final LogoutResult result;
     await _shell.stop((rows) async {
@@ -166,7 +181,7 @@ final class ParleyClient {
       try {
         _keeper?.spool.wipe();
       } finally {
-        await rows.wipe(_logouts.rows);
+        await rows.wipe(_logouts.rows).whenComplete(_shell.files.wipe);
       }
       _engine.outbox.clear();
       _engine.cache.clear();
@@ -191,7 +206,13 @@ final class ParleyClient {
   // ---- reading ----
 
   /// Shows a chat: loads its newest messages, and subscribes to typing, posts and streamed text. Close the result.
-  Conversation open(String chat) => Conversation._(this, chat);
+  ///
+  /// With [around], the view starts at that seq, for example of a quote, a search result or a push notification.
+  Conversation open(String chat, {int? around}) =>
+      Conversation._(this, chat, window: around != null && around > 0 ? Window(chat, around) : null);
+
+  /// Shows the direct chat with [user], which need not exist yet. Send its messages with `send(to: user)`.
+  Conversation openDirect(String user) => Conversation._(this, '', peer: user);
 
   /// Returns a page of a chat or of a [thread], by default the newest. Offline, it returns what the cache has.
   Future<History> history(String chat, {int? before, int? after, int? around, int? thread, int limit = pageSize}) {
@@ -205,7 +226,14 @@ final class ParleyClient {
       limit: limit,
       fromStart: after == 0 ? true : null,
     );
-    return _shell.call((reply) => _engine.history.page(request, reply));
+    return _shell.call((reply) {
+      void done(History page) {
+        final messages = page.messages.map(_engine.outbox.overlay(chat).message).toList();
+        reply.done((messages: messages, hasMore: page.hasMore, cached: page.cached));
+      }
+
+      _engine.history.page(request, (done: done, fail: reply.fail));
+    });
   }
 
   /// Subscribes to the [presence] of at most 200 users, and replaces the previous list.
@@ -217,6 +245,9 @@ final class ParleyClient {
   // ---- changes, which go through the outbox ----
 
   /// Sends a message to a [chat], or [to] a user. The future may be ignored, because [pending] shows a rejection.
+  ///
+  /// The outbox copies [files], uploads them, and appends them to [attachments]. If the copy fails, only the future
+  /// reports it. A storage other than [SqliteStorage] needs the `directory` of [start] for the copies.
   Future<Sent> send({
     String? chat,
     String? to,
@@ -226,9 +257,10 @@ final class ParleyClient {
     List<Attachment>? attachments,
     Json? metadata,
     String? clientMsgId,
+    List<OutgoingFile> files = const [],
   }) {
     if ((chat == null) == (to == null)) throw ArgumentError('pass exactly one of chat and to');
-    _engine.hints.messageSent(chat);
+    _engine.hints.messageSent(chat ?? _engine.cache.target({'to': to})?.id);
     final message = SendRequest(
       chat: chat,
       to: to,
@@ -239,11 +271,19 @@ final class ParleyClient {
       metadata: metadata,
       clientMsgId: clientMsgId,
     );
-    return enqueue(message)..ignore();
+    return _enqueue(message, files: [...files])..ignore();
   }
 
-  /// Removes an unsent or rejected message from the outbox. Returns false if it is too late.
-  Future<bool> cancel(String clientMsgId) => _shell.call((reply) => reply.done(_engine.outbox.cancel(clientMsgId)));
+  /// Removes an unsent or rejected message, or one of [changes], from the outbox. Returns false if it is too late.
+  Future<bool> cancel(String clientMsgId) => _amend(() => _engine.outbox.cancel(clientMsgId));
+
+  /// Queues a rejected message or change again. Returns false if there is none with this ID.
+  Future<bool> retry(String id) => _amend(() => _engine.outbox.retry(id));
+
+  /// Replaces the text of an unsent or rejected message. Returns false if the server may have it; use [edit] once the
+  /// message has a seq.
+  Future<bool> editPending(String clientMsgId, String body) =>
+      _amend(() => _engine.outbox.editPending(clientMsgId, body));
 
   /// Replaces the text of a message. Without [mentions], the message keeps its mentions.
   Future<Sent> edit(String chat, int seq, String body, {List<String>? mentions}) => _enqueue(
@@ -257,13 +297,20 @@ final class ParleyClient {
   Future<Sent> react(String chat, int seq, String reaction, {bool off = false}) =>
       enqueue(MessageReactRequest(chat: chat, seq: seq, reaction: reaction, off: off));
 
+  Future<Sent> pin(String chat, int seq, {bool off = false}) =>
+      enqueue(MessagePinRequest(chat: chat, seq: seq, off: off));
+
+  /// Sets the chat's `state.draft` on all of the user's devices. An empty [body] deletes the draft.
+  Future<void> saveDraft(String chat, String body, {int? replyTo}) =>
+      enqueue(DraftRequest(chat: chat, body: body, replyTo: replyTo))..ignore();
+
   /// Marks a chat as read up to [seq], by default up to its last message. The future may be ignored.
   Future<void> read(String chat, [int? seq]) {
     final known = this.chat(chat);
     final last = known?.last?.seq ?? 0;
     final upTo = seq ?? last;
     // Skipping a request without effect lets a listener call this for each update without causing another one.
-    if (upTo <= (known?.readSeq ?? 0) && (known?.state.markedUnread != true || _engine.outbox.reads[chat] != null)) {
+    if (upTo <= (known?.readSeq ?? 0) && known?.state.markedUnread != true) {
       return Future.value();
     }
     return enqueue(ReadRequest(chat: chat, seq: upTo, known: known?.channel == true ? max(upTo, last) : null))
@@ -311,19 +358,25 @@ final class ParleyClient {
     _engine.session.requests.add(frame, (done: done, fail: reply.fail), timeoutMs: timeoutMs);
   });
 
-  Future<R> _enqueue<R>(Request<R> request, {bool keepsMentions = false}) => _shell
-      .call<Json>((reply) => _engine.outbox.add(request, reply, keepsMentions: keepsMentions))
-      .then(request.readResponse);
+  Future<R> _enqueue<R>(Request<R> request, {bool keepsMentions = false, List<OutgoingFile> files = const []}) {
+    var copies = const <StoredFile>[];
+    Future<void> copy() async => copies = await _shell.files.copy(files);
+    void add(Reply<Json> reply) => _engine.outbox.add(request, reply, keepsMentions: keepsMentions, files: copies);
+    return _shell.inOrder(() => _shell.call(add), prepare: files.isEmpty ? null : copy).then(request.readResponse);
+  }
+
+  Future<bool> _amend(bool Function() work) => _shell.inOrder(() => _shell.call((reply) => reply.done(work())));
 
   Stream<T> _events<T>() => _shell.events.stream.where((event) => event is T).cast();
 
   void _publish(Set<String> changed) {
     _keeper?.update(changed);
-    if (changed.isNotEmpty) _chats.publish();
+    _chats.publishIfNew(_engine.chats.version);
     for (final conversation in _conversations) {
-      if (changed.contains(conversation.chat)) conversation._view.publish();
+      conversation._publish(changed);
     }
     _pending.publishIfNew(_engine.outbox.version);
+    _changes.publishIfNew(_engine.outbox.version);
     for (final stream in <Computed<Object>>[_connection, _presence, _settings]) {
       stream.publishIfNew(stream.value);
     }
@@ -335,6 +388,7 @@ final class ParleyClient {
       _connection,
       _chats,
       _pending,
+      _changes,
       _presence,
       _settings,
       ..._conversations.map((one) => one._view),
@@ -342,6 +396,11 @@ final class ParleyClient {
       stream.close();
     }
   }
+}
+
+String? _filesFolder(ParleyStorage storage, String? directory) {
+  if (storage is SqliteStorage && !const {'', ':memory:'}.contains(storage.path)) return '${storage.path}.files';
+  return directory == null ? null : '$directory/parley-files';
 }
 
 Uri _socketUrl(Uri base) => base.resolve('v1/ws').replace(scheme: base.isScheme('https') ? 'wss' : 'ws');

@@ -2,11 +2,14 @@ part of 'client.dart';
 
 /// Everything that a chat's screen shows.
 final class ConversationView {
-  ConversationView._(Engine engine, String id, this.chat)
-    : _cached = [...?engine.cache[id]?.timeline.all],
-      messages = [...?engine.cache[id]?.timeline.range],
-      hasMore = engine.cache[id]?.timeline.hasOlder ?? true,
-      pending = engine.outbox.pending.where((message) => message.chat == id).toList(),
+  ConversationView._(Conversation of, Engine engine, String id)
+    : chat = engine.chats[id],
+      _cached = [...?of._timeline?.all.map(engine.outbox.overlay(id).message)],
+      messages = of._messages.map(engine.outbox.overlay(id).message).toList(),
+      hasMore = of._hasOlder,
+      hasNewer = of._shownWindow != null,
+      loading = of._isLoading,
+      pending = of._shownWindow == null ? of._client.pending.value.where(of._owns).toList() : [],
       typing = engine.hints.typing[id] ?? const [],
       readBy = engine.hints.readBy[id],
       viewerCount = engine.hints.viewers[id] ?? 0,
@@ -17,13 +20,19 @@ final class ConversationView {
   /// Null until the chat's summary is known.
   final Chat? chat;
 
-  /// The loaded messages, oldest first and without gaps.
+  /// The loaded messages, oldest first and without gaps. Offline, a chat without any shows its last message.
   final List<Message> messages;
 
   /// Older messages may exist.
   final bool hasMore;
 
-  /// The user's messages that follow [messages].
+  /// [messages] ends before the newest message, because the chat was opened around an older one.
+  final bool hasNewer;
+
+  /// The first page is on its way. Until then, [messages] has the newest cached ones.
+  final bool loading;
+
+  /// The user's messages that follow [messages]. Empty while [hasNewer] is true.
   final List<PendingMessage> pending;
 
   /// The IDs of the users who are typing.
@@ -44,26 +53,72 @@ final class ConversationView {
 
 /// A chat that is on screen. Only the 8 chats that were opened last receive typing, posts and streamed text.
 final class Conversation {
-  Conversation._(this._client, this.chat) {
+  Conversation._(this._client, this._chat, {Window? window, String? peer}) : _window = window, _peer = peer {
     _client._conversations.add(this);
-    _client._shell.run(() => _client._engine.hints.open.add(chat));
+    if (window != null) _engine.history.windows.add(window);
+    if (peer == null) _focus();
+    _publish(const {});
   }
 
   final ParleyClient _client;
-  final String chat;
-  late final _view = Computed(() => ConversationView._(_client._engine, chat, _client.chat(chat)));
+  final Window? _window;
+  final String? _peer;
+  String _chat;
+  bool _wasOffline = false;
+  int _changes = 0;
+  late final _view = Computed(() => ConversationView._(this, _engine, chat));
 
+  /// Empty while the chat of [ParleyClient.openDirect] does not exist.
+  String get chat => _chat;
   ValueStream<ConversationView> get view => _view;
 
   /// Adds a page of older messages to the [view].
-  Future<void> loadOlder() => _client.history(chat, before: view.value.messages.firstOrNull?.seq);
+  Future<void> loadOlder() async {
+    if (!_awaitsChat) await _client.history(chat, before: _shownWindow?.from ?? _timeline?.range.firstOrNull?.seq);
+  }
+
+  /// Adds a page of newer messages to the [view], if it has `hasNewer`.
+  Future<void> loadNewer() async {
+    if (_shownWindow case final window?) await _client.history(chat, after: window.to);
+  }
 
   /// Reports that the user is typing, or has stopped. Call it for each keystroke; the client limits the rate.
-  void typing({bool off = false}) => _client._shell.run(() => _client._engine.hints.setTyping(chat, !off));
+  void typing({bool off = false}) => _client._shell.run(() => _engine.hints.setTyping(chat, !off));
 
   void close() {
     if (!_client._conversations.remove(this)) return;
-    _client._shell.run(() => _client._engine.hints.open.remove(chat));
+    _client._shell.run(() => _engine.hints.open.remove(chat));
+    _engine.history.windows.remove(_window);
     _view.close();
+  }
+
+  Engine get _engine => _client._engine;
+  Timeline? get _timeline => _engine.cache[chat]?.timeline;
+  Window? get _shownWindow => _timeline != null && _window?.isIn(_timeline!) == true ? _window : null;
+  bool get _awaitsChat => _peer != null && chat.isEmpty;
+  bool get _isLoading => !_awaitsChat && _engine.history.isLoading(chat, _window);
+  bool get _hasOlder => _shownWindow == null ? _timeline?.hasOlder ?? !_awaitsChat : _window!.from > 1;
+
+  Iterable<Message> get _messages {
+    if (_shownWindow case Window(:final from, :final to)) {
+      return _timeline!.all.where((message) => message.seq >= from && message.seq <= to);
+    }
+    final range = _timeline?.range ?? const [];
+    final last = _engine.cache[chat]?.last;
+    return range.isEmpty && _wasOffline && last != null && !last.stale ? [last] : range;
+  }
+
+  bool _owns(PendingMessage message) => message.chat == chat || message.request.to == _peer;
+
+  void _focus() => _client._shell.run(() => _engine.hints.open.add(chat));
+
+  void _publish(Set<String> changed) {
+    if (_awaitsChat) {
+      _chat = _engine.cache.target({'to': _peer})?.id ?? '';
+      if (!_awaitsChat) _focus();
+    }
+    if (changed.contains(chat)) _changes++;
+    _wasOffline |= _engine.session.isDown;
+    _view.publishIfNew((chat, _changes, _isLoading, _wasOffline, _awaitsChat ? _engine.outbox.version : 0));
   }
 }

@@ -46,6 +46,15 @@ final class ClientException extends ParleyException {
   String get name => kind.name.replaceAllMapped(RegExp('[A-Z]'), (letter) => '_${letter[0]!.toLowerCase()}');
 }
 
+/// The token callback throws this if the user must log in again. The client then stays closed with the error
+/// `no_token` until `connect` is called, and keeps its data. It retries after any other exception.
+final class SessionEnded implements Exception {
+  const SessionEnded();
+
+  @override
+  String toString() => 'the token callback has ended the session';
+}
+
 const cannotEncrypt = ClientException(
   ErrorKind.encryptionRequired,
   'the chat is encrypted, and this SDK cannot encrypt',

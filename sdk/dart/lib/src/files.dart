@@ -4,8 +4,7 @@ import 'dart:io';
 import 'client.dart';
 import 'errors.dart';
 import 'models.g.dart';
-
-const _silence = Duration(seconds: 60); // a transfer without progress fails after this time
+import 'uploader.dart';
 
 /// Attachments. These calls need a connection.
 extension Files on ParleyClient {
@@ -21,42 +20,28 @@ extension Files on ParleyClient {
     int? height,
   }) async {
     final link = await request(UploadRequest(chat: chat, to: to, contentType: contentType, size: size));
-    final http = HttpClient();
-    Timer? watchdog;
-    T progress<T>(T value) {
-      watchdog?.cancel();
-      watchdog = Timer(_silence, () => http.close(force: true));
-      return value;
-    }
-
     try {
-      final put = await progress(http.putUrl(_resolve(link)));
-      put.done.ignore(); // the calls below report the same error
-      put.contentLength = size;
-      put.headers.set(HttpHeaders.contentTypeHeader, contentType);
-      if (link.writeOnce) put.headers.set(HttpHeaders.ifNoneMatchHeader, '*');
-      await put.addStream(bytes.map(progress));
-      _checkStatus(await put.close());
+      final target = resolveLink(url, link);
+      _checkStatus(
+        await putBytes(HttpClient(), target, bytes, size: size, contentType: contentType, writeOnce: link.writeOnce),
+      );
     } on Exception catch (error) {
       throw _failure(error);
-    } finally {
-      watchdog?.cancel();
-      http.close(force: true);
     }
     return Attachment(ref: link.ref, name: name, contentType: contentType, size: size, width: width, height: height);
   }
 
   /// Returns a URL for the attachment [ref] of the message [seq]. It needs no token, and lasts at least 15 minutes.
   Future<Uri> fileUrl(String chat, int seq, String ref) async =>
-      _resolve(await request(DownloadRequest(chat: chat, seq: seq, ref: ref)));
+      resolveLink(url, await request(DownloadRequest(chat: chat, seq: seq, ref: ref)));
 
   Stream<List<int>> download(String chat, int seq, String ref) async* {
     final source = await fileUrl(chat, seq, ref);
     final http = HttpClient();
     try {
-      final response = await http.getUrl(source).then((get) => get.close()).timeout(_silence);
-      _checkStatus(response);
-      await for (final chunk in response.timeout(_silence)) {
+      final response = await http.getUrl(source).then((get) => get.close()).timeout(transferSilence);
+      _checkStatus(response.statusCode);
+      await for (final chunk in response.timeout(transferSilence)) {
         yield chunk;
       }
     } on Exception catch (error) {
@@ -65,13 +50,10 @@ extension Files on ParleyClient {
       http.close(force: true);
     }
   }
-
-  /// A relative link keeps the path prefix of a reverse proxy.
-  Uri _resolve(FileLink link) => url.resolve(link.url.startsWith('/') ? '.${link.url}' : link.url);
 }
 
-void _checkStatus(HttpClientResponse response) {
-  if (response.statusCode ~/ 100 != 2) throw HttpException('the server responded with status ${response.statusCode}');
+void _checkStatus(int status) {
+  if (status ~/ 100 != 2) throw HttpException('the server responded with status $status');
 }
 
 /// Omits the URL of an [HttpException], because a signed URL is a credential.

@@ -25,7 +25,7 @@ extension Push on ParleyClient {
   }) async {
     if (connection.value.status == ConnectionStatus.offline) connect(); // a push shows that the network is back
     final seq = int.tryParse('${payload['seq']}');
-    if (payload['chat_id'] case final String chat) return (chat: chat, seq: seq);
+    if (payload['chat_id'] case final String chat when chat.isNotEmpty) return (chat: chat, seq: seq);
     final hash = payload['chat'];
     if (hash is! String || hash.isEmpty) return null;
     final checked = <String>{};

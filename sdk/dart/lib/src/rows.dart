@@ -1,6 +1,7 @@
 import 'dart:convert';
 import 'dart:io';
 
+import 'engine/row_shapes.dart';
 import 'errors.dart';
 import 'model.dart';
 import 'sqlite_storage.dart';
@@ -26,8 +27,10 @@ final class Rows {
   final _keys = <String>{};
   bool wasRebuilt = false;
 
+  /// The rows of messages remain text, which their timeline decodes when it is first used.
   Future<Json> load() async {
-    final Json rows = (await _storage.load()).map((key, text) => MapEntry(key, tryDecode(text)));
+    final texts = await _storage.load();
+    final Json rows = texts.map((key, text) => MapEntry(key, key.startsWith('message/') ? text : decodeRow(key, text)));
     if (rows['format'] case {'version': final int version} when version > formatVersion) {
       throw ClientException(ErrorKind.storage, 'the storage has format $version; this SDK reads up to $formatVersion');
     }
@@ -37,8 +40,11 @@ final class Rows {
       for (final MapEntry(:key, :value) in rows.entries)
         if (_irreplaceable.hasMatch(key))
           key: ?value
-        else if (value case {'summary': final Json summary} when summary['encrypted'] == true)
-          key: {'summary': summary},
+        else if ((key.split('/'), tryDecode(texts[key]!)) case (['chat', final id], {'summary': final Json summary}))
+          if (summary['encrypted'] == true)
+            key: {
+              'summary': {'chat': id, 'kind': summary['kind'], 'peer': '${summary['peer'] ?? ''}', 'encrypted': true},
+            },
     };
     await _replace(kept);
     wasRebuilt = true;

@@ -6,16 +6,18 @@ import 'engine/context.dart';
 import 'engine/engine.dart';
 import 'errors.dart';
 import 'model.dart';
+import 'outbox_files.dart';
 import 'rows.dart';
 import 'transport.dart';
 import 'views.dart';
 
 /// Does the engine's I/O. Events that occur during a storage write share the next write.
 final class Shell {
-  Shell(this.engine, this._storage, this.clock, this._connect, this._token, this._log);
+  Shell(this.engine, this._storage, this.files, this.clock, this._connect, this._token, this._log);
 
   final Engine engine;
   final ParleyClock clock;
+  final OutboxFiles files;
   final Rows _storage;
   final void Function(String event, String detail)? _log;
   final ParleySocket Function(SocketListener) _connect;
@@ -31,7 +33,7 @@ final class Shell {
   var _results = <void Function()>[];
   ParleySocket? _socket;
   void Function()? _cancelTimer;
-  Future<void>? _draining, _stopping;
+  Future<void>? _draining, _stopping, _queue;
   bool _isDirty = false;
   ParleyException? stopReason;
   Connection? _logged;
@@ -49,7 +51,8 @@ final class Shell {
   }
 
   /// Like [run], for work with a result. The result is delivered after its effects are stored.
-  Future<T> call<T>(void Function(Reply<T>) work) {
+  /// With [hurries], the work does not wait for the long backoff of the background.
+  Future<T> call<T>(void Function(Reply<T>) work, {bool hurries = true}) {
     if (stopReason case final reason?) return Future.error(reason);
     final call = Completer<T>();
     void later(void Function() complete) => _results.add(() => _calls.remove(call) ? complete() : null);
@@ -60,10 +63,24 @@ final class Shell {
         call.completeError(error);
       }),
     );
-    run(engine.session.shortenBackoff);
+    if (hurries) run(engine.session.shortenBackoff);
     run(() => work(reply));
     _calls.add(call);
     return call.future;
+  }
+
+  /// Starts [work] after [prepare], and after all earlier work has started. This keeps the order of the application's
+  /// calls while a file is being copied.
+  Future<T> inOrder<T>(Future<T> Function() work, {Future<void> Function()? prepare}) {
+    if (_queue == null && prepare == null) return work();
+    late final Future<T> result;
+    final started = Future<void>.value(_queue).then((_) async {
+      if (stopReason == null) await prepare?.call();
+      result = work()..ignore();
+    });
+    final queue = _queue = started.then<void>((_) {}, onError: (_) {});
+    queue.then((_) => identical(_queue, queue) ? _queue = null : null);
+    return started.then((_) => result);
   }
 
   /// [last] runs after the last step, while the storage is still open.
@@ -77,6 +94,7 @@ final class Shell {
     await _draining;
     _cancelTimer?.call();
     _socket?.close();
+    files.abortAll();
     for (final call in _calls) {
       call.completeError(stopReason!);
     }
@@ -144,7 +162,11 @@ final class Shell {
       case FetchToken():
         Future.sync(_token).then(
           (token) => run(() => engine.session.tokenGiven(token)),
-          onError: (Object error) => run(() => engine.session.tokenFailed('$error')),
+          onError: (Object error) => run(
+            () => error is SessionEnded
+                ? engine.session.disconnect(ClientException(ErrorKind.noToken, '$error'))
+                : engine.session.tokenFailed('$error'),
+          ),
         );
       case OpenSocket(:final number):
         _open(number);
@@ -155,6 +177,14 @@ final class Shell {
         _socket?.send(text);
       case Emit(:final event):
         events.add(event);
+      case StartPut():
+        files.put(action, run);
+      case AbortPut(:final put):
+        files.abort(put);
+      case DeleteFile(:final file):
+        files.delete(file);
+      case Log(:final event, :final detail):
+        log(event, detail);
     }
   }
 

@@ -2,6 +2,7 @@ import 'dart:convert';
 import 'dart:io';
 
 import 'errors.dart';
+import 'file_system.dart';
 import 'model.dart';
 import 'models.g.dart';
 
@@ -61,24 +62,16 @@ final class Spool {
       },
   ];
 
-  void remove(File file) => _unlessGone(file.deleteSync);
-  void wipe() => _unlessGone(() => _folder.deleteSync(recursive: true));
+  void remove(File file) => unlessGone(file.deleteSync);
+  void wipe() => unlessGone(() => _folder.deleteSync(recursive: true));
 
   List<File> _files() =>
-      [...?_unlessGone(_folder.listSync)?.whereType<File>().where((file) => file.path.endsWith('.request'))]
+      [...?unlessGone(_folder.listSync)?.whereType<File>().where((file) => file.path.endsWith('.request'))]
         ..sort((a, b) => a.path.compareTo(b.path));
 
   Object? _read(File file) =>
-      _unlessGone<Object?>(() => tryDecode(utf8.decode(file.readAsBytesSync(), allowMalformed: true)));
+      unlessGone<Object?>(() => tryDecode(utf8.decode(file.readAsBytesSync(), allowMalformed: true)));
 
   File _write(File file, Json json) =>
       (File('${file.path}.partial')..writeAsStringSync(jsonEncode(json), flush: true)).renameSync(file.path);
-}
-
-T? _unlessGone<T>(T Function() work) {
-  try {
-    return work();
-  } on PathNotFoundException {
-    return null;
-  }
 }

@@ -50,11 +50,14 @@ final class SpoolKeeper {
       _shell.engine.cache[chat]?.summary.encrypted == true && !_account.encrypted.contains(chat);
 
   Future<void> _import(Spooled spooled) async {
-    await _shell.call<void>((reply) {
-      final inDoubt = spooled.request is SendRequest; // the handler may have sent it
-      _shell.engine.outbox.add(spooled.request, (done: (_) {}, fail: reply.fail), inDoubt: inDoubt);
+    await _shell.call<void>(hurries: false, (reply) {
+      _shell.engine.outbox.add(spooled.request, (
+        done: (_) {},
+        fail: reply.fail,
+      ), shared: spooled.request is SendRequest);
       reply.done(null); // has no effect if a full outbox has failed the call
     });
     spool.remove(spooled.file);
+    _shell.run(_shell.engine.session.shortenBackoff); // only now, because a failed import repeats with each poll
   }
 }

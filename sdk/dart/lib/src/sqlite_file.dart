@@ -1,6 +1,7 @@
 import 'dart:io';
 
 import 'errors.dart';
+import 'file_system.dart';
 import 'sqlite.dart';
 
 const _setup = [
@@ -30,6 +31,7 @@ final class SqliteFile {
   Map<String, String> load() {
     for (final isConfirmed in [false, true]) {
       try {
+        _finishRebuild();
         return _read();
       } on SqliteDamage {
         if (isConfirmed) _rebuild(); // the previous holder of the lock may already have replaced the file
@@ -69,7 +71,13 @@ final class SqliteFile {
       next.close();
     }
     File(_path).renameSync('$_path.damaged');
-    file.renameSync(_path);
+    _finishRebuild();
+  }
+
+  /// The process can be killed between the two renames, so each start looks for an unfinished rebuild.
+  void _finishRebuild() {
+    if (File(_path).existsSync() || !File('$_path.damaged').existsSync()) return;
+    unlessGone(() => File('$_path.rebuilt').renameSync(_path));
   }
 
   /// Reads both without and with the index, because either the index or the table may be damaged.

@@ -31,12 +31,8 @@ final class Computed<T> extends ValueStream<T> {
     return output.stream.listen(onData, onError: onError, onDone: onDone, cancelOnError: cancelOnError);
   }
 
-  void publish() {
-    if (_changes.hasListener) _changes.add(value);
-  }
-
   void publishIfNew(Object version) {
-    if (version != _version) publish();
+    if (version != _version && _changes.hasListener) _changes.add(value);
     _version = version;
   }
 

@@ -85,16 +85,49 @@ final class Chat {
 
 /// A message of the outbox that is not in its chat yet.
 final class PendingMessage {
-  const PendingMessage(this.request, {required this.chat, required this.sent, this.error});
+  const PendingMessage(
+    this.request, {
+    required this.chat,
+    required this.sent,
+    this.error,
+    this.createdMs = 0,
+    this.files = const [],
+  });
 
   final SendRequest request;
 
   /// Null for the first message of a direct chat.
   final String? chat;
 
+  /// When the user sent the message, in Unix milliseconds on the server's clock.
+  final int createdMs;
+  final List<PendingFile> files;
+
   /// The server has stored the message.
   final bool sent;
 
   /// Why the message was rejected. It then stays in the outbox until it is cancelled.
   final ParleyException? error;
+}
+
+/// `path` is the device's copy, which lasts as long as the pending message. `sentBytes` grows to the attachment's size.
+typedef PendingFile = ({String path, Attachment attachment, int sentBytes});
+
+/// An unconfirmed request of the outbox, other than a message or a read position.
+final class PendingChange {
+  const PendingChange(this.id, this.frame, {required this.createdMs, this.error});
+
+  /// The argument for `cancel` and `retry`.
+  final String id;
+
+  /// The request in the protocol's JSON form.
+  final Json frame;
+  final int createdMs;
+
+  /// Why the change was rejected. The views then no longer show its effect.
+  final ParleyException? error;
+
+  /// The request type, such as `message.edit`.
+  String get type => frame['type'] as String;
+  String? get chat => frame['chat'] as String?;
 }

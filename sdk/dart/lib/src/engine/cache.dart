@@ -6,31 +6,37 @@ import '../views.dart';
 import 'chat_record.dart';
 import 'context.dart';
 import 'entries.dart';
+import 'overlay.dart';
 
 const _expiryCheckMs = 2000; // the longest wait without reading the clock, because timers stop while a phone sleeps
 
-/// The cache keeps the newest `messages` messages of the `chats` most recent chats. Open chats are not limited.
+/// The cache keeps the newest `messages` messages of the `chats` pinned or most recent chats.
+/// Open chats are not limited.
 typedef CacheLimits = ({int chats, int messages});
+
+/// The kinds of chats that need work. The cache indexes them, so that no step has to look at all chats.
+enum Subset { outdated, lagging, stale, filled, oversized }
 
 /// The records of all chats, and the work that spans them: expiry, erasure and eviction.
 final class Cache {
   Cache(this._context, this._limits, Json rows) : _contacts = {...?rows['contacts'] as Json?} {
     settings = readModel(rows['settings'], Settings.fromJson) ?? settings;
     _status = readModel(rows['status'], Status.fromJson) ?? _status;
-    for (final key in rows.keys) {
-      if (key.split('/') case ['chat' || 'range', final id]) {
+    for (final MapEntry(:key, :value) in rows.entries) {
+      if (key.split('/') case ['chat' || 'range', final id] || ['message', final id, _]) {
         Json row(String table) => rows['$table/$id'] as Json? ?? const {};
-        _records[id] ??= ChatRecord(_context, id, _noteDeadline, row('chat'), row('range'));
+        final chat = _records[id] ??= ChatRecord(_context, id, _noteDeadline, row('chat'), row('range'));
+        if (value is String) chat.timeline.undecoded[key] = value;
       }
     }
-    for (final MapEntry(:key, :value) in rows.entries) {
-      if (key.split('/') case ['message', final id, _]) record(id).timeline.show(Message.fromJson(value as Json));
-    }
+    _context.unindexed.addAll(_records.keys);
   }
 
   final Context _context;
   final CacheLimits _limits;
   final _records = <String, ChatRecord>{};
+  final _subsets = [for (final _ in Subset.values) <ChatRecord>{}];
+  final _byPeer = <String, ChatRecord>{};
   final Json _contacts; // user ID -> the user's own label
   final _erased = <String>{};
   late final _alarm = Alarm(_context);
@@ -45,26 +51,26 @@ final class Cache {
   ChatRecord? operator [](Object? id) => _records[id];
   ChatRecord record(String id) => _records[id] ??= ChatRecord(_context, id, _noteDeadline);
 
+  List<ChatRecord> where(Subset subset) => _indexed(subset).toList();
+
   /// The chat that a request addresses with `chat` or `to`.
   ChatRecord? target(Json frame) => switch (frame) {
-    {'to': final String user} when user.isNotEmpty => all.where((chat) => chat.summary.peer == user).firstOrNull,
+    {'to': final String user} when user.isNotEmpty => _directChat(user),
     _ => this[frame['chat']],
   };
 
-  Chat view(ChatRecord chat, Map<String, ReadMark> reads) =>
-      chat.view(reads[chat.id], _contacts[chat.summary.peer] as String?);
-
-  /// Pinned chats come first and imported chats last. The others are sorted by their last message.
-  List<Chat> list(Map<String, ReadMark> reads) => [
-    for (final chat in all)
-      if (chat.listed && !(chat.summary.channel && chat.role == Role.none)) view(chat, reads),
-  ]..sort(_displayOrder);
+  Chat view(ChatRecord chat, Overlay overlay) => chat.view(overlay, _contacts[chat.summary.peer] as String?);
 
   void clear() {
     for (final chat in all) {
       chat.timeline.restart();
       _context.save('chat/${chat.id}', null);
+      _context.changed(chat.id, row: true);
     }
+    for (final subset in _subsets) {
+      subset.clear();
+    }
+    _byPeer.clear();
     _records.clear();
     _context.save('contacts', _contacts..clear());
     _context.save('settings', settings = Settings());
@@ -81,7 +87,7 @@ final class Cache {
     for (final Contact(:user, :name, :off) in changes.contacts) {
       off ? _contacts.remove(user) : _contacts[user] = name;
       _context.save('contacts', _contacts);
-      if (target({'to': user}) case final chat?) _context.changed(chat.id);
+      if (target({'to': user}) case final chat?) _context.changed(chat.id, row: true);
     }
     if (changes.settings case final next?) _context.save('settings', settings = next);
     if (changes.status case final next?) _context.save('status', _status = next);
@@ -102,6 +108,33 @@ final class Cache {
     _evict(open);
   }
 
+  Set<ChatRecord> _indexed(Subset subset) => (this.._index())._subsets[subset.index];
+
+  ChatRecord? _directChat(String user) {
+    _index();
+    return _byPeer[user]?.summary.peer == user ? _byPeer[user] : null;
+  }
+
+  void _index() {
+    if (_context.unindexed.isEmpty) return;
+    for (final chat in _context.unindexed.map((id) => _records[id]).nonNulls) {
+      final peer = chat.summary.peer;
+      if (peer.isNotEmpty && _byPeer[peer]?.summary.peer != peer) _byPeer[peer] = chat;
+      for (final subset in Subset.values) {
+        _belongs(chat, subset) ? _subsets[subset.index].add(chat) : _subsets[subset.index].remove(chat);
+      }
+    }
+    _context.unindexed.clear();
+  }
+
+  bool _belongs(ChatRecord chat, Subset subset) => switch (subset) {
+    Subset.outdated => chat.outdated,
+    Subset.lagging => chat.timeline.head > 0 && chat.timeline.head < chat.newest && chat.readsLog,
+    Subset.stale => chat.timeline.stale.isNotEmpty,
+    Subset.filled => chat.timeline.head > 0,
+    Subset.oversized => chat.timeline.length > _limits.messages,
+  };
+
   void _noteDeadline(int ms) => _deadline = min(_deadline, ms);
 
   void _expire() {
@@ -115,22 +148,16 @@ final class Cache {
   }
 
   void _evict(Iterable<String> open) {
-    final idle = [
-      for (final chat in all)
-        if (chat.timeline.head > 0 && chat.timeline.journals.isEmpty && !open.contains(chat.id)) chat,
-    ];
-    if (idle.length > _limits.chats) idle.sort((a, b) => (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0));
-    for (final (i, chat) in idle.indexed) {
-      i < _limits.chats ? chat.timeline.trim(_limits.messages) : chat.timeline.restart();
+    bool isIdle(ChatRecord chat) => chat.timeline.journals.isEmpty && !open.contains(chat.id);
+    final filled = _indexed(Subset.filled);
+    if (filled.length - open.toSet().where((id) => filled.contains(this[id])).length > _limits.chats) {
+      final idle = filled.where(isIdle).toList();
+      while (idle.length > _limits.chats) {
+        idle.remove(idle.reduce((a, b) => a.rank <= b.rank ? a : b)..timeline.restart());
+      }
+    }
+    for (final chat in where(Subset.oversized).where(isIdle)) {
+      chat.timeline.trim(_limits.messages);
     }
   }
-}
-
-int _displayOrder(Chat a, Chat b) {
-  if (a.state.pinned != b.state.pinned) return a.state.pinned ? -1 : 1;
-  if (a.importedMs.sign != b.importedMs.sign) return a.importedMs.sign - b.importedMs.sign;
-  int timeOf(Chat chat) => chat.importedMs > 0 ? chat.importedMs : chat.last?.tsMs ?? 0;
-  if (timeOf(a) != timeOf(b)) return timeOf(b) - timeOf(a);
-  BigInt idOf(Chat chat) => BigInt.parse(chat.last?.messageId ?? '0');
-  return a.importedMs > 0 || idOf(a) == idOf(b) ? a.id.compareTo(b.id) : idOf(b).compareTo(idOf(a));
 }

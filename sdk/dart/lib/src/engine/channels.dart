@@ -47,7 +47,7 @@ final class Channels {
     }
   }
 
-  void step() => _cache.all.forEach(_fillGap);
+  void step() => _cache.where(Subset.lagging).forEach(_fillGap);
 
   void _append(ChatRecord chat, Iterable<Message> entries) {
     for (final entry in entries) {

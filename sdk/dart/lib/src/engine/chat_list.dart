@@ -46,7 +46,7 @@ final class ChatListLoader {
       if (!_alarm.isSet) _fetch(page, _continueAfter);
       return;
     }
-    final outdated = _cache.all.where((chat) => chat.outdated);
+    final outdated = _cache.where(Subset.outdated);
     final available = outdated.where((chat) => !chat.summary.unavailable);
     final revisions = available.fold(0, (sum, chat) => sum + chat.revision);
     // A new change must not wait for the backoff of an unavailable chat.
@@ -61,10 +61,7 @@ final class ChatListLoader {
   void _refresh() {
     if (_call != null || _rest != null) return;
     _rounds++;
-    _fetchHeads({
-      for (final chat in _cache.all)
-        if (chat.outdated) chat: chat.revision,
-    }, {});
+    _fetchHeads({for (final chat in _cache.where(Subset.outdated)) chat: chat.revision}, {});
   }
 
   void _fetchHeads(_Wanted wanted, _Wanted omitted) {
@@ -96,7 +93,8 @@ final class ChatListLoader {
   }
 
   void _fetch(Request<ChatList> request, void Function(ChatList) done) {
-    final before = {for (final chat in _cache.all) chat: (chat.revision, chat.applied)};
+    final chats = request is HeadsRequest ? request.chats.map(_cache.record) : _cache.all;
+    final before = {for (final chat in chats) chat: (chat.revision, chat.applied)};
     void apply(ChatList page) {
       _call = null;
       for (final summary in page.chats) {

@@ -5,6 +5,7 @@ import '../models.g.dart';
 import '../views.dart';
 import 'context.dart';
 import 'entries.dart';
+import 'overlay.dart';
 import 'timeline.dart';
 
 const _blockRechecks = 5;
@@ -48,8 +49,8 @@ final class ChatRecord {
   /// The seq of the last entry that was applied.
   int applied;
 
-  /// The seq of the last entry that is known to exist.
-  int newest = 0;
+  int _newest = 0;
+  int? _rank;
   int _count, _seen, _readSeq; // unread = count - seen
   int _rechecks = 0;
 
@@ -65,6 +66,16 @@ final class ChatRecord {
     'read_seq': _readSeq,
   };
 
+  /// The seq of the last entry that is known to exist.
+  int get newest => _newest;
+  set newest(int seq) {
+    _newest = seq;
+    _context.unindexed.add(id);
+  }
+
+  /// The cache evicts the messages of the chat with the lowest rank first.
+  int get rank => _rank ??= (state?.pinned == true ? never : 0) + (last?.tsMs ?? 0);
+
   Role get role => state?.left == true ? Role.none : summary.role;
 
   /// The entries come from `posts` and `history`. Only a channel's staff gets them through the inbox.
@@ -75,16 +86,16 @@ final class ChatRecord {
 
   bool has(int seq) => seq <= max(applied, timeline.head > 0 ? timeline.head : last?.seq ?? 0);
 
-  /// [pending] is a read position that the server has not confirmed.
-  Chat view(ReadMark? pending, String? contactName) {
+  Chat view(Overlay overlay, String? contactName) {
+    final pending = overlay.read;
     final unread = role == Role.none ? 0 : max(0, _count - max<int>(_seen, pending?.count ?? 0));
     final names = summary.kind == ChatKind.direct
         ? [contactName ?? '', summary.peerName, summary.peer]
         : [summary.name];
     return Chat(
-      summary,
-      state: state ?? ChatState(chat: id),
-      last: last,
+      overlay.summary(summary),
+      state: overlay.state(state ?? ChatState(chat: id)),
+      last: last == null ? null : overlay.message(last!),
       role: role,
       unread: unread,
       mentions: min(unread, summary.mentions),
@@ -113,7 +124,8 @@ final class ChatRecord {
     }
 
     _expireRestriction();
-    timeline.updateAll(check);
+    timeline.expire(check);
+    _onDeadline(timeline.deadline);
     if (last case final message?) _setLast(check(message));
   }
 
@@ -302,6 +314,7 @@ final class ChatRecord {
 
   void _save() {
     _context.save('chat/$id', this);
-    _context.changed(id);
+    _context.changed(id, row: true);
+    _rank = null;
   }
 }

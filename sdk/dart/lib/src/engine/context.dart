@@ -28,6 +28,31 @@ final class Emit extends Action {
   final Model event;
 }
 
+/// Uploads a stored file. [reply] receives the HTTP status.
+final class StartPut extends Action {
+  StartPut(this.file, this.attachment, this.link, this.progress, this.reply);
+  final String file;
+  final Attachment attachment;
+  final FileLink link;
+  final void Function(int bytes) progress;
+  final Reply<int> reply;
+}
+
+final class AbortPut extends Action {
+  AbortPut(this.put);
+  final StartPut put;
+}
+
+final class DeleteFile extends Action {
+  DeleteFile(this.file);
+  final String file;
+}
+
+final class Log extends Action {
+  Log(this.event, this.detail);
+  final String event, detail;
+}
+
 /// The caller must store `rows` before it executes `actions`. This one rule ensures that an entry is stored before its
 /// ack, and an outbox item before its request. A null row is deleted. `changed` has the IDs of the changed chats.
 typedef Output = ({Map<String, String?> rows, List<Action> actions, Set<String> changed});
@@ -53,10 +78,19 @@ final class Context {
   var _actions = <Action>[];
   var _changed = <String>{};
 
+  /// The chats that the cache must index again, and those whose row in the chat list must be built again.
+  final unindexed = <String>{}, changedRows = <String>{};
+
   /// [value] is encoded at the end of the step, so it may still change. Null deletes the row.
   void save(String key, Object? value) => _rows[key] = value;
   void act(Action action) => _actions.add(action);
-  void changed(String chat) => _changed.add(chat);
+
+  /// Without [row], the change concerns only the chat's conversation.
+  void changed(String chat, {bool row = false}) {
+    _changed.add(chat);
+    unindexed.add(chat);
+    if (row) changedRows.add(chat);
+  }
 
   Output take() {
     final rows = _rows.map((key, value) => MapEntry(key, value == null ? null : jsonEncode(value)));

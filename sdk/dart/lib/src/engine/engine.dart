@@ -6,11 +6,13 @@ import '../models.g.dart';
 import 'cache.dart';
 import 'channels.dart';
 import 'chat_list.dart';
+import 'chat_rows.dart';
 import 'context.dart';
 import 'entries.dart';
 import 'hints.dart';
 import 'history.dart';
 import 'outbox.dart';
+import 'prefetch.dart';
 import 'requests.dart';
 import 'session.dart';
 import 'streams.dart';
@@ -21,7 +23,7 @@ const _withContent = {'send', 'message.edit', 'stream.append', 'draft', 'upload'
 /// The sync engine of one device. It does no I/O: the caller sets the time in [context], passes events and calls to
 /// the parts, and then executes the output of [step].
 final class Engine implements Gate {
-  Engine(this.context, Json rows, CacheLimits limits) {
+  Engine(this.context, Json rows, CacheLimits limits, int prefetchChats) {
     if (rows['user'] case final owner? when owner != context.user) {
       throw ClientException(ErrorKind.wrongUser, 'the storage belongs to $owner; give each user a separate one');
     }
@@ -33,7 +35,9 @@ final class Engine implements Gate {
     _streams = Streams(cache, history);
     channels = Channels(session.requests, cache, _applyEntry);
     hints = Hints(context, session, cache, _streams.catchUp);
-    outbox = Outbox(context, session.requests, cache, history, confirmed, rows);
+    outbox = Outbox(context, session, this, cache, history, confirmed, rows);
+    chats = ChatRows(context, cache, outbox);
+    _prefetch = Prefetch(cache, history, prefetchChats, limits);
     cache.step(const []); // messages may have disappeared while the app was not running
   }
 
@@ -44,6 +48,8 @@ final class Engine implements Gate {
   late final Channels channels;
   late final Hints hints;
   late final Outbox outbox;
+  late final ChatRows chats;
+  late final Prefetch _prefetch;
   late final ChatListLoader _list;
   late final Streams _streams;
   bool sendBeforeSync = false;
@@ -54,12 +60,13 @@ final class Engine implements Gate {
     cache.step(hints.open);
     hints.step();
     _streams.step();
-    outbox.step(canPipeline: session.canPipeline);
+    outbox.step();
     history.step(hints.open);
     if (session.online) {
       _list.step();
       channels.step();
     }
+    if (session.live && _list.isComplete) _prefetch.step(chats.sorted, hints.open);
     session.requests.step();
     outbox.saveAttempts();
     return context.take();
@@ -73,8 +80,9 @@ final class Engine implements Gate {
     if (cache.target(frame) case final chat? when chat.listed) {
       return chat.summary.unavailable || (chat.outdated && !_list.isComplete);
     }
-    final unknownPeers = cache.all.where((chat) => chat.summary.kind == ChatKind.direct && chat.summary.peer.isEmpty);
-    return !_list.isComplete || (frame['to'] != null && unknownPeers.any((chat) => chat.outdated));
+    final outdated = cache.where(Subset.outdated).map((chat) => chat.summary);
+    return !_list.isComplete ||
+        (frame['to'] != null && outdated.any((it) => it.kind == ChatKind.direct && it.peer.isEmpty));
   }
 
   @override
@@ -93,7 +101,7 @@ final class Engine implements Gate {
     if (request case {'to': final peer} || {'kind': 'direct', 'members': [final peer]}) chat.patch({'peer': peer});
     if (type == 'chat.join' && chat.role == Role.none) chat.applySummary(ChatSummary.fromJson(response));
     if (!chat.summary.channel) return;
-    if (type == 'message.react') return history.reload(id, request['seq'] as int, () {});
+    if (type == 'message.react') return history.reload(id, request['seq'] as int, () => outbox.settle(request));
     chat.newest = max(chat.newest, Sent.fromJson(response).seq);
     if (type != 'send' || chat.timeline.head == 0) chat.outdate();
   }
@@ -140,5 +148,6 @@ final class Engine implements Gate {
   void _lost() {
     hints.lost();
     _streams.clear();
+    _prefetch.reset();
   }
 }

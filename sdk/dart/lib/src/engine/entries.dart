@@ -26,6 +26,7 @@ extension Entries on Message {
   bool get isDisplayed => !_changes.contains(kind);
   bool get canBeLast => isDisplayed && kind != EntryKind.role && kind != EntryKind.rules && !metadataOnly;
   bool adds(String user) => kind == EntryKind.added && users.contains(user);
+  bool hasOwnReaction(String reaction) => reactions.any((one) => one.mine && _same(one, reaction));
   bool names(String user) => [sender, quote?.sender, ...users, ...mentions].contains(user);
 
   /// When the message or its quote disappears.
@@ -62,7 +63,7 @@ extension Entries on Message {
   Message withCounts(List<Reaction> counts) => patch({
     'reactions': [
       for (final Reaction(:reaction, :count) in counts)
-        Reaction(reaction: reaction, count: count, mine: reactions.any((old) => old.mine && _same(old, reaction))),
+        Reaction(reaction: reaction, count: count, mine: hasOwnReaction(reaction)),
     ],
   });
 

@@ -10,6 +10,7 @@ import 'context.dart';
 import 'entries.dart';
 import 'requests.dart';
 import 'session.dart';
+import 'window.dart';
 
 const pageSize = 50;
 const pageMax = 200;
@@ -26,19 +27,30 @@ final class HistoryLoader {
   final Alarm _pause;
   final _filled = <String, Object>{}; // open chat -> the circumstances in which its newest page was loaded
   final _repairing = <ChatRecord>{};
+  final _loaded = <String>{}; // the open chats whose newest page has arrived
+  final windows = <Window>{};
 
   /// Why an open chat could not be loaded.
   final errors = <String, ParleyException>{};
 
   void page(HistoryRequest request, Reply<History> reply) {
     History cached() => _cache.record(request.chat).timeline.read(request);
-    final status = _session.connection.status;
-    final isOffline = status == ConnectionStatus.offline || status == ConnectionStatus.closed;
-    if (isOffline || _isCached(request)) return reply.done(cached());
-    _collect(request, request.limit, const [], (
+    if (_session.isDown || _isCached(request)) return reply.done(cached());
+    collect(request, (
       done: reply.done,
       fail: (error) => _isTemporary(error) ? reply.done(cached()) : reply.fail(error),
     ));
+  }
+
+  /// Fetches a page from the server. With [replaces], it replaces a timeline that is behind.
+  void collect(HistoryRequest request, Reply<History> reply, {bool replaces = false}) =>
+      _collect(request, request.limit, const [], reply, replaces);
+
+  /// Whether the first page of an open chat is missing, and can be expected.
+  bool isLoading(String chat, Window? window) {
+    if (_session.isDown || errors.containsKey(chat)) return false;
+    if (window != null && !window.hasEnded) return window.isMissingFrom(_cache.record(chat).timeline);
+    return !_loaded.contains(chat) && !_isCached(HistoryRequest(chat: chat, limit: pageSize));
   }
 
   /// Fetches the current version of a message into the cache. Retries until there is a final response.
@@ -53,15 +65,21 @@ final class HistoryLoader {
   void step(Iterable<String> open) {
     _filled.removeWhere((id, _) => !open.contains(id));
     errors.removeWhere((id, _) => !open.contains(id));
+    _loaded.retainWhere(open.contains);
+    for (final window in windows) {
+      window.joinIfAdjacent(_cache.record(window.chat).timeline);
+    }
     if (!_session.live || _pause.isSet) return;
+    windows.forEach(_fillWindow);
     open.map(_cache.record).forEach(_fill);
-    _cache.all.where((chat) => chat.timeline.stale.isNotEmpty).forEach(_repair);
+    _cache.where(Subset.stale).forEach(_repair);
   }
 
   void _fill(ChatRecord chat) {
     final circumstances = (chat, chat.timeline.generation, chat.role, _session.socket);
     if (_filled[chat.id] == circumstances) return;
     _filled[chat.id] = circumstances;
+    _loaded.remove(chat.id);
     if (errors.remove(chat.id) != null) _context.changed(chat.id);
     void fail(ParleyException error) {
       errors[chat.id] = error;
@@ -72,7 +90,22 @@ final class HistoryLoader {
     }
 
     final request = HistoryRequest(chat: chat.id, limit: pageSize);
-    if (!_isCached(request)) _collect(request, pageSize, const [], (done: (_) {}, fail: fail));
+    _isCached(request) ? _loaded.add(chat.id) : collect(request, (done: (_) => _loaded.add(chat.id), fail: fail));
+  }
+
+  void _fillWindow(Window window) {
+    if (window.isFetching || !window.isMissingFrom(_cache.record(window.chat).timeline)) return;
+    window.isFetching = true;
+    void end(MessagePage? page) {
+      window.isFetching = false;
+      page == null ? window.hasEnded = true : window.start(_cache.record(window.chat).timeline, page);
+      _context.changed(window.chat);
+    }
+
+    _fetch(HistoryRequest(chat: window.chat, around: window.around, limit: pageSize), (
+      done: end,
+      fail: (_) => end(null),
+    ));
   }
 
   void _repair(ChatRecord chat) {
@@ -94,7 +127,13 @@ final class HistoryLoader {
   }
 
   /// Fetches pages until there are [limit] messages, because edits and reactions also count towards a page's size.
-  void _collect(HistoryRequest request, int limit, List<Message> earlier, Reply<History> reply) {
+  void _collect(
+    HistoryRequest request,
+    int limit,
+    List<Message> earlier,
+    Reply<History> reply, [
+    bool replaces = false,
+  ]) {
     void received(MessagePage page) {
       final chat = _cache.record(request.chat);
       final forward = request.after > 0 || request.fromStart;
@@ -117,10 +156,10 @@ final class HistoryLoader {
       _collect(next, limit, found, reply);
     }
 
-    _fetch(request, (done: received, fail: reply.fail), _session.online ? queryTimeoutMs : _connectingMs);
+    _fetch(request, (done: received, fail: reply.fail), _session.online ? queryTimeoutMs : _connectingMs, replaces);
   }
 
-  void _fetch(HistoryRequest request, Reply<MessagePage> reply, [int? timeoutMs]) {
+  void _fetch(HistoryRequest request, Reply<MessagePage> reply, [int? timeoutMs, bool replaces = false]) {
     final chat = _cache.record(request.chat);
     final timeline = chat.timeline;
     final generation = timeline.generation;
@@ -137,8 +176,13 @@ final class HistoryLoader {
       final page = response.bodyFrom > 0 ? _withPrefix(response, known) : response;
       timeline.journals.remove(journal);
       if (timeline.generation != generation) return _fetch(request, reply, timeoutMs);
+      if (replaces && timeline.head < page.lastSeq) timeline.restart();
       timeline.merge(page, journal);
       if (_isPlain(request)) timeline.extend(page, request.before);
+      for (final window in windows.where((window) => request.thread == 0 && window.isIn(timeline))) {
+        window.extend(request, page);
+        _context.changed(chat.id);
+      }
       chat.newest = max(chat.newest, page.lastSeq);
       chat.refreshLast();
       final hasNews = page.messages.any((one) => one.canBeLast && one.seq > (chat.last?.seq ?? 0));

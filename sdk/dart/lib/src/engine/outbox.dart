@@ -5,111 +5,109 @@ import '../model.dart';
 import '../models.g.dart';
 import '../views.dart';
 import 'cache.dart';
-import 'chat_record.dart';
 import 'context.dart';
 import 'history.dart';
+import 'outbox_item.dart';
+import 'overlay.dart';
 import 'requests.dart';
+import 'session.dart';
+import 'upload.dart';
 
 const outboxMax = 10000;
 const _resyncWaitMs = 10000; // a resync may have skipped the entry that a confirmed message is waiting for
 const _followersMax = 32; // in all chats together, so that stalled chats cannot fill the session's window
-const _followerLength = 4096; // a follower counts once more for each such length of text
+const _settleMs = 10000; // another device may overwrite a confirmed change before this one receives its effect
+const _rejectedMax = 100; // changes, because an app need not cancel them
+const _uploadsMax = 3;
+const _refMs = 23 * 3600000; // the server accepts a file's ref for 24 hours
 const _returnsMax = 2; // a follower that has failed this often waits for its turn, which bounds the repeated work
-
-final class _Item {
-  _Item(this.number, Json row)
-    : frame = row['frame'] as Json,
-      readCount = row['read_count'] as int? ?? 0,
-      keepsMentions = row['keeps_mentions'] == true,
-      inDoubt = row['in_doubt'] == true,
-      error = readModel(row['error'], (json) => ServerException(ErrorFrame.fromJson(json)));
-
-  final int number;
-  final Json frame;
-  final int readCount;
-  final replies = <Reply<Json>>[];
-
-  /// An edit that still needs the message's current mentions, because the server would otherwise remove them.
-  bool keepsMentions;
-  bool inDoubt;
-  bool started = false;
-  bool follows = false;
-  bool followable = false;
-  int returns = 0;
-  Call? call;
-  Sent? sent;
-  ParleyException? error;
-
-  String get key => 'outbox/$number';
-  Object? get type => frame['type'];
-  Object? get id => frame['client_msg_id'];
-  int get seq => frame['seq'] as int? ?? 0;
-  bool get isOpen => sent == null && error == null;
-  int get weight => 1 + (frame['body'] as String? ?? '').length ~/ _followerLength;
-  ReadMark get mark => (seq: seq, count: readCount);
-
-  Json toJson() => {
-    'frame': frame,
-    'read_count': readCount,
-    'keeps_mentions': keepsMentions,
-    'in_doubt': inDoubt,
-    if (error case final error?)
-      'error': error is ServerException ? error.frame : ErrorFrame(name: error.name, message: error.message),
-  };
-}
 
 /// The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
 /// not overtaken by the next one. The exception is a follower: a message that names the one before it as its
 /// predecessor, so that the server keeps the order. Chats do not block each other.
 final class Outbox {
-  Outbox(this._context, this._requests, this._cache, this._history, this._onConfirmed, Json rows) {
+  Outbox(this._context, this._session, this._gate, this._cache, this._history, this._onConfirmed, Json rows) {
     for (final MapEntry(:key, :value) in rows.entries) {
-      if (key.split('/') case ['outbox', final number]) _items.add(_Item(int.parse(number), value as Json));
+      if (!key.startsWith('outbox/')) continue;
+      if (key.split('/') case [_, final number]) _items.add(Item(int.parse(number), value as Json, _context.serverMs));
     }
     _items.sort((a, b) => a.number - b.number);
     _lastNumber = _items.lastOrNull?.number ?? 0;
   }
 
   final Context _context;
-  final Requests _requests;
+  final Session _session;
+  final Gate _gate;
   final Cache _cache;
   final HistoryLoader _history;
   final void Function(Json request, Json response) _onConfirmed;
-  final _items = <_Item>[];
+  final _items = <Item>[];
+  final _uploads = <Item, Upload>{};
+  late final _alarm = Alarm(_context);
+  Map<Object?, List<Item>>? _overlaid; // by chat
   int _lastNumber = 0;
 
   /// Increases with each change.
   int version = 0;
 
-  List<PendingMessage> get pending => [
+  Requests get _requests => _session.requests;
+  Set<String> get fileIds => {for (final item in _items) ...item.files.map((file) => file.id)};
+
+  List<PendingMessage> pending(String Function(String file) pathOf) => [
     for (final item in _items.where((item) => item.type == 'send'))
-      PendingMessage(SendRequest.fromJson(item.frame), chat: _chatOf(item), sent: item.sent != null, error: item.error),
+      PendingMessage(
+        SendRequest.fromJson(item.frame),
+        chat: _chatOf(item),
+        sent: item.sent != null,
+        error: item.error,
+        createdMs: item.createdMs,
+        files: [for (final it in item.files) (path: pathOf(it.id), attachment: it.attachment, sentBytes: it.sentBytes)],
+      ),
   ];
 
-  /// The highest unconfirmed read position of each chat.
-  Map<String, ReadMark> get reads => {
-    for (final item in _items.where((item) => item.type == 'read').toList()..sort((a, b) => a.seq - b.seq))
-      '${item.frame['chat']}': item.mark,
-  };
+  List<PendingChange> get changes => [
+    for (final item in _items.where((item) => item.isChange && item.sent == null))
+      PendingChange(item.handle, item.frame, createdMs: item.createdMs, error: item.error),
+  ];
 
-  void add(Request<Object?> request, Reply<Json> reply, {bool keepsMentions = false, bool inDoubt = false}) {
+  Overlay overlay(String chat) {
+    if (_overlaid == null) {
+      final byChat = _overlaid = {};
+      for (final item in _items.where((item) => item.isOverlaid && item.error == null)) {
+        (byChat[item.frame['chat']] ??= []).add(item);
+      }
+    }
+    return Overlay(_overlaid![chat] ?? const [], _context.user);
+  }
+
+  void add(
+    Request<Object?> request,
+    Reply<Json> reply, {
+    bool keepsMentions = false,
+    bool shared = false,
+    List<StoredFile> files = const [],
+  }) {
     final frame = jsonDecode(jsonEncode(request.frame)) as Json; // a deep copy, which is known to be storable
     if (request.hasIdempotencyKey && (frame['client_msg_id'] ?? '') == '') frame['client_msg_id'] = _context.newId();
-    bool hasSameTarget(_Item item) => item.frame['chat'] == frame['chat'] && item.frame['to'] == frame['to'];
-    if (_withId(frame['client_msg_id']).where(hasSameTarget).firstOrNull case final known?) {
-      if (known.sent case final sent?) return reply.done(sent.json);
-      if (known.error == null) return known.replies.add(reply);
-      _remove(known); // the caller retries a rejected message
-    }
-    if (_items.length >= outboxMax) {
-      return reply.fail(const ClientException(ErrorKind.outboxFull, 'the outbox already has $outboxMax requests'));
-    }
-    final item = _Item(++_lastNumber, {
+    final item = Item(++_lastNumber, {
       'frame': frame,
       'keeps_mentions': keepsMentions,
-      'in_doubt': inDoubt,
+      'shared': shared,
       if (request is ReadRequest) 'read_count': _cache[request.chat]?.markAt(request.seq).count,
-    });
+    }, _context.serverMs);
+    item.files.addAll(files);
+    bool hasSameTarget(Item item) => item.frame['chat'] == frame['chat'] && item.frame['to'] == frame['to'];
+    if (_withId(item.id).where(hasSameTarget).firstOrNull case final known?) {
+      if (known.error == null) {
+        _deleteFiles(item);
+        return known.sent == null ? known.replies.add(reply) : reply.done(known.sent!.json);
+      }
+      _handOver(known, item); // the caller retries a rejected message
+    }
+    if (_items.length >= outboxMax) {
+      _deleteFiles(item);
+      return reply.fail(const ClientException(ErrorKind.outboxFull, 'the outbox already has $outboxMax requests'));
+    }
     item.replies.add(reply);
     for (final old in _items.where((old) => _supersedes(item, old)).toList()) {
       item.replies.addAll(old.replies);
@@ -121,12 +119,34 @@ final class Outbox {
 
   /// Returns false if the item is unknown, or if the server may be executing it.
   bool cancel(String id) {
-    final item = _withId(id).where((item) => item.sent == null && (item.error != null || !item.inDoubt)).firstOrNull;
+    final item = _revocable(id).firstOrNull;
     if (item == null) return false;
     _remove(item);
     _fail(item, const ClientException(ErrorKind.cancelled, 'the request was cancelled'));
     return true;
   }
+
+  /// Moves a rejected item to the end of the queue.
+  bool retry(String id) {
+    final old = _revocable(id).where((item) => item.error != null).firstOrNull;
+    if (old == null) return false;
+    final item = Item(++_lastNumber, {'frame': old.frame, 'shared': old.shared}, _context.serverMs);
+    _handOver(old, item);
+    _items.add(item);
+    _save(item, item);
+    return true;
+  }
+
+  bool editPending(String id, String body) {
+    final item = _revocable(id).where((item) => item.type == 'send').firstOrNull;
+    if (item == null) return false;
+    item.frame = {...item.frame, 'body': body};
+    item.call == null ? _save(item, item) : _requeue(item);
+    return true;
+  }
+
+  /// Removes a confirmed change, whose effect the caller has fetched.
+  void settle(Json frame) => _items.where((item) => identical(item.frame, frame)).toList().forEach(_remove);
 
   /// Completes a message by its inbox entry, which can arrive before the response or instead of it.
   void arrived(Message entry) {
@@ -150,32 +170,62 @@ final class Outbox {
   void clear() => _items.toList().forEach(_remove);
 
   void resynced() {
-    final waiting = _items.where((item) => item.sent != null).toList();
+    final waiting = _items.where((item) => item.sent != null && item.type == 'send').toList();
     if (waiting.isNotEmpty) Alarm(_context, () => waiting.forEach(_remove)).set(_resyncWaitMs);
   }
 
-  void step({required bool canPipeline}) {
+  void step() {
+    _removeSettled();
     final followers = _items.where((item) => item.follows && item.isOpen).toList();
     final pipelined = followers.map(_laneOf).toSet();
     final taken = <Object>{};
-    for (final item in _items.toList()) {
-      if (item.sent case final sent?) {
-        if (_cache[sent.chat]?.has(sent.seq) ?? false) _remove(item);
-      } else if (item.error == null) {
-        final lane = _laneOf(item);
-        if (!taken.add((lane, item.seq, item.type == 'send')) || taken.contains(lane)) continue;
-        // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
-        if (item.call?.delay?.chatLimit.isEmpty ?? true) taken.add(lane);
-        if (!item.started && !pipelined.contains(lane)) _start(item);
-      }
+    for (final item in _items.where((item) => item.isOpen).toList()) {
+      final lane = _laneOf(item);
+      if (!taken.add((lane, item.seq, item.type == 'send')) || taken.contains(lane)) continue;
+      // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
+      if (item.call?.delay?.chatLimit.isEmpty ?? true) taken.add(lane);
+      if (!item.started && !pipelined.contains(lane)) item.nextFile == null ? _start(item) : _upload(item);
     }
-    if (canPipeline) _sendFollowers(followers.fold(_followersMax, (room, item) => room - item.weight));
+    for (final upload in _uploads.values.toList()) {
+      upload.step();
+    }
+    if (_session.canPipeline) _sendFollowers(followers.fold(_followersMax, (room, item) => room - item.weight));
   }
 
-  Object _laneOf(_Item item) => (item.id == null, _chatOf(item) ?? item.frame['to']);
+  /// A confirmed item stays until the cache has its effect, so that the views do not flicker.
+  void _removeSettled() {
+    final awaited = <Object>{}; // the state fields that an earlier item is still going to change
+    for (final item in _items.where((item) => item.sent != null).toList()) {
+      final chat = _cache[_chatOf(item)];
+      final fields = item.stateFields.keys.map((field) => (chat, field));
+      final end = item.settlesAt = _session.live && item.type != 'send'
+          ? item.settlesAt ?? _context.now + _settleMs
+          : null;
+      if ((chat != null && item.isIn(chat) && !fields.any(awaited.contains)) || (end != null && end <= _context.now)) {
+        _remove(item);
+      } else {
+        awaited.addAll(fields);
+        if (end != null) _alarm.setWithin(end - _context.now);
+      }
+    }
+  }
+
+  void _upload(Item item) {
+    if (_uploads.length >= _uploadsMax) return;
+    item.started = true;
+    _uploads[item] = Upload(_context, _session, _gate, item, () => _touch(item), (
+      done: (_) => _requeue(item),
+      fail: (error) {
+        _reject(item, error);
+        _alarm.set(0); // the chat's next item can start
+      },
+    ));
+  }
+
+  Object _laneOf(Item item) => (item.id == null, _chatOf(item) ?? item.frame['to']);
 
   void _sendFollowers(int room) {
-    final last = <Object, _Item>{};
+    final last = <Object, Item>{};
     for (final item in _items.where((item) => item.isOpen)) {
       final lane = _laneOf(item);
       final previous = last[lane];
@@ -183,7 +233,7 @@ final class Outbox {
       if (previous == null || !previous.followable || previous.call?.delay != null || previous.id == item.id) continue;
       if (item.started || item.type != 'send' || item.returns >= _returnsMax || item.weight > room) continue;
       // The server would accept the follower of a stored message ahead of the messages before it.
-      if (_isStored(item)) continue;
+      if (_isStored(item) || item.files.isNotEmpty) continue;
       room -= item.weight;
       item.started = item.follows = item.followable = true;
       final wasInDoubt = item.inDoubt;
@@ -195,20 +245,25 @@ final class Outbox {
     }
   }
 
-  bool _isStored(_Item item) =>
+  bool _isStored(Item item) =>
       _cache[_chatOf(item)]?.timeline.all.any((it) => it.clientMsgId == item.id && it.sender == _context.user) ?? false;
 
   /// After a temporary error, the follower returns to the queue until its chat has nothing in flight.
-  void _followerFailed(_Item item, ParleyException error, bool wasInDoubt) {
+  void _followerFailed(Item item, ParleyException error, bool wasInDoubt) {
     if (item.call?.delay == null && error.kind != ErrorKind.offline) return _reject(item, error);
     final lane = _laneOf(item);
     for (final other in _items.where((other) => other.followable && _laneOf(other) == lane)) {
       other.followable = false;
     }
     item.inDoubt = wasInDoubt || item.call?.inDoubt == true;
-    item.started = item.follows = false;
-    item.call = null;
     item.returns++;
+    _requeue(item);
+  }
+
+  void _requeue(Item item) {
+    _stop(item);
+    item.started = item.follows = item.followable = false;
+    item.call = null;
     _save(item, item);
   }
 
@@ -221,16 +276,19 @@ final class Outbox {
   }
 
   /// An ID is unique only within its chat.
-  Iterable<_Item> _withId(Object? id) => _items.where((item) => id != null && item.id == id);
+  Iterable<Item> _withId(Object? id) => _items.where((item) => id != null && item.id == id);
 
-  String? _chatOf(_Item item) => item.sent?.chat ?? item.frame['chat'] as String? ?? _cache.target(item.frame)?.id;
+  Iterable<Item> _revocable(String id) => _items.where((item) => item.handle == id && item.isRevocable);
 
-  bool _supersedes(_Item item, _Item old) =>
+  String? _chatOf(Item item) =>
+      item.sent?.json['chat'] as String? ?? item.frame['chat'] as String? ?? _cache.target(item.frame)?.id;
+
+  bool _supersedes(Item item, Item old) =>
       const {'read', 'draft', 'device.push'}.contains(item.type) &&
-      (old.type, old.frame['chat'], old.inDoubt) == (item.type, item.frame['chat'], false) &&
+      (old.type, old.frame['chat'], old.isRevocable) == (item.type, item.frame['chat'], true) &&
       old.seq <= item.seq;
 
-  void _start(_Item item) {
+  void _start(Item item) {
     item.started = true;
     item.followable = item.type == 'send';
     if (!item.keepsMentions || _currentVersion(item) != null) return _send(item);
@@ -240,31 +298,43 @@ final class Outbox {
   }
 
   /// The message that [edit] changes, or a confirmed edit of it whose entry has not arrived.
-  Json? _currentVersion(_Item edit) {
+  Json? _currentVersion(Item edit) {
     final chat = _chatOf(edit);
-    final earlier = _items.where((item) => item.sent?.chat == chat && item.seq == edit.seq).lastOrNull;
+    final earlier = _items
+        .where((item) => (item.type, item.sent?.chat, item.seq) == (edit.type, chat, edit.seq))
+        .lastOrNull;
     return earlier?.frame ?? _cache[chat]?.timeline[edit.seq]?.json;
   }
 
-  void _send(_Item item) {
+  void _send(Item item) {
     if (item.keepsMentions) {
       final current = _currentVersion(item);
       item.frame.addAll(writeFields({'mentions': current?['mentions'], 'mention_all': current?['mention_all']}));
       item.keepsMentions = false;
       _save(item, item); // a retry after a restart must be identical
     }
-    item.call = _requests.add(item.frame, (
+    item.call = _requests.add(item.frameWithFiles, (
       done: (frame) => _confirm(item, frame),
-      fail: (error) => _reject(item, error),
+      fail: (error) => _sendFailed(item, error),
     ));
   }
 
-  void _confirm(_Item item, Json response) {
+  /// Old refs are replaced only after a rejection, because the retry of a stored message must be identical.
+  void _sendFailed(Item item, ParleyException error) {
+    final expired = item.files.where((file) => _context.serverMs - file.refMs > _refMs);
+    if (error.kind != ErrorKind.invalid || expired.isEmpty) return _reject(item, error);
+    for (final file in expired) {
+      file.setRef(null);
+    }
+    _requeue(item..inDoubt = false);
+  }
+
+  void _confirm(Item item, Json response) {
     if (item.type == 'read') _cache.target(item.frame)?.applyRead(item.mark);
-    if (item.type == 'send' || item.type == 'message.edit') {
-      item.sent = Sent.fromJson(response); // it stays in memory until its entry arrives
-      _requests.forget(item.call);
-      _save(item, null);
+    if (item.type == 'send' || item.isOverlaid) {
+      item.sent = Sent.fromJson(response);
+      _stop(item);
+      _save(item, item.isChange ? item : null);
     } else {
       _remove(item);
     }
@@ -274,28 +344,53 @@ final class Outbox {
     }
   }
 
-  void _reject(_Item item, ParleyException error) {
+  void _reject(Item item, ParleyException error) {
     item.error = error;
-    item.type == 'send' ? _save(item, item) : _remove(item);
+    _stop(item);
+    item.type == 'read' ? _remove(item) : _save(item, item);
     _fail(item, error);
+    final rejected = _items.where((other) => other != item && other.isChange && other.error != null);
+    if (item.isChange && rejected.length >= _rejectedMax) _remove(rejected.first);
   }
 
-  void _fail(_Item item, ParleyException error) {
+  void _fail(Item item, ParleyException error) {
     for (final reply in item.replies) {
       reply.fail(error);
     }
     item.replies.clear();
   }
 
-  void _remove(_Item item) {
+  /// Removes a rejected item. Its successor inherits the files, unless it has its own.
+  void _handOver(Item old, Item next) {
+    if (next.files.isEmpty) {
+      next.files.addAll(old.files);
+      old.files.clear();
+    }
+    _remove(old);
+  }
+
+  void _stop(Item item) {
     _requests.forget(item.call);
+    _uploads.remove(item)?.stop();
+  }
+
+  void _remove(Item item) {
+    _stop(item);
+    _deleteFiles(item);
     _items.remove(item);
     _save(item, null);
   }
 
-  void _save(_Item item, _Item? row) {
-    version++;
+  void _deleteFiles(Item item) => item.files.map((file) => DeleteFile(file.id)).forEach(_context.act);
+
+  void _save(Item item, Item? row) {
     _context.save(item.key, row);
-    if (_chatOf(item) case final chat?) _context.changed(chat);
+    _touch(item);
+  }
+
+  void _touch(Item item) {
+    version++;
+    if (item.isOverlaid) _overlaid = null;
+    if (_chatOf(item) case final chat?) _context.changed(chat, row: item.isOverlaid);
   }
 }

@@ -75,6 +75,7 @@ final class Session {
   int _missing = 0; // the inbox entry that the last pong announced, if it has not arrived
 
   bool get online => _phase == _Phase.online;
+  bool get isDown => _phase == _Phase.waiting || _phase == _Phase.closed;
   bool get canPipeline => online && welcome!.features.contains('pipelining');
   bool get _hasSocket => _phase == _Phase.opening || _phase == _Phase.greeting || online;
 

@@ -6,18 +6,26 @@ import '../models.g.dart';
 import '../views.dart';
 import 'context.dart';
 import 'entries.dart';
+import 'row_shapes.dart';
 
 /// The cached messages of one chat. All of them reflect the entries up to [head], and none is missing from [from] to
 /// [head]. Messages outside that range come from threads and other pages that the user viewed.
 final class Timeline {
   Timeline(this._context, this._chat, this._redact, Json row)
     : from = row['from'] as int? ?? 1,
-      head = row['head'] as int? ?? 0;
+      head = row['head'] as int? ?? 0,
+      deadline = row['deadline'] as int? ?? (row.isEmpty ? never : 0);
 
   final Context _context;
   final String _chat;
   final Message Function(Message) _redact;
-  final _messages = SplayTreeMap<int, Message>();
+  final _decoded = SplayTreeMap<int, Message>();
+
+  /// The stored rows by key, until the first use of the messages.
+  final undecoded = <String, String>{};
+
+  /// No message or quote disappears before this time.
+  int deadline;
 
   /// 1 if there are no older messages.
   int from;
@@ -34,12 +42,19 @@ final class Timeline {
   /// For each page in flight, the entries that have arrived since it was requested.
   final journals = <List<Message>>{};
 
-  Json toJson() => {'from': from, 'head': head};
+  Json toJson() => {'from': from, 'head': head, 'deadline': deadline};
 
   Message? operator [](int seq) => _messages[seq];
   Iterable<Message> get all => _messages.values;
-  Iterable<Message> get range => all.where((message) => message.seq >= from && message.seq <= head);
+  Iterable<Message> get range => all.where((message) => covers(message.seq));
   bool get hasOlder => head == 0 || from > 1;
+  int get length => undecoded.length + _decoded.length;
+  bool covers(int seq) => seq >= from && seq <= head;
+
+  Map<int, Message> get _messages {
+    if (undecoded.isNotEmpty) _decode();
+    return _decoded;
+  }
 
   /// Adds a message in memory only.
   void show(Message message) {
@@ -49,8 +64,17 @@ final class Timeline {
   }
 
   void put(Message message) {
-    show(_redact(message));
-    _context.save('message/$_chat/${message.seq}', _messages[message.seq]);
+    final redacted = _redact(message);
+    show(redacted);
+    _context.save('message/$_chat/${message.seq}', redacted);
+    if (redacted.deadline < deadline) _setDeadline(redacted.deadline);
+  }
+
+  /// Passes the messages through [check] if one of them is due to disappear.
+  void expire(Message Function(Message) check) {
+    if (deadline > _context.serverMs) return;
+    updateAll(check);
+    _setDeadline(all.fold(never, (ms, message) => min(ms, message.deadline)));
   }
 
   void updateAll(Message Function(Message) change) {
@@ -83,12 +107,18 @@ final class Timeline {
   /// Extends the range by a merged page that has all entries before [before], or the newest ones if that is 0.
   void extend(MessagePage page, int before) {
     if ((before > 0 ? before : page.lastSeq + 1) < from) return;
-    _setRange(page.hasMore ? min(from, page.messages.firstOrNull?.seq ?? from) : 1, head);
+    extendTo(page.hasMore ? page.messages.firstOrNull?.seq ?? from : 1);
   }
+
+  void extendTo(int seq) => _setRange(min(from, seq), head);
 
   /// Discards all messages, and continues after the entry [after].
   void restart([int after = 0]) {
     generation++;
+    for (final key in undecoded.keys) {
+      _context.save(key, null);
+    }
+    undecoded.clear();
     _dropBefore(never);
     _setRange(after + 1, after);
   }
@@ -114,6 +144,27 @@ final class Timeline {
     final end = around > 0 ? found.where((one) => one.seq <= around).length + limit ~/ 2 : found.length;
     final start = max(0, min(end, found.length) - limit);
     return (messages: found.take(end).skip(start).toList(), hasMore: start > 0 || hasOlder, cached: true);
+  }
+
+  /// A damaged row ends the range, so that it is fetched again like any older message.
+  void _decode() {
+    for (final MapEntry(:key, :value) in undecoded.entries) {
+      if (readModel(decodeRow(key, value), Message.fromJson) case final message?) {
+        _decoded[message.seq] = message;
+        if (message.stale) stale.add(message.seq);
+      } else {
+        _context.save(key, null);
+        _context.act(Log('message_damaged', key));
+        _setRange(max(from, min(head, int.tryParse(key.split('/').last) ?? head) + 1), head);
+      }
+    }
+    undecoded.clear();
+    _context.unindexed.add(_chat);
+  }
+
+  void _setDeadline(int ms) {
+    deadline = ms;
+    _setRange(from, head);
   }
 
   void _setRange(int first, int last) {

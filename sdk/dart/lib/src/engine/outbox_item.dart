@@ -1,0 +1,99 @@
+import '../errors.dart';
+import '../model.dart';
+import '../models.g.dart';
+import 'chat_record.dart';
+import 'context.dart';
+import 'requests.dart';
+
+const _followerLength = 4096; // a follower counts once more for each such length of text
+
+/// A request in the outbox.
+final class Item {
+  Item(this.number, Json row, int nowMs)
+    : frame = row['frame'] as Json,
+      createdMs = row['created_ms'] as int? ?? nowMs,
+      readCount = row['read_count'] as int? ?? 0,
+      files = readModels(row['files'], StoredFile.new),
+      keepsMentions = row['keeps_mentions'] == true,
+      inDoubt = row['in_doubt'] == true,
+      shared = row['shared'] == true,
+      sent = readModel(row['sent'], Sent.fromJson),
+      error = readModel(row['error'], (json) => ServerException(ErrorFrame.fromJson(json)));
+
+  final int number, createdMs, readCount;
+  final List<StoredFile> files;
+  final replies = <Reply<Json>>[];
+
+  /// A push handler has this request too, and may send it at any time.
+  final bool shared;
+  Json frame;
+
+  /// An edit that still needs the message's current mentions, because the server would otherwise remove them.
+  bool keepsMentions;
+  bool inDoubt;
+  bool started = false;
+  bool follows = false;
+  bool followable = false;
+  int returns = 0;
+  Call? call;
+  Sent? sent;
+  ParleyException? error;
+
+  /// When a confirmed change stops waiting for the cache.
+  int? settlesAt;
+
+  String get key => 'outbox/$number';
+  String get type => frame['type'] as String;
+  String? get id => frame['client_msg_id'] as String?;
+
+  /// The application's name for the item.
+  String get handle => id ?? 'change-$number';
+  int get seq => frame['seq'] as int? ?? 0;
+  bool get isOpen => sent == null && error == null;
+  bool get isChange => type != 'send' && type != 'read';
+
+  /// The server has not executed the request, and is not about to.
+  bool get isRevocable => sent == null && (error != null || !(inDoubt || shared));
+  int get weight => 1 + (frame['body'] as String? ?? '').length ~/ _followerLength;
+  ReadMark get mark => (seq: seq, count: readCount);
+  StoredFile? get nextFile => files.where((file) => file.attachment.ref.isEmpty).firstOrNull;
+
+  Json get frameWithFiles => {
+    ...frame,
+    if (files.isNotEmpty) 'attachments': [...readList<Json>(frame['attachments']), ...files.map((it) => it.attachment)],
+  };
+
+  Json toJson() => {
+    'frame': frame,
+    'created_ms': createdMs,
+    'read_count': readCount,
+    'keeps_mentions': keepsMentions,
+    'in_doubt': inDoubt,
+    'shared': shared,
+    'files': files,
+    'sent': ?sent,
+    if (error case final error?)
+      'error': error is ServerException ? error.frame : ErrorFrame(name: error.name, message: error.message),
+  };
+}
+
+/// The device's copy of a pending message's file. Its attachment has a `ref` once it is uploaded.
+final class StoredFile {
+  StoredFile(Json row)
+    : id = row['id'] as String,
+      attachment = Attachment.fromJson(row['attachment'] as Json),
+      refMs = row['ref_ms'] as int? ?? 0;
+
+  final String id;
+  Attachment attachment;
+
+  /// When the server issued the `ref`.
+  int refMs;
+  int progress = 0;
+
+  int get sentBytes => attachment.ref.isEmpty ? progress : attachment.size;
+
+  void setRef(String? ref) => attachment = Attachment.fromJson(writeFields({...attachment.json, 'ref': ref}));
+
+  Json toJson() => {'id': id, 'attachment': attachment, 'ref_ms': refMs};
+}

@@ -1,0 +1,91 @@
+import '../model.dart';
+import '../models.g.dart';
+import 'chat_record.dart';
+import 'entries.dart';
+import 'outbox_item.dart';
+
+const _kinds = {
+  'message.edit': EntryKind.edited,
+  'message.delete': EntryKind.deleted,
+  'message.react': EntryKind.reacted,
+};
+
+extension Effects on Item {
+  bool get isOverlaid => _kinds.containsKey(type) || type == 'message.pin' || stateFields.isNotEmpty;
+  bool get _isOn => frame['off'] != true;
+
+  /// The fields of the chat's state that the request sets.
+  Json get stateFields => switch (type) {
+    'draft' when (frame['body'] ?? '') == '' => {'draft': null, 'draft_reply_to': null},
+    'draft' => {'draft': frame['body'], 'draft_reply_to': frame['reply_to']},
+    'chat.pin' => {'pinned': _isOn},
+    'chat.archive' => {'archived': _isOn},
+    'chat.mute' => {'muted_until_ms': frame['until_ms']},
+    'chat.unread' => {'marked_unread': _isOn},
+    'read' => {'marked_unread': false},
+    _ => const {},
+  };
+
+  /// Whether the cache shows the effect of this confirmed item.
+  bool isIn(ChatRecord chat) => switch (type) {
+    'message.react' when chat.summary.channel => false, // it has no entry
+    'message.pin' when chat.outdated => false,
+    _ when stateFields.isEmpty => chat.has(sent!.seq),
+    _ => stateFields.entries.every(
+      (field) => _unlessDefault(field.value) == _unlessDefault(chat.state?.json[field.key]),
+    ),
+  };
+}
+
+Object? _unlessDefault(Object? value) => value == false || value == 0 || value == '' ? null : value;
+
+/// Applies the outbox's changes to the views of one chat. The result is never stored, so a rejected change is rolled
+/// back by leaving it out.
+final class Overlay {
+  const Overlay(this._items, this._me);
+
+  final List<Item> _items;
+  final String _me;
+
+  /// The highest read position.
+  ReadMark? get read =>
+      _items.fold(null, (mark, item) => item.type == 'read' && item.seq >= (mark?.seq ?? 0) ? item.mark : mark);
+
+  Message message(Message cached) => _items.fold(cached, _apply);
+
+  ChatState state(ChatState cached) => _items.isEmpty
+      ? cached
+      : ChatState.fromJson(writeFields({...cached.json, for (final item in _items) ...item.stateFields}));
+
+  ChatSummary summary(ChatSummary cached) {
+    if (_items.isEmpty) return cached;
+    final pinned = cached.pinned.toSet();
+    for (final item in _items) {
+      if (item.type == 'message.pin') item._isOn ? pinned.add(item.seq) : pinned.remove(item.seq);
+      if (item.type == 'message.delete' && item.frame['for_me'] != true) pinned.remove(item.seq);
+    }
+    return ChatSummary.fromJson({...cached.json, 'pinned': pinned.toList()});
+  }
+
+  /// Applies the entry that the server will create.
+  Message _apply(Message message, Item item) {
+    final kind = _kinds[item.type];
+    if (kind == null || (message.seq != item.seq && message.quote?.seq != item.seq)) return message;
+    final frame = item.frame;
+    if (kind == EntryKind.reacted && message.hasOwnReaction('${frame['reaction']}') == item._isOn) return message;
+    final keepsText = kind == EntryKind.edited && (frame['body'] == null || frame['metadata_only'] == true);
+    if (keepsText && message.seq != item.seq) return message;
+    final entry = Message.fromJson(frame).patch({
+      'kind': kind,
+      'seq': message.asOf + 1,
+      'ref_seq': item.seq,
+      'sender': _me,
+      'edited_ms': item.createdMs,
+      'metadata': frame['metadata'] ?? message.json['metadata'],
+      if (frame['for_me'] == true) 'users': [_me],
+      if (keepsText) 'body': message.body,
+      if (keepsText || item.keepsMentions) ...{'mentions': message.mentions, 'mention_all': message.mentionAll},
+    });
+    return message.apply(entry, _me);
+  }
+}
