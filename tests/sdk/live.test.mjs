@@ -5,9 +5,10 @@ import { test } from 'node:test';
 import { expectedChats, expectedMessages } from '../../sdk/conformance/runner/expected.mjs';
 import { mismatches } from '../../sdk/conformance/runner/match.mjs';
 import { Client } from '../lib/client.mjs';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, tempDir, until } from '../lib/cluster.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
 import { LiveDriver } from './lib/live_driver.mjs';
+import { changeOffline, replyFromHandler } from './lib/offline.mjs';
 
 const MESSAGES = 1000;
 
@@ -94,17 +95,19 @@ async function compare(app, device, chats, messages) {
 test('the SDKs exchange 1,000 messages through crashes, and end with the state of the server', async (t) => {
   const commands = {};
   for (const [sdk, build] of Object.entries(DRIVERS)) commands[sdk] = await build();
-  const cluster = await Cluster.up({ routers: 1, replicas: 3, env: { all: { STORE_CHANNEL_POSTS: 0 } } });
+  const all = { STORE_CHANNEL_POSTS: 0, MEDIA_DIR: tempDir('media'), MEDIA_FREE_MIN_MIB: 1 };
+  const cluster = await Cluster.up({ routers: 1, replicas: 3, env: { all } });
   t.after(() => cluster.stop({ quiet: true }));
   const owner = await witness(t, cluster, 'owner');
   const chats = await createChats(owner, Object.keys(commands));
   const apps = Object.entries(commands).map(([sdk, command]) => new LiveDriver(command, cluster, sdk));
   for (const app of apps) app.start();
   t.after(() => Promise.all(apps.map((app) => app.kill())));
-  for (const app of apps) {
-    await app.shows({ connection: 'online', chats: [{}, {}] });
-    await app.call('open', { chat: chats[1] });
-  }
+  for (const app of apps) await app.shows({ connection: 'online', chats: [{}, {}] });
+
+  const changing = apps.filter((app) => app.supports('changes') && app.supports('files'));
+  await changeOffline(cluster, changing, owner, (user) => witness(t, cluster, user));
+  for (const app of apps) await app.call('open', { chat: chats[1] });
 
   const messages = Array.from({ length: MESSAGES }, (_, i) => ({
     app: apps[i % apps.length],
@@ -119,6 +122,9 @@ test('the SDKs exchange 1,000 messages through crashes, and end with the state o
     await fault(batch);
     for (const app of apps) await app.shows({ pending: [] });
   }
+
+  const phones = apps.filter((app) => app.supports('phone'));
+  for (const app of phones) messages.push(...(await replyFromHandler(app, chats[0])));
 
   // Each user reads up to a different message, so that the unread counts differ.
   for (const chat of chats) {

@@ -55,6 +55,47 @@ const ENGINES = {
       ['retries', 'requests.dart', 'error.retry == Retry.later ? _resendMs : afterMs', '0'],
       ['streams', 'streams.dart', 'piece.reload', 'false'],
       ['tokens', 'session.dart', 'frame.serverTimeMs - _context.wallMs', '0'],
+      ['changes', 'outbox.dart', 'item.isOverlaid && item.error == null', 'item.isOverlaid'],
+      ['changes', 'outbox.dart', 'item.isChange ? item : null', 'null'],
+      ['changes', 'outbox.dart', 'fields.any(awaited.contains)', 'false'],
+      ['changes', 'outbox.dart', '_context.now + _settleMs', '_context.now + 9 * _settleMs'],
+      ['changes', 'outbox.dart', 'identical(item.frame, frame)', 'false'],
+      ['changes', 'outbox.dart', "item.type == 'read' ? _remove(item) : _save(item, item)", '_remove(item)'],
+      ['changes', 'overlay.dart', 'chat.has(sent!.seq)', 'true'],
+      ['changes', 'overlay.dart', 'chat.outdated', 'false'],
+      ['changes', 'overlay.dart', 'chat.summary.channel', 'false'],
+      ['changes', 'overlay.dart', 'item.keepsMentions', 'false'],
+      ['changes', 'overlay.dart', "item.frame['for_me'] != true", 'false'],
+      ['changes', 'overlay.dart', 'kind == EntryKind.reacted', 'false'],
+      ['changes', 'overlay.dart', 'message.quote?.seq != item.seq', 'true'],
+      ['changes', 'chat_rows.dart', 'i < place - 1', 'false'],
+      ['pending', 'outbox_item.dart', "row['created_ms']", 'null'],
+      ['pending', 'outbox_item.dart', 'inDoubt || shared', 'false'],
+      ['pending', 'outbox.dart', 'item.call == null', 'true'],
+      ['files', 'outbox.dart', 'item.files.isNotEmpty', 'false'],
+      ['files', 'outbox.dart', 'expired.isEmpty', 'true'],
+      ['files', 'outbox.dart', 'next.files.isEmpty', 'false'],
+      ['files', 'outbox.dart', '_uploads.length >= _uploadsMax', 'false'],
+      ['files', 'upload.dart', '_gate.refusal(_item.frame)', 'null'],
+      ['files', 'upload.dart', '_session.live && !_gate.mustWait(_item.frame)', '_session.online'],
+      ['files', 'upload.dart', 'delay.afterMs > _delayMaxMs', 'false'],
+      ['files', 'upload.dart', '_pause.isSet', 'false'],
+      ['files', 'upload.dart', '_put == put', 'true'],
+      ['files', 'upload.dart', 'status == 412', 'false'],
+      ['files', 'upload.dart', 'status == 403', 'false'],
+      ['files', 'upload.dart', 'status >= 500', 'false'],
+      ['around', 'window.dart', 'to + 1 >= timeline.from', 'true'],
+      ['around', 'window.dart', 'request.before == from', 'false'],
+      ['around', 'window.dart', 'request.after == to', 'false'],
+      ['around', 'window.dart', '_source == (timeline, timeline.generation)', '_source != null'],
+      ['direct', 'cache.dart', 'peer.isNotEmpty', 'false'],
+      ['prefetch', 'prefetch.dart', 'list.take(_chats)', 'list'],
+      ['prefetch', 'prefetch.dart', '_tried.contains(chat)', 'false'],
+      ['prefetch', 'prefetch.dart', 'isShort || _isBehind(chat)', 'isShort'],
+      ['files', 'upload.dart', '_failures < _retriesMax', 'true'],
+      ['files', 'upload.dart', '_socket != _session.socket', 'false'],
+      ['phone', 'timeline.dart', 'redacted.deadline < deadline', 'false'],
+      ['phone', 'history.dart', '_session.isDown || errors.containsKey(chat)', 'false'],
     ],
   },
   kotlin: {
@@ -84,7 +125,7 @@ const ENGINES = {
 function mutatedCopy({ root, folder, header = '', choose, mutants }) {
   const copy = tempDir('mutants');
   for (const path of [root, 'sdk/conformance']) cpSync(path, join(copy, path), { recursive: true });
-  for (const [id, file, correct, broken] of mutants) {
+  for (const [id, [, file, correct, broken]] of mutants.entries()) {
     const path = join(copy, root, folder, file);
     const parts = readFileSync(path, 'utf8').replace(header, '').split(correct);
     assert.equal(parts.length, 2, `${file} must contain this exactly once: ${correct}`);
@@ -93,10 +134,10 @@ function mutatedCopy({ root, folder, header = '', choose, mutants }) {
   return join(copy, root);
 }
 
-async function playAll(command, mutant = '') {
+async function playAll(command, mutant = '', prefix = '') {
   const driver = new Driver(command, { env: { MUTANT: mutant } });
   try {
-    for (const scenario of loadScenarios()) if (scenario.name.startsWith(mutant)) await play(driver, scenario);
+    for (const scenario of loadScenarios()) if (scenario.name.startsWith(prefix)) await play(driver, scenario);
   } finally {
     driver.close();
   }
@@ -106,7 +147,9 @@ for (const [sdk, engine] of Object.entries(ENGINES)) {
   test(`breaking one rule of the ${sdk} engine makes a scenario fail`, async (t) => {
     const command = await DRIVERS[sdk](mutatedCopy(engine));
     await playAll(command);
-    for (const [id, file, correct] of engine.mutants)
-      await t.test(`${file}: ${correct}`, () => assert.rejects(playAll(command, id), { code: 'ERR_ASSERTION' }));
+    for (const [id, [prefix, file, correct]] of engine.mutants.entries())
+      await t.test(`${file}: ${correct}`, () =>
+        assert.rejects(playAll(command, String(id), prefix), { code: 'ERR_ASSERTION' }),
+      );
   });
 }
