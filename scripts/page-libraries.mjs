@@ -80,16 +80,20 @@ async function addPreloads() {
   writeFileSync(join(out, 'index.html'), page);
 }
 
-/** Blanks the comments that start a line. The line numbers in stack traces still match the source. */
-function removeComments() {
-  for (const file of readdirSync(out, { recursive: true, encoding: 'utf8' })) {
-    if (!/^(app|client)\/.*\.js$/.test(file)) continue;
-    const code = read(out, file).replace(/^ *\/\*\*.*?\*\/|^ *\/\/ [^\n]*/gms, (block) => block.replace(/.+/g, ''));
-    writeFileSync(join(out, file), code);
-  }
+const COMMENTS = /^ *\/\*\*.*?\*\/|\/\*\* @[^\n]*?\*\/ ?|(?:^ *|(?<=[;,{(]) )\/\/ [^\n]*/gms;
+const compile = async (code) => (await esbuild.transform(code, { minifyWhitespace: true })).code;
+
+/** Blanks a module's comments. The line numbers in stack traces still match the source. */
+async function removeComments(file) {
+  const source = read(out, file);
+  const code = source.replace(COMMENTS, (comment) => comment.replace(/.+/g, ''));
+  if ((await compile(code)) !== (await compile(source)))
+    throw new Error(`${file}: a string contains text that looks like a comment; escape one of its slashes`);
+  writeFileSync(join(out, file), code);
 }
 
-removeComments();
+const files = readdirSync(out, { recursive: true, encoding: 'utf8' });
+await Promise.all(files.filter((file) => /^(app|client)\/.*\.js$/.test(file)).map(removeComments));
 mkdirSync(join(out, 'lib'), { recursive: true });
 await addLibraries();
 await addEncryption();

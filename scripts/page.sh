@@ -39,17 +39,18 @@ cp "$packages/node_modules/lit-html/LICENSE" "$new/lit/LICENSE.txt"
 node scripts/page-libraries.mjs "$packages" "$new"
 node scripts/page-elements.mjs "$packages" "$new"
 
-# After a rollback, release 0.1.0 may load this directory. It accepts 256 files, and skips the precompressed ones.
-gzip -9 --no-name --suffix +gzip "$new"/ui/*.js
+# After a rollback, release 0.1.0 may load this directory. It accepts 256 files, and skips the precompressed ones. It has
+# neither the elements' script nor encrypted chats.
+gzip -9 --no-name --suffix +gzip "$new"/ui/*.js "$new"/client/encryption/{libraries,worker,device/*}.js
+rm "$new"/app/elements/script.js "$new"/client/storage/{file,pid_file}.js # for the bundle, and for Node
 find "$new"/{app,client} \( -name '*.d.ts' -o -name '*.md' -o -name 'node*.js' -o -name package.json \) -delete
 find "$new/app" -name '*.css' -printf 'app/%P\n' | while read -r file; do
     grep -qF "$file" "$new/index.html" || rm "$new/$file" # lib/styles.js contains it
 done
 
 # Prepend the manifest for the offline cache (a version, and the hash of each file) to the service worker. It omits the
-# encryption libraries, which only users with encrypted chats download.
-mapfile -t kept < <(cd "$new" && find app client lib lit -regextype egrep -regex '.*\.(js|json|css|svg|png)' \
-    ! -path client/encryption/libraries.js | sort)
+# precompressed files, which the app loads only for encrypted chats.
+mapfile -t kept < <(cd "$new" && find app client lib lit -regextype egrep -regex '.*\.(js|json|css|svg|png)' | sort)
 node - "$new" index.html icon.svg manifest.webmanifest "${kept[@]}" <<'END'
 const { createHash } = require('node:crypto');
 const { readFileSync, writeFileSync } = require('node:fs');

@@ -21,7 +21,8 @@ const build = (options) =>
 
 // The modules that the encryption worker shares with the page stay separate, because a worker cannot run main.js.
 async function selectModules() {
-  const { metafile } = await build({ entryPoints: ['client/encryption/worker.js'], bundle: true });
+  const sources = { absWorkingDir: resolve('web'), packages: 'external' }; // the built worker is compressed
+  const { metafile } = await build({ ...sources, entryPoints: ['client/encryption/worker.js'], bundle: true });
   const preloaded = [...read('index.html').matchAll(PRELOAD)].map((match) => match[1]);
   return preloaded.filter((file) => file !== MAIN && !(file in metafile.inputs));
 }
