@@ -91,7 +91,7 @@ step_ktlint() {
 # web/client is not checked here, because tests/client/types.test.mjs already runs tsc on it.
 step_tsc() {
     local project errors status=0
-    is_needed '^(web|scripts|sdk/conformance)/.*\.(m?js|ts|json)$' || return 0
+    is_needed '^(web|scripts|examples|sdk/conformance)/.*\.(m?js|ts|json)$' || return 0
     scripts/npm-install.sh scripts/lint scripts/docs web tests/client || return # tests/client provides @types/node
     for project in web/app/tsconfig*.json web/console/tsconfig.json; do
         "$tools/tsc" -p "$project" || status=1

@@ -17,7 +17,8 @@ const json = (name) => JSON.parse(readFileSync(path(name), 'utf8'));
 // Copies the example to a temporary directory. Installs the SDK there from its tarball, and takes the other
 // dependencies from tests/client and the web app's build.
 function install() {
-  const project = tempDir('marketplace');
+  const project = join(tempDir('marketplace'), 'examples/marketplace');
+  cpSync(path('../../examples/lib'), join(project, '../lib'), { recursive: true });
   cpSync(path('../../examples/marketplace'), project, { recursive: true, filter: (f) => !f.endsWith('node_modules') });
   installPacked(project);
   for (const name of ['react', 'react-dom', 'scheduler'])
