@@ -8,6 +8,8 @@ import { loadScenarios, play } from '../../sdk/conformance/runner/scenarios.mjs'
 import { DRIVERS } from './lib/drivers.mjs';
 import { PHONE_SCENARIOS } from './lib/phone_scenarios.mjs';
 
+const COMPLETE = ['dart']; // these drivers must have every capability
+
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   test(`the ${sdk} SDK passes every scenario`, async (t) => {
     const command = await build();
@@ -17,6 +19,7 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
       for (const scenario of scenarios)
         await t.test(scenario.name, async (t) => {
           const missing = await play(driver, scenario);
+          if (COMPLETE.includes(sdk)) assert.deepEqual(missing, []);
           if (missing.length > 0) t.skip(`needs ${missing}`);
         });
     } finally {

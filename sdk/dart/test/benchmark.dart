@@ -9,7 +9,7 @@ import 'package:parley/parley.dart';
 
 import 'fakes.dart';
 
-const rounds = 401, events = 20;
+const rounds = 1601, events = 5; // short rounds keep other processes out of the median
 
 Future<void> main(List<String> arguments) async {
   if (arguments case [final path]) return measureStart(path);

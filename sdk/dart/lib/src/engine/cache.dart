@@ -150,11 +150,17 @@ final class Cache {
   void _evict(Iterable<String> open) {
     bool isIdle(ChatRecord chat) => chat.timeline.journals.isEmpty && !open.contains(chat.id);
     final filled = _indexed(Subset.filled);
-    if (filled.length - open.toSet().where((id) => filled.contains(this[id])).length > _limits.chats) {
-      final idle = filled.where(isIdle).toList();
-      while (idle.length > _limits.chats) {
-        idle.remove(idle.reduce((a, b) => a.rank <= b.rank ? a : b)..timeline.restart());
+    final limit = _limits.chats + open.toSet().where((id) => filled.contains(this[id])).length;
+    while (_indexed(Subset.filled).length > limit) {
+      ChatRecord? lowest;
+      var idle = 0;
+      for (final chat in filled) {
+        if (!isIdle(chat)) continue;
+        idle++;
+        if (lowest == null || chat.rank < lowest.rank) lowest = chat;
       }
+      if (idle <= _limits.chats) break;
+      lowest!.timeline.restart();
     }
     for (final chat in where(Subset.oversized).where(isIdle)) {
       chat.timeline.trim(_limits.messages);

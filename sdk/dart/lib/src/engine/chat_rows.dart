@@ -16,7 +16,7 @@ final class ChatRows {
   final Cache _cache;
   final Outbox _outbox;
   final _rows = <String, Chat>{};
-  var _sorted = <Chat>[];
+  final _sorted = <Chat>[];
   int _version = 0;
 
   Chat? operator [](String id) => (this.._update())._rows[id];
@@ -37,7 +37,12 @@ final class ChatRows {
       chat != null && chat.listed ? _rows[id] = _cache.view(chat, _outbox.overlay(id)) : _rows.remove(id);
       if (!sorts) _move(_ifShown(old), _ifShown(_rows[id]));
     }
-    if (sorts) _sorted = _rows.values.map(_ifShown).nonNulls.toList()..sort(_displayOrder);
+    if (sorts) {
+      _sorted
+        ..clear()
+        ..addAll(_rows.values.map(_ifShown).nonNulls)
+        ..sort(_displayOrder);
+    }
     changed.clear();
     _version++;
   }
@@ -75,9 +80,10 @@ Chat? _ifShown(Chat? row) => row != null && row.channel && row.role == Role.none
 /// Pinned chats come first and imported chats last. The others are sorted by their last message.
 int _displayOrder(Chat a, Chat b) {
   if (a.state.pinned != b.state.pinned) return a.state.pinned ? -1 : 1;
-  if (a.importedMs.sign != b.importedMs.sign) return a.importedMs.sign - b.importedMs.sign;
-  int timeOf(Chat chat) => chat.importedMs > 0 ? chat.importedMs : chat.last?.tsMs ?? 0;
-  if (timeOf(a) != timeOf(b)) return timeOf(b) - timeOf(a);
+  final (importedA, importedB) = (a.importedMs, b.importedMs);
+  if (importedA.sign != importedB.sign) return importedA.sign - importedB.sign;
+  final byTime = importedA > 0 ? importedB - importedA : (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0);
+  if (byTime != 0) return byTime;
   BigInt idOf(Chat chat) => BigInt.parse(chat.last?.messageId ?? '0');
-  return a.importedMs > 0 || idOf(a) == idOf(b) ? a.id.compareTo(b.id) : idOf(b).compareTo(idOf(a));
+  return importedA > 0 || idOf(a) == idOf(b) ? a.id.compareTo(b.id) : idOf(b).compareTo(idOf(a));
 }
