@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Client } from '../../web/client/node.js';
 import { startStream } from '../client/lib/stream.mjs';
-import { base, login, openChat, token } from './lib.mjs';
+import { findings } from './axe.mjs';
+import { base, login, openChat, token, until } from './lib.mjs';
 
 test('a reply grows, survives a reload, can be stopped, and ends for a former member', async (t) => {
   const { page, context } = await login('ann', 'Ann');
@@ -36,5 +37,47 @@ test('a reply grows, survives a reload, can be stopped, and ends for a former me
   assert.equal(await page.getByText('Writing…').count(), 0);
   second.end();
   await second.result;
+  assert.deepEqual(page.problems, []);
+});
+
+test('Markdown loads on demand, renders while it streams, and loses its markup in previews', async (t) => {
+  const requests = [];
+  const options = { viewport: { width: 360, height: 700 }, permissions: ['clipboard-read', 'clipboard-write'] };
+  const { page, context } = await login('bea', 'Bea', options, (fresh) =>
+    fresh.on('request', (one) => requests.push(one.url())),
+  );
+  const bot = new Client({ url: base, user: 'bot', token: () => token('bot', 'Assistant') });
+  t.after(() => Promise.all([bot.close(), context.close()]));
+  await bot.connect();
+  await bot.send({ to: 'bea', body: '# **Plain**' });
+  await openChat(page, '# Plain');
+  assert.doesNotMatch(requests.join(), /document\.js/);
+
+  const pieces = startStream(bot, { to: 'bea', contentType: 'text/markdown; charset=utf-8' });
+  pieces.write(`### Plans\n[Prices](${base}/prices) ![Chart](${base}/chart.png) **so f`);
+  await page.locator('.document strong', { hasText: 'so f' }).waitFor();
+  const heading = await page.getByRole('heading', { name: 'Plans' }).elementHandle();
+  const code = `if (a < b)\n\t${'long();'.repeat(30)}`;
+  pieces.end(`ar**\n\n${'|Column'.repeat(9)}\n${'|-:'.repeat(9)}\n|1|2\n\n\`\`\`js\n${code}\n\`\`\``);
+  await page.locator('.stream').waitFor({ state: 'detached' });
+  assert.ok(await heading.evaluate((node) => node.isConnected));
+  assert.equal(await page.getByRole('link', { name: 'Prices' }).getAttribute('href'), `${base}/prices`);
+  assert.equal(await page.locator('.document th').count(), 9);
+  for (const wide of ['.table', '.listing pre'])
+    assert.ok(await page.$eval(wide, (node) => node.clientWidth < 360 && node.scrollWidth > 360), wide);
+  assert.deepEqual(await findings(page), []);
+  await page.getByRole('button', { name: 'Copy code' }).click();
+  await until('the code is copied', async () => (await page.evaluate(() => navigator.clipboard.readText())) === code);
+
+  await page.setViewportSize({ width: 1200, height: 700 });
+  const hasText = 'Plans Prices Chart so far';
+  await page.locator('.chats button', { hasText }).waitFor();
+  const replyTo = Number(await page.locator('.bubble').last().getAttribute('data-seq'));
+  await bot.send({ to: 'bea', body: '# Again', contentType: 'text/plain; markup=markdown', replyTo });
+  await page.getByRole('heading', { name: 'Again' }).waitFor();
+  await page.locator('.quoted', { hasText }).waitFor();
+  await page.fill('#new-who', 'Plans');
+  await page.locator('.text:has(mark)', { hasText }).waitFor();
+  assert.doesNotMatch(requests.join(), /chart\.png/);
   assert.deepEqual(page.problems, []);
 });

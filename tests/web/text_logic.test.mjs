@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
+import { createDocumentParser } from '../../web/app/text/document.js';
 import { searchEmoji, withTone } from '../../web/app/text/emoji_search.js';
 import { isSendKey } from '../../web/app/text/keys.js';
 import { createParser } from '../../web/app/text/markdown.js';
@@ -299,4 +300,57 @@ test('a failed download is retried later with a new URL', async (t) => {
   assert.equal(await library.load(), undefined);
   now += 5000;
   assert.equal(await library.load(), '?retry=1');
+});
+
+// ---- the Markdown content type ----
+
+const parseDocument = createDocumentParser(createRequire(new URL('page/', build))('markdown-it'));
+const shownDocument = (text, stream) => parseDocument(text, stream)[0].children.map(show).join('');
+const details = (text, tags, stream) =>
+  elements(parseDocument(text, stream)).flatMap(({ tag, detail }) => (tags.includes(tag) ? detail : []));
+
+test('a document has headings, tables, lists and code, and its HTML stays text', () => {
+  for (const [text, expected] of [
+    ['# a\r\nb\r\nc\n\n---', '{heading a}{p b\nc}{hr }'],
+    ['| |a|\n|-|-|\n|b<br>c|`d`|', '{table {thead {tr {td }{th a}}}{tbody {tr {td b\nc}{td {code d}}}}}'],
+    ['1. a\n   ```sh\n   *b*\n   ```\n1. ~~c~~', '{ol {li a{listing *b*}}{li {s c}}}'],
+    ['<img src=x> &amp; \\*', '{p <img src=x> & *}'],
+  ])
+    assert.equal(shownDocument(text), expected);
+  assert.deepEqual(details('### a\n##### b\n### c\n# d', ['heading']), ['2', '3', '2', '2']);
+  assert.deepEqual(details('7. a\n\n|a|b|\n|-:|-|', ['ol', 'th']), ['7', 'right', '']);
+});
+
+test("a document's links are absolute and cannot pose as another address, and images become links", () => {
+  for (const [text, expected] of [
+    ['[a](javascript:alert(1)) [b](/logout) [c](//x.example) ![d](data:image/png,x) [e](https://)', 'a b c d e'],
+    ['![a](https://x.example/a.png) ![](https://x.example/b.png)', '{link a} {link x.example}'],
+    ['[![a](https://x.example/a.png)](https://y.example)', '{link a}'],
+    ['[https://bank.example](https://bank.example@x.example)', '{link https://bank.example} (x.example)'],
+    ['[x.example/a](https://www.x.example/a) <a@x.example>', '{link x.example/a} {link a@x.example}'],
+    ['See https://x.example/__init__.py。', 'See {a https://x.example/__init__.py}。'],
+  ])
+    assert.equal(shownDocument(text), `{p ${expected}}`);
+});
+
+test('no prefix of a streamed document shows markup or links to half an address', () => {
+  const text = `## Title\nSome **bold \`code\` and *more* text**, ~~old~~ [[1]](https://x.example/a_(b)).
+- https://y.example.org/c is **one**\n- two\n\n| a | b |\n|:--|--:|\n| **1** | 2 |\n\n\`\`\`js\nf();\n\`\`\`\nEnd`;
+  const targets = ['https://x.example/a_(b)', 'https://y.example.org/c'];
+  for (let end = 0; end <= text.length; end++) {
+    const prefix = text.slice(0, end).trimEnd();
+    assert.doesNotMatch(shownDocument(prefix, 'open'), /[*`~|#]|\]\(|heading Some/, prefix);
+    for (const stream of ['open', 'stopped'])
+      for (const href of details(prefix, ['a', 'link'], stream)) assert.ok(targets.includes(href), href);
+  }
+  assert.equal(shownDocument(text, 'open'), shownDocument(text));
+  assert.deepEqual(details(text, ['a', 'link']), targets);
+  assert.equal(shownDocument('2 * 3*4 is **tw', 'open'), '{p 2 * 3*4 is {strong tw}}');
+  assert.equal(shownDocument('**a', 'finished'), '{p **a}');
+});
+
+test('a document with too many levels or cells is shown as plain text', () => {
+  const table = `${'|a'.repeat(200)}\n${'|-'.repeat(200)}\n${'b\n'.repeat(200)}`;
+  for (const text of [`${'>'.repeat(50)} a`, `${'*'.repeat(200)}a${'*'.repeat(200)}`, table])
+    assert.deepEqual(parseDocument(text), [text]);
 });

@@ -148,15 +148,15 @@ export function formatSize(bytes) {
   }).format(value);
 }
 
-/** @param {Pick<Message, 'body' | 'deleted' | 'expiresMs' | 'attachments' | 'metadata' | 'undecryptable' | 'stream'>} message */
-export function textOf({ deleted, expiresMs, body, attachments = [], undecryptable, stream, metadata }) {
+/** @param {Pick<Message, 'body' | 'deleted' | 'expiresMs' | 'attachments' | 'metadata' | 'undecryptable' | 'stream' | 'contentType'>} message */
+export function textOf({ deleted, expiresMs, body, attachments = [], undecryptable, stream, metadata, contentType }) {
   if (stream === 'open' && !deleted) return t.stream.open;
   if (deleted && expiresMs) return t.disappeared;
   if (undecryptable && !deleted) return t.undecryptable[undecryptable];
   if (!deleted && !body && voiceOf({ metadata, attachments })) return t.voiceMessage;
   return deleted
     ? t.deleted
-    : plainText(body ?? '') ||
+    : plainText(body ?? '', contentType, stream) ||
         attachments
           .filter(({ preview }) => !preview)
           .map(({ name, ref }) => sanitizeName(name ?? '') || ref)

@@ -80,7 +80,13 @@ function markOf({ othersReadSeq, othersDeliveredSeq, channel }, seq) {
  * @param {import('../client/index.js').Quote} quote
  */
 const quotedText = (model, { seq = 0, body, deleted, expiresMs }) =>
-  textOf({ body, deleted, expiresMs, ...(!body && !deleted && model.find(seq)) }) || '…';
+  textOf({
+    body,
+    deleted,
+    expiresMs,
+    contentType: model.find(seq)?.contentType,
+    ...(!body && !deleted && model.find(seq)),
+  }) || '…';
 
 /** @param {Model} model @param {import('../client/index.js').Quote} quote */
 const quoted = (

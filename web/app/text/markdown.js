@@ -7,7 +7,8 @@ import { configureEmphasis, literalAt } from './markers.js';
 /** @typedef {import('./markdown_it.js').Token} Token */
 /** @typedef {import('./markdown_it.js').BlockRule} BlockRule */
 /**
- * `detail` is the target of a link, the marker of a list item or the language of a code block.
+ * `detail` is the target of a link, the marker of a list item, the language of a code block, the level of a heading,
+ * the first number of a list or the alignment of a cell.
  * @typedef {{tag: string, children: Node[], isBlock?: boolean, detail?: string}} Element
  * @typedef {string | Element} Node
  */

@@ -10,6 +10,8 @@ export interface Token {
   block: boolean;
   map: [number, number] | null;
   children: Token[] | null;
+  hidden: boolean;
+  attrGet(name: string): string | null;
 }
 
 export interface BlockState {
@@ -45,7 +47,15 @@ export interface MarkdownIt {
   linkify: Linkify;
   enable(rules: string[]): MarkdownIt;
   parseInline(text: string, env: object): Token[];
+  parse(text: string, env: object): Token[];
+  validateLink(url: string): boolean;
+  core: {
+    ruler: {
+      before(next: string, name: string, rule: (state: { tokens: Token[]; env: { isPartial: boolean } }) => void): void;
+    };
+  };
   block: {
+    State: new () => { push(type: string, tag: string, nesting: number): Token };
     parse(text: string, md: MarkdownIt, env: object, tokens: Token[]): void;
     ruler: {
       getRules(chain: string): BlockRule[];
@@ -53,7 +63,13 @@ export interface MarkdownIt {
       before(next: string, name: string, rule: BlockRule, options: { alt: string[] }): void;
     };
   };
-  inline: { State: new () => InlineState; ruler: { at(name: string, rule: (state: InlineState) => boolean): void } };
+  inline: {
+    State: new () => InlineState;
+    ruler: {
+      at(name: string, rule: (state: InlineState) => boolean): void;
+      before(next: string, name: string, rule: (state: InlineState, silent: boolean) => boolean): void;
+    };
+  };
 }
 
-export type Constructor = new (preset: 'zero', options: { maxNesting: number }) => MarkdownIt;
+export type Constructor = new (preset: 'zero' | 'default', options: { maxNesting: number }) => MarkdownIt;

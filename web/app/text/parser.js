@@ -4,37 +4,46 @@ import { truncate } from '../../client/text.js';
 import { importModule, OnDemand } from './on_demand.js';
 
 /** @typedef {import('./markdown.js').Node} Node */
+/** @typedef {(text: string, stream?: string) => Node[]} Parser */
 
 const MAY_HAVE_MARKUP = /[*_`]|~~|:\/\/|www\.|\w@[^\s@]+\.|^ *(?:[-+>]|\d+[.)]) /im;
 const PREVIEW_MAX = 1000; // characters of a message that a one-line preview parses
 
-const library = new OnDemand(async (query) => {
-  const [{ createParser }, { default: MarkdownIt }] = await Promise.all([
-    importModule(() => import('./markdown.js'), query),
-    importModule(() => import('../../lib/markdown.js'), query),
-  ]);
-  return createParser(MarkdownIt);
-});
+const DOCUMENT_TYPE = /^text\/(?:markdown|plain *;(?:.*;)? *markup="?markdown"?) *(?:;|$)/i;
 
-let isWanted = false;
+/** @param {(query: string) => Promise<(library: import('./markdown_it.js').Constructor) => Parser>} load */
+const dialect = (load) =>
+  new OnDemand(async (query) => {
+    const [create, library] = await Promise.all([
+      load(query),
+      importModule(() => import('../../lib/markdown.js'), query),
+    ]);
+    return create(library.default);
+  });
+const forChat = dialect(async (query) => (await importModule(() => import('./markdown.js'), query)).createParser);
+const forDocuments = dialect(
+  async (query) => (await importModule(() => import('./document.js'), query)).createDocumentParser,
+);
+
+/** @type {Set<OnDemand<Parser>>} The parsers that a text needs, and that have not loaded yet. */
+const wanted = new Set();
 /** @type {Set<() => void>} */
 const waiting = new Set();
 
 /**
  * Enables formatting.
- * @param {() => void} listener Called once when the library has loaded, to render the texts again.
+ * @param {() => void} listener Called when a parser has loaded, to render the texts again.
  * @returns {() => void} Removes the listener.
  */
 export function startParser(listener) {
-  if (!library.value) waiting.add(listener);
+  waiting.add(listener);
   return () => waiting.delete(listener);
 }
 
-/** Loads the library if any text so far has needed it. Call this function again after a reconnect, to retry. */
+/** Loads the parsers that the texts so far have needed. Call this function again after a reconnect, to retry. */
 export async function loadParser() {
-  if (!isWanted || waiting.size === 0 || !(await library.load())) return;
-  for (const listener of waiting) listener();
-  waiting.clear();
+  for (const parser of wanted)
+    if (waiting.size > 0 && (await parser.load()) && wanted.delete(parser)) for (const listener of waiting) listener();
 }
 
 /**
@@ -51,13 +60,16 @@ export const isLoneEmoji = (text) => EMOJI.test(text.trim());
 
 /**
  * @param {string} body
+ * @param {string} [contentType]
+ * @param {string} [stream] The state of a streamed message. Pass 'stopped' for any other text that has been cut.
  * @returns {Node[]}
  */
-export function parse(body) {
+export function parse(body, contentType = '', stream) {
   const text = trimBlankLines(body);
-  if (!MAY_HAVE_MARKUP.test(text)) return [text];
-  if (library.value) return library.value(text);
-  isWanted = true;
+  const parser = DOCUMENT_TYPE.test(contentType) ? forDocuments : MAY_HAVE_MARKUP.test(text) && forChat;
+  if (!parser) return [text];
+  if (parser.value) return parser.value(text, stream);
+  wanted.add(parser);
   loadParser();
   return [text];
 }
@@ -71,15 +83,21 @@ function flatten(node) {
   const text = node.children.map(flatten).join('');
   if (!node.isBlock) return text;
   // One line cannot show the layout of a block, so the block keeps its marker.
-  const marker = node.tag === 'blockquote' ? '>' : node.detail;
+  const marker = node.tag === 'blockquote' ? '>' : /^(li|pre)$/.test(node.tag) && node.detail;
   return marker ? `\n${marker} ${text}\n` : `\n${text}\n`;
 }
 
 /**
  * Returns a message without its markup, for previews, quotes and notifications.
  * @param {string} body
+ * @param {string} [contentType]
+ * @param {string} [stream]
  */
-export function plainText(body) {
+export function plainText(body, contentType, stream) {
   const text = body.length > PREVIEW_MAX ? `${truncate(body, PREVIEW_MAX)}…` : body;
-  return parse(text).map(flatten).join('').replace(/\n+/g, '\n').trim();
+  return parse(text, contentType, text === body ? stream : 'stopped')
+    .map(flatten)
+    .join('')
+    .replace(/\n+/g, '\n')
+    .trim();
 }

@@ -1,6 +1,9 @@
 // Renders message text with its formatting, links and mentions. Each element comes from a template in this file, and
 // users' text only ever becomes a text node.
 import { html, nothing } from '../lit.js';
+import { copy } from '../menus.js';
+import { showToast } from '../text.js';
+import { t } from '../texts.js';
 import { EVERYBODY, findMentions } from './mention_syntax.js';
 import { namesOf } from './mentions.js';
 import { loadParser, parse, startParser } from './parser.js';
@@ -17,13 +20,36 @@ const ELEMENTS = {
   pre: (inside, language) => html`<pre dir="ltr" data-language=${language || nothing}><code>${inside}</code></pre>`,
   blockquote: (inside) => html`<blockquote>${inside}</blockquote>`,
   ul: (inside) => html`<ul>${inside}</ul>`,
-  ol: (inside) => html`<ol>${inside}</ol>`,
+  ol: (inside, start) => html`<ol start=${start || nothing}>${inside}</ol>`,
   li: (inside, marker = '') =>
     html`<li value=${Number.parseInt(marker, 10) || nothing} data-marker=${marker}>${inside}</li>`,
   // `dir` isolates the link text, so that a right-to-left override character before the link cannot reverse it.
   a: (inside, href) => html`<a href=${href} dir="ltr" target="_blank" rel="noopener noreferrer">${inside}</a>`,
+  // The rest occur only in messages of the Markdown content type.
+  link: (inside, href) =>
+    html`<a href=${href} title=${href} dir="auto" target="_blank" rel="noopener noreferrer">${inside}</a>`,
+  document: (inside) => html`<div class="document">${inside}</div>`,
+  heading: (inside, level) => html`<p role="heading" aria-level=${level}>${inside}</p>`,
+  p: (inside) => html`<p>${inside}</p>`,
+  hr: () => html`<hr>`,
+  table: (inside) => html`<div class="table" tabindex="0"><table>${inside}</table></div>`,
+  thead: (inside) => html`<thead>${inside}</thead>`,
+  tbody: (inside) => html`<tbody>${inside}</tbody>`,
+  tr: (inside) => html`<tr>${inside}</tr>`,
+  th: (inside, align) => html`<th align=${align || nothing}>${inside}</th>`,
+  td: (inside, align) => html`<td align=${align || nothing}>${inside}</td>`,
 };
-const VERBATIM = new Set(['code', 'pre', 'a']);
+const VERBATIM = new Set(['code', 'pre', 'a', 'link']);
+
+/** Renders a code block with a copy button. @param {Model} model @param {string} code */
+function listing(model, code, language = '') {
+  const copyCode = () => {
+    showToast(model, t.codeCopied); // after a failure, copy() replaces this toast
+    copy(model, code);
+  };
+  return html`<div class="listing" dir="ltr"><div><span>${language}</span><button class="plain" type="button"
+    @click=${copyCode}>${t.copyCode}</button></div><pre tabindex="0"><code>${code}</code></pre></div>`;
+}
 
 /**
  * @param {Model} model
@@ -52,6 +78,7 @@ function withMentions(model, text, names) {
  */
 function draw(model, node, names) {
   if (typeof node === 'string') return names.length > 0 ? withMentions(model, node, names) : node;
+  if (node.tag === 'listing') return listing(model, node.children.join(''), node.detail);
   const inside = node.children.map((child) => draw(model, child, VERBATIM.has(node.tag) ? [] : names));
   return ELEMENTS[node.tag](inside, node.detail);
 }
@@ -59,12 +86,12 @@ function draw(model, node, names) {
 /**
  * @param {Model} model
  * @param {string} text
- * @param {{mentions?: string[], mentionAll?: boolean}} [message] Only the users that it notifies are highlighted.
+ * @param {Partial<import('../../client/index.js').Message>} [message] Only the users that it notifies are highlighted.
  */
-export function richText(model, text, { mentions = [], mentionAll } = {}) {
+export function richText(model, text, { mentions = [], mentionAll, contentType, stream, body } = {}) {
   const names = mentions.flatMap((user) => namesOf(model, user));
   if (mentionAll) names.push(EVERYBODY);
-  return parse(text).map((node) => draw(model, node, names));
+  return parse(text, contentType, text === body ? stream : 'stopped').map((node) => draw(model, node, names));
 }
 
 /** @param {Model} model */

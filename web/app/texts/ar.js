@@ -153,6 +153,8 @@ export default {
   edited: 'معدّلة',
   stream: { open: 'جارٍ الكتابة…', stopped: 'تم الإيقاف', interrupted: 'انقطعت الرسالة' },
   stopStream: 'إيقاف',
+  copyCode: 'نسخ الشيفرة',
+  codeCopied: 'تم نسخ الشيفرة.',
   forwardedFrom: (name) => `محوّلة من ${name}`,
   messageOptions: 'خيارات الرسالة',
   writeAgain: 'تعديل وإعادة الإرسال',

@@ -126,6 +126,8 @@ export default {
   edited: 'edited',
   stream: { open: 'Writing…', stopped: 'Stopped', interrupted: 'Interrupted' },
   stopStream: 'Stop',
+  copyCode: 'Copy code',
+  codeCopied: 'Code copied.',
   forwardedFrom: (/** @type {string} */ name) => `Forwarded from ${name}`,
   messageOptions: 'Message options',
   writeAgain: 'Edit and resend',

@@ -88,7 +88,7 @@ export function foundMessage(model, { words, scope }, chat, message) {
     .filter((name) => marks(name, words).length > 0)
     .map((name) => html`<span class="found-file">${icon('paperclip')} <bdi>${marked(words, name)}</bdi></span>`);
   // For a long message, plainText() returns only the start. If that lacks the match, use the raw body.
-  const plain = plainText(body);
+  const plain = plainText(body, message.contentType, message.stream);
   const isMatchLost = marks(plain, words).length === 0 && marks(body, words).length > 0;
   const text = body ? marked(words, isMatchLost ? body : plain) : files.shift();
   return html`<span class="top"><b dir="auto">${title}</b> <time>${formatTimestamp(tsMs)}</time></span><span

@@ -1,0 +1,213 @@
+// Parses a message of the Markdown content type: CommonMark with tables and strikethrough. Raw HTML stays text, and an
+// image becomes a link, so that showing a message never causes a request. Does not use the DOM.
+import { createLinkFinder } from './links.js';
+
+/** @typedef {import('./markdown_it.js').Token} Token */
+/** @typedef {import('./markdown.js').Node} Node */
+/** @typedef {ReturnType<typeof createLinkFinder>} LinkFinder */
+
+// Beyond these limits, a message is shown as plain text. A few kilobytes can describe a table of 65,000 cells.
+const NESTING_MAX = 40;
+const TOKENS_MAX = 30000;
+
+// ---- text that ends in the middle of a construct ----
+
+/**
+ * Removes the last lines while their meaning depends on what follows: bare markers, and the header of a table.
+ * @param {string} text
+ */
+function withoutUndecided(text) {
+  const lines = text.split('\n');
+  if (/^[-=*+#>`~|:\s]*$/.test(lines.at(-1) ?? '')) lines.pop();
+  if (lines.at(-1)?.startsWith('|') && !lines.at(-2)?.includes('|')) lines.pop();
+  return lines.join('\n');
+}
+
+const HALF_LINK = /!?\[((?:[^[\]]|\[[^[\]]*\])*)\]\((?:[^()]|\([^()]*\))*(?:\([^()]*)?$/;
+
+/**
+ * Closes the code and emphasis that are open at the end of a paragraph. A half link is reduced to its label.
+ * @param {string} text
+ */
+function closeMarkers(text) {
+  /** @type {string[]} Innermost first. */
+  const open = [];
+  const isInCode = () => open[0]?.startsWith('`');
+  const body = text.replace(/[\s*~`]{1,8}$/, '');
+  for (const { 0: marker, index } of body.matchAll(/`+|\\[^`]|\*{1,3}|~~/g)) {
+    const startsWord = /\S/.test(body[index + marker.length] ?? '') && !/\w/.test(body[index - 1] ?? '');
+    if (marker === open[0]) open.shift();
+    else if (!isInCode() && marker[0] !== '\\' && (marker[0] === '`' || startsWord)) open.unshift(marker);
+  }
+  return (isInCode() ? body : body.replace(HALF_LINK, '$1')) + open.join('');
+}
+
+// ---- links ----
+
+/** @type {(node: Node) => string} */
+const textIn = (node) => (typeof node === 'string' ? node : node.children.map(textIn).join(''));
+
+/**
+ * Returns a link, or only its label unless the target is an absolute web or email address. A label that could pass for
+ * another address is followed by the real one.
+ * @param {string} target
+ * @param {Node[]} label
+ * @returns {Node[]}
+ */
+function labelledLink(target, label) {
+  if (!/^(https?:\/\/|mailto:)/i.test(target)) return label;
+  try {
+    const { href, hostname, pathname } = new URL(target);
+    const place = (hostname || pathname).replace(/^www\./, '');
+    const text = label
+      .map(textIn)
+      .join('')
+      .replace(/\p{Cf}/gu, '')
+      .trim();
+    const claimed = text
+      .toLowerCase()
+      .replace(/^(https?:\/\/)?(www\.)?/, '')
+      .split('/')[0];
+    const link = { tag: 'link', children: text ? label : [place], detail: href };
+    return /\S\.\p{L}{2}|:\/\//u.test(text) && claimed !== place ? [link, ` (${place})`] : [link];
+  } catch {
+    return label;
+  }
+}
+
+/**
+ * @param {LinkFinder} findLinks
+ * @param {string} text
+ * @param {boolean} isCut The last word may be half an address, which would lead to another site.
+ */
+function withBareLinks(findLinks, text, isCut) {
+  /** @type {Node[]} */
+  const nodes = [];
+  let done = 0;
+  for (const link of findLinks(text)) {
+    if (isCut && !/\s/.test(text.slice(link.end))) break;
+    nodes.push(text.slice(done, link.start), { tag: 'a', children: [link.text], detail: link.href });
+    done = link.end;
+  }
+  return [...nodes, text.slice(done)];
+}
+
+/**
+ * Treats the underscores of a bare address, such as …/__init__.py, as text.
+ * @param {import('./markdown_it.js').InlineState} state
+ * @param {boolean} silent
+ */
+function underscoresInAddress(state, silent) {
+  if (silent || state.src[state.pos] !== '_' || !/:\/\/\S*$/.test(state.pending.slice(-500))) return false;
+  const [run = ''] = /^_+(?=[./]?[a-z\d])/i.exec(state.src.slice(state.pos, state.pos + 8)) ?? [];
+  state.pending += run;
+  state.pos += run.length;
+  return run !== '';
+}
+
+// ---- the tree ----
+
+class Tree {
+  /** @type {string[]} The tags of the headings above the current position. */
+  #outline = [];
+  #findLinks;
+  #cut;
+
+  /** @param {LinkFinder} findLinks @param {Token} [cut] The text at which a partial message ends. */
+  constructor(findLinks, cut) {
+    this.#findLinks = findLinks;
+    this.#cut = cut;
+  }
+
+  /**
+   * Consumes the tokens up to the one that closes their parent.
+   * @param {Iterable<Token>} tokens
+   * @param {string} parent Its tag, or 'a' anywhere inside a link.
+   * @returns {Node[]}
+   */
+  read(tokens, parent = '') {
+    const nodes = [];
+    for (const token of tokens) {
+      if (token.nesting < 0) break;
+      const inside = token.nesting ? this.read(tokens, parent === 'a' ? parent : token.tag) : undefined;
+      nodes.push(inside ? this.#branch(token, inside) : this.#leaf(token, parent));
+    }
+    return nodes.flat().filter(Boolean);
+  }
+
+  /** @param {Token} token @param {Node[]} children @returns {Node[]} */
+  #branch(token, children) {
+    const element = (tag = token.tag, detail = '') => [{ tag, children, isBlock: token.block, detail }];
+    if (token.hidden) return children; // a paragraph of a tight list
+    if (token.tag === 'a') return labelledLink(token.attrGet('href') ?? '', children);
+    if (token.tag === 'li') return element('li', token.info ? '' : '•');
+    if (token.tag === 'ol') return element('ol', String(token.attrGet('start') ?? ''));
+    if (/^t[hd]$/.test(token.tag))
+      return element(children.length > 0 ? token.tag : 'td', token.attrGet('style')?.split(':')[1]);
+    if (token.type !== 'heading_open') return element();
+    // The levels start below the page's title and have no gaps, whichever ones the author has used.
+    this.#outline = [...this.#outline.filter((tag) => tag < token.tag), token.tag];
+    return children.length > 0 ? element('heading', String(this.#outline.length + 1)) : [];
+  }
+
+  /** @param {Token} token @param {string} parent @returns {Node[]} */
+  #leaf(token, parent) {
+    const { type, tag, content, info, block } = token;
+    const children = (token.children ?? []).values();
+    if (type === 'inline') return this.read(children, parent);
+    if (tag === 'img') return labelledLink((parent !== 'a' && token.attrGet('src')) || '', this.read(children, 'a'));
+    if (tag === 'br') return ['\n'];
+    if (tag === 'code' && block) {
+      const [language] = info.trim().split(/\s/);
+      return [{ tag: 'listing', children: [content.replace(/\n$/, '')], isBlock: true, detail: language }];
+    }
+    if (tag) return [{ tag, children: [content], isBlock: block }];
+    const text = /^t[hd]$/.test(parent) ? content.replace(/<br ?\/?>/g, '\n') : content; // a cell has no other line break
+    return parent === 'a' ? [text] : withBareLinks(this.#findLinks, text, token === this.#cut);
+  }
+}
+
+/** Returns the last paragraph, heading or cell with text, unless code follows it. @param {Token[]} tokens */
+function lastInline(tokens) {
+  const last = tokens.findLast(({ content, tag }) => content || tag === 'code');
+  return last?.type === 'inline' ? last : undefined;
+}
+
+/**
+ * @param {import('./markdown_it.js').Constructor} MarkdownIt
+ * @returns {(text: string, stream?: string) => Node[]} `stream` is the state of a streamed message.
+ */
+export function createDocumentParser(MarkdownIt) {
+  const md = new MarkdownIt('default', { maxNesting: NESTING_MAX });
+  const findLinks = createLinkFinder(md.linkify);
+  md.validateLink = () => true; // labelledLink() decides
+  md.inline.ruler.before('emphasis', 'address', underscoresInAddress);
+  md.core.ruler.before('inline', 'close_markers', ({ tokens, env }) => {
+    const last = env.isPartial && lastInline(tokens);
+    if (last) last.content = closeMarkers(last.content);
+  });
+  let blockTokens = 0;
+  md.block.State = class extends md.block.State {
+    /** @type {import('./markdown_it.js').InlineState['push']} */
+    push(type, tag, nesting) {
+      if (++blockTokens > TOKENS_MAX) throw new RangeError('too many blocks');
+      return super.push(type, tag, nesting);
+    }
+  };
+  /** @type {(token: Token) => boolean} */
+  const isTooDeep = ({ level, children }) => level >= NESTING_MAX - 1 || Boolean(children?.some(isTooDeep));
+
+  return (text, stream = '') => {
+    const isPartial = ['open', 'stopped', 'interrupted'].includes(stream);
+    blockTokens = 0;
+    try {
+      const tokens = md.parse(stream === 'open' ? withoutUndecided(text) : text, { isPartial });
+      if (tokens.some(isTooDeep)) return [text];
+      const cut = isPartial ? lastInline(tokens)?.children?.findLast(({ content }) => content) : undefined;
+      return [{ tag: 'document', children: new Tree(findLinks, cut).read(tokens.values()) }];
+    } catch (error) {
+      if (error instanceof RangeError) return [text];
+      throw error;
+    }
+  };
+}
