@@ -1,5 +1,6 @@
 // Compile-time checks of @parley/client/ui. types.test.mjs runs them.
 import type { Client, Message } from '../../web/client/index.js';
+import { Chat, ChatList } from '../../web/client/ui/react-dom.js';
 import { setTranslations } from '../../web/client/ui/react.js';
 
 export async function inPlainDom(client: Client) {
@@ -24,5 +25,14 @@ export const inReact = (client: Client<Offer>) => (
     <parley-chat theme="blue" />
     {/* @ts-expect-error the hook returns a DOM node */}
     <parley-chat renderMessage={() => <b>offer</b>} />
+  </main>
+);
+
+export const withComponents = (client: Client<Offer>) => (
+  <main>
+    <ChatList client={client} onUnread={({ count }) => count.toFixed()} actions={(all) => all.slice(1)} />
+    <Chat client={client} lazy no-files renderExtra={({ metadata }) => <b>{metadata?.price.toFixed(2)}</b>} />
+    {/* @ts-expect-error an action needs a label */}
+    <Chat actions={() => [{ id: 'buy', run() {} }]} />
   </main>
 );

@@ -1,54 +1,10 @@
 // The behavior of <parley-chat> and <parley-chat-list> in a page: lifetime, isolation, attributes and hooks.
 import assert from 'node:assert/strict';
-import { afterEach, test } from 'node:test';
+import { test } from 'node:test';
 import { signToken } from '../lib/cluster.mjs';
+import { count, lib, page, problems, run, see } from './host_page.mjs';
 
-process.env.PARLEY_CLUSTER_TENANTS = 'default other';
-const lib = await import('./lib.mjs'); // starts the server, which needs the setting above
-const { token, until } = lib;
-
-let page;
-const problems = [];
-
-/** Runs in the page. `own` and `peer` are the clients of Abe and Bea, and `add()` inserts an element. */
-async function setUp(tokens) {
-  const { Client } = await import('/client/index.js');
-  const ui = await import('/app/elements/index.js');
-  const connect = async (user) => {
-    const client = new Client({ url: location.origin, user, token: () => tokens[user], file: null });
-    await client.connect();
-    await client.live();
-    return client;
-  };
-  const [own, peer] = await Promise.all([connect('abe'), connect('bea')]);
-  const add = (id, properties, tag = 'parley-chat') =>
-    document.body.appendChild(Object.assign(document.createElement(tag), { id, ...properties }));
-  const group = async (name, message) => {
-    const { chat } = await peer.createGroup(name, ['abe']);
-    await peer.send({ chat, body: `in ${name}`, ...message });
-    return chat;
-  };
-  Object.assign(window, { ui, tokens, own, peer, add, group });
-}
-
-/** Runs a function in the host page, which all tests share. */
-async function run(what) {
-  if (!page) {
-    page = await lib.browser.newPage({ viewport: { width: 700, height: 1100 } });
-    page.on('pageerror', ({ message }) => problems.push(message));
-    await page.goto(`${lib.base}/lit/LICENSE.txt`); // any page of this origin without the app
-    await page.setContent('<!doctype html><title>Shop</title>');
-    await page.evaluate(setUp, { abe: token('abe', 'Abe'), bea: token('bea', 'Bea') });
-  }
-  return page.evaluate(what);
-}
-const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
-const count = (selector) => page.locator(selector).count();
-
-afterEach(async () => {
-  await run(() => document.body.replaceChildren());
-  assert.deepEqual(problems.splice(0), []);
-});
+const { until } = lib;
 
 test('elements with the same login share a client, which closes with the last one and keeps its draft', async () => {
   await run(async () => {

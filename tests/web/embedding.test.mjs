@@ -13,7 +13,7 @@ import { tempDir } from '../lib/cluster.mjs';
 import { installPacked } from '../lib/package.mjs';
 import { findings } from './axe.mjs';
 
-const SCRIPT_MAX = 122000; // gzipped bytes
+const SCRIPT_MAX = 126_990; // gzipped bytes: 10% more than the 115,446 of release 1.0.0
 const GUIDE = readFileSync(new URL('../../docs/clients/elements.md', import.meta.url), 'utf8');
 const PHOTO = readFileSync(new URL('../../web/app/settings/icon-192.png', import.meta.url));
 const TYPES = { '': 'text/html', '.js': 'text/javascript', '.css': 'text/css' };
@@ -190,7 +190,11 @@ test('two chats from the npm package exchange messages', async (t) => {
   const project = tempDir('shop');
   installPacked(project);
   const { outputFiles } = await createRequire(`${project}/`)('esbuild').build({
-    stdin: { contents: "import '@parley/client/ui';", resolveDir: project },
+    stdin: {
+      contents: "import '@parley/client/ui'; export * from '@parley/client/ui/react-dom';",
+      resolveDir: project,
+    },
+    nodePaths: ['tests/web/node_modules'],
     outdir: '/',
     bundle: true,
     splitting: true,

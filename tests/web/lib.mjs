@@ -180,7 +180,7 @@ export async function pick(page, ...items) {
 // These files test how the app loads, or import parts of it. The others use the copy of bundle.mjs, unless
 // UNBUNDLED is set, as in `make check-long`.
 const isUnbundled =
-  process.env.UNBUNDLED || /\/(degraded_browser|elements|embedding|engines|offline)\.test/.test(process.argv[1]);
+  process.env.UNBUNDLED || /\/(degraded_browser|elements\w*|embedding|engines|offline)\.test/.test(process.argv[1]);
 
 before(async () => {
   server = await startServer({ data, settings: isUnbundled ? {} : { EDGE_WEB_DIR: resolve('build/web-bundled') } });

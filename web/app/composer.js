@@ -8,6 +8,7 @@ import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles }
 import { voiceButton } from './media/voice.js';
 import { icon } from './icons.js';
 import { html, live, nothing } from './lit.js';
+import { isRemoved } from './menus.js';
 import { isWide, openPanel } from './open.js';
 import { postingRestriction } from './people.js';
 import { isEditable } from './roles.js';
@@ -290,7 +291,8 @@ export function editLast(model, chat, messages) {
   const own = messages.findLast(
     ({ kind, sender, deleted, forwarded }) => kind === 'text' && sender === model.me && !deleted && !forwarded,
   );
-  if (own && isEditable(chat, own) && !model.edits.has(chat.id)) edit(model, chat, own);
+  if (own && isEditable(chat, own) && !model.edits.has(chat.id) && !isRemoved(model, 'edit', chat, own))
+    edit(model, chat, own);
 }
 
 /**
@@ -308,8 +310,8 @@ function pressed(model, chat, e) {
 }
 
 // Keeps the focus in the textarea, so that the on-screen keyboard stays open.
-const keepFocus = (/** @type {Model} */ model, /** @type {Event} */ e) =>
-  e.target !== model.dom.byId('text') && e.preventDefault();
+const keepFocus = (/** @type {Event} */ e) =>
+  /** @type {Element} */ (e.composedPath()[0]).closest('input, select, textarea') || e.preventDefault();
 
 /** @param {Model} model @param {Chat} chat */
 export function composer(model, chat) {
@@ -320,11 +322,11 @@ export function composer(model, chat) {
   };
   const files = model.edits.has(chat.id) ? nothing : chosenFiles(model, { chat: chat.id });
   return html`${timerNote(chat)}${slowModeNote(model, chat)}${banner(model, chat)}${files}${suggestionList(model)}
-    <form id="composer" class="composer" part="composer" @submit=${send} @mousedown=${(/** @type {Event} */ e) => keepFocus(model, e)}>
+    <form id="composer" class="composer" part="composer" @submit=${send} @mousedown=${keepFocus}>
       ${attachButton(model, chat.id)}
       <textarea id="text" part="input" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId(model) ?? nothing} dir="auto"
         .value=${live(text)} @input=${(/** @type {Event} */ e) => typed(model, chat, e)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(model, chat, e)} @blur=${() => closeSuggestions(model)}
-        @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(model, chat.id, e)}></textarea>
+        @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(model, chat.id, e)}></textarea><slot name="composer-actions"></slot>
       ${model.has('emoji') ? emojiButton(model) : nothing}${voiceButton(model, chat.id)}
       <button type="submit" part="send" aria-label=${t.send} aria-disabled=${(secondsLeft(model, chat) > 0 && !model.edits.has(chat.id)) || nothing}>${icon('send-horizontal')}</button>
     </form>`;

@@ -80,6 +80,7 @@ function offlineReason(/** @type {Model} */ model) {
   const { state, error } = model.client.connection;
   if (state === 'online' || state === 'closed') return '';
   if (own.why) return own.why === 'tooMany' ? t.problems.rate_limited : t[own.why];
+  if (model.isEmbedded && ['unauthorized', 'token_expired'].includes(error?.name ?? '')) return ''; // for the developer
   return error?.code ? errorMessage(error) : '';
 }
 

@@ -2,15 +2,15 @@
 import { openSearch } from './threads/open_search.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
-import { composerBar, composer } from './composer.js';
+import { composerBar, composer, resizeTextarea } from './composer.js';
 import { lockSign } from './encryption/start.js';
 import { nowPlaying } from './media/audio.js';
-import { openChatMenu } from './menus.js';
+import { actionsOf, isRemoved, openChatMenu } from './menus.js';
 import { messageList } from './message.js';
 import { isWide, openChat, openPanel } from './open.js';
-import { groupModule } from './panel.js';
+import { groupModule, panel } from './panel.js';
 import { canRead } from './roles.js';
-import { isAtEnd, captureScroll, updateAtEnd } from './scroll.js';
+import { isAtEnd, isLaidOut, captureScroll, followLayout } from './scroll.js';
 import { avatarOf, showError, showToast } from './text.js';
 import { t } from './texts.js';
 import { presenceText, textOf } from './format.js';
@@ -34,6 +34,7 @@ class State {
 /** @param {Model} model */
 const isCovered = (model) =>
   !model.isOnScreen ||
+  !isLaidOut(model) ||
   model.dom.byId('frame')?.checkVisibility?.({ checkOpacity: true, checkVisibilityCSS: true }) === false ||
   ['viewer', 'settings'].some((id) => model.dom.byId(id)?.hasAttribute('open')) ||
   (model.panel !== '' && !isWide(model));
@@ -85,19 +86,23 @@ function head(model, chat) {
   const style = model.typing.length > 0 ? 'typing' : '';
   return html`<div class="bar" part="header">
     <button id="back" part="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat(model, '')}>${icon('arrow-left')}</button>
-    ${avatarOf(model, chat, state)}
+    <slot id="header" name="header" @slotchange=${() => model.changed()}>${avatarOf(model, chat, state)}
     <div class="who"><h2 id="chat-title" dir="auto" title=${chat.peer}>${
-      model.has('info')
+      model.has('info') && !isRemoved(model, 'info', chat)
         ? html`<button id="about-group" type="button" aria-expanded=${model.panel === 'group'}
       @click=${() => openPanel(model, model.panel === 'group' ? '' : 'group')}>${name}</button>`
         : name
-    }</h2><span id="chat-detail" class="state ${style}" role="status">${detail(model, chat)}</span></div>
+    }</h2><span id="chat-detail" class="state ${style}" role="status">${detail(model, chat)}</span></div></slot>
     ${lockSign(chat)}
-    <button id="find-here" ?hidden=${!model.has('search')} class="quiet" type="button" title=${t.search} aria-label=${t.searchHere} @click=${() => openSearch(model, true)}>${icon('search')}</button>
-    <button id="chat-menu" class="quiet" type="button" title=${t.options} aria-label=${t.chatOptions} aria-haspopup="menu"
+    <button id="find-here" ?hidden=${!model.has('search') || isRemoved(model, 'search', chat)} class="quiet" type="button" title=${t.search} aria-label=${t.searchHere} @click=${() => openSearch(model, true)}>${icon('search')}</button>
+    <button id="chat-menu" ?hidden=${actionsOf(model, chat).length === 0} class="quiet" type="button" title=${t.options} aria-label=${t.chatOptions} aria-haspopup="menu"
       @click=${(/** @type {Event} */ e) => openChatMenu(model, chat, /** @type {Element} */ (e.currentTarget))}>${icon('ellipsis-vertical')}</button>
-  </div>`;
+    <slot name="header-actions"></slot></div>`;
 }
+
+/** Returns false if the page has removed or replaced the header's status line. @param {Model} model */
+const hasStatusLine = (model) =>
+  model.has('header') && !(/** @type {HTMLSlotElement | null} */ (model.dom.byId('header'))?.assignedNodes().length);
 
 /** Shows who is typing in an element without a header. @param {Model} model @param {Chat} chat */
 const typingLine = (model, chat) =>
@@ -117,6 +122,10 @@ const newerMissing = () => html`<p class="event">${t.newerLater}</p>`;
 const earlierButton = (model) =>
   html`<button class="plain" type="button" @click=${() => model.loadOlder()}>${t.earlierMessages}</button>`;
 
+/** @param {Model} model */
+const isEmpty = ({ timeline, pending }) =>
+  timeline.atStart && !timeline.lines.some(({ kind }) => kind === 'text') && pending.length === 0;
+
 // ---- view ----
 
 /** Returns the class of the message list. A channel in which everyone posts is a conversation. @param {Chat} chat */
@@ -127,7 +136,7 @@ function layoutOf({ kind, channel, rules }) {
 
 /** @param {Model} model */
 function scrolled(model) {
-  if (model.isMoving) return;
+  if (model.isMoving || !isLaidOut(model)) return;
   const box = model.dom.byId('messages');
   const near = NEAR_WINDOWS * box.clientHeight;
   if (box.scrollTop < near && !model.timeline.isPaused) model.loadOlder();
@@ -137,8 +146,8 @@ function scrolled(model) {
 /** @param {Model} model */
 function onScroll(model) {
   if (!model.openId) return;
+  followLayout(model);
   scrolled(model);
-  updateAtEnd(model);
   markReadIfVisible(model);
 }
 
@@ -159,20 +168,24 @@ async function onClick(model, e) {
 }
 
 /** @param {Model} model */
-export function conversation(model) {
+function conversation(model) {
   const { chat, isFollowed, timeline } = model;
   if (!chat && model.nobody) return model.unknownUsers?.unknownUserChat(model);
   if (!chat) {
-    return html`<div id="conversation" class="conversation empty">${model.isEmbedded ? nowPlaying(model) : nothing}<p class="nothing">${t.chooseChat}</p></div>`;
+    return html`<div id="conversation" class="conversation empty">${model.isEmbedded ? nowPlaying(model) : nothing}<slot name="empty"><p class="nothing">${t.chooseChat}</p></slot></div>`;
   }
   return html`<div id="conversation" class="conversation" data-drop=${t.dropHere} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
     ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}${pinned(model, chat)}
-    <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}</div>
+    <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model) ? html`<slot name="empty"></slot>` : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
-    ${model.has('header') ? nothing : typingLine(model, chat)}${model.encryption.value?.chatNotices(chat)}
+    ${hasStatusLine(model) ? nothing : typingLine(model, chat)}${model.encryption.value?.chatNotices(chat)}
     ${composerBar(model, chat) ?? html`${model.unknownUsers?.unknownPeerWarning(model, chat)}${composer(model, chat)}`}
   </div>`;
 }
+
+/** Renders the open chat and its side panel. @param {Model} model */
+export const chatView = (model) =>
+  html`<div class="columns ${model.panel ? 'in-panel' : ''}">${conversation(model)}${panel(model)}</div>`;
 
 /**
  * Calls `draw` and preserves the scroll position of the message list.
@@ -182,8 +195,10 @@ export function conversation(model) {
 export function renderKeepingScroll(model, draw) {
   const state = model.state(State);
   const restore = captureScroll(model);
+  const text = model.dom.byId('text')?.value;
   draw();
   restore();
+  if (model.dom.byId('text')?.value !== text) resizeTextarea(model);
   if (state.reader !== model.openId) state.reader = '';
   if (!model.chat) return;
   scrolled(model); // Load more messages if the loaded ones do not fill the viewport.

@@ -8,7 +8,7 @@ import { openSearch } from './threads/open_search.js';
 import { timerSection } from './disappearing.js';
 import { retentionSection } from './retention.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
-import { muteItems } from './menus.js';
+import { isRemoved, muteItems } from './menus.js';
 import { sanitizeName } from './names.js';
 import { openChat } from './open.js';
 import { confirmLeave, TITLE_MAX } from './people.js';
@@ -82,8 +82,8 @@ function head(model, chat) {
     <div class="actions">
       <button class="plain" type="button" ?hidden=${!canRename} @click=${(/** @type {Event} */ e) => rename(model, chat, at(e))}>${t.rename}</button>
       <button class="plain" type="button" aria-haspopup="menu" ?hidden=${!canRename || !uploadsEnabled(model)} @click=${(/** @type {Event} */ e) => openPicture(model, chat, at(e))}>${t.changePicture}</button>
-      <button class="plain" type="button" aria-haspopup="menu" @click=${(/** @type {Event} */ e) => openMenu(model, { at: at(e), title: t.notifications }, muteItems(model, chat))}>${isMuted ? t.isMuted : t.mute}</button>
-      <button class="plain" type="button" ?hidden=${!model.has('search')} @click=${() => openSearch(model, true)}>${t.search}</button>
+      <button class="plain" type="button" aria-haspopup="menu" ?hidden=${isRemoved(model, 'mute', chat)} @click=${(/** @type {Event} */ e) => openMenu(model, { at: at(e), title: t.notifications }, muteItems(model, chat))}>${isMuted ? t.isMuted : t.mute}</button>
+      <button class="plain" type="button" ?hidden=${!model.has('search') || isRemoved(model, 'search', chat)} @click=${() => openSearch(model, true)}>${t.search}</button>
     </div></section>`;
 }
 
@@ -246,7 +246,7 @@ export function groupInfo(model, chat) {
   if (chat.role === 'none')
     return html`<div class="inside">${head(model, chat)}<p class="note">${chat.channel ? t.notInChannel : t.notInGroup}</p></div>`;
   const settings = html`${rules(model, chat)}${settingsSection(model, chat)}${model.isEmbedded ? '' : invitesSection(model, chat)}${bansSection(model, chat)}${timerSection(model, chat)}${retentionSection(model, chat)}
-    <button id="leave" class="plain wide danger" type="button" ?disabled=${Boolean(chat.rules.locks?.leaving)} @click=${() => confirmLeave(model, chat)}>${chat.channel ? t.leaveChannel : t.leaveThis}</button>`;
+    <button id="leave" class="plain wide danger" type="button" ?hidden=${isRemoved(model, 'leave', chat)} ?disabled=${Boolean(chat.rules.locks?.leaving)} @click=${() => confirmLeave(model, chat)}>${chat.channel ? t.leaveChannel : t.leaveThis}</button>`;
   // In a channel, put the member list last. It loads more members as the user scrolls, so a section below it would
   // be hard to reach.
   const sections = chat.channel

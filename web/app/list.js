@@ -211,7 +211,7 @@ function rowList(model) {
 }
 
 const noChats = (/** @type {Model} */ model) =>
-  html`<p class="no-chats"><b>${t.noChats}</b><br>${model.isEmbedded ? '' : t.noChatsHow}</p>`;
+  html`<slot name="empty"><p class="no-chats"><b>${t.noChats}</b><br>${model.isEmbedded ? '' : t.noChatsHow}</p></slot>`;
 
 /** @param {Model} model */
 export function chatList(model) {

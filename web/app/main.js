@@ -1,10 +1,11 @@
 // Entry point of the web app: logs the user in, and renders the shell around a <parley-chat-list> and a <parley-chat>.
 import { startLinks } from './channels/links.js';
 import { offlineNote } from './connection.js';
-import { ParleyChat, ParleyChatList } from './elements/index.js';
+import { chatView, renderKeepingScroll } from './conversation.js';
 import { startViews } from './elements/start.js';
 import { styles } from './elements/styles.js';
 import { hideForm, showForm } from './form.js';
+import { chatList } from './list.js';
 import { html, render } from './lit.js';
 import { reloadAs, findLogin, logIn } from './login.js';
 import { model } from './model.js';
@@ -24,8 +25,17 @@ import { tenantOf } from './token.js';
 
 // ---- rendering ----
 
-const list = new ParleyChatList();
-const chat = new ParleyChat();
+// The app has its own login and navigation, so it renders the elements' views without loading their classes.
+const list = document.createElement('parley-chat-list');
+const chat = document.createElement('parley-chat');
+
+/** Returns a function that renders a view into an element. @param {Element} host @param {() => unknown} view */
+function mount(host, view) {
+  const root = host.attachShadow({ mode: 'open' });
+  root.adoptedStyleSheets = [styles()];
+  model.dom.add(root);
+  return () => render(html`<div class="frame" dir=${direction}>${view()}</div>`, root);
+}
 
 const page =
   () => html`${offlineNote(model)}<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
@@ -59,8 +69,9 @@ async function start(login) {
   model.bindClient(client);
   model.unknownUsers = unknownUsers;
   model.onChange(() => render(page(), model.dom.byId('root')));
-  list.attach(model);
-  chat.attach(model);
+  model.onChange(mount(list, () => html`<div class="list">${chatList(model)}</div>`));
+  const drawChat = mount(chat, () => chatView(model));
+  model.onChange(() => renderKeepingScroll(model, drawChat));
   startViews(model);
   startNavigation(model);
   startRouter();

@@ -186,7 +186,7 @@ const reactionItems = (model, message) =>
  * @param {Element} at
  * @param {Message} message
  */
-export const openReactionMenu = (model, at, message) =>
+const openReactionMenu = (model, at, message) =>
   openMenu(model, { at }, [], [...reactionItems(model, message), moreReactionsItem(model, message, at)]);
 
 /** @param {Model} model @param {Chat} chat */
@@ -199,63 +199,90 @@ export const canReply = (model, chat) => model.has('replies') && !postingRestric
 
 /**
  * @param {Model} model
+ * @param {Chat} chat
+ * @param {Message} message
  * @param {Element} at
- * @param {number} seq
- * @param {Gesture} [how]
  */
-export function openMessageMenu(model, at, seq, how = {}) {
-  const { chat, client, me } = model;
-  const message = model.find(seq);
-  if (!chat || message?.kind !== 'text' || message.deleted) return;
+function messageItems(model, chat, message, at) {
+  const { client, me } = model;
+  const { seq } = message;
   const isMine = message.sender === me;
   // A channel has no "delete for me", so only the sender, an admin or the owner is offered deletion there.
   const canDelete = !chat.channel || (!chat.rules.locks?.deleting && (isMine || isAdminOrOwner(chat)));
   const hasThread = Boolean(message.thread || message.replies);
   const isPinned = chat.pinnedMessages.includes(seq);
-  openMenu(
-    model,
-    { at, ...how },
-    [
-      canReply(model, chat) && { label: t.reply, icon: 'reply', run: () => reply(model, chat, message) },
-      Boolean(message.body) && { label: t.copyText, icon: 'copy', run: () => copy(model, message.body) },
-      !model.isEmbedded && { label: t.copyAddress, icon: 'link', run: () => copyLink(model, chat.id, seq) },
-      isMine &&
-        !message.forwarded &&
-        isEditable(chat, message) &&
-        isPermitted(chat, 'post') && { label: t.edit, icon: 'pencil', run: () => edit(model, chat, message) },
-      isPermitted(chat, 'pin') && {
-        label: isPinned ? t.unpin : t.pin,
-        icon: isPinned ? 'pin-off' : 'pin',
-        run: () => client.pin(chat.id, seq, !isPinned).catch((error) => showError(model, error)),
+  return [
+    canReact(model, chat) && { id: 'react', label: t.react, run: () => openReactionMenu(model, at, message) },
+    canReply(model, chat) && { id: 'reply', label: t.reply, icon: 'reply', run: () => reply(model, chat, message) },
+    Boolean(message.body) && { id: 'copy', label: t.copyText, icon: 'copy', run: () => copy(model, message.body) },
+    !model.isEmbedded && { id: 'link', label: t.copyAddress, icon: 'link', run: () => copyLink(model, chat.id, seq) },
+    isMine &&
+      !message.forwarded &&
+      isEditable(chat, message) &&
+      isPermitted(chat, 'post') && { id: 'edit', label: t.edit, icon: 'pencil', run: () => edit(model, chat, message) },
+    isPermitted(chat, 'pin') && {
+      id: 'pin',
+      label: isPinned ? t.unpin : t.pin,
+      icon: isPinned ? 'pin-off' : 'pin',
+      run: () => client.pin(chat.id, seq, !isPinned).catch((error) => showError(model, error)),
+    },
+    !message.expiresMs &&
+      message.stream !== 'open' &&
+      !message.undecryptable && {
+        id: 'forward',
+        label: t.forward,
+        icon: 'forward',
+        run: () => forward(model, message, at),
       },
-      !message.expiresMs &&
-        message.stream !== 'open' &&
-        !message.undecryptable && { label: t.forward, icon: 'forward', run: () => forward(model, message, at) },
-      model.has('threads') &&
-        !model.thread.find(seq) &&
-        (hasThread || !postingRestriction(model, chat)) && {
-          label: hasThread ? t.allReplies : t.replyInThread,
-          icon: 'message-square-text',
-          run: () => openThread(model, message),
-        },
-      isMine &&
-        model.has('receipts') &&
-        !chat.channel && {
-          label: t.whoHasRead,
-          icon: 'check-check',
-          run: () => showReaders(model, message, at).catch((error) => showError(model, error)),
-        },
-      model.has('reactions') &&
-        hasReactors(model, message) && {
-          label: t.whoReacted,
-          icon: 'smile',
-          run: () => showReactors(model, message, at),
-        },
-      !isMine && { label: t.report, icon: 'flag', run: () => report(model, message, at) },
-      canDelete && { label: t.delete, icon: 'trash', run: () => remove(model, chat, message, at), isDanger: true },
-    ],
-    canReact(model, chat) ? [...reactionItems(model, message), moreReactionsItem(model, message, at)] : [],
-  );
+    model.has('threads') &&
+      !model.thread.find(seq) &&
+      (hasThread || !postingRestriction(model, chat)) && {
+        id: 'thread',
+        label: hasThread ? t.allReplies : t.replyInThread,
+        icon: 'message-square-text',
+        run: () => openThread(model, message),
+      },
+    isMine &&
+      model.has('receipts') &&
+      !chat.channel && {
+        id: 'readers',
+        label: t.whoHasRead,
+        icon: 'check-check',
+        run: () => showReaders(model, message, at).catch((error) => showError(model, error)),
+      },
+    model.has('reactions') &&
+      hasReactors(model, message) && {
+        id: 'reactors',
+        label: t.whoReacted,
+        icon: 'smile',
+        run: () => showReactors(model, message, at),
+      },
+    !isMine && { id: 'report', label: t.report, icon: 'flag', run: () => report(model, message, at) },
+    canDelete && {
+      id: 'delete',
+      label: t.delete,
+      icon: 'trash',
+      run: () => remove(model, chat, message, at),
+      isDanger: true,
+    },
+  ];
+}
+
+/**
+ * @param {Model} model
+ * @param {Element} at
+ * @param {number} seq
+ * @param {Gesture} [how]
+ */
+export function openMessageMenu(model, at, seq, how = {}) {
+  const { chat } = model;
+  const message = model.find(seq);
+  if (!chat || message?.kind !== 'text' || message.deleted) return;
+  const all = actionsOf(model, chat, message, at);
+  const items = all.filter(({ id }) => id !== 'react');
+  const row =
+    items.length < all.length ? [...reactionItems(model, message), moreReactionsItem(model, message, at)] : [];
+  if (all.length > 0) openMenu(model, { at, ...how }, items, row);
 }
 
 // ---- chat menu ----
@@ -271,10 +298,60 @@ function markUnread(model, { id }) {
 export function muteItems(model, { id, mutedUntilMs }) {
   const mute = (/** @type {number} */ ms) => () =>
     model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch((error) => showError(model, error));
-  if (mutedUntilMs > Date.now()) return [{ label: t.unmute, icon: 'bell', run: mute(0) }];
+  if (mutedUntilMs > Date.now()) return [{ id: 'mute', label: t.unmute, icon: 'bell', run: mute(0) }];
   return [
-    { label: t.mute8, icon: 'clock', run: mute(8 * HOUR_MS) },
-    { label: t.mute, icon: 'bell-off', run: mute(FOR_EVER_MS) },
+    { id: 'mute', label: t.mute8, icon: 'clock', run: mute(8 * HOUR_MS) },
+    { id: 'mute', label: t.mute, icon: 'bell-off', run: mute(FOR_EVER_MS) },
+  ];
+}
+
+/**
+ * @param {Model} model
+ * @param {Chat} chat
+ * @param {Element} at
+ */
+function chatItems(model, chat, at) {
+  const { client } = model;
+  const { id, pinned, archived } = chat;
+  const search = () => {
+    if (model.openId !== id) openChat(model, id);
+    openSearch(model, true);
+  };
+  const searchItem = model.has('search') && { id: 'search', label: t.search, icon: 'search', run: search };
+  if (chat.channel && chat.role === 'none') return [searchItem];
+  return [
+    searchItem,
+    !model.isEmbedded && { id: 'link', label: t.copyAddress, icon: 'link', run: () => copyLink(model, id) },
+    { id: 'mark-unread', label: t.markUnread, icon: 'message-square-dot', run: () => markUnread(model, chat) },
+    {
+      id: 'pin-chat',
+      label: pinned ? t.unpin : t.pin,
+      icon: pinned ? 'pin-off' : 'pin',
+      run: () => client.pinChat(id, !pinned).catch((error) => showError(model, error)),
+    },
+    ...muteItems(model, chat),
+    chat.kind === 'direct' &&
+      canSetRetention(chat) && {
+        id: 'retention',
+        label: t.keepAsk,
+        icon: 'history',
+        run: () => openRetentionMenu(model, chat, at),
+      },
+    chat.kind === 'direct' &&
+      canSetTimer(chat) && {
+        id: 'disappearing',
+        label: `${t.disappearing}…`,
+        icon: 'timer',
+        run: () => openTimerMenu(model, chat, at),
+      },
+    encryptionItem(model, chat),
+    {
+      id: 'archive',
+      label: archived ? t.unarchive : t.archive,
+      icon: 'archive',
+      run: () => client.archiveChat(id, !archived).catch((error) => showError(model, error)),
+    },
+    ...peopleItems(model, chat, at),
   ];
 }
 
@@ -285,37 +362,37 @@ export function muteItems(model, { id, mutedUntilMs }) {
  * @param {Gesture} [how]
  */
 export function openChatMenu(model, chat, at, how = {}) {
-  const { client } = model;
-  const { id, pinned, archived } = chat;
-  const search = () => {
-    if (model.openId !== id) openChat(model, id);
-    openSearch(model, true);
-  };
-  if (chat.channel && chat.role === 'none')
-    return openMenu(model, { at, ...how }, [model.has('search') && { label: t.search, icon: 'search', run: search }]);
-  openMenu(model, { at, ...how }, [
-    model.has('search') && { label: t.search, icon: 'search', run: search },
-    !model.isEmbedded && { label: t.copyAddress, icon: 'link', run: () => copyLink(model, id) },
-    { label: t.markUnread, icon: 'message-square-dot', run: () => markUnread(model, chat) },
-    {
-      label: pinned ? t.unpin : t.pin,
-      icon: pinned ? 'pin-off' : 'pin',
-      run: () => client.pinChat(id, !pinned).catch((error) => showError(model, error)),
-    },
-    ...muteItems(model, chat),
-    chat.kind === 'direct' &&
-      canSetRetention(chat) && { label: t.keepAsk, icon: 'history', run: () => openRetentionMenu(model, chat, at) },
-    chat.kind === 'direct' &&
-      canSetTimer(chat) && { label: `${t.disappearing}…`, icon: 'timer', run: () => openTimerMenu(model, chat, at) },
-    encryptionItem(model, chat),
-    {
-      label: archived ? t.unarchive : t.archive,
-      icon: 'archive',
-      run: () => client.archiveChat(id, !archived).catch((error) => showError(model, error)),
-    },
-    ...peopleItems(model, chat, at),
-  ]);
+  const items = actionsOf(model, chat, undefined, at);
+  if (items.length > 0) openMenu(model, { at, ...how }, items);
 }
+
+// ---- the actions that an embedding page selects ----
+
+/** @param {Model} model @param {Chat} chat @param {Message} [message] @param {Element} [at] */
+const builtIn = (model, chat, message, at = model.dom.byId('frame')) =>
+  message ? messageItems(model, chat, message, at) : chatItems(model, chat, at);
+
+/**
+ * Returns the actions of a message, or else of the chat.
+ * @param {Model} model
+ * @param {Chat} chat
+ * @param {Message} [message]
+ * @param {Element} [at] The anchor of the popups that the actions open.
+ */
+export const actionsOf = (model, chat, message, at) =>
+  model.offer(builtIn(model, chat, message, at), { menu: message ? 'message' : 'chat', chat, message });
+
+/**
+ * Returns true if the page has removed an action from its menu. Other controls for that action must then go too.
+ * @param {Model} model
+ * @param {import('../client/ui/index.js').ActionId} id
+ * @param {Chat} chat
+ * @param {Message} [message]
+ */
+export const isRemoved = (model, id, chat, message) =>
+  model.selectActions !== undefined &&
+  builtIn(model, chat, message).some((item) => item && item.id === id) &&
+  !actionsOf(model, chat, message).some((item) => item.id === id);
 
 // ---- long press, right click and keyboard ----
 

@@ -3,7 +3,6 @@ import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
 import { attachments, attachmentDeps } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
-import { CustomMessages } from './elements/custom_messages.js';
 import { trustMark } from './encryption/start.js';
 import { cancelUpload, discardUpload, restoreFiles, threadKey, uploadOf, outgoingMessages } from './media/files.js';
 import { linkCard } from './media/link_card.js';
@@ -11,6 +10,7 @@ import { isEdited } from './media/metadata.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { daysOf, linesOf } from './lines.js';
+import { isRemoved } from './menus.js';
 import { aliasOf } from './names.js';
 import { hoverBar, hoverBarKey } from './navigation/hover_bar.js';
 import { avatar, showError, hue } from './text.js';
@@ -151,6 +151,7 @@ const bubble = ({
   forwarded,
   quote,
   text,
+  extra,
   status,
   isBusy,
   attachments,
@@ -161,7 +162,7 @@ const bubble = ({
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" part=${classes.includes('mine') ? 'message own-message' : 'message'} data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${forwarded}${quote}${text}${status}${attachments}${below}${link}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" part=${classes.includes('mine') ? 'message own-message' : 'message'} data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${forwarded}${quote}${text}${extra}${status}${attachments}${below}${link}<div
   class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
@@ -188,10 +189,14 @@ function stored(model, chat, message, isNext, root) {
   const time = isEdited(message) ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine && model.has('receipts') ? markOf(chat, seq) : '';
   const withMark = `${expiresMs ? MARK_SPACE : ''}${time}${mark ? MARK_SPACE : ''}`;
-  const link = !root && model.has('threads') && message.replies ? threadLink(model, message) : undefined;
+  const link =
+    !root && model.has('threads') && message.replies && !isRemoved(model, 'thread', chat, message)
+      ? threadLink(model, message)
+      : undefined;
   const status = streamStatus(model, chat, message);
   const card = linkCard(model, message);
-  const isTextLast = !card && !status && !message.attachments?.length && !message.reactions?.length && !link;
+  const extra = isPlaceholder ? undefined : model.cards?.render('renderExtra', message, root);
+  const isTextLast = !extra && !card && !status && !message.attachments?.length && !message.reactions?.length && !link;
   const alias = aliasOf(message);
   const from =
     !isMine &&
@@ -219,16 +224,20 @@ function stored(model, chat, message, isNext, root) {
     forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(authorLabel(names, me, forwarded))}</div>`,
     quote: quote && quote.seq !== root ? quoted(model, quote) : undefined,
     text:
-      model.state(CustomMessages).render(message, root > 0) ??
+      model.cards?.render('renderMessage', message, root) ??
       body(model, idOf(message), message.body ?? '', {
         author: isAction ? `${alias || names.publicOf(sender)} ` : '',
         time: isTextLast ? withMark : '',
         message,
       }),
+    extra,
     status,
     isBusy: message.stream === 'open',
     attachments: [message.attachments && attachments(model, message.attachments, message), card],
-    reactions: model.has('reactions') && message.reactions?.length ? reactionChips(model, message) : undefined,
+    reactions:
+      model.has('reactions') && message.reactions?.length
+        ? reactionChips(model, message, isRemoved(model, 'react', chat, message))
+        : undefined,
     link,
     after: hoverBar(model, chat, message),
   });
@@ -314,9 +323,10 @@ function draw(model, chat, line, root) {
     case 'event': {
       const { message } = line;
       const isSystemText = message.kind === 'text' && !message.deleted;
-      const custom = isSystemText && model.state(CustomMessages).render(message, root > 0);
+      const custom = isSystemText && model.cards?.render('renderMessage', message, root);
+      const extra = isSystemText ? model.cards?.render('renderExtra', message, root) : nothing;
       const text = custom || describe({ previousRules: line.rules, ...message }, model.names, model.me, chat.channel);
-      return html`<div class="event" data-seq=${message.seq}>${text}${trustMark(chat, message)}</div>`;
+      return html`<div class="event" data-seq=${message.seq}>${text}${extra}${trustMark(chat, message)}</div>`;
     }
     case 'readBy':
       return html`<div class="read-by">${t.readBy(line.count)}</div>`;

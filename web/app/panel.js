@@ -15,7 +15,9 @@ export const groupModule = new OnDemand((query) => importModule(() => import('./
 
 /** @param {Model} model @param {KeyboardEvent} e */
 function pressed(model, e) {
-  if (e.key === 'Escape' && !isComposing(e)) openPanel(model, '');
+  if (e.key !== 'Escape' || isComposing(e)) return;
+  e.stopPropagation(); // it must not close a dialog around the chat as well
+  openPanel(model, '');
 }
 
 /**

@@ -1,5 +1,6 @@
 // Actions on other users: message requests, contacts, blocking and leaving a chat.
 import { joinBar } from './channels/joining.js';
+import { isRemoved } from './menus.js';
 import { tagsAfterDeletion } from './navigation/deleted_chats.js';
 import { openChat, createAndOpen, openPanel } from './open.js';
 import { openConfirm, openPrompt } from './popup.js';
@@ -54,7 +55,8 @@ export function postingRestriction(model, chat) {
     /** @type {import('./types.js').Actions} */
     const actions = { [t.accept]: () => answer(model, chat, true) };
     if (!chat.rules.locks?.leaving) actions[t.decline] = () => answer(model, chat, false);
-    if (isDirect) actions[t.block] = async () => confirmBlock(model, chat.peer, () => answer(model, chat, false, true));
+    if (isDirect && !isRemoved(model, 'block', chat))
+      actions[t.block] = async () => confirmBlock(model, chat.peer, () => answer(model, chat, false, true));
     return { words: `${who} ${t.readUnseen}`, actions };
   }
   if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer))
@@ -65,7 +67,9 @@ export function postingRestriction(model, chat) {
   if (chat.kind === 'group' && !chat.channel && chat.role === 'none')
     return {
       words: restricted ?? t.notInGroup,
-      actions: { [t.deleteChat]: async () => confirmDeleteChat(model, chat) },
+      actions: isRemoved(model, 'delete-chat', chat)
+        ? {}
+        : { [t.deleteChat]: async () => confirmDeleteChat(model, chat) },
     };
   if (restricted) return { words: restricted, actions: {} };
   if (chat.channel && chat.role === 'none') return joinBar(model, chat);
@@ -104,6 +108,7 @@ const confirmBlock = (model, user, block) =>
 export function blockItem(model, user) {
   const isOn = model.client.me.blocked.includes(user);
   return {
+    id: 'block',
     label: isOn ? t.unblock : t.blockName(nameOf(model, user)),
     icon: 'ban',
     run: () =>
@@ -144,14 +149,16 @@ export function contactItems(model, user, at) {
   if (!Object.hasOwn(client.me.contacts, user))
     return [
       {
+        id: 'contact',
         label: t.addContact,
         icon: 'user-plus',
         run: () => client.addContact(user).catch((error) => showError(model, error)),
       },
     ];
   return [
-    { label: t.callThem, icon: 'pencil', run: () => askContactName(model, user, at) },
+    { id: 'contact', label: t.callThem, icon: 'pencil', run: () => askContactName(model, user, at) },
     {
+      id: 'contact',
       label: t.removeContact,
       icon: 'user-minus',
       run: () => client.removeContact(user).catch((error) => showError(model, error)),
@@ -190,6 +197,7 @@ export function confirmLeave(model, chat) {
  */
 export function peopleItems(model, chat, at) {
   const leaves = !chat.rules.locks?.leaving && {
+    id: 'leave',
     label: t.leaveAsk,
     icon: 'log-out',
     run: () => confirmLeave(model, chat),
@@ -198,13 +206,21 @@ export function peopleItems(model, chat, at) {
   if (chat.kind === 'direct')
     return chat.peer === model.me ? [] : [...contactItems(model, chat.peer, at), blockItem(model, chat.peer), leaves];
   if (chat.role === 'none')
-    return [{ label: t.deleteChat, icon: 'trash', run: () => confirmDeleteChat(model, chat), isDanger: true }];
+    return [
+      {
+        id: 'delete-chat',
+        label: t.deleteChat,
+        icon: 'trash',
+        run: () => confirmDeleteChat(model, chat),
+        isDanger: true,
+      },
+    ];
   const about = () => {
     if (model.openId !== chat.id) openChat(model, chat.id);
     openPanel(model, 'group');
   };
   return [
-    model.has('info') && { label: chat.channel ? t.aboutChannel : t.aboutGroup, icon: 'info', run: about },
+    model.has('info') && { id: 'info', label: chat.channel ? t.aboutChannel : t.aboutGroup, icon: 'info', run: about },
     leaves,
   ];
 }

@@ -11,6 +11,7 @@ import { direction, t } from './texts.js';
 /** @typedef {import('./types.js').Callback} Callback */
 
 const GAP = 4; // px between the popup and its anchor
+const ROOM_MIN = 160; // px; a popup leaves an element of which less than this is in view
 const LONG = 15; // a menu with more items than this gets a search box
 
 /**
@@ -25,6 +26,7 @@ class State {
   awaitsPress = false;
   /** @type {import('./types.js').View} */
   content = () => nothing;
+  place = () => {};
 }
 
 /** @param {Model} model */
@@ -35,18 +37,44 @@ const menuButtons = (model) =>
 /** @param {Model} model */
 const promptInput = (model) => /** @type {HTMLInputElement} */ (model.dom.byId('popup').querySelector('input'));
 
+/** Returns the area for the popup: the visible part of an embedded element, or the window. @param {Model} model */
+function roomOf(model) {
+  const all = new DOMRect(0, 0, innerWidth, innerHeight);
+  const { left, top, right, bottom } = model.dom.byId('frame')?.getBoundingClientRect() ?? all;
+  const [x, y] = [Math.max(left, 0), Math.max(top, 0)];
+  const room = new DOMRect(x, y, Math.min(right, all.right) - x, Math.min(bottom, all.bottom) - y);
+  return Math.min(room.width, room.height) < ROOM_MIN ? all : room;
+}
+
 /**
  * @param {HTMLElement} popup
- * @param {DOMRect} at
+ * @param {DOMRect} room
+ * @param {DOMRect} [at] Without an anchor, the popup is centered.
  */
-function place(popup, at) {
+function place(popup, room, at) {
   const { width, height } = popup.getBoundingClientRect();
-  const top = at.bottom + GAP + height <= innerHeight ? at.bottom + GAP : at.top - GAP - height;
-  popup.style.top = `${Math.max(GAP, Math.min(top, innerHeight - height - GAP))}px`;
-  // A popup at the mouse pointer (`at.width` is 0) extends in the reading direction. A popup anchored to an element
-  // extends the opposite way, towards the center of the page.
-  const left = (direction === 'rtl') === at.width > 0 ? at.left : at.right - width;
-  popup.style.left = `${Math.max(GAP, Math.min(left, innerWidth - width - GAP))}px`;
+  let [left, top] = [room.left + (room.width - width) / 2, room.top + (room.height - height) / 2];
+  if (at) {
+    top = at.bottom + GAP + height <= room.bottom ? at.bottom + GAP : at.top - GAP - height;
+    // A popup at the mouse pointer (`at.width` is 0) extends in the reading direction. A popup anchored to an element
+    // extends the opposite way, towards the center of the page.
+    left = (direction === 'rtl') === at.width > 0 ? at.left : at.right - width;
+  }
+  popup.style.top = `${Math.max(room.top + GAP, Math.min(top, room.bottom - height - GAP))}px`;
+  popup.style.left = `${Math.max(room.left + GAP, Math.min(left, room.right - width - GAP))}px`;
+}
+
+/**
+ * Places the popup of an element. elements.css derives its maximum size and the bottom sheet from the variables.
+ * @param {Model} model
+ * @param {DOMRect} [at]
+ */
+function placeInElement(model, at) {
+  const popup = model.dom.byId('popup');
+  const room = roomOf(model);
+  for (const name of /** @type {const} */ (['left', 'bottom', 'width', 'height']))
+    popup.style.setProperty(`--room-${name}`, `${room[name]}px`);
+  place(popup, room, at);
 }
 
 /**
@@ -69,7 +97,10 @@ export function openPopup(model, { at, point, title, byFinger = false }, inside)
   popup.classList.toggle('centered', !at);
   state.awaitsPress = byFinger;
   popup.showModal();
-  if (at) place(popup, point ? new DOMRect(point.x, point.y) : at.getBoundingClientRect());
+  const anchor = point ? new DOMRect(point.x, point.y) : at?.getBoundingClientRect();
+  state.place = () => popup.open && placeInElement(model, anchor);
+  if (model.isEmbedded) state.place();
+  else if (at) place(popup, roomOf(model), anchor);
   model.changed(); // The app's next render subscribes to the presence of any users that the popup shows.
 }
 
@@ -251,7 +282,7 @@ function moveFocus(model, e) {
 export function startPopup(model) {
   const state = model.state(State);
   const popup = model.dom.byId('popup');
-  popup.addEventListener('keydown', (e) => moveFocus(model, e));
+  popup.addEventListener('keydown', (e) => moveFocus(model, e), { signal: model.signal });
   popup.addEventListener('pointerdown', () => (state.awaitsPress = false));
   popup.addEventListener('close', () => model.changed());
   popup.addEventListener(
@@ -263,4 +294,9 @@ export function startPopup(model) {
     true,
   );
   model.onChange(() => popup.open && draw(model));
+  if (!model.isEmbedded) return;
+  const sizes = new ResizeObserver(() => state.place());
+  sizes.observe(popup, { box: 'border-box' });
+  model.onClose(() => sizes.disconnect());
+  for (const type of ['resize', 'scroll']) addEventListener(type, () => state.place(), { signal: model.signal });
 }

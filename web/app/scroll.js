@@ -8,8 +8,17 @@ const NEAR_PX = 80;
 
 class State {
   shown = ''; // the chat that was rendered last
-  wasAtEnd = true; // whether the list was at the end before the last resize
+  wasAtEnd = true; // whether the list was at the end when it was last measured
   hadEnd = false; // whether the chat's newest message was among the loaded ones at the last render
+  wasHidden = false;
+  /** @type {{size: string, scrollTop: number, line?: HTMLElement, lineTop: number, px: number} | undefined} */
+  measured;
+}
+
+/** Returns false while the list cannot be measured, because it is absent, hidden or collapsed. @param {Model} model */
+export function isLaidOut(model) {
+  const frame = model.dom.byId('frame');
+  return model.dom.byId('messages')?.clientHeight > 0 && (!frame || frame.clientHeight * frame.clientWidth > 0);
 }
 
 /** @param {Model} model */
@@ -38,11 +47,9 @@ function firstInView(box) {
 
 /** Returns the first visible message, and how many pixels of it are scrolled out of view. */
 function readingPosition(/** @type {Model} */ model) {
-  const box = model.dom.byId('messages');
-  const line = box && firstInView(box);
-  return line
-    ? { seq: Number(line.dataset.seq), px: box.scrollTop + box.offsetTop - line.offsetTop }
-    : { seq: 0, px: 0 };
+  followLayout(model);
+  const { line, px = 0 } = model.state(State).measured ?? {};
+  return { seq: line?.isConnected ? Number(line.dataset.seq) : 0, px };
 }
 
 /**
@@ -53,20 +60,31 @@ function readingPosition(/** @type {Model} */ model) {
 export function captureScroll(model) {
   const state = model.state(State);
   const old = model.dom.byId('messages');
-  const line = old && firstInView(old);
-  const top = line?.offsetTop ?? 0;
-  const isStuck =
-    !old || state.shown !== model.openId || (state.hadEnd && isNearEnd(model) && !model.dom.hasSelection(old));
+  followLayout(model);
+  const isOther = !old || state.shown !== model.openId;
+  const isStuck = isOther || (state.hadEnd && state.wasAtEnd && !model.dom.hasSelection(old));
   return () => {
     const box = model.dom.byId('messages');
     state.shown = model.openId;
-    if (!box) return;
-    if (model.place !== '' && model.timeline.isLoaded && box.clientHeight > 0) goToPlace(model, box);
-    else if (isStuck) box.scrollTop = box.scrollHeight;
-    else if (line?.isConnected) box.scrollTop += line.offsetTop - top;
     state.hadEnd = model.timeline.atEnd;
-    updateAtEnd(model);
+    state.wasAtEnd = isStuck;
+    if (!isLaidOut(model)) return;
+    if (model.place !== '' && model.timeline.isLoaded) goToPlace(model, box);
+    else restore(state, box, isStuck);
+    measure(model, box);
   };
+}
+
+/**
+ * Scrolls to the end, or back to the row that was in view when the list was last measured.
+ * @param {State} state
+ * @param {HTMLElement} box
+ * @param {boolean} isStuck
+ */
+function restore({ measured, wasHidden }, box, isStuck) {
+  if (isStuck) box.scrollTop = box.scrollHeight;
+  else if (measured?.line?.isConnected)
+    box.scrollTop = (wasHidden ? measured : box).scrollTop + measured.line.offsetTop - measured.lineTop;
 }
 
 /** @param {Model} model @param {HTMLElement} box */
@@ -110,35 +128,59 @@ export function scrollToRow(box, row, align) {
   box.scrollTop += top - box.getBoundingClientRect().top - above;
 }
 
-/** Records whether the list is scrolled to the end. A list at the end scrolls automatically to show new messages. */
-export function updateAtEnd(/** @type {Model} */ model) {
-  model.state(State).wasAtEnd = isNearEnd(model);
+const sizeOf = (/** @type {HTMLElement} */ box) => `${box.clientHeight} ${box.scrollHeight}`;
+
+/**
+ * Records the position. A list at the end scrolls automatically to show new messages.
+ * @param {Model} model
+ * @param {HTMLElement} box
+ */
+function measure(model, box) {
+  const state = model.state(State);
+  const { scrollTop, offsetTop } = box;
+  const line = firstInView(box);
+  const lineTop = line?.offsetTop ?? 0;
   const isFollowed = isAtEnd(model);
-  if (isFollowed !== model.isFollowed) model.changed();
+  if (isFollowed !== model.isFollowed || state.wasHidden) model.changed();
   model.isFollowed = isFollowed;
+  state.measured = { size: sizeOf(box), scrollTop, line, lineTop, px: scrollTop + offsetTop - lineTop };
+  state.wasAtEnd = isNearEnd(model);
+  state.wasHidden = false;
 }
 
-// Keeps the list at the end when its height changes, for example for the on-screen keyboard or a taller composer.
-function resized(/** @type {Model} */ model) {
+/**
+ * Accounts for what has happened outside a render: the user has scrolled, the on-screen keyboard has opened, a card has
+ * grown, or the page has shown the list again. A scroll event or a render can precede the ResizeObserver's callback, so
+ * all three call this first.
+ * @param {Model} model
+ */
+export function followLayout(model) {
+  const state = model.state(State);
   const box = model.dom.byId('messages');
-  if (!box) return;
-  if (model.state(State).wasAtEnd && model.place === '') box.scrollTop = box.scrollHeight;
-  // Check again whether the list is at the end, because the resize may have made the newest message visible.
-  updateAtEnd(model);
+  const { measured, wasAtEnd, wasHidden } = state;
+  if (!isLaidOut(model)) {
+    state.wasHidden = true;
+    return;
+  }
+  if (measured && model.place === '' && (wasHidden || measured.size !== sizeOf(box))) {
+    const hasScrolledUp = !wasHidden && box.scrollTop < measured.scrollTop - NEAR_PX && !isNearEnd(model);
+    restore(state, box, wasAtEnd && !hasScrolledUp);
+  }
+  measure(model, box);
 }
 
 /** @param {Model} model */
 export function startScroll(model) {
-  const sizes = new ResizeObserver(() => resized(model));
-  /** @type {Element | null} */
-  let observed = null;
+  const sizes = new ResizeObserver(() => followLayout(model));
+  /** @type {Element[]} */
+  let observed = [];
   model.inView = () => readingPosition(model);
   model.onClose(() => sizes.disconnect());
   model.onChange(() => {
     const box = model.dom.byId('messages');
-    if (box === observed) return;
-    sizes.disconnect();
-    if (box) sizes.observe(box);
-    observed = box;
+    const wanted = box ? [box, ...box.children] : [];
+    for (const node of observed) if (!wanted.includes(node)) sizes.unobserve(node);
+    for (const node of wanted) if (!observed.includes(node)) sizes.observe(node);
+    observed = wanted;
   });
 }

@@ -80,6 +80,8 @@ export interface BubbleParts {
   isBusy?: boolean;
   classes: (string | false | undefined)[];
   text: Content;
+  /** What an embedding page adds below the text. */
+  extra?: Content;
   expiresMs?: number;
   time: string;
   seq?: number;

@@ -39,6 +39,10 @@ export class Model {
   dom = new Dom(this.signal);
   /** @type {Set<string>} The features that are turned off. */
   disabled = new Set();
+  /** @type {import('../client/ui/index.js').SelectActions | undefined} The `actions` hook of an element. */
+  selectActions;
+  /** @type {import('./elements/cards.js').Cards | undefined} Set only by <parley-chat>. */
+  cards;
   /** @type {Map<unknown, unknown>} */
   #states = new Map();
   /** @type {Set<Model>} The open models that use the same client, including this one. */
@@ -152,6 +156,21 @@ export class Model {
   /** @param {string} feature */
   has(feature) {
     return !this.disabled.has(feature);
+  }
+
+  /**
+   * Returns the items of a menu, as the embedding page has filtered and extended them.
+   * @param {ReturnType<import('../client/ui/index.js').SelectActions>} items
+   * @param {import('../client/ui/index.js').ActionContext} context
+   */
+  offer(items, context) {
+    const all = items.filter((item) => !!item);
+    try {
+      return this.selectActions ? this.selectActions(all, context).filter((item) => !!item) : all;
+    } catch (error) {
+      reportError(error);
+      return []; // the defaults may include actions that the page wants to hide
+    }
   }
 
   // ---- lifetime ----

@@ -150,11 +150,13 @@ export function banItems(model, { id }, user, button) {
   const andDelete = { label: t.banAndDelete, run: ban({ deleteMessages: true }), isDanger: true };
   return [
     {
+      id: 'restrict',
       label: t.muteAsk,
       icon: 'bell-off',
       run: () => openMenu(model, { at: button, title: t.muteFor(name) }, periods(true)),
     },
     {
+      id: 'restrict',
       label: t.banAsk,
       icon: 'ban',
       run: () => openMenu(model, { at: button, title: t.banFor(name) }, [...periods(false), andDelete]),

@@ -22,7 +22,8 @@ export function startActivity(model) {
     noteUse();
   };
   noteUse();
-  for (const type of ['pointerdown', 'pointermove', 'keydown', 'wheel']) addEventListener(type, noteUse, options);
+  for (const type of ['pointerdown', 'pointermove', 'keydown', 'wheel'])
+    addEventListener(type, noteUse, { ...options, capture: true });
   for (const type of ['focus', 'blur']) addEventListener(type, () => model.changed(), options);
   document.addEventListener('visibilitychange', noteVisibility, options);
   model.onClose(() => {

@@ -1,25 +1,29 @@
 // <parley-chat>: one conversation, with its composer and side panel.
 import { resizeTextarea } from '../composer.js';
-import { conversation, renderKeepingScroll } from '../conversation.js';
+import { chatView, renderKeepingScroll } from '../conversation.js';
 import { errorMessage } from '../format.js';
 import { html } from '../lit.js';
-import { panel } from '../panel.js';
 import { t } from '../texts.js';
-import { CustomMessages } from './custom_messages.js';
+import { Cards } from './cards.js';
 import { ParleyElement } from './element.js';
+import { FirstMessage } from './first_message.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
+
+const VISIBLE_MIN = 0.01; // the share of the element that must be in view; a collapsed parent touches its edge
 
 /** The search for the chat that the attributes name. */
 class Lookup {
   key = '';
   isAsked = false;
   problem = '';
+  /** @type {FirstMessage | undefined} Set while the chat waits for its first message. */
+  first = undefined;
 }
 
 export class ParleyChat extends ParleyElement {
-  /** @type {import('./custom_messages.js').Hook | undefined} */
-  #renderMessage;
+  /** @type {Partial<Pick<import('../../client/ui/index.js').ParleyChat, 'renderMessage' | 'renderExtra' | 'createChat'>>} */
+  #hooks = {};
 
   /** The user whose direct chat is shown, unless `chat` is set. */
   get peer() {
@@ -29,22 +33,39 @@ export class ParleyChat extends ParleyElement {
     this.reflect('peer', user);
   }
   get renderMessage() {
-    return this.#renderMessage;
+    return this.#hooks.renderMessage;
   }
   set renderMessage(hook) {
-    this.#renderMessage = hook;
+    this.#hooks.renderMessage = hook;
+    this.refresh();
+  }
+  get renderExtra() {
+    return this.#hooks.renderExtra;
+  }
+  set renderExtra(hook) {
+    this.#hooks.renderExtra = hook;
+    this.refresh();
+  }
+  get createChat() {
+    return this.#hooks.createChat;
+  }
+  set createChat(hook) {
+    this.#hooks.createChat = hook;
     this.refresh();
   }
 
   /** @param {Model} model */
   prepare(model) {
-    model.state(CustomMessages).host = this;
+    model.cards = new Cards(model, this);
     model.isOnScreen = false;
-    const observer = new IntersectionObserver((entries) => {
-      model.isOnScreen = entries[entries.length - 1].isIntersecting;
-      if (model.isOnScreen) resizeTextarea(model); // a hidden element cannot measure its draft
-      model.changed();
-    });
+    const observer = new IntersectionObserver(
+      (entries) => {
+        model.isOnScreen = entries[entries.length - 1].intersectionRatio >= VISIBLE_MIN;
+        if (model.isOnScreen) resizeTextarea(model); // a hidden element cannot measure its draft
+        model.changed();
+      },
+      { threshold: VISIBLE_MIN },
+    );
     observer.observe(this);
     model.onClose(() => observer.disconnect());
     // No observer reports that the page has made the element visible with `visibility` or `opacity`.
@@ -57,18 +78,24 @@ export class ParleyChat extends ParleyElement {
 
   /** @param {Model} model */
   update(model) {
-    if (model.isEmbedded) this.#openWanted(model);
-    const text = model.dom.byId('text')?.value;
+    const lookup = model.state(Lookup);
+    const { first } = lookup;
+    const isTyping = model.dom.focused?.id === 'text';
+    this.#openWanted(model);
     renderKeepingScroll(model, () => super.update(model));
-    if (model.dom.byId('text')?.value !== text) resizeTextarea(model);
-    model.state(CustomMessages).removeUnused();
+    model.cards?.removeUnused();
+    if (!first || !model.chat) return;
+    if (first.leadsTo(model.chat)) first.moveDraft(model.chat);
+    if (isTyping) this.focus();
   }
 
   /** @param {Model} model */
   view(model) {
-    if (!model.chat && (this.chat || this.peer))
-      return html`<p class="nothing" role="status">${model.state(Lookup).problem}</p>`;
-    return html`<div class="columns ${model.panel ? 'in-panel' : ''}">${conversation(model)}${panel(model)}</div>`;
+    const { first, problem } = model.state(Lookup);
+    if (first) return first.view();
+    return !model.chat && (this.chat || this.peer)
+      ? html`<p class="nothing" role="status">${problem}</p>`
+      : chatView(model);
   }
 
   /** Opens the chat that the attributes name, as soon as the client has it. @param {Model} model */
@@ -83,8 +110,25 @@ export class ParleyChat extends ParleyElement {
     }
     const lookup = model.state(Lookup);
     const key = `${chat} ${peer}`;
-    if (key !== lookup.key) Object.assign(lookup, new Lookup(), { key });
-    if (!id && (chat || peer) && client.connection.live && !lookup.isAsked) this.#askServer(model, lookup);
+    const isCreated = chat !== '' && chat === lookup.first?.created; // the client is about to receive it
+    if (key !== lookup.key) Object.assign(lookup, new Lookup(), { key, first: isCreated ? lookup.first : undefined });
+    const isLazy = !id && (chat ? isCreated : peer ? this.isSet('lazy') : this.createChat);
+    lookup.first = isLazy ? (lookup.first ?? this.#awaitFirstMessage(model)) : undefined;
+    if (!id && !isLazy && (chat || peer) && client.connection.live && !lookup.isAsked) this.#askServer(model, lookup);
+  }
+
+  /** @param {Model} model */
+  #awaitFirstMessage(model) {
+    return new FirstMessage(model, {
+      peer: this.peer,
+      create: (body) => this.createChat?.({ body }),
+      report: (error) => this.report(error),
+      open: (chat) => {
+        if (model.signal.aborted || this.chat || this.peer) return; // the page has moved on
+        this.chat = chat;
+        this.emit('parley-open', { chat });
+      },
+    });
   }
 
   /** Creates the direct chat, or looks for a public chat. @param {Model} model @param {Lookup} lookup */

@@ -1,5 +1,5 @@
 // <parley-chat-list>: the user's chats. The attribute `for` names the <parley-chat> that shows the selected one.
-import { chatList } from '../list.js';
+import { chatList, unreadTotal } from '../list.js';
 import { html } from '../lit.js';
 import { ParleyElement } from './element.js';
 
@@ -34,14 +34,17 @@ export class ParleyChatList extends ParleyElement {
 
   /** @param {Model} model */
   update(model) {
-    if (model.isEmbedded) {
-      const source = this.#target ?? this;
-      const peer = source.getAttribute('peer');
-      this.#observer?.observe(source, { attributeFilter: ['chat', 'peer'] });
-      model.openId = source.getAttribute('chat') || (peer && model.client.directWith(peer)?.id) || '';
-      model.disabled.add('search').add('info'); // a list has no side panel
-    }
+    const source = this.#target ?? this;
+    const peer = source.getAttribute('peer');
+    this.#observer?.observe(source, { attributeFilter: ['chat', 'peer'] });
+    model.openId = source.getAttribute('chat') || (peer && model.client.directWith(peer)?.id) || '';
+    model.disabled.add('search').add('info'); // a list has no side panel
     super.update(model);
+  }
+
+  /** @param {Model} model */
+  countUnread(model) {
+    return unreadTotal(model);
   }
 
   /** @param {Model} model */

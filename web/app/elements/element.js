@@ -3,10 +3,11 @@
 import { offlineNote } from '../connection.js';
 import { errorMessage } from '../format.js';
 import { html, nothing, render } from '../lit.js';
-import { direction, language } from '../texts.js';
+import { direction, language, t } from '../texts.js';
 import { Model } from '../view_model.js';
 import { borrowClient, loginKey } from './clients.js';
 import { clientDefaults } from './defaults.js';
+import { Focus, shareInput } from './input.js';
 import { startViews } from './start.js';
 import { styles } from './styles.js';
 
@@ -18,21 +19,23 @@ const FEATURES = 'emoji files header info previews reactions receipts replies se
 const RETRY_MS = 1000; // first delay after the token function fails; doubles on each failure
 const RETRY_MAX_MS = 30000;
 
-const KEY_EVENTS = /** @type {const} */ (['keydown', 'keypress', 'keyup']);
-
-/** The page cannot see that a key was pressed in a text field, so it would run its shortcuts. @param {KeyboardEvent} e */
-function keepTyping(e) {
-  const isCommand = e.metaKey || (e.ctrlKey && !e.altKey) || e.key === 'Escape' || e.key === 'Tab';
-  if (!isCommand && /** @type {Element} */ (e.target).matches('input, textarea')) e.stopPropagation();
-}
-
 // Server-side rendering imports this module without a DOM.
 const Base = globalThis.HTMLElement ?? Object;
 
 export class ParleyElement extends Base {
-  static observedAttributes = ['url', 'token', 'chat', 'peer', 'for', 'theme', ...FEATURES.map((name) => `no-${name}`)];
+  static observedAttributes = [
+    'url',
+    'token',
+    'chat',
+    'peer',
+    'lazy',
+    'for',
+    'theme',
+    ...FEATURES.map((name) => `no-${name}`),
+  ];
 
-  #root = this.attachShadow({ mode: 'open' });
+  #root = this.attachShadow({ mode: 'open', delegatesFocus: true });
+  #focus = new Focus(this.#root);
   /** @type {Model | undefined} */
   #model;
   /** @type {Client | undefined} */
@@ -44,6 +47,11 @@ export class ParleyElement extends Base {
   #attempt = 0; // a login that is no longer the latest attempt is abandoned
   #retry = 0;
   #problem = '';
+  #logged = '';
+  /** @type {number | undefined} */
+  #unread;
+  /** @type {Model['selectActions']} */
+  #actions;
 
   constructor() {
     super();
@@ -80,6 +88,21 @@ export class ParleyElement extends Base {
   set chat(id) {
     this.reflect('chat', id);
   }
+  get actions() {
+    return this.#actions;
+  }
+  set actions(hook) {
+    this.#actions = hook;
+    this.refresh();
+  }
+  get unread() {
+    return this.#unread ?? 0;
+  }
+
+  /** @param {FocusOptions} [options] */
+  focus(options) {
+    this.#focus.request(options);
+  }
 
   // ---- lifetime ----
 
@@ -102,19 +125,12 @@ export class ParleyElement extends Base {
     else this.refresh();
   }
 
-  /** Displays a model. The web app calls this to give both of its elements the same one. @param {Model} model */
-  attach(model) {
-    this.#model = model;
-    model.dom.add(this.#root);
-    model.onChange(() => this.update(model));
-  }
-
   /** Creates, replaces or closes the model, so that it matches the properties. */
   async #logIn(retryMs = RETRY_MS) {
     const attempt = ++this.#attempt;
     clearTimeout(this.#retry);
     await null; // the page may set further properties, or insert the element elsewhere
-    if (attempt !== this.#attempt || this.#model?.isEmbedded === false) return;
+    if (attempt !== this.#attempt) return;
     if (!this.isConnected || !(this.#client || (this.url && this.#token))) return this.#stop();
     if (!this.#model) this.#draw();
     try {
@@ -135,8 +151,13 @@ export class ParleyElement extends Base {
 
   /** The page's user may have changed, for example in another tab. @param {unknown} login The client's login key. */
   async #renewToken(login) {
-    const token = await this.#fetchToken();
-    if (loginKey(this.url, token) === login) return token;
+    try {
+      const token = await this.#fetchToken();
+      if (loginKey(this.url, token) === login) return token;
+    } catch (error) {
+      this.report(error);
+      throw error;
+    }
     this.#logIn();
     throw new Error('the token is for another user');
   }
@@ -158,14 +179,21 @@ export class ParleyElement extends Base {
 
   /** @param {Client} client */
   #start(client) {
-    const model = new Model({ requestChat: (chat) => this.#emit('parley-open', { chat }) });
-    this.attach(model);
+    const model = new Model({ requestChat: (chat) => this.emit('parley-open', { chat }) });
+    this.#model = model;
+    model.dom.add(this.#root);
+    model.onChange(() => {
+      this.update(model);
+      this.#focus.retry();
+      if (model.isListed) this.#setUnread(this.countUnread(model));
+    });
     model.bindClient(client);
     model.listen('connection', ({ state, error }) => {
-      if (state === 'online') this.#problem = '';
+      if (state === 'online') this.#problem = this.#logged = '';
       else if (error && (error.code || state === 'closed')) this.report(error);
     });
-    for (const type of KEY_EVENTS) model.dom.on(type, keepTyping);
+    shareInput(model, this.#root);
+    this.#focus.start(model);
     this.prepare(model);
     this.refresh();
     this.#draw();
@@ -179,31 +207,44 @@ export class ParleyElement extends Base {
     this.#model = this.#login = undefined;
     this.#problem = '';
     render(nothing, this.#root);
+    if (this.#unread) this.#setUnread(0);
   }
 
   // ---- rendering ----
 
   #draw() {
     const model = this.#model;
-    if (model?.isEmbedded === false)
-      return render(html`<div class="frame" dir=${direction}>${this.view(model)}</div>`, this.#root);
     const isEnded = this.#problem && (!model || model.client.connection.state === 'closed');
     const problem = isEnded ? html`<p class="lost" role="alert">${this.#problem}</p>` : model && offlineNote(model);
     return render(
-      html`<div id="frame" class="frame embedded" lang=${language} dir=${direction} data-theme=${this.getAttribute('theme') ?? nothing}>
+      html`<div id="frame" tabindex="-1" class="frame embedded" lang=${language} dir=${direction} data-theme=${this.getAttribute('theme') ?? nothing}>
         ${problem}${model && this.view(model)}<p id="notice" class="notice" role="status">${model?.toast}</p>
-        <dialog id="popup" class="popup" part="popup"></dialog><dialog id="viewer" class="viewer"></dialog></div>`,
+        <dialog id="popup" class="popup" part="popup"></dialog><dialog id="viewer" class="viewer"></dialog><slot name="tab-exit"></slot></div>`,
       this.#root,
     );
   }
 
-  /** @param {string} type @param {unknown} detail */
-  #emit(type, detail) {
-    this.dispatchEvent(new CustomEvent(type, { detail, bubbles: true, composed: true }));
+  /** @param {number} count */
+  #setUnread(count) {
+    if (count === this.#unread) return;
+    this.#unread = count;
+    this.emit('parley-unread', { count });
   }
 
   // ---- for subclasses ----
 
+  /** @protected @param {string} type @param {unknown} detail */
+  emit(type, detail) {
+    this.dispatchEvent(new CustomEvent(type, { detail, bubbles: true, composed: true }));
+  }
+  /** Some frameworks write a boolean attribute as "true" or "false". @protected @param {string} name */
+  isSet(name) {
+    return (this.getAttribute(name) ?? 'false') !== 'false';
+  }
+  /** @protected @param {Model} model */
+  countUnread(model) {
+    return model.chat?.unread ?? 0;
+  }
   /** Sets up a model that the element has created. @protected @param {Model} _model */
   prepare(_model) {}
   /** Returns the element's content. @protected @param {Model} _model @returns {unknown} */
@@ -217,17 +258,24 @@ export class ParleyElement extends Base {
   /** Applies the attributes and renders everything again. @protected */
   refresh() {
     if (!this.#model) return;
-    // Some frameworks write a boolean attribute as "true" or "false".
-    const isOff = (/** @type {string} */ name) => (this.getAttribute(`no-${name}`) ?? 'false') !== 'false';
-    this.#model.disabled = new Set(FEATURES.filter(isOff));
+    this.#model.disabled = new Set(FEATURES.filter((name) => this.isSet(`no-${name}`)));
+    this.#model.selectActions = this.#actions ?? undefined;
     this.#model.redraw();
   }
-  /** Reports an error to the page, and shows it if it has ended the session. @protected @param {unknown} error */
+  /**
+   * Reports an error to the developer. Returns the text for the user, which is shown if the session has ended.
+   * @protected
+   * @param {unknown} error
+   */
   report(error) {
-    this.#problem = errorMessage(Object(error));
+    const { name, message = String(error) } = Object(error);
+    this.#problem = errorMessage({ name, message: name === 'banned' ? message : t.problems.unavailable });
+    if (message !== this.#logged) console.error(`<${this.localName}>: ${message}`);
+    this.#logged = message;
     if (this.#model) this.#model.changed();
     else this.#draw();
-    this.#emit('parley-error', { error });
+    this.emit('parley-error', { error });
+    return this.#problem;
   }
   /** @protected @param {string} name @param {string | null | undefined} value */
   reflect(name, value) {

@@ -28,9 +28,14 @@ export const withEncryption = (model, run) =>
 export function encryptionItem(model, chat) {
   if (!model.client.encryption.enabled || chat.role === 'none' || chat.request) return undefined;
   if (chat.encrypted)
-    return { label: t.compareAsk, icon: 'shield-check', run: () => withEncryption(model, (ui) => ui.compare(chat)) };
+    return {
+      id: 'verify',
+      label: t.compareAsk,
+      icon: 'shield-check',
+      run: () => withEncryption(model, (ui) => ui.compare(chat)),
+    };
   const run = () => withEncryption(model, (ui) => ui.startDirect(chat.peer));
-  return chat.kind === 'direct' && { label: t.encryptAsk, icon: 'lock', run };
+  return chat.kind === 'direct' && { id: 'encrypt', label: t.encryptAsk, icon: 'lock', run };
 }
 
 /** @param {Chat} chat */

@@ -1,9 +1,8 @@
 // The buttons that appear next to a message under the mouse pointer. Keyboard and screen reader users can reach only
 // one of them, the button that opens the message menu. That is enough, because the menu has the same actions.
-import { reply } from '../composer.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
-import { canReact, canReply, openMessageMenu, openReactionMenu } from '../menus.js';
+import { actionsOf, canReact, canReply, openMessageMenu } from '../menus.js';
 import { t } from '../texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -26,7 +25,12 @@ const shortcut = (name, label, picture, run) =>
  * @param {Model} model
  * @param {Chat} chat
  */
-export const hoverBarKey = (model, chat) => `${canReact(model, chat)} ${canReply(model, chat)}`;
+export const hoverBarKey = (model, chat) =>
+  JSON.stringify([
+    canReact(model, chat),
+    canReply(model, chat),
+    model.selectActions && [chat.role, chat.rules, chat.metadata],
+  ]);
 
 /**
  * @param {Model} model
@@ -34,10 +38,14 @@ export const hoverBarKey = (model, chat) => `${canReact(model, chat)} ${canReply
  * @param {import('../../client/index.js').Message} message
  */
 export function hoverBar(model, chat, message) {
-  const react = (/** @type {Event} */ e) => openReactionMenu(model, buttonOf(e), message);
-  const answer = () => model.chat && reply(model, model.chat, message);
-  return html`<div class="hover-bar"><div>${canReact(model, chat) ? shortcut('to-react', t.react, icon('smile-plus'), react) : nothing}${
-    canReply(model, chat) ? shortcut('to-reply', t.reply, icon('reply'), answer) : nothing
+  const ids = actionsOf(model, chat, message).map(({ id }) => id);
+  if (ids.length === 0) return nothing;
+  const run = (/** @type {string} */ id) => (/** @type {Event} */ e) =>
+    actionsOf(model, model.chat ?? chat, message, buttonOf(e))
+      .find((action) => action.id === id)
+      ?.run();
+  return html`<div class="hover-bar"><div>${ids.includes('react') ? shortcut('to-react', t.react, icon('smile-plus'), run('react')) : nothing}${
+    ids.includes('reply') ? shortcut('to-reply', t.reply, icon('reply'), run('reply')) : nothing
   }<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} title=${t.options} aria-haspopup="menu"
     @click=${(/** @type {Event} */ e) => openMessageMenu(model, buttonOf(e), message.seq)}>${icon('ellipsis')}</button></div></div>`;
 }

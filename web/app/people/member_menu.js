@@ -34,14 +34,15 @@ export function openMember(model, chat, user, at) {
         (error) => showError(model, error),
       ),
     );
-  openMenu(model, { at, title: [name, presenceText(model.presenceOf(user))].filter(Boolean).join(', ') }, [
-    { label: t.writeToThem, icon: 'message-square', run: () => messageUser(model, user) },
+  const all = [
+    { id: 'message-user', label: t.writeToThem, icon: 'message-square', run: () => messageUser(model, user) },
     ...contactItems(model, user, at),
-    isOwner && role === 'member' && { label: t.makeAdmin, icon: 'shield', run: make('admin') },
-    isOwner && role === 'admin' && { label: t.makeMember, icon: 'shield-off', run: make('member') },
-    isOwner && { label: t.makeOwnerAsk, icon: 'crown', run: transfer },
+    isOwner && role === 'member' && { id: 'role', label: t.makeAdmin, icon: 'shield', run: make('admin') },
+    isOwner && role === 'admin' && { id: 'role', label: t.makeMember, icon: 'shield-off', run: make('member') },
+    isOwner && { id: 'role', label: t.makeOwnerAsk, icon: 'crown', run: transfer },
     isAdminOrOwner(chat) &&
       role !== 'owner' && {
+        id: 'remove-member',
         label: chat.channel ? t.removeSubscriber : t.removeMember,
         icon: 'user-x',
         run: remove,
@@ -49,5 +50,8 @@ export function openMember(model, chat, user, at) {
       },
     ...(isAdminOrOwner(chat) && role !== 'owner' ? banItems(model, chat, user, at) : []),
     blockItem(model, user),
-  ]);
+  ];
+  const items = model.offer(all, { menu: 'member', chat, user });
+  const title = [name, presenceText(model.presenceOf(user))].filter(Boolean).join(', ');
+  if (items.length > 0) openMenu(model, { at, title }, items);
 }

@@ -115,9 +115,12 @@ function loadTooltip(model, message, index, chip) {
 }
 
 /** @param {Model} model @param {Message} message */
-export const reactionChips = (model, message) =>
+export const reactionChips = (model, message, isFixed = false) =>
   html`<div class="reactions">${message.reactions?.map(
-    ({ reaction, count, mine }, i) => html`<button class="reaction" type="button" aria-pressed=${Boolean(mine)}
+    (
+      { reaction, count, mine },
+      i,
+    ) => html`<button class="reaction" type="button" aria-pressed=${Boolean(mine)} ?disabled=${isFixed}
       @click=${() => react(model, message, reaction)} @mouseleave=${() => clearTimeout(model.state(State).hoverTimer)}
       @mouseenter=${(/** @type {Event} */ e) => loadTooltip(model, message, i, /** @type {HTMLElement} */ (e.target))}>${reaction} ${count}</button>`,
   )}</div>`;

@@ -2,7 +2,7 @@
  * The public API of @parley/client/ui. Importing it defines the elements. See docs/clients/elements.md for an overview.
  * @module @parley/client/ui
  */
-import type { Client, Message, Metadata } from '../index.js';
+import type { Chat, Client, Message, Metadata } from '../index.js';
 
 /** The attribute `no-FEATURE` turns a feature off. */
 export type Feature =
@@ -22,15 +22,74 @@ export type Feature =
 /** A JWT, or a function that fetches a new one from your backend. */
 export type Token = string | (() => string | Promise<string>);
 
-/** Returns the content that replaces a message's text, or nothing to keep it. A string is never parsed as HTML. */
-export type RenderMessage<M = Metadata> = (message: Message<M>) => Node | string | null | undefined | false;
+/**
+ * Returns the content for a message, or nothing. A string is never parsed as HTML. A node stays until a field that the
+ * hook has read from `message` changes. The hook then receives the node as `previous`, and can update and return it.
+ */
+export type RenderMessage<M = Metadata> = (
+  message: Message<M>,
+  previous?: Element,
+) => Node | string | null | undefined | false;
 
-/** Both events bubble. */
+/** Creates a chat with the user as a member, and returns its ID. The element then sends `body` to it. */
+export type CreateChat = (first: { body: string }) => string | Promise<string>;
+
+type MessageActionId =
+  'react' | 'reply' | 'copy' | 'edit' | 'pin' | 'forward' | 'thread' | 'readers' | 'reactors' | 'report' | 'delete';
+type ChatActionId =
+  | 'search'
+  | 'mark-unread'
+  | 'pin-chat'
+  | 'mute'
+  | 'retention'
+  | 'disappearing'
+  | 'encrypt'
+  | 'verify'
+  | 'archive'
+  | 'contact'
+  | 'block'
+  | 'info'
+  | 'leave'
+  | 'delete-chat';
+type MemberActionId = 'message-user' | 'contact' | 'role' | 'remove-member' | 'restrict' | 'block';
+/** The built-in actions. Variants of an action, such as muting and unmuting, share an ID. */
+export type ActionId = MessageActionId | ChatActionId | MemberActionId;
+
+/** An item of a menu. */
+export interface Action {
+  id: ActionId | (string & {});
+  label: string;
+  run: () => void;
+  /** Shows the item in the color of destructive actions. */
+  isDanger?: boolean;
+}
+
+export interface ActionContext<M = Metadata> {
+  menu: 'message' | 'chat' | 'member';
+  chat: Chat<M>;
+  /** Set in a message's menu. */
+  message?: Message<M>;
+  /** Set in a member's menu. */
+  user?: string;
+}
+
+/**
+ * Returns the items of a menu. Falsy items are skipped, and an exception leaves the menu empty. The hook also runs
+ * during rendering, to select buttons. Assign it again when your own state changes its result.
+ */
+export type SelectActions<M = Metadata> = (
+  actions: Action[],
+  context: ActionContext<M>,
+) => (Action | false | null | undefined | '' | 0)[];
+
+/** All events bubble. */
 export interface ParleyEventMap {
-  /** The user has selected a chat, or has gone back (`chat` is empty). */
+  /** The user has selected or created a chat, or has gone back (`chat` is empty). */
   'parley-open': CustomEvent<{ chat: string }>;
   /** The login has failed, or the chat cannot be opened. */
   'parley-error': CustomEvent<{ error: Error }>;
+  /** The element's `unread` is known, or has changed. */
+  'parley-unread': CustomEvent<{ count: number }>;
 }
 
 declare class ParleyElement<M extends Metadata> extends HTMLElement {
@@ -41,13 +100,22 @@ declare class ParleyElement<M extends Metadata> extends HTMLElement {
   token: Token | undefined;
   /** The ID of the chat that is shown, or that is selected in the list. */
   chat: string;
+  /** Filters and extends the menus. */
+  actions: SelectActions<M> | undefined;
+  /** The unread messages of the chat or, in a list, of all chats that are neither muted nor archived. */
+  readonly unread: number;
 }
 
 /** `<parley-chat>`: one conversation, with its composer and side panel. */
 export declare class ParleyChat<M extends Metadata = Metadata> extends ParleyElement<M> {
   /** The user whose direct chat is shown, unless `chat` is set. */
   peer: string;
+  /** Replaces a message's text. */
   renderMessage: RenderMessage<M> | undefined;
+  /** Adds content below a message's text. */
+  renderExtra: RenderMessage<M> | undefined;
+  /** Runs when the user sends a message while `chat` and `peer` are empty. The element then sets its `chat`. */
+  createChat: CreateChat | undefined;
 }
 
 /** `<parley-chat-list>`: the user's chats. The attribute `for` names the `<parley-chat>` that shows the selected one. */

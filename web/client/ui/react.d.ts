@@ -1,7 +1,16 @@
 // @parley/client/ui/react is @parley/client/ui with JSX types. It is separate because it needs React's own types.
 import type { DetailedHTMLProps, HTMLAttributes } from 'react';
 import type { Client } from '../index.js';
-import type { Feature, ParleyChat, ParleyChatList, ParleyEventMap, RenderMessage, Token } from './index.js';
+import type {
+  CreateChat,
+  Feature,
+  ParleyChat,
+  ParleyChatList,
+  ParleyEventMap,
+  RenderMessage,
+  SelectActions,
+  Token,
+} from './index.js';
 
 export * from './index.js';
 
@@ -16,13 +25,20 @@ interface Props<E> extends DetailedHTMLProps<HTMLAttributes<E>, E>, Switches, Ha
   url?: string;
   token?: Token;
   chat?: string | null;
+  actions?: SelectActions<AnyMetadata>;
   theme?: 'light' | 'dark';
 }
 
 declare module 'react' {
   namespace JSX {
     interface IntrinsicElements {
-      'parley-chat': Props<ParleyChat> & { peer?: string | null; renderMessage?: RenderMessage<AnyMetadata> };
+      'parley-chat': Props<ParleyChat> & {
+        peer?: string | null;
+        lazy?: boolean;
+        createChat?: CreateChat;
+        renderMessage?: RenderMessage<AnyMetadata>;
+        renderExtra?: RenderMessage<AnyMetadata>;
+      };
       'parley-chat-list': Props<ParleyChatList> & { for?: string };
     }
   }
