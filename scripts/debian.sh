@@ -5,6 +5,8 @@
 # usage: debian.sh 11|12|13 COMMAND…
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# shellcheck source=/dev/null
+. scripts/lib/debian-tree.sh
 
 die() {
     echo "debian.sh: $*" >&2
@@ -12,13 +14,7 @@ die() {
 }
 
 create_tree() { # SUITE
-    local mirror proxy=''
-    # shellcheck disable=SC2016 # apt's own placeholder
-    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Label: Debian' | sed -n 1p)
-    [ -n "$mirror" ] || die "apt has no Debian mirror; run apt-get update"
-    eval "$(apt-config shell proxy Acquire::http::Proxy)"
-    mkdir -p "$tree/etc/ssl"
-    http_proxy=${proxy:-${http_proxy:-}} debootstrap --variant=minbase --include=sudo "$1" "$tree" "$mirror" >/dev/null
+    debian_tree_create "$tree" "$1" --include=sudo
     chroot "$tree" useradd --create-home --uid 1000 tester
     printf 'Defaults !fqdn\ntester ALL=(ALL) NOPASSWD: ALL\n' >"$tree/etc/sudoers.d/tester"
     touch "$tree/created"
@@ -26,9 +22,7 @@ create_tree() { # SUITE
 
 # apt and npm in the tree use the host's name resolution, proxy and certificate authorities.
 copy_settings() {
-    cp /etc/hosts /etc/resolv.conf "$tree/etc/"
-    apt-config dump Acquire::http Acquire::https >"$tree/etc/apt/apt.conf.d/90host"
-    cp /etc/ssl/certs/ca-certificates.crt "$tree/etc/ssl/host.crt"
+    debian_tree_copy_settings "$tree"
     printf 'registry=%s\ncafile=/etc/ssl/host.crt\n' "$(npm config get registry)" >"$tree/home/tester/.npmrc"
 }
 

@@ -5,6 +5,7 @@
 #   run            to build and run parley; the default, and part of every other group
 #   test           for `make check`; Debian packages only
 #   dart, kotlin   the toolchain of that SDK
+#   swift          the same; on Debian 12, in a Debian 13 tree of 3 GB under ~/.cache/parley
 #   s3             SeaweedFS, without which the tests against a real S3 server are skipped
 #   helm           Helm and a Kubernetes API server, for `make long-helm`
 #   docs           MkDocs, for `make docs`
@@ -56,6 +57,7 @@ long_packages=(
 peer_packages=(
     ejabberd erlang-p1-pgsql # the server that docs/operations/benchmarks.md compares parley with
 )
+swift_packages=(swiftlang swiftlang-dev libsqlite3-dev libcurl4-openssl-dev zlib1g-dev git)
 # llhttp is the HTTP parser. Debian 12 ships it as source, and later releases as a library.
 if grep -q '^VERSION_ID="12"' /etc/os-release; then
     run_packages+=(node-llhttp)
@@ -177,6 +179,21 @@ install_dart() {
     fi
 }
 
+add_swift() {
+    want+=("${runner_packages[@]}")
+    if command -v swift >/dev/null; then
+        want+=(libsqlite3-dev)
+    elif ! grep -q '^VERSION_ID="12"' /etc/os-release; then
+        want+=("${swift_packages[@]}")
+    elif [ ! -e "$programs/swift-tree/created" ]; then
+        echo "deps.sh: installing Swift in $programs/swift-tree, which takes several minutes"
+        mkdir -p "$programs"
+        apt_get update
+        apt_get install --no-remove debootstrap
+        as_root "$(dirname "$0")/swift-tree.sh" "$programs/swift-tree" "${swift_packages[@]}"
+    fi
+}
+
 add_groups() { # GROUP…: adds their Debian packages to `want`, and installs their other programs
     local group
     for group in "$@"; do
@@ -192,6 +209,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             command -v mvn >/dev/null || want+=(maven)
             command -v javac >/dev/null || want+=(default-jdk-headless)
             ;;
+        swift) add_swift ;;
         s3) install_from_conda seaweedfs weed ;;
         helm)
             want+=(iproute2 openssl)
@@ -202,7 +220,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             ;;
         docs) want+=(mkdocs mkdocs-material python3-pymdownx) ;;
         long)
-            add_groups test dart kotlin s3 helm docs
+            add_groups test dart kotlin swift s3 helm docs
             want+=("${long_packages[@]}")
             install_from_conda geckodriver geckodriver                    # drives Firefox
             install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
@@ -213,7 +231,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
             ;;
         *)
-            echo "usage: scripts/deps.sh [run|test|dart|kotlin|s3|helm|docs|long|peers]…" >&2
+            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|s3|helm|docs|long|peers]…" >&2
             exit 2
             ;;
         esac

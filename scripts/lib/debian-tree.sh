@@ -1,0 +1,21 @@
+# shellcheck shell=bash
+# Minimal Debian trees, for debian.sh and swift-tree.sh. The caller is root and defines `die`.
+
+# Creates the tree from the mirror that apt uses. debootstrap's mounts stay in a namespace, even if it is killed.
+debian_tree_create() { # TREE SUITE [DEBOOTSTRAP_OPTION…]
+    local mirror proxy=''
+    # shellcheck disable=SC2016 # apt's own placeholder
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Label: Debian' | sed -n 1p)
+    [ -n "$mirror" ] || die "apt has no Debian mirror; run apt-get update"
+    eval "$(apt-config shell proxy Acquire::http::Proxy)"
+    mkdir -p "$1/etc/ssl"
+    http_proxy=${proxy:-${http_proxy:-}} unshare --mount --propagation private \
+        debootstrap --variant=minbase "${@:3}" "$2" "$1" "$mirror" >/dev/null
+}
+
+# apt in the tree uses the host's name resolution and proxy. The host's certificate authorities are in host.crt.
+debian_tree_copy_settings() { # TREE
+    cp /etc/hosts /etc/resolv.conf "$1/etc/"
+    apt-config dump Acquire::http Acquire::https >"$1/etc/apt/apt.conf.d/90host"
+    cp /etc/ssl/certs/ca-certificates.crt "$1/etc/ssl/host.crt"
+}
