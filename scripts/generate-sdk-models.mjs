@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { dartModels } from './lib/dart_models.mjs';
 import { kotlinModels } from './lib/kotlin_models.mjs';
 import { readModels } from './lib/sdk_models.mjs';
+import { swiftModels } from './lib/swift_models.mjs';
 
 /** Returns the content of each generated file, by its path in the repository. */
 export function generateSdkModels() {
@@ -14,6 +15,7 @@ export function generateSdkModels() {
   return {
     'sdk/dart/lib/src/models.g.dart': dartModels(models),
     'sdk/kotlin/src/Models.g.kt': kotlinModels(models),
+    'sdk/swift/Sources/Parley/Models/Models.g.swift': swiftModels(models),
   };
 }
 

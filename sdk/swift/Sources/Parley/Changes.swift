@@ -1,0 +1,91 @@
+// These calls go through the outbox. Each change shows at once, and its call returns when the server has accepted it.
+extension ParleyClient {
+  /// Sends a message. ``pending`` shows it until it is in its chat, and also shows a rejection.
+  ///
+  /// The outbox copies `files`, uploads them, and appends them to `attachments`. Only this call reports a failed copy.
+  @discardableResult
+  public func send(
+    _ body: String, to recipient: Recipient, replyTo: Int? = nil, mentions: [String]? = nil,
+    attachments: [Attachment]? = nil, files: [OutgoingFile] = [], metadata: JSONObject? = nil,
+    clientMsgId: String? = nil
+  ) async throws -> Sent {
+    let message = SendRequest(
+      chat: recipient.chat, to: recipient.user, clientMsgId: clientMsgId, body: body, attachments: attachments,
+      replyTo: replyTo, mentions: mentions, metadata: metadata)
+    if let chat = shell.engine.cache.target(message.json) { shell.engine.hints.messageSent(in: chat.id) }
+    return try await add(message, files: files)
+  }
+
+  /// Replaces the text of a message. Without `mentions`, the message keeps its mentions.
+  @discardableResult
+  public func edit(_ seq: Int, in chat: String, body: String, mentions: [String]? = nil) async throws -> Sent {
+    try await add(
+      MessageEditRequest(chat: chat, seq: seq, body: body, mentions: mentions), keepsMentions: mentions == nil)
+  }
+
+  @discardableResult
+  public func delete(_ seq: Int, in chat: String, forMe: Bool = false) async throws -> Sent {
+    try await add(MessageDeleteRequest(chat: chat, seq: seq, forMe: forMe))
+  }
+
+  @discardableResult
+  public func react(_ reaction: String, to seq: Int, in chat: String, off: Bool = false) async throws -> Sent {
+    try await add(MessageReactRequest(chat: chat, seq: seq, reaction: reaction, off: off))
+  }
+
+  @discardableResult
+  public func pin(_ seq: Int, in chat: String, off: Bool = false) async throws -> Sent {
+    try await add(MessagePinRequest(chat: chat, seq: seq, off: off))
+  }
+
+  /// Sets the chat's `state.draft` on all of the user's devices. An empty `body` deletes the draft.
+  public func saveDraft(_ body: String, in chat: String, replyTo: Int? = nil) async throws {
+    try await enqueue(DraftRequest(chat: chat, body: body, replyTo: replyTo))
+  }
+
+  /// Marks a chat as read, by default up to its last message.
+  public func markRead(_ chat: String, upTo seq: Int? = nil) async throws {
+    let known = self.chat(chat)
+    let last = known?.last?.seq ?? 0
+    let seq = seq ?? last
+    // Skipping a request without effect lets an observer call this for each update without causing another one.
+    guard seq > known?.readSeq ?? 0 || known?.state.markedUnread == true else { return }
+    try await enqueue(ReadRequest(chat: chat, seq: seq, known: known?.channel == true ? max(seq, last) : nil))
+  }
+
+  /// Stores any change in the outbox, and retries it until the server accepts or rejects it, also after a restart.
+  @discardableResult
+  public func enqueue<Request: ParleyRequest>(_ request: Request) async throws -> Request.Response {
+    try await add(request)
+  }
+
+  /// Removes one of ``pending`` or ``changes`` from the outbox. Returns false if it is too late.
+  @discardableResult
+  public func cancel(_ id: String) async throws -> Bool { try await amend { $0.cancel(id) } }
+
+  /// Queues a rejected message or change again. Returns false if there is none with this ID.
+  @discardableResult
+  public func retry(_ id: String) async throws -> Bool { try await amend { $0.retry(id) } }
+
+  /// Replaces the text of an unsent or rejected message. Returns false if the server may have it; use `edit` once the
+  /// message has a seq.
+  @discardableResult
+  public func editPending(_ id: String, body: String) async throws -> Bool {
+    try await amend { $0.editPending(id, body: body) }
+  }
+
+  private func add<Request: ParleyRequest>(
+    _ request: Request, keepsMentions: Bool = false, files: [OutgoingFile] = []
+  ) async throws -> Request.Response {
+    let frame = request.identifiedFrame()
+    let response: Promise<JSONObject> = try await shell.inOrder(suspends: !files.isEmpty) { [shell] in
+      let copies = files.isEmpty || shell.stopReason != nil ? [] : try await shell.files.copy(files)
+      return shell.call { $0.outbox.add(frame, keepsMentions: keepsMentions, files: copies, reply: $1) }
+    }
+    return Request.Response(json: try await response.value())
+  }
+
+  private func amend(_ work: @escaping (Outbox) -> Bool) async throws -> Bool {
+    try await shell.inOrder { self.shell.call { engine, reply in reply(.success(work(engine.outbox))) } }.value()
+  }
+}

@@ -1,0 +1,276 @@
+private let blockRechecks = 5
+
+/// A read position, and the number of messages up to it.
+typealias ReadMark = (seq: Int, count: Int)
+
+/// What the device knows about one chat. Frequent entries are applied here. Rare ones only mark the record as
+/// `outdated`, so that the server's summary replaces it.
+final class ChatRecord: Unique {
+  let id: String
+  private(set) lazy var timeline = Timeline(context, self)
+  private(set) var summary: ChatSummary
+  private(set) var state: ChatState?
+  private(set) var last: Message?
+
+  /// False while only the chat's state or history is known.
+  private(set) var listed: Bool
+  private(set) var outdated: Bool
+
+  /// Counts the calls of `outdate`. A summary that was requested before the last call is obsolete.
+  private(set) var revision = 0
+
+  /// The seq of the last entry that was applied.
+  private(set) var applied: Int
+
+  /// The seq of the last entry that is known to exist.
+  var newest = 0 {
+    didSet { context.unindexed.insert(id) }
+  }
+
+  private let context: Context
+  private var count: Int  // unread = count - seen
+  private var seen: Int
+  private var readSeq: Int
+  private var rechecks = 0
+
+  init(_ context: Context, _ id: String, row: JSONObject = [:]) {
+    self.context = context
+    self.id = id
+    summary = row.get("summary") ?? ChatSummary(chat: id, kind: id.hasPrefix("d:") ? .direct : .group)
+    state = row.get("state")
+    last = row.get("last")
+    listed = row.get("listed", or: false)
+    outdated = row.get("outdated", or: false)
+    applied = row.get("applied", or: 0)
+    count = row.get("count", or: 0)
+    seen = row.get("seen", or: 0)
+    readSeq = row.get("read_seq", or: 0)
+  }
+
+  var role: Role { state?.left == true ? .none : summary.role }
+  var lastSeq: Int { last?.seq ?? 0 }
+
+  /// The cache evicts the messages of the chat with the lowest rank first.
+  var rank: Int { (state?.pinned == true ? never : 0) + (last?.tsMs ?? 0) }
+
+  /// The entries come from `posts` and `history`. Only a channel's staff gets them through the inbox.
+  var readsLog: Bool { summary.channel && role != .owner && role != .admin }
+
+  /// The inbox reports every change to the messages. It omits a channel's reactions.
+  var followsInbox: Bool { !summary.channel && role != .none }
+
+  func has(_ seq: Int) -> Bool { seq <= max(applied, timeline.head > 0 ? timeline.head : lastSeq) }
+  func mark(at seq: Int) -> ReadMark { (seq, (seq >= lastSeq ? last : timeline[seq])?.count ?? 0) }
+
+  func view(_ overlay: Overlay, contactName: String?) -> Chat {
+    let read = overlay.read ?? (0, 0)
+    let names = summary.kind == .direct ? [contactName ?? "", summary.peerName, summary.peer] : [summary.name]
+    return Chat(
+      id: id, summary: overlay.summary(summary), state: overlay.state(state ?? ChatState(chat: id)),
+      last: last.map(overlay.message), role: role, unread: role == .none ? 0 : max(0, count - max(seen, read.count)),
+      readSeq: max(readSeq, read.seq), title: names.first { !$0.isEmpty } ?? id)
+  }
+
+  /// Removes what the device must not keep. Every message passes through here before it is stored or shown.
+  func redact(_ message: Message) -> Message {
+    if state?.hidden.contains(message.seq) == true { return message.asHidden() }
+    let result = message.withoutExpired(at: context.serverMs).withoutCiphertext(isChatEncrypted: summary.encrypted)
+    context.noteExpiry(result.deadline)
+    return result
+  }
+
+  /// Removes the content that has disappeared, and a mute or ban that has ended.
+  func expire() {
+    func check(_ message: Message) -> Message? {
+      guard message.deadline != never else { return nil }
+      let result = redact(message)
+      if result.deleted, !message.deleted { unpin(message.seq) }
+      return result == message ? nil : result
+    }
+    expireRestriction()
+    timeline.expire(check)
+    if let expired = last.flatMap(check) { setLast(expired) }
+  }
+
+  func patch(_ fields: Fields) {
+    summary = summary.patched(fields)
+    save()
+  }
+
+  func outdate() {
+    outdated = true
+    revision += 1
+    save()
+  }
+
+  /// Discards the messages, because entries that the device will not apply may have changed them.
+  func invalidate(after seq: Int = 0) {
+    timeline.restart(after: seq)
+    last = last?.patched(["stale": true])
+    outdate()
+  }
+
+  /// The server reports a block or unblock before it has updated the direct chat, so the summary may lag.
+  func expect(blocked: Bool) {
+    rechecks = blocked == (role == .none) ? 0 : blockRechecks
+    blocked ? outdate() : invalidate()
+  }
+
+  /// Copies the last message from the timeline, after a page or a live update has changed it there.
+  func refreshLast() {
+    if let last, let message = timeline[last.seq], message.asOf >= last.asOf { setLast(message) }
+  }
+
+  func apply(read mark: ReadMark) {
+    readSeq = max(readSeq, mark.seq)
+    seen = max(seen, mark.count)
+    save()
+  }
+
+  func apply(state next: ChatState) {
+    if next.left != state?.left ?? false { outdate() }
+    if next.restriction != state?.restriction { apply(restriction: next.restriction) }
+    state = next
+    patch(["mentions": next.mentions, "request": next.request])
+    apply(read: (next.readSeq, next.readCount))
+    for seq in next.hidden {
+      if let message = timeline[seq], !message.hidden { timeline.put(message) }
+    }
+    setLast(last)
+  }
+
+  /// Returns false for a duplicate, which occurs when a user changes between a channel's staff and its subscribers.
+  func apply(entry: Message) -> Bool {
+    let (me, seq, head) = (context.user, entry.seq, timeline.head)
+    if seq <= applied, seq <= head { return false }
+    let skips = head > 0 && seq > (entry.adds(me) ? head : head + 1)
+    if skips || entry.chatDeleted { invalidate(after: seq - 1) }
+    timeline.append(entry)
+    if !listed { list() }
+    if entry.chatEncrypted { patch(["encrypted": true]) }
+    if seq > lastSeq { applyDetails(entry, me: me) }
+
+    applied = max(applied, seq)
+    count = max(count, entry.count)
+    let joins = entry.adds(me) || entry.kind == .created
+    if joins || (entry.kind == .text && entry.sender == me) { seen = max(seen, entry.count) }
+    setLast(entry.canBeLast && seq >= lastSeq ? timeline[seq] : last?.applying(entry, me: me) ?? last)
+    if isRare(entry) || (last?.isStale == true && !outdated) { outdate() }
+    save()
+    return true
+  }
+
+  /// Events and summaries can overtake each other, so a new summary has the last word.
+  func apply(restriction: Restriction?) {
+    guard let restriction, restriction != summary.restriction else { return }
+    patch(["restriction": restriction.kind == .none ? nil : restriction])
+    expireRestriction()
+    outdate()
+  }
+
+  func apply(notice: ChannelNotice) {
+    if notice.reason == .roster, role == .none { seen = max(seen, notice.count) }
+    count = max(count, notice.count)
+    listed = true
+    patch(["channel": true, "role": notice.role])
+    if !notice.name.isEmpty { patch(["name": notice.name]) }
+    if notice.memberCount > 0 { patch(["member_count": notice.memberCount]) }
+    if notice.role == .none { applyAbsence() }
+    outdate()
+  }
+
+  /// Handles a chat that the server no longer lists. For a channel, the user has lost access.
+  func applyAbsence() {
+    outdated = false
+    patch(["unavailable": nil])
+    guard summary.channel else { return }
+    summary = ChatSummary(chat: id, name: summary.name, restriction: summary.restriction, channel: true)
+    last = nil
+    timeline.restart()
+  }
+
+  /// `isBehind` is true if entries arrived while the summary was being fetched.
+  func apply(summary next: ChatSummary, isBehind: Bool = false) {
+    listed = true
+    outdated = next.unavailable
+    if next.unavailable { return patch(["unavailable": true]) }
+    if next.kind == .direct, summary.role == .none, next.role != .none, last != nil {
+      invalidate()  // no entries arrived while the user was away
+    }
+    rechecks = next.role == summary.role ? max(0, rechecks - 1) : 0
+    let old = summary
+    summary = next
+    patch(["last": nil])
+    if old.encrypted { patch(["encrypted": true]) }
+    if next.kind == .direct, next.peer.isEmpty { patch(["peer": context.user]) }
+    if state != nil { patch(["mentions": old.mentions, "request": old.request]) }  // `state` frames are more current
+    expireRestriction()
+    applyLast(of: next, isBehind: isBehind)
+    if rechecks > 0 || last?.isStale == true { outdated = true }
+  }
+
+  private func list() {
+    listed = true
+    if !summary.channel { patch(["role": Role.member]) }
+    outdate()
+  }
+
+  private func isRare(_ entry: Message) -> Bool {
+    switch entry.kind {
+    case .text: entry.count == 0  // imported
+    case .edited, .reacted: false
+    case .deleted: summary.picture?.seq == entry.refSeq || (readsLog && count > seen)
+    default: true
+    }
+  }
+
+  /// Applies the details that cannot wait for the next summary, or that change too often to fetch one.
+  private func applyDetails(_ entry: Message, me: String) {
+    let (kind, sender) = (entry.kind, entry.sender)
+    if !entry.name.isEmpty { patch(["name": entry.name]) }
+    if entry.channel { patch(["channel": true]) }
+    if entry.count > 0, summary.importedMs > 0 { patch(["imported_ms": nil]) }
+    if kind == .deleted, entry.users.isEmpty { unpin(entry.refSeq) }
+    if kind == .created, sender == me { patch(["role": Role.owner]) }
+    if entry.adds(me) { patch(["role": Role.member]) }
+    if kind == .left ? sender == me : kind == .removed && entry.users.contains(me) { patch(["role": Role.none]) }
+    guard summary.kind == .direct, sender != me, !entry.byAdmin else { return }
+    if summary.peer.isEmpty { patch(["peer": sender]) }
+    if sender == summary.peer, !entry.senderName.isEmpty, !entry.senderAlias { patch(["peer_name": entry.senderName]) }
+  }
+
+  private func expireRestriction() {
+    guard let until = summary.restriction?.untilMs, until > 0 else { return }
+    until > context.serverMs ? context.noteExpiry(until) : patch(["restriction": nil])
+  }
+
+  private func applyLast(of next: ChatSummary, isBehind: Bool) {
+    let total = next.last?.count ?? 0
+    count = max(count, total)
+    apply(read: (next.readSeq, total - next.unread))
+    // A copy that the inbox maintains is kept, because the summary may include a reaction whose entry is still to come.
+    let lead = (next.last?.seq ?? 0) - lastSeq
+    let isReplaceable = last?.isStale == true || (lead == 0 && !followsInbox)
+    if lead > 0 || (isReplaceable && !isBehind) { setLast(next.last) }
+  }
+
+  private func unpin(_ seq: Int) {
+    if summary.pinned.contains(seq) { patch(["pinned": summary.pinned.filter { $0 != seq }]) }
+  }
+
+  private func setLast(_ message: Message?) {
+    let next = message.map(redact)
+    if next != last { save() }
+    last = next
+  }
+
+  private func save() {
+    context.changed(id, row: true)
+    context.save("chat/\(id)") { [self] in
+      JSONObject(fields: [
+        "summary": summary, "state": state, "last": last, "listed": listed, "outdated": outdated, "applied": applied,
+        "count": count, "seen": seen, "read_seq": readSeq,
+      ])
+    }
+  }
+}

@@ -1,0 +1,148 @@
+/// The requests that put the user's content into a chat.
+private let withContent: Set = ["send", "message.edit", "stream.append", "draft", "upload"]
+
+/// The sync engine of one device. It does no I/O: the caller sets the time in `context`, passes events and calls to
+/// the parts, and then executes the output of `step`.
+final class Engine: SessionDelegate {
+  let context: Context
+  let session: Session
+  let cache: Cache
+  let history: HistoryLoader
+  let channels: Channels
+  let hints: Hints
+  let outbox: Outbox
+  let chats: ChatRows
+  var sendsBeforeSync = false
+  private let list: ChatListLoader
+  private let streams: Streams
+  private let prefetch: Prefetch
+
+  init(_ context: Context, _ stored: Stored, _ options: ParleyOptions) throws {
+    if let owner: String = stored["user"], owner != context.user {
+      throw ParleyError(.wrongUser, "the storage belongs to \(owner); give each user a separate one")
+    }
+    self.context = context
+    session = Session(context, stored)
+    cache = Cache(context, stored, limits: (options.cachedChats, options.cachedMessages))
+    history = HistoryLoader(context, session, cache)
+    list = ChatListLoader(context, stored, session.requests, cache)
+    streams = Streams(cache, history)
+    channels = Channels(session.requests, cache)
+    hints = Hints(context, session, cache, streams)
+    outbox = Outbox(context, stored, session, cache, history)
+    chats = ChatRows(context, cache, outbox)
+    prefetch = Prefetch(cache, history, chats: options.prefetchChats)
+    session.delegate = self
+    channels.applyEntry = { [unowned self] in apply($0) }
+    outbox.onConfirmed = { [unowned self] in confirmed($0, $1) }
+
+    context.save("user", context.user)
+    context.save("format", JSONObject(fields: ["version": formatVersion]))
+    if options.inBackground { session.setActivity(.inactive) }
+    cache.step(open: [])  // messages may have disappeared while the app was not running
+  }
+
+  /// Unfinished requests and unsaved rows retain the parts that they belong to.
+  deinit {
+    session.requests.forgetAll()
+    context.discard()
+  }
+
+  /// Lets each part start the work that the current state calls for.
+  func step() -> Output {
+    context.fireAlarms()
+    cache.step(open: hints.open)
+    hints.step()
+    streams.step()
+    outbox.step()
+    history.step(open: hints.open)
+    if session.online {
+      list.step()
+      channels.step()
+    }
+    if session.live, list.isComplete { prefetch.step(chats.sorted, open: hints.open) }
+    session.requests.step()
+    outbox.saveAttempts()
+    return context.take()
+  }
+
+  /// Sends a request of the application without storing it.
+  func request(_ frame: JSONObject, timeoutMs: Int, reply: @escaping Reply<JSONObject>) -> Call {
+    session.requests.add(frame, timeoutMs: timeoutMs) { [unowned self] in
+      if case .success(let response) = $0 { confirmed(frame, response) }
+      reply($0)
+    }
+  }
+
+  /// Content waits until the device knows whether its chat is encrypted, which may have changed while it was offline.
+  func mustWait(_ frame: JSONObject) -> Bool {
+    guard !sendsBeforeSync, withContent.contains(frame.type) else { return false }
+    guard session.live else { return true }
+    if let chat = cache.target(frame), chat.listed {
+      return chat.summary.unavailable || (chat.outdated && !list.isComplete)
+    }
+    guard list.isComplete else { return true }
+    return frame["to"] != nil && cache.index.outdated.contains { $0.summary.kind == .direct && $0.summary.peer.isEmpty }
+  }
+
+  func refusal(_ frame: JSONObject) -> ParleyError? {
+    withContent.contains(frame.type) && cache.target(frame)?.summary.encrypted == true ? .cannotEncrypt : nil
+  }
+
+  func handle(_ frame: JSONObject) {
+    switch frame.type {
+    case "welcome": channels.refresh()
+    case "resync":
+      cache.clear()
+      list.restart(ChatList(json: frame))
+      outbox.resynced()
+    case "message": apply(Message(json: frame).patched(["type": nil, "era": nil, "inbox_seq": nil]))
+    case "state": cache.apply(StateChanges(json: frame))
+    case "posts" where hints.open.contains(frame.chat ?? ""):
+      let posts = Posts(json: frame)
+      channels.apply(posts)
+      hints.apply(posts)
+      if !posts.ended { history.retry(posts.chat) }
+    case "stream.piece": streams.add(StreamPiece(json: frame))
+    case "typing": hints.apply(TypingNow(json: frame))
+    case "read.by": hints.apply(ReadBy(json: frame))
+    case "presence": hints.apply(Presence(json: frame))
+    case "chat.event": context.act(.emitEvent(ChatEventSent(json: frame)))
+    default: break
+    }
+  }
+
+  func sessionLost() {
+    hints.lost()
+    streams.clear()
+    prefetch.reset()
+  }
+
+  private func apply(_ entry: Message) {
+    let chat = cache.record(entry.chat)
+    if let notice = entry.notice { return chat.apply(notice: notice) }
+    if chat.apply(entry: entry), entry.isDisplayed { context.act(.emitMessage(chat.redact(entry))) }
+    if entry.kind == .rules || entry.kind == .role { session.requests.endSlowMode(chat.id) }
+    if entry.erased { cache.erase(entry.sender) }
+    outbox.arrived(entry)
+  }
+
+  /// Applies the effects of a successful request that no inbox entry reports, or none in time.
+  private func confirmed(_ request: JSONObject, _ response: JSONObject) {
+    let type = request.type
+    guard let id = response.chat ?? request.chat, request["client_msg_id"] != nil || type == "chat.notify" else {
+      return
+    }
+    let (chat, creation) = (cache.record(id), ChatCreateRequest(json: request))
+    if creation.encrypted || ChatRulesRequest(json: request).encrypted == .on { chat.patch(["encrypted": true]) }
+    if let peer = request["to"] { chat.patch(["peer": peer]) }
+    if creation.kind == .direct, creation.members.count == 1 { chat.patch(["peer": creation.members[0]]) }
+    if type == "chat.join", chat.role == .none { chat.apply(summary: ChatSummary(json: response)) }
+    guard chat.summary.channel else { return }
+    if type == "message.react" {
+      return history.reload(id, request.get("seq", or: 0)) { [outbox] in outbox.settle(request) }
+    }
+    chat.newest = max(chat.newest, Sent(json: response).seq)
+    if type != "send" || chat.timeline.head == 0 { chat.outdate() }
+  }
+}

@@ -1,0 +1,193 @@
+let pageSize = 50
+let pageMax = 200
+private let connectingMs = 5000  // how long a page waits for the connection before it comes from the cache
+private let retryMs = 2000
+
+/// Serves pages from the cache where possible, and keeps the open chats filled.
+final class HistoryLoader {
+  var windows: [Window] = []
+
+  /// Why an open chat could not be loaded.
+  private(set) var errors: [String: ParleyError] = [:]
+
+  private let context: Context
+  private let session: Session
+  private let cache: Cache
+  private let pause: Alarm
+  private var filled: [String: (ChatRecord, Int, Role, Int)] = [:]  // the circumstances of an open chat's newest page
+  private var loaded: Set<String> = []  // the open chats whose newest page has arrived
+  private var repairing: Set<ChatRecord> = []
+
+  init(_ context: Context, _ session: Session, _ cache: Cache) {
+    self.context = context
+    self.session = session
+    self.cache = cache
+    pause = Alarm(context)
+  }
+
+  func page(_ request: HistoryRequest, reply: @escaping Reply<History>) {
+    func replyFromCache() { reply(.success(cache.record(request.chat).timeline.read(request))) }
+    if session.isDown || isCached(request) { return replyFromCache() }
+    collect(request) {
+      if case .failure(let error) = $0, error.isTemporary { replyFromCache() } else { reply($0) }
+    }
+  }
+
+  /// Fetches pages until there are `limit` messages, because edits and reactions also count towards a page's size.
+  /// With `replaces`, the first page replaces a timeline that is behind.
+  func collect(
+    _ request: HistoryRequest, replaces: Bool = false, limit: Int? = nil, earlier: [Message] = [],
+    reply: @escaping Reply<History>
+  ) {
+    let (limit, isForward) = (limit ?? request.limit, request.isForward)
+    func received(_ page: MessagePage) {
+      let (chat, entries) = (cache.record(request.chat), page.messages)
+      let all = isForward ? earlier + entries : entries + earlier
+      let found = all.filter { $0.isDisplayed }.map { chat.timeline[$0.seq] ?? chat.redact($0) }
+      guard found.count < limit, page.hasMore, !entries.isEmpty, request.around == 0 else {
+        let messages = Array(isForward ? found.prefix(limit) : found.suffix(limit))
+        return reply(.success(History(messages: messages, hasMore: page.hasMore || found.count > limit, cached: false)))
+      }
+      let next = HistoryRequest(
+        chat: request.chat, before: isForward ? nil : entries.first?.seq, after: isForward ? entries.last?.seq : nil,
+        limit: pageMax, thread: request.json.get("thread"))
+      collect(next, limit: limit, earlier: found, reply: reply)
+    }
+    fetch(request, replaces: replaces, timeoutMs: session.online ? queryTimeoutMs : connectingMs) {
+      switch $0 {
+      case .success(let page): received(page)
+      case .failure(let error): reply(.failure(error))
+      }
+    }
+  }
+
+  /// Whether the first page of an open chat is missing, and can be expected.
+  func isLoading(_ chat: String, _ window: Window?) -> Bool {
+    guard !session.isDown, errors[chat] == nil else { return false }
+    if let window, !window.hasEnded { return window.isMissing(from: cache.record(chat).timeline) }
+    return !loaded.contains(chat) && !isCached(HistoryRequest(chat: chat, limit: pageSize))
+  }
+
+  /// Fetches the current version of a message into the cache. Retries until there is a final response.
+  func reload(_ chat: String, _ seq: Int, done: @escaping () -> Void) {
+    fetch(HistoryRequest(chat: chat, around: seq, limit: 1)) { _ in done() }
+  }
+
+  /// Loads an open chat again if that has failed.
+  func retry(_ chat: String) {
+    if errors[chat] != nil { filled[chat] = nil }
+  }
+
+  func step(open: [String]) {
+    filled = filled.filter { open.contains($0.key) }
+    errors = errors.filter { open.contains($0.key) }
+    loaded.formIntersection(open)
+    for window in windows { window.joinIfAdjacent(cache.record(window.chat).timeline) }
+    guard session.live, !pause.isSet else { return }
+    windows.forEach(fill)
+    open.map(cache.record).forEach(fill)
+    cache.index.stale.forEach(repair)
+  }
+
+  private func fill(_ chat: ChatRecord) {
+    let circumstances = (chat, chat.timeline.generation, chat.role, session.socket)
+    if let earlier = filled[chat.id], earlier == circumstances { return }
+    filled[chat.id] = circumstances
+    if errors.removeValue(forKey: chat.id) != nil { context.changed(chat.id) }
+    let request = HistoryRequest(chat: chat.id, limit: pageSize)
+    if isCached(request) {
+      loaded.insert(chat.id)
+      return
+    }
+    loaded.remove(chat.id)
+    collect(request) { [self] in
+      switch $0 {
+      case .success:
+        loaded.insert(chat.id)
+      case .failure(let error):
+        errors[chat.id] = error
+        context.changed(chat.id)
+        guard error.isTemporary else { return }
+        filled[chat.id] = nil
+        pause.set(after: retryMs)
+      }
+    }
+  }
+
+  private func fill(_ window: Window) {
+    guard !window.isFetching, window.isMissing(from: cache.record(window.chat).timeline) else { return }
+    window.isFetching = true
+    fetch(HistoryRequest(chat: window.chat, around: window.around, limit: pageSize)) { [self] in
+      window.isFetching = false
+      if let page = try? $0.get() {
+        window.start(in: cache.record(window.chat).timeline, page)
+      } else {
+        window.hasEnded = true
+      }
+      context.changed(window.chat)
+    }
+  }
+
+  private func repair(_ chat: ChatRecord) {
+    guard let seq = chat.timeline.stale.min(), let old = chat.timeline[seq], repairing.insert(chat).inserted else {
+      return
+    }
+    reload(chat.id, seq) {
+      self.repairing.remove(chat)
+      // The server no longer returns this message, so another attempt would not help.
+      if chat.timeline[seq] == old { chat.timeline.put(old.patched(["stale": nil])) }
+    }
+  }
+
+  private func isCached(_ request: HistoryRequest) -> Bool {
+    let chat = cache.record(request.chat)
+    let end = request.before > 0 ? request.before - 1 : chat.lastSeq
+    guard request.isPlain, chat.followsInbox, end <= chat.timeline.head else { return false }
+    let page = chat.timeline.read(request)
+    return page.messages.count == request.limit || !page.hasMore
+  }
+
+  private func fetch(
+    _ request: HistoryRequest, replaces: Bool = false, timeoutMs: Int? = nil, reply: @escaping Reply<MessagePage>
+  ) {
+    let chat = cache.record(request.chat)
+    let (generation, journal) = (chat.timeline.generation, Journal())
+    chat.timeline.journals.insert(journal)
+    // The server can omit the text of an open stream that the cache already has.
+    var (rest, known) = (request, "")
+    if request.limit == 1, let old = chat.timeline[request.around], old.stream == .open, !old.body.isEmpty {
+      known = old.body
+      rest = request.patched(["known_pieces": old.pieces, "known_bytes": known.utf8.count])
+    }
+    session.requests.ask(rest, timeoutMs: timeoutMs) { [self] result in
+      chat.timeline.journals.remove(journal)
+      guard var page = try? result.get() else { return reply(result) }
+      guard chat.timeline.generation == generation else { return fetch(request, timeoutMs: timeoutMs, reply: reply) }
+      if page.bodyFrom > 0 {
+        page = page.patched(["messages": page.messages.map { $0.patched(["body": known + $0.body]) }])
+      }
+      if replaces, chat.timeline.head < page.lastSeq { chat.timeline.restart() }
+      chat.timeline.merge(page, journal)
+      update(chat, after: page, request)
+      reply(.success(page))
+    }
+  }
+
+  private func update(_ chat: ChatRecord, after page: MessagePage, _ request: HistoryRequest) {
+    if request.isPlain { chat.timeline.extend(by: page, before: request.before) }
+    for window in windows where request.thread == 0 && window.isIn(chat.timeline) {
+      window.extend(by: page, request)
+      context.changed(chat.id)
+    }
+    chat.newest = max(chat.newest, page.lastSeq)
+    chat.refreshLast()
+    if chat.readsLog, chat.role != .none, page.messages.contains(where: { $0.canBeLast && $0.seq > chat.lastSeq }) {
+      chat.outdate()
+    }
+  }
+}
+
+extension HistoryRequest {
+  var isForward: Bool { after > 0 || fromStart }
+  fileprivate var isPlain: Bool { !isForward && around == 0 && thread == 0 }
+}

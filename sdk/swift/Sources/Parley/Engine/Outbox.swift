@@ -1,0 +1,382 @@
+import Foundation
+
+private let outboxMax = 10_000
+private let resyncWaitMs = 10_000  // a resync may have skipped the entry that a confirmed message is waiting for
+private let followersMax = 32  // in all chats together, so that stalled chats cannot fill the session's window
+private let settleMs = 10_000  // another device may overwrite a confirmed change before this one receives its effect
+private let rejectedMax = 100  // changes, because an app need not cancel them
+private let uploadsMax = 3
+private let refMs = 23 * 3_600_000  // the server accepts a file's ref for 24 hours
+private let returnsMax = 2  // a follower that has failed this often waits for its turn, which bounds the repeated work
+
+/// The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
+/// not overtaken by the next one. The exception is a follower: a message that names the one before it as its
+/// predecessor, so that the server keeps the order. Chats do not block each other.
+final class Outbox {
+  private struct Lane: Hashable {
+    let hasIds: Bool
+    let target: String?
+  }
+
+  var onConfirmed: (_ request: JSONObject, _ response: JSONObject) -> Void = { _, _ in }
+
+  /// Increases with each change.
+  private(set) var version = 0
+
+  private let context: Context
+  private let session: Session
+  private let cache: Cache
+  private let history: HistoryLoader
+  private let alarm: Alarm
+  private var items: [OutboxItem]
+  private var uploads: [OutboxItem: Upload] = [:]
+  private var overlaid: [String?: [OutboxItem]]?  // by chat
+  private var lastNumber: Int
+
+  init(_ context: Context, _ stored: Stored, _ session: Session, _ cache: Cache, _ history: HistoryLoader) {
+    self.context = context
+    self.session = session
+    self.cache = cache
+    self.history = history
+    alarm = Alarm(context)
+    items = stored.table("outbox").map { OutboxItem(Int($0) ?? 0, $1) }.sorted { $0.number < $1.number }
+    lastNumber = items.last?.number ?? 0
+  }
+
+  // MARK: What the application sees
+
+  var fileIds: Set<String> { Set(items.flatMap { $0.files.map { $0.id } }) }
+
+  var changes: [PendingChange] {
+    items.filter { $0.isChange && $0.sent == nil }.map {
+      PendingChange(id: $0.handle, frame: $0.frame, createdMs: $0.createdMs, error: $0.error)
+    }
+  }
+
+  func pending(folder: URL?) -> [PendingMessage] {
+    items.filter { $0.isMessage }.map { item in
+      let files = item.files.compactMap { file -> PendingFile? in
+        let progress = uploads[item].flatMap { $0.file == file ? $0.sentBytes : nil } ?? 0
+        let bytes = file.attachment.ref.isEmpty ? progress : file.attachment.size
+        return folder.map {
+          PendingFile(url: $0.appendingPathComponent(file.id), attachment: file.attachment, sentBytes: bytes)
+        }
+      }
+      return PendingMessage(
+        request: SendRequest(json: item.frame), chat: chat(of: item), createdMs: item.createdMs, files: files,
+        sent: item.sent != nil, error: item.error)
+    }
+  }
+
+  func overlay(_ chat: String) -> Overlay {
+    if overlaid == nil {
+      overlaid = Dictionary(grouping: items.filter { $0.isOverlaid && $0.error == nil }) { $0.chat }
+    }
+    return Overlay(items: overlaid?[chat] ?? [], me: context.user)
+  }
+
+  // MARK: Calls from the application
+
+  func add(
+    _ frame: JSONObject, keepsMentions: Bool = false, shared: Bool = false, files: [StoredFile] = [],
+    reply: @escaping Reply<JSONObject>
+  ) {
+    let item = newItem(["frame": frame, "keeps_mentions": keepsMentions, "shared": shared, "files": files])
+    if item.type == "read" { item.readCount = cache[item.chat]?.mark(at: item.seq).count ?? 0 }
+    if let known = items(withId: item.id).first(where: { $0.chat == item.chat && $0.to == item.to }) {
+      guard known.error != nil else {
+        deleteFiles(of: item)
+        if let sent = known.sent { reply(.success(sent.json)) } else { known.replies.append(reply) }
+        return
+      }
+      handOver(from: known, to: item)  // the caller retries a rejected message
+    }
+    if let error = obstacle(to: item) {
+      deleteFiles(of: item)
+      return reply(.failure(error))
+    }
+    item.replies = [reply]
+    for old in items where item.supersedes(old) {
+      item.replies += old.replies
+      remove(old)
+    }
+    items.append(item)
+    save(item)
+  }
+
+  /// Returns false if the item is unknown, or if the server may be executing it.
+  func cancel(_ id: String) -> Bool {
+    guard let item = revocable(id).first else { return false }
+    remove(item)
+    item.complete(.failure(ParleyError(.cancelled, "the request was cancelled")))
+    return true
+  }
+
+  /// Moves a rejected item to the end of the queue.
+  func retry(_ id: String) -> Bool {
+    guard let old = revocable(id).first(where: { $0.error != nil }) else { return false }
+    let item = newItem(["frame": old.frame, "shared": old.shared])
+    handOver(from: old, to: item)
+    items.append(item)
+    save(item)
+    return true
+  }
+
+  func editPending(_ id: String, body: String) -> Bool {
+    guard let item = revocable(id).first(where: { $0.isMessage }) else { return false }
+    item.frame["body"] = .string(body)
+    item.call == nil ? save(item) : requeue(item)
+    return true
+  }
+
+  func clear() { items.forEach(remove) }
+
+  // MARK: Events
+
+  /// Removes a confirmed change, whose effect the caller has fetched.
+  func settle(_ frame: JSONObject) { items.filter { $0.sent != nil && $0.frame == frame }.forEach(remove) }
+
+  /// Completes a message by its inbox entry, which can arrive before the response or instead of it.
+  func arrived(_ entry: Message) {
+    guard entry.sender == context.user else { return }
+    let candidates = items(withId: entry.clientMsgId)
+    let match = candidates.first { chat(of: $0).map { $0 == entry.chat } ?? (candidates.count == 1) }
+    guard let item = match, item.sent == nil, item.type != "chat.join" else { return }  // a join returns a summary
+    let sent = Sent(
+      state: .sent, chat: entry.chat, seq: entry.seq, messageId: entry.messageId, tsMs: entry.tsMs,
+      clientMsgId: entry.clientMsgId)
+    confirm(item, sent.json)
+  }
+
+  func resynced() {
+    let waiting = items.filter { $0.sent != nil && $0.isMessage }
+    if !waiting.isEmpty { Alarm(context) { [unowned self] in waiting.forEach(remove) }.set(after: resyncWaitMs) }
+  }
+
+  // MARK: Sending
+
+  func step() {
+    removeSettled()
+    let followers = items.filter { $0.follows && $0.isOpen }
+    var blocked = Set(followers.map(lane))
+    var delayed: [Lane: [OutboxItem]] = [:]
+    for item in items where item.isOpen {
+      let lane = lane(of: item)
+      if blocked.contains(lane) { continue }
+      if delayed[lane, default: []].contains(where: { $0.seq == item.seq && $0.isMessage == item.isMessage }) {
+        continue
+      }
+      // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
+      if item.call?.delay?.chatLimit.isEmpty == false {
+        delayed[lane, default: []].append(item)
+      } else {
+        blocked.insert(lane)
+      }
+      if !item.started { start(item) }
+    }
+    for (_, upload) in uploads.sorted(by: { $0.key.number < $1.key.number }) { upload.step() }
+    if session.canPipeline { sendFollowers(room: followers.reduce(followersMax) { $0 - $1.weight }) }
+  }
+
+  /// Stores which items the server may have executed, so that `cancel` also knows it after a restart.
+  func saveAttempts() {
+    for item in items where item.sent == nil && item.call?.inDoubt == !item.inDoubt {
+      item.inDoubt.toggle()
+      save(item)
+    }
+  }
+
+  private func start(_ item: OutboxItem) {
+    if let index = item.nextFile { return upload(index, of: item) }
+    item.started = true
+    item.followable = item.isMessage
+    guard item.keepsMentions, currentVersion(for: item) == nil, let chat = item.chat else { return send(item) }
+    history.reload(chat, item.seq) { if self.items.contains(item) { self.send(item) } }
+  }
+
+  private func upload(_ index: Int, of item: OutboxItem) {
+    guard uploads.count < uploadsMax else { return }
+    item.started = true
+    uploads[item] = Upload(context, session, item.files[index], of: item.frame) { [unowned self] in
+      touch(item)
+    } reply: { [unowned self] in
+      switch $0 {
+      case .success(let file):
+        item.files[index] = file
+        requeue(item)
+      case .failure(let error):
+        reject(item, error)
+        alarm.set(after: 0)  // the chat's next item can start
+      }
+    }
+  }
+
+  /// The message that `edit` changes, or a confirmed edit of it whose entry has not arrived.
+  private func currentVersion(for edit: OutboxItem) -> JSONObject? {
+    let earlier = items.last { $0.type == edit.type && $0.sent?.chat == edit.chat && $0.seq == edit.seq }
+    return earlier?.frame ?? cache[edit.chat]?.timeline[edit.seq]?.json
+  }
+
+  private func send(_ item: OutboxItem) {
+    if item.keepsMentions {
+      let current = currentVersion(for: item)
+      for key in ["mentions", "mention_all"] { item.frame[key] = current?[key] }
+      item.keepsMentions = false
+      save(item)  // a retry after a restart must be identical
+    }
+    submit(item.frameWithFiles, for: item) { self.sendFailed(item, $0) }
+  }
+
+  private func sendFollowers(room: Int) {
+    var (room, last) = (room, [Lane: OutboxItem]())
+    for item in items where room > 0 && item.isOpen {
+      guard let previous = last.updateValue(item, forKey: lane(of: item)), previous.followable,
+        previous.call?.delay == nil,
+        previous.id != item.id, !item.started, item.isMessage, item.files.isEmpty, item.returns < returnsMax,
+        item.weight <= room
+      else { continue }
+      // The server would accept the follower of a stored message ahead of the messages before it.
+      let cached = cache[chat(of: item)]?.timeline.all ?? []
+      if cached.contains(where: { $0.clientMsgId == item.id && $0.sender == context.user }) { continue }
+      room -= item.weight
+      (item.started, item.follows, item.followable) = (true, true, true)
+      submit(item.frame.patched(["predecessor": previous.id]), for: item) { [wasInDoubt = item.inDoubt] in
+        self.followerFailed(item, $0, wasInDoubt: wasInDoubt)
+      }
+    }
+  }
+
+  private func submit(_ frame: JSONObject, for item: OutboxItem, failed: @escaping (ParleyError) -> Void) {
+    item.call = session.requests.add(frame) {
+      switch $0 {
+      case .success(let response): self.confirm(item, response)
+      case .failure(let error): failed(error)
+      }
+    }
+  }
+
+  // MARK: Results
+
+  /// After a temporary error, the follower returns to the queue until its chat has nothing in flight.
+  private func followerFailed(_ item: OutboxItem, _ error: ParleyError, wasInDoubt: Bool) {
+    if item.call?.delay == nil, error.kind != .offline { return reject(item, error) }
+    for other in items where other.followable && lane(of: other) == lane(of: item) { other.followable = false }
+    item.inDoubt = wasInDoubt || item.call?.inDoubt == true
+    item.returns += 1
+    requeue(item)
+  }
+
+  /// Old refs are replaced only after a rejection, because the retry of a stored message must be identical.
+  private func sendFailed(_ item: OutboxItem, _ error: ParleyError) {
+    let files = item.files.map { context.serverMs - $0.refMs > refMs ? $0.withRef(nil) : $0 }
+    guard error.kind == .invalid, files != item.files else { return reject(item, error) }
+    item.files = files
+    item.inDoubt = false
+    requeue(item)
+  }
+
+  private func confirm(_ item: OutboxItem, _ response: JSONObject) {
+    if item.type == "read" { cache[item.chat]?.apply(read: item.mark) }
+    if item.isMessage || item.isOverlaid {
+      item.sent = Sent(json: response)
+      stop(item)
+      item.isChange ? save(item) : deleteRow(of: item)
+    } else {
+      remove(item)
+    }
+    onConfirmed(item.frame, response)
+    item.complete(.success(response))
+  }
+
+  private func reject(_ item: OutboxItem, _ error: ParleyError) {
+    let rejected = items.filter { $0.error != nil && $0.isChange }
+    if item.isChange, rejected.count >= rejectedMax { remove(rejected[0]) }
+    item.error = error
+    stop(item)
+    item.type == "read" ? remove(item) : save(item)
+    item.complete(.failure(error))
+  }
+
+  /// A confirmed item stays until the cache has its effect, so that the views do not flicker.
+  private func removeSettled() {
+    var awaited: [String?: Set<String>] = [:]  // the state fields that an earlier item is still going to change
+    for item in items where item.sent != nil {
+      let (id, fields) = (chat(of: item), item.stateFields.map { $0.key })
+      let isShown = cache[id].map(item.isIn) == true && awaited[id, default: []].isDisjoint(with: fields)
+      item.settlesAt = session.live && !item.isMessage ? item.settlesAt ?? context.now + settleMs : nil
+      if isShown || item.settlesAt ?? .max <= context.now {
+        remove(item)
+      } else {
+        awaited[id, default: []].formUnion(fields)
+        if let end = item.settlesAt { alarm.set(within: end - context.now) }
+      }
+    }
+  }
+
+  // MARK: The queue
+
+  private func newItem(_ fields: Fields) -> OutboxItem {
+    lastNumber += 1
+    return OutboxItem(lastNumber, JSONObject(fields: fields).patched(["created_ms": context.serverMs]))
+  }
+
+  private func obstacle(to item: OutboxItem) -> ParleyError? {
+    if items.count >= outboxMax { return ParleyError(.outboxFull, "the outbox already has \(outboxMax) requests") }
+    // A row that cannot be read again would count as damage.
+    return JSON(parsing: item.row().description) == nil
+      ? ParleyError(.malformed, "the request is nested too deeply") : nil
+  }
+
+  /// An ID is unique only within its chat.
+  private func items(withId id: String?) -> [OutboxItem] { id == nil ? [] : items.filter { $0.id == id } }
+  private func revocable(_ id: String) -> [OutboxItem] { items.filter { $0.handle == id && $0.isRevocable } }
+  private func chat(of item: OutboxItem) -> String? {
+    item.sent?.json.chat ?? item.chat ?? cache.target(item.frame)?.id
+  }
+  private func lane(of item: OutboxItem) -> Lane { Lane(hasIds: item.id != nil, target: chat(of: item) ?? item.to) }
+
+  /// Removes a rejected item. Its successor inherits the files, unless it has its own.
+  private func handOver(from old: OutboxItem, to next: OutboxItem) {
+    if next.files.isEmpty { swap(&next.files, &old.files) }
+    remove(old)
+  }
+
+  private func requeue(_ item: OutboxItem) {
+    stop(item)
+    (item.started, item.follows, item.followable, item.call) = (false, false, false, nil)
+    save(item)
+  }
+
+  private func stop(_ item: OutboxItem) {
+    session.requests.forget(item.call)
+    uploads.removeValue(forKey: item)?.stop()
+  }
+
+  private func remove(_ item: OutboxItem) {
+    guard let index = items.firstIndex(of: item) else { return }
+    items.remove(at: index)
+    stop(item)
+    deleteFiles(of: item)
+    deleteRow(of: item)
+  }
+
+  private func deleteFiles(of item: OutboxItem) {
+    for file in item.files { context.act(.deleteFile(file.id)) }
+  }
+
+  private func deleteRow(of item: OutboxItem) {
+    context.save("outbox/\(item.number)", nil)
+    touch(item)
+  }
+
+  private func save(_ item: OutboxItem) {
+    context.save("outbox/\(item.number)", later: item.row)
+    touch(item)
+  }
+
+  private func touch(_ item: OutboxItem) {
+    version += 1
+    if item.isOverlaid { overlaid = nil }
+    if let chat = chat(of: item) { context.changed(chat, row: item.isOverlaid) }
+  }
+}

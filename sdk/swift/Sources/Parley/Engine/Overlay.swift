@@ -1,0 +1,78 @@
+private let kinds: [String: EntryKind] = [
+  "message.edit": .edited, "message.delete": .deleted, "message.react": .reacted,
+]
+
+extension OutboxItem {
+  var isOverlaid: Bool { kinds[type] != nil || type == "message.pin" || !stateFields.isEmpty }
+  fileprivate var isOn: Bool { !frame.get("off", or: false) }
+
+  /// The fields of the chat's state that the request sets.
+  var stateFields: Fields {
+    switch type {
+    case "draft" where frame.get("body", or: "").isEmpty: ["draft": nil, "draft_reply_to": nil]
+    case "draft": ["draft": frame["body"], "draft_reply_to": frame["reply_to"]]
+    case "chat.pin": ["pinned": isOn]
+    case "chat.archive": ["archived": isOn]
+    case "chat.mute": ["muted_until_ms": frame["until_ms"]]
+    case "chat.unread": ["marked_unread": isOn]
+    case "read": ["marked_unread": false]
+    default: [:]
+    }
+  }
+
+  /// Whether the cache shows the effect of this confirmed item.
+  func isIn(_ chat: ChatRecord) -> Bool {
+    func unlessDefault(_ value: JSON?) -> JSON? { [.bool(false), .int(0), .string("")].contains(value) ? nil : value }
+    if type == "message.react", chat.summary.channel { return false }  // it has no entry
+    if type == "message.pin", chat.outdated { return false }
+    if stateFields.isEmpty { return chat.has(sent?.seq ?? 0) }
+    return stateFields.allSatisfy { unlessDefault($1?.jsonValue) == unlessDefault(chat.state?.json[$0]) }
+  }
+}
+
+/// Applies the outbox's changes to the views of one chat. The result is never stored, so a rejected change is rolled
+/// back by leaving it out.
+struct Overlay {
+  let items: [OutboxItem]
+  let me: String
+
+  /// The highest read position.
+  var read: ReadMark? { items.filter { $0.type == "read" }.map { $0.mark }.max(by: <) }
+
+  func message(_ cached: Message) -> Message { items.reduce(cached) { applying($1, to: $0) ?? $0 } }
+  func messages(_ cached: [Message]) -> [Message] { items.isEmpty ? cached : cached.map(message) }
+  func state(_ cached: ChatState) -> ChatState { items.reduce(cached) { $0.patched($1.stateFields) } }
+
+  func summary(_ cached: ChatSummary) -> ChatSummary {
+    guard !items.isEmpty else { return cached }
+    var pinned = cached.pinned
+    for item in items {
+      if item.type == "message.pin", item.isOn {
+        if !pinned.contains(item.seq) { pinned.append(item.seq) }
+      } else if item.type == "message.pin" || (item.type == "message.delete" && !item.frame.get("for_me", or: false)) {
+        pinned.removeAll { $0 == item.seq }
+      }
+    }
+    return cached.patched(["pinned": pinned])
+  }
+
+  /// Applies the entry that the server will create.
+  private func applying(_ item: OutboxItem, to message: Message) -> Message? {
+    guard let kind = kinds[item.type], message.seq == item.seq || message.quote?.seq == item.seq else { return nil }
+    var entry = Message(json: item.frame)
+    if kind == .reacted, message.hasOwnReaction(entry.reaction) == item.isOn { return nil }
+    let keepsText = kind == .edited && (item.frame["body"] == nil || entry.metadataOnly)
+    if keepsText, message.seq != item.seq { return nil }
+    let metadata = item.frame["metadata"] ?? message.json["metadata"]
+    entry = entry.patched([
+      "kind": kind, "seq": message.asOf + 1, "ref_seq": item.seq, "sender": me, "edited_ms": item.createdMs,
+      "metadata": metadata,
+    ])
+    if item.frame.get("for_me", or: false) { entry = entry.patched(["users": [me]]) }
+    if keepsText { entry = entry.patched(["body": message.body]) }
+    if keepsText || item.keepsMentions {
+      entry = entry.patched(["mentions": message.mentions, "mention_all": message.mentionAll])
+    }
+    return message.applying(entry, me: me)
+  }
+}

@@ -1,0 +1,233 @@
+let queryTimeoutMs = 30_000
+private let resendMs = 30_000  // after no response, or an error with `retry: later`
+private let window = 64  // requests in flight
+private let pauseMaxMs = 60_000  // a longer delay is a daily quota, which does not affect other requests
+private let costBytes = 4096.0  // the rate limit counts this many bytes as one message
+private let rateShare = 0.9  // the rest of the rate limit is for acks and hints
+private let ackBytes = 64  // room for an ack in the same WebSocket message
+private let earlyWindow = 8  // requests in flight before `welcome` has announced the limits
+private let earlyBytes = 16_384  // an edge rejects much larger frames until it has verified the token
+private let slowBytesPerMs = 4  // the slowest uplink to allow for
+private let downloadMs = 10_000  // the time to allow for a large response, whose progress a WebSocket does not report
+private let fewChats = 4  // `heads` for more chats has a large response
+private let slowResponse: Set = ["history", "chats", "search", "members", "refresh"]  // `refresh` holds later requests
+private let notExecuted: Set = ["out_of_order", "busy", "rate_limited", "disk_full"]
+
+/// A request that has no final response yet.
+final class Call {
+  /// Whether the server may have executed the request. Nil before the first attempt.
+  fileprivate(set) var inDoubt: Bool?
+
+  /// The last temporary error.
+  fileprivate(set) var delay: ErrorFrame?
+
+  fileprivate let id: Int
+  fileprivate let frame: JSONObject
+  fileprivate let text: String
+  fileprivate let deadline: Int?
+  fileprivate var reply: Reply<JSONObject>?  // nil once the call has ended, because it retains the call's owner
+  fileprivate var inFlight = false
+  fileprivate var rulesChanged = false  // since the last attempt
+  fileprivate var nextAt = 0
+  fileprivate var tries = 0
+
+  fileprivate init(id: Int, frame: JSONObject, deadline: Int?, reply: @escaping Reply<JSONObject>) {
+    self.id = id
+    self.frame = frame
+    self.deadline = deadline
+    self.reply = reply
+    text = frame.patched(["id": id]).description
+  }
+
+  fileprivate var bytes: Int { text.utf8.count + ackBytes }
+
+  /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
+  fileprivate var follows: Bool { frame["predecessor"] != nil }
+  fileprivate var isSlow: Bool { slowResponse.contains(frame.type) || HeadsRequest(json: frame).chats.count > fewChats }
+}
+
+/// Retries, timeouts and pacing. After a reconnect, requests are resent in their original order.
+final class Requests {
+  private let context: Context
+  private unowned let session: Session
+  private let alarm: Alarm
+  private var calls: [Call] = []
+  private var limits: Limits?  // nil while offline
+  private var isEarly = false  // between `hello` and `welcome`
+  private var lastId = 0
+  private var pausedUntil = 0
+  private var refilledAt = 0.0  // when the server's token bucket is full again
+
+  init(_ context: Context, _ session: Session) {
+    self.context = context
+    self.session = session
+    alarm = Alarm(context)
+  }
+
+  var awaitsResponse: Bool { calls.contains { $0.inFlight } }
+  private var inFlight: [Call] { calls.filter { $0.inFlight } }
+
+  func nextId() -> Int {
+    lastId += 1
+    return lastId
+  }
+
+  /// Without a timeout, retries until there is a final response.
+  func add(_ frame: JSONObject, timeoutMs: Int? = nil, reply: @escaping Reply<JSONObject>) -> Call {
+    let call = Call(id: nextId(), frame: frame, deadline: timeoutMs.map { context.now + $0 }, reply: reply)
+    calls.append(call)
+    return call
+  }
+
+  @discardableResult
+  func ask<Request: ParleyRequest>(_ request: Request, timeoutMs: Int? = nil, reply: @escaping Reply<Request.Response>)
+    -> Call
+  {
+    add(request.frame, timeoutMs: timeoutMs) { reply($0.map(Request.Response.init(json:))) }
+  }
+
+  func forget(_ call: Call?) {
+    guard let call, let index = calls.firstIndex(where: { $0 === call }) else { return }
+    calls.remove(at: index)
+    call.reply = nil
+  }
+
+  func forgetAll() { calls.forEach(forget) }
+
+  /// Lets a few small requests follow `hello`.
+  func startEarly() {
+    limits = Limits()
+    isEarly = true
+  }
+
+  func start(_ announced: Limits) {
+    limits = announced
+    isEarly = false
+  }
+
+  /// How long the requests in flight and their responses may occupy a slow link.
+  func transferMs(isCatchingUp: Bool) -> Int {
+    let isDownloading = isCatchingUp || inFlight.contains { $0.isSlow }
+    return inFlight.reduce(isDownloading ? downloadMs : 0) { $0 + $1.bytes / slowBytesPerMs }
+  }
+
+  func stop() {
+    limits = nil
+    pausedUntil = 0
+    for call in calls {
+      call.inFlight = false
+      call.nextAt = 0
+      if call.frame.type == "refresh" { forget(call) }  // the next `hello` has the newest token
+      if call.follows { end(call, .failure(ParleyError(.offline, "the connection was lost"))) }
+    }
+  }
+
+  /// Returns false if `frame` does not respond to a pending request.
+  func respond(_ frame: JSONObject) -> Bool {
+    guard let id: Int = frame.get("id"), let call = calls.first(where: { $0.id == id }) else { return false }
+    frame.type == "error" ? rejected(call, ErrorFrame(json: frame)) : end(call, .success(frame))
+    return true
+  }
+
+  /// Retries the messages that wait for a chat's slow mode, which may no longer apply to the user.
+  func endSlowMode(_ chat: String) {
+    for call in calls where call.frame.chat == chat {
+      call.rulesChanged = true
+      if !call.inFlight, call.delay?.chatLimit == "slow_mode" { call.nextAt = 0 }
+    }
+  }
+
+  /// Fails the request that exceeded a proxy's size limit, because it would close the next connection too.
+  func failLargest() {
+    guard let call = inFlight.max(by: { $0.bytes < $1.bytes }) else { return }
+    end(call, .failure(ParleyError(.tooBig, "the request is too large for the server or a proxy")))
+  }
+
+  /// Fails or sends the requests that are due, and sets the alarm for the others.
+  func step() {
+    alarm.cancel()
+    for call in calls {
+      if let error = problem(of: call) {
+        end(call, .failure(error))
+        alarm.set(after: 0)  // the failure may release other work
+      } else if let deadline = call.deadline {
+        wake(at: deadline)
+      }
+      if call.nextAt <= context.now { call.inFlight = false }
+    }
+    if let limits { sendDue(limits) }
+  }
+
+  private func sendDue(_ limits: Limits) {
+    var free = (isEarly ? earlyWindow : window) - inFlight.count
+    for call in calls {
+      if call.nextAt <= context.now {
+        if free == 0 || session.delegate.mustWait(call.frame) { continue }
+        if isEarly, call.bytes > earlyBytes || call.follows { return }
+        guard admit(call, limits) else { return }  // later requests wait too, to preserve the order
+        free -= 1
+        call.tries += 1
+        call.inFlight = true
+        call.rulesChanged = false
+        call.inDoubt = true
+        call.nextAt = context.now + resendMs
+        session.writeRequest(call.text)
+      }
+      wake(at: call.nextAt)
+    }
+  }
+
+  /// Charges the request to an estimate of the server's token bucket. Returns false if it has to wait.
+  private func admit(_ call: Call, _ limits: Limits) -> Bool {
+    let messageMs = limits.rate == 0 ? 0 : 1000 / (Double(limits.rate) * rateShare)
+    let cost = max(1, Double(call.bytes) / costBytes)
+    let spare = max(0, Double(limits.burst) * rateShare - cost)
+    let time = max(pausedUntil, Int((refilledAt - spare * messageMs).rounded(.up)))
+    if time > context.now {
+      wake(at: time)
+      return false
+    }
+    refilledAt = max(refilledAt, Double(context.now)) + cost * messageMs
+    return true
+  }
+
+  private func problem(of call: Call) -> ParleyError? {
+    if let deadline = call.deadline, deadline <= context.now {
+      return ParleyError(.offline, "the server did not respond in time")
+    }
+    if call.inFlight, call.nextAt > context.now { return nil }
+    if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
+      return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")
+    }
+    return session.delegate.refusal(call.frame)
+  }
+
+  private func rejected(_ call: Call, _ error: ErrorFrame) {
+    if isEarly, error.name == "hello_first" { return }  // `hello` has failed; the next connection retries
+    let isSlowMode = error.chatLimit == "slow_mode"
+    // A subscriber does not learn that slow mode has ended, unless the channel is open.
+    let afterMs = isSlowMode ? min(resendMs, error.afterMs) : error.afterMs
+    let earliest = context.now + (error.retry == .later ? resendMs : afterMs)
+    let nextAt = earliest + context.backoff(call.tries)
+    let isFinal = error.retry == .no || error.retry == .resync || call.frame.type == "refresh"
+    if isFinal || nextAt > call.deadline ?? nextAt { return end(call, .failure(ParleyError(error))) }
+    call.inFlight = false
+    call.nextAt = isSlowMode && call.rulesChanged ? 0 : nextAt
+    call.delay = error
+    call.inDoubt = !isSlowMode  // the server detects a duplicate before it applies slow mode
+    if error.retry == .reauth { session.tokenRejected() }
+    let affectsAll = error.name == "busy" || (error.name == "rate_limited" && error.chatLimit.isEmpty)
+    if affectsAll, error.afterMs <= pauseMaxMs { pausedUntil = max(pausedUntil, earliest) }
+    guard call.follows else { return }
+    call.inDoubt = call.tries > 1 || !notExecuted.contains(error.name)
+    end(call, .failure(ParleyError(error)))
+  }
+
+  private func end(_ call: Call, _ result: Result<JSONObject, ParleyError>) {
+    let reply = call.reply
+    forget(call)
+    reply?(result)
+  }
+
+  private func wake(at time: Int) { alarm.set(within: time - context.now) }
+}

@@ -1,0 +1,107 @@
+/// One row of the chat list. It is immutable, and a row stays the same object until its chat changes.
+public final class Chat: Sendable, Identifiable {
+  public let id: String
+
+  /// The name of the group or of the other user, or else the ID.
+  public let title: String
+
+  /// The other members' receipts, and the user's mute, pin, archive flag, tags and draft.
+  public let state: ChatState
+  public let last: Message?
+
+  /// `Role.none` for a former member.
+  public let role: Role
+
+  /// For a subscribed channel that is not open, a lower bound.
+  public let unread: Int
+  public let readSeq: Int
+
+  private let summary: ChatSummary
+  private let priority: (section: Int, time: Int, message: UInt64)
+
+  init(
+    id: String, summary: ChatSummary, state: ChatState, last: Message?, role: Role, unread: Int, readSeq: Int,
+    title: String
+  ) {
+    self.id = id
+    self.summary = summary
+    self.state = state
+    self.last = last
+    self.role = role
+    self.unread = unread
+    self.readSeq = readSeq
+    self.title = title
+    let section = state.pinned ? 2 : 0
+    let message = last.flatMap { UInt64($0.messageId) } ?? 0
+    priority = summary.importedMs > 0 ? (section, summary.importedMs, 0) : (section + 1, last?.tsMs ?? 0, message)
+  }
+
+  public var mentions: Int { min(unread, summary.mentions) }
+  public var kind: ChatKind { summary.kind }
+  public var channel: Bool { summary.channel }
+  public var encrypted: Bool { summary.encrypted }
+  public var peer: String { summary.peer }
+  public var peerAvatar: String { summary.peerAvatar }
+  public var picture: ChatPicture? { summary.picture }
+  public var rules: ChatRules? { summary.rules }
+  public var notify: Notify { summary.notify }
+  public var metadata: JSONObject { summary.metadata }
+  public var importedMs: Int { summary.importedMs }
+  public var memberCount: Int { hasLeft ? 0 : summary.memberCount }
+  public var pinnedMessages: [Int] { hasLeft ? [] : summary.pinned }
+
+  /// The user's current mute or ban in this chat.
+  public var restriction: Restriction? { summary.restriction }
+
+  /// The chat is a message request that the user has not answered.
+  public var request: Bool { summary.request }
+
+  /// The server could not load the chat's details. The client retries.
+  public var unavailable: Bool { summary.unavailable }
+
+  var isShown: Bool { role != .none || !channel }
+  private var hasLeft: Bool { role == .none && !channel }
+
+  fileprivate func precedes(_ other: Chat) -> Bool {
+    priority == other.priority ? id < other.id : priority > other.priority
+  }
+}
+
+/// The chat list. Pinned chats come first and imported chats last. The others are sorted by their last message.
+public struct Chats: RandomAccessCollection, Sendable {
+  // The rows are in short chunks, because a change to an array that the app holds would copy all of them.
+  private static let chunkMax = 64
+  private var chunks: [[Chat]] = []  // none is empty
+  private var ends: [Int] = []
+
+  /// Increases with each change.
+  private(set) var version = 0
+
+  public var startIndex: Int { 0 }
+  public var endIndex: Int { ends.last ?? 0 }
+
+  public subscript(position: Int) -> Chat {
+    let index = ends.countWhile { $0 <= position }
+    return chunks[index][position - ends[index] + chunks[index].count]
+  }
+
+  mutating func insert(_ row: Chat) { change(at: row) { $0.insert(row, at: $1) } }
+  mutating func remove(_ row: Chat) { change(at: row) { $0.remove(at: $1) } }
+
+  private mutating func change(at row: Chat, _ edit: (inout [Chat], Int) -> Void) {
+    let index = Swift.max(0, chunks.countWhile { !row.precedes($0[0]) } - 1)
+    if chunks.isEmpty { chunks = [[]] }
+    let offset = chunks[index].countWhile { $0.precedes(row) }
+    edit(&chunks[index], offset)
+    let half = Self.chunkMax / 2
+    if chunks[index].count < half / 2, index + 1 < chunks.count {
+      let next = chunks.remove(at: index + 1)
+      chunks[index] += next
+    }
+    let chunk = chunks[index]
+    if chunk.count > Self.chunkMax { chunks[index...index] = [Array(chunk[..<half]), Array(chunk[half...])] }
+    if chunk.isEmpty { chunks.remove(at: index) }
+    ends = chunks.reduce(into: []) { $0.append(($0.last ?? 0) + $1.count) }
+    version += 1
+  }
+}

@@ -1,0 +1,48 @@
+import Foundation
+
+/// Everything that the application can observe.
+@MainActor
+final class Observers {
+  let connection: LiveValue<Connection>
+  let chats: LiveValue<Chats>
+  let pending: LiveValue<[PendingMessage]>
+  let changes: LiveValue<[PendingChange]>
+  let presence: LiveValue<[String: PersonNow]>
+  let settings: LiveValue<UserSettings>
+  let messages = Broadcast<Message>()
+  let chatEvents = Broadcast<ChatEventSent>()
+  var screens: [Screen] = []
+  private let engine: Engine
+
+  init(_ engine: Engine, folder: URL?) {
+    self.engine = engine
+    connection = LiveValue { engine.session.connection }
+    chats = LiveValue { engine.chats.sorted }
+    pending = LiveValue { engine.outbox.pending(folder: folder) }
+    changes = LiveValue { engine.outbox.changes }
+    presence = LiveValue { engine.hints.presence }
+    settings = LiveValue { engine.cache.settings }
+  }
+
+  func publish(_ changed: Set<String>) {
+    connection.publishIfChanged()
+    chats.publish(version: engine.chats.sorted.version)
+    pending.publish(version: engine.outbox.version)
+    changes.publish(version: engine.outbox.version)
+    presence.publishIfChanged()
+    settings.publishIfChanged()
+    for screen in screens { screen.update(changed) }
+  }
+
+  func finish() {
+    connection.finish()
+    chats.finish()
+    pending.finish()
+    changes.finish()
+    presence.finish()
+    settings.finish()
+    messages.finish()
+    chatEvents.finish()
+    for screen in screens { screen.close() }
+  }
+}

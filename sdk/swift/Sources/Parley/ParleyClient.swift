@@ -1,0 +1,218 @@
+import Foundation
+
+/// One user's connection, cache and outbox on this device. It closes when it is released.
+///
+/// Its calls throw a ``ParleyError``, or `CancellationError` if their task is cancelled. Cancelling a task only ends
+/// its wait for a change, which stays in the outbox.
+@MainActor
+public final class ParleyClient {
+  /// The storage was damaged at this start. The cache is loaded again, but unsent changes may be lost.
+  public let storageWasRebuilt: Bool
+
+  let shell: Shell
+  private let logouts: Logouts
+
+  /// Loads the cache and starts connecting, without waiting for the network.
+  ///
+  /// `url` is the server's address, such as `https://chat.example.com`. The client closes `storage`.
+  public static func start(
+    url: String, user: String, storage: any ParleyStorage, options: ParleyOptions = ParleyOptions(),
+    token: @escaping TokenProvider
+  ) async throws -> ParleyClient {
+    let address = try ServerAddress(url)
+    guard options.cachedChats > 0, options.cachedMessages > 0, options.prefetchChats >= 0 else {
+      throw ParleyError(.invalid, "cachedChats and cachedMessages must be at least 1, and prefetchChats at least 0")
+    }
+    let rows = try Rows(storage)
+    do {
+      let stored = try await rows.load()
+      let context = Context(user: user, random: options.random)
+      context.wallMs = options.clock.wallMs
+      let files = OutboxFiles(storage, directory: options.directory)
+      return try ParleyClient(
+        Shell(Engine(context, stored, options), address, options, rows, files, token: token), stored)
+    } catch {
+      await rows.close()
+      throw ParleyError.storage(error)
+    }
+  }
+
+  private init(_ shell: Shell, _ stored: Stored) {
+    self.shell = shell
+    logouts = Logouts(stored.rows, shell.options)
+    storageWasRebuilt = stored.wasRebuilt
+    if storageWasRebuilt { shell.options.log("storage_rebuilt", "the storage was damaged; unsent changes may be lost") }
+    connect()
+    shell.keeper?.poll()
+    if !logouts.rows.isEmpty { finishEarlierLogouts() }
+  }
+
+  deinit {
+    Task { [shell] in await shell.stop() }
+  }
+
+  // MARK: State
+
+  /// The server's HTTP address.
+  public var url: URL { shell.address.base }
+  public var user: String { shell.engine.context.user }
+  public var device: String { shell.engine.session.device }
+
+  /// The server's limits and features. Nil before the first session.
+  public var server: Welcome? { shell.engine.session.welcome }
+  public var connection: LiveValue<Connection> { shell.observers.connection }
+
+  /// The chat list, in display order.
+  public var chats: LiveValue<Chats> { shell.observers.chats }
+
+  /// The unsent and rejected messages of all chats, oldest first.
+  public var pending: LiveValue<[PendingMessage]> { shell.observers.pending }
+
+  /// The other unconfirmed changes, such as edits, and the last 100 rejected ones, oldest first.
+  public var changes: LiveValue<[PendingChange]> { shell.observers.changes }
+
+  /// The presence of the users passed to ``watch(_:)``, by user ID.
+  public var presence: LiveValue<[String: PersonNow]> { shell.observers.presence }
+  public var settings: LiveValue<UserSettings> { shell.observers.settings }
+
+  /// New messages, after they are stored. A channel's subscriber gets its posts only while the channel is open.
+  /// Each access starts a new stream, which buffers the newest 10,000 for a slow reader.
+  public var messages: AsyncStream<Message> { shell.observers.messages.stream() }
+
+  /// The custom events of the open chats, buffered like ``messages``.
+  public var chatEvents: AsyncStream<ChatEventSent> { shell.observers.chatEvents.stream() }
+
+  public func chat(_ id: String) -> Chat? { shell.engine.chats[id] }
+
+  // MARK: The connection
+
+  /// Reconnects after the status `closed`, or skips the backoff.
+  public func connect() { shell.run { $0.session.connect() } }
+
+  /// Checks the connection, or reconnects at once. Call it when `NWPathMonitor` reports a change.
+  public func networkChanged() { shell.run { $0.session.networkChanged() } }
+
+  /// Sends queued messages with each login, instead of first learning which chats have become encrypted. This saves a
+  /// round trip. Call it only if your app has no encrypted chats, because the server would see the rejected text.
+  public func sendBeforeSync() { shell.run { $0.sendsBeforeSync = true } }
+
+  /// Closes the connection until ``connect()`` is called. The cache and the outbox keep working.
+  public func disconnect() { shell.run { $0.session.disconnect() } }
+
+  /// Reports that the user sees the app, the default. Checks the connection, or reconnects, also after `replaced`.
+  public func foreground() { shell.run { $0.session.setActivity(.active) } }
+
+  /// Reports that the app is hidden, so that the server sends push notifications.
+  public func background() { shell.run { $0.session.setActivity(.inactive) } }
+
+  /// Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox.
+  public func close() async { try? await shell.inOrder { self.shell.stop() }.value }
+
+  /// Closes the client, and deletes the user's data including unsent messages. Then tries for up to 5 s to end the
+  /// device's push notifications.
+  public func logout() async throws -> LogoutResult {
+    var result = LogoutResult.pending
+    let stopping = try await shell.inOrder { [shell] in
+      if let reason = shell.stopReason { throw reason }
+      return shell.stop { result = try await self.wipe() }
+    }
+    try await stopping.value
+    return result
+  }
+
+  /// Retries a ``logout()`` whose result was `pending`, and closes `storage`.
+  public static func finishLogout(_ storage: any ParleyStorage, options: ParleyOptions = ParleyOptions()) async throws
+    -> LogoutResult
+  {
+    let rows = try Rows(storage)
+    let task = Task { try await Logouts(rows.load().rows, options).finish { try await rows.write([$0: .null]) } }
+    let result = await task.result
+    await rows.close()
+    return try result.mapError(ParleyError.storage).get()
+  }
+
+  private func wipe() async throws -> LogoutResult {
+    let (engine, rows) = (shell.engine, shell.rows)
+    logouts.rows["logout/\(device)"] = .object(
+      engine.session.credentials.patched(["url": shell.address.socket.absoluteString]))
+    try await rows.wipe(
+      folders: [shell.keeper?.spool.folder, shell.files.folder].compactMap { $0 }, keeping: logouts.rows)
+    engine.outbox.clear()
+    engine.cache.clear()
+    shell.observers.publish(engine.context.take().changed)
+    return try await logouts.finish { try await rows.write([$0: .null]) }
+  }
+
+  /// `finishLogout` cannot open the storage while this client has it.
+  private func finishEarlierLogouts() {
+    Task { [shell, logouts] in
+      for await connection in shell.observers.connection where connection.live {
+        await logouts.finish { key in shell.run { $0.context.save(key, nil) } }
+        break
+      }
+    }
+  }
+
+  // MARK: Reading
+
+  /// Shows a chat: loads its newest messages, and subscribes to typing, posts and streamed text.
+  ///
+  /// With `around`, it starts at that seq, for example of a quote, a search result or a push notification.
+  public func open(_ chat: String, around seq: Int? = nil) -> Conversation {
+    Conversation(
+      self, Screen(shell, .chat(chat), window: seq.flatMap { $0 > 0 ? Window(chat: chat, around: $0) : nil }))
+  }
+
+  /// Shows the direct chat with `user`, which need not exist yet.
+  public func openDirect(_ user: String) -> Conversation { Conversation(self, Screen(shell, .user(user))) }
+
+  /// Returns a page of a chat or of a thread, by default the newest. Offline, it returns what the cache has.
+  public func history(
+    _ chat: String, before: Int? = nil, after: Int? = nil, around: Int? = nil, thread: Int? = nil, limit: Int = 50
+  ) async throws -> History {
+    guard 1...pageMax ~= limit else {
+      throw ParleyError(.invalid, "limit is \(limit); it must be from 1 to \(pageMax)")
+    }
+    let request = HistoryRequest(
+      chat: chat, before: before, after: after, around: around, limit: limit, fromStart: after == 0 ? true : nil,
+      thread: thread)
+    let page: Promise<History> = shell.call { engine, reply in
+      engine.history.page(request) { [outbox = engine.outbox] result in
+        let overlay = outbox.overlay(chat)
+        reply(result.map { History(messages: overlay.messages($0.messages), hasMore: $0.hasMore, cached: $0.cached) })
+      }
+    }
+    return try await page.value()
+  }
+
+  /// Subscribes to the ``presence`` of at most 200 users, and replaces the previous list.
+  public func watch(_ users: [String]) throws {
+    let all = Set(users)
+    guard all.count <= watchMax else {
+      throw ParleyError(.invalid, "cannot watch \(all.count) users; the limit is \(watchMax)")
+    }
+    shell.run { $0.hints.watch(all) }
+  }
+
+  /// Updates the unread counts and last posts of the subscribed channels. Each new connection does this too.
+  public func refreshChannels() { shell.run { $0.channels.refresh() } }
+
+  /// Sends any request without storing it. Retries until `timeout`, and then fails with `offline`.
+  @discardableResult
+  public func request<Request: ParleyRequest>(_ request: Request, timeout: TimeInterval = 30) async throws
+    -> Request.Response
+  {
+    try Task.checkCancellation()
+    var call: Call?
+    let response = shell.call {
+      call = $0.request(request.identifiedFrame(), timeoutMs: milliseconds(timeout), reply: $1)
+    }
+    defer {
+      if Task.isCancelled {
+        shell.run { $0.session.requests.forget(call) }
+        shell.forget(response)
+      }
+    }
+    return Request.Response(json: try await response.value())
+  }
+}

@@ -1,0 +1,48 @@
+import Foundation
+
+/// Returns a new JWT for the user. The client calls it again before that one expires, and retries after an error.
+public typealias TokenProvider = @Sendable () async throws -> String
+
+/// The token callback throws this if the user must log in again. The client then stays closed with the error
+/// `no_token` until `connect()` is called, and keeps its data.
+public struct SessionEnded: Error {
+  public init() {}
+}
+
+public struct ParleyOptions: Sendable {
+  /// The folder that the client shares with ``ParleyBackground``. Each user needs a separate one.
+  public var directory: URL?
+
+  /// The user is not active until `foreground()` is called.
+  public var inBackground: Bool
+
+  /// Receives diagnostic events.
+  public var log: @MainActor (_ event: String, _ detail: String) -> Void
+
+  /// The cache keeps messages of this many pinned or recent chats. Open chats are not limited.
+  public var cachedChats = 100
+
+  /// The number of cached messages per chat.
+  public var cachedMessages = 200
+
+  /// The newest messages of this many chats are loaded in advance, so that they are readable offline.
+  public var prefetchChats = 20
+
+  public var transport: Transport = { DefaultSocket($0, $1) }
+  public var uploader: Uploader = { put, progress in
+    let call = HTTPCall(method: "PUT", url: put.url, headers: put.headers, body: .file(put.file), progress: progress)
+    return try await call.perform(failingWith: .transfer).status
+  }
+  public var clock: any ParleyClock = SystemClock()
+
+  /// The source of jitter, from 0 up to 1.
+  public var random: @Sendable () -> Double = { .random(in: 0..<1) }
+
+  public init(
+    directory: URL? = nil, inBackground: Bool = false, log: @escaping @MainActor (String, String) -> Void = { _, _ in }
+  ) {
+    self.directory = directory
+    self.inBackground = inBackground
+    self.log = log
+  }
+}

@@ -1,0 +1,169 @@
+// The driver for the conformance suite (sdk/conformance/README.md).
+import Foundation
+import Parley
+
+@MainActor
+func runDriver() async throws {
+  Scheduler.install()
+  var world = World()
+  var app: App?
+  while let line = readLine(), let command = JSONObject(parsing: line) {
+    let number = { command.get($0, or: 0) }
+    switch command.get("do", or: "") {
+    case "start":
+      world = World(wallMs: number("now_ms"), writes: Array(world.writes.prefix(number("writes"))))
+      let client = try await world.start(command.get("user", or: "")) {
+        $0.random = { command.get("random", or: 0.0) }
+        $0.inBackground = command.get("in_background", or: false)
+        $0.prefetchChats = command.get("needs", or: [""]).contains("prefetch") ? 20 : 0
+        $0.directory = command.get("directory").map(file)
+      }
+      app = App(client) { [world] in world.effects.append($0) }
+    case "token" where command["token"] != nil: world.token.succeed(command.get("token", or: ""))
+    case "token": world.token.fail(command["ended"] == true ? SessionEnded() : POSIXError(.EIO))
+    case "opened": world.socket(.opened)
+    case "receive": world.socket(.text(command.get("text", or: "")))
+    case "closed": world.socket(.closed(code: number("code"), reason: ""))
+    case "tick": break
+    case "put_progress": world.put?.progress(number("bytes"))
+    case "put_done": world.put?.status.succeed(number("status"))
+    default: app?.execute(command)
+    }
+    await world.run(ms: number("ms"))
+    output(world.effects)
+    world.effects = []
+  }
+}
+
+@MainActor
+func runLiveDriver(url: String, user: String, token: String, path: String) async throws {
+  let directory = file("\(path).shared")
+  let options = ParleyOptions(directory: directory)
+  let client = try await ParleyClient.start(url: url, user: user, storage: SQLiteStorage(file(path)), options: options)
+  { token }
+  let app = App(client) { output([$0]) }
+  app.handler = ParleyBackground(directory: directory) { token }
+  let (commands, input) = AsyncStream.makeStream(of: JSONObject.self)
+  Thread.detachNewThread {
+    while let line = readLine(), let command = JSONObject(parsing: line) { input.yield(command) }
+    input.finish()
+  }
+  for await command in commands { app.execute(command) }
+  await client.close()
+}
+
+/// Executes `call` and `view`. It reports what its observers received, so that a missing notification shows.
+@MainActor
+private final class App {
+  var handler: ParleyBackground?
+  private let client: ParleyClient
+  private let report: (JSONObject) -> Void
+  private var conversation: Conversation?
+  private var observers: [String: Task<Void, Never>] = [:]
+  private var received: [String: () -> Fields] = [:]
+
+  init(_ client: ParleyClient, report: @escaping (JSONObject) -> Void) {
+    self.client = client
+    self.report = report
+    observe(client.connection) { ["connection": $0.status.rawValue] }
+    observe(client.chats) { ["chats": $0.map(describe)] }
+    observe(client.pending) { ["pending": $0.map(describe)] }
+    observe(client.changes) { ["changes": $0.map { $0.frame.patched(["error": $0.error?.name]) }] }
+    observe(client.presence) { ["online": $0.filter { $1.state == .online }.keys.sorted()] }
+  }
+
+  func execute(_ command: JSONObject) {
+    if command["do"] == "view" {
+      let view: JSONObject = ["capabilities": ["changes", "files", "pending", "prefetch", "around", "direct", "phone"]]
+      return report(["is": "view", "value": .object(received.values.reduce(view) { $0.patched($1()) })])
+    }
+    Task {
+      let result = JSONObject(fields: ["is": "result", "id": command["id"]])
+      do {
+        let value = try await call(command.get("method", or: ""), command.get("args", or: [:]))
+        report(result.patched(["value": value ?? JSONObject()]))
+      } catch {
+        report(result.patched(["error": (error as? ParleyError)?.name ?? "\(error)"]))
+      }
+    }
+  }
+
+  /// Replaces the observer of the same type of value.
+  private func observe<Value>(_ source: LiveValue<Value>?, _ fields: @escaping (Value) -> Fields) {
+    let name = "\(Value.self)"
+    observers[name]?.cancel()
+    received[name] = nil
+    guard let source else { return }
+    received[name] = { [first = source.value] in fields(first) }
+    observers[name] = Task { for await value in source where !Task.isCancelled { received[name] = { fields(value) } } }
+  }
+
+  private func call(_ method: String, _ args: JSONObject) async throws -> JSONObject? {
+    let given = Message(json: args)
+    let (chat, seq, body, id) = (given.chat, given.seq, given.body, given.clientMsgId)
+    switch method {
+    case "send":
+      let files = args.get("files", or: [Attachment]()).map {
+        OutgoingFile(.data(Data($0.json.get("text", or: "").utf8)), contentType: $0.contentType, name: $0.name)
+      }
+      let recipient = args.get("to").map(Recipient.user) ?? .chat(chat)
+      return try await client.send(
+        body, to: recipient, replyTo: args.get("reply_to"), mentions: given.mentions, files: files, clientMsgId: id
+      ).json
+    case "history":
+      let page = try await client.history(
+        chat, before: args.get("before"), thread: args.get("thread"), limit: args.get("limit", or: 50))
+      return JSONObject(fields: ["messages": page.messages, "has_more": page.hasMore])
+    case "push_reply": return try await handler?.reply(body, in: chat)?.json
+    case "cancel": try await client.cancel(id)
+    case "retry": try await client.retry(id)
+    case "edit_pending": try await client.editPending(id, body: body)
+    case "cancel_change": try await client.cancel(client.changes.value[args.get("index", or: 0)].id)
+    case "retry_change": try await client.retry(client.changes.value[args.get("index", or: 0)].id)
+    case "edit": try await client.edit(seq, in: chat, body: body)
+    case "delete": try await client.delete(seq, in: chat, forMe: args.get("for_me", or: false))
+    case "react": try await client.react(given.reaction, to: seq, in: chat, off: given.off)
+    case "read": try await client.markRead(chat, upTo: seq)
+    case "pin": try await client.pin(seq, in: chat, off: given.off)
+    case "pin_chat": try await client.enqueue(ChatPinRequest(chat: chat, off: given.off))
+    case "draft": try await client.saveDraft(body, in: chat, replyTo: args.get("reply_to"))
+    case "open": open(chat, args)
+    case "load_older": try await conversation?.loadOlder()
+    case "load_newer": try await conversation?.loadNewer()
+    case "typing": conversation?.typing()
+    case "watch": try client.watch(given.users)
+    case "network_changed": client.networkChanged()
+    case "send_before_sync": client.sendBeforeSync()
+    case "foreground": client.foreground()
+    case "background": client.background()
+    case "connect": client.connect()
+    default: fatalError("unknown method \(method)")
+    }
+    return nil
+  }
+
+  private func open(_ chat: String, _ args: JSONObject) {
+    conversation?.close()
+    conversation =
+      chat.isEmpty ? args.get("to").map { client.openDirect($0) } : client.open(chat, around: args.get("around"))
+    observe(conversation) {
+      [
+        "messages": $0.messages, "typing": $0.typing, "has_more": $0.hasMore, "has_newer": $0.hasNewer,
+        "loading": $0.loading, "open_pending": $0.pending.map(describe),
+      ]
+    }
+  }
+}
+
+private func describe(_ message: PendingMessage) -> JSONObject {
+  let files = message.files.map { $0.attachment.json.patched(["sent_bytes": $0.sentBytes]) }
+  return message.request.json.patched(["error": message.error?.name, "created_ms": message.createdMs, "files": files])
+}
+
+private func describe(_ chat: Chat) -> JSONObject {
+  chat.state.json.patched([
+    "chat": chat.id, "title": chat.title, "role": chat.role, "channel": chat.channel, "encrypted": chat.encrypted,
+    "member_count": chat.memberCount, "unread": chat.unread, "mentions": chat.mentions, "read_seq": chat.readSeq,
+    "pinned_messages": chat.pinnedMessages, "last": chat.last,
+  ])
+}
