@@ -2,12 +2,12 @@
 # Runs the formatters, linters, type checks and consistency checks, and lists the steps that failed.
 #
 # usage: lint.sh [fast | STEP…]
-# steps: clang-format shellcheck layout docs biome tsc dart ktlint cppcheck clang-tidy clang-analyzer
-#        The default omits clang-analyzer. It includes dart and ktlint only with LINT_FILES, because they need the
-#        toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
+# steps: clang-format shellcheck layout docs biome tsc dart ktlint swift cppcheck clang-tidy clang-analyzer
+#        The default omits clang-analyzer. It includes dart, ktlint and swift only with LINT_FILES, because they need
+#        the toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
 #
 # LINT_JOBS (one per core)    number of cppcheck and clang-tidy processes
-# LINT_FIX                    if set, the steps dart and ktlint format the files
+# LINT_FIX                    if set, the steps dart, ktlint and swift format the files
 # LINT_FILES                  the files to check, one per line; by default all that Git tracks. The steps layout, docs
 #                             and tsc compare files with each other, so they run in full if one of theirs is listed.
 #
@@ -88,6 +88,13 @@ step_ktlint() {
         sed '/^    at /d' # Maven's stack trace
 }
 
+step_swift() {
+    local mode=(lint --strict)
+    [ -z "${LINT_FIX:-}" ] || mode=(--in-place)
+    files '\.swift$' | sed '/\.g\.swift$/d' |
+        xargs -r scripts/swift.sh format "${mode[@]}" --configuration sdk/swift/.swift-format
+}
+
 # web/client is not checked here, because tests/client/types.test.mjs already runs tsc on it.
 step_tsc() {
     local project errors status=0
@@ -150,7 +157,7 @@ step_clang-analyzer() {
 
 steps=(clang-format shellcheck layout docs biome tsc)
 case "${1:-}" in
-'') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint}) ;;
+'') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint swift}) ;;
 fast) ;;
 *) steps=("$@") ;;
 esac
@@ -168,7 +175,7 @@ done
 
 if [ ${#failed[@]} -gt 0 ]; then
     printf 'lint: %s failed\n' "${failed[@]}" >&2
-    [[ ! " ${failed[*]} " =~ \ (clang-format|biome|dart|ktlint)\  ]] || echo "Run \`make format\` to fix formatting." >&2
+    [[ ! " ${failed[*]} " =~ \ (clang-format|biome|dart|ktlint|swift)\  ]] || echo "Run \`make format\` to fix formatting." >&2
     exit 1
 fi
 echo "lint: clean"

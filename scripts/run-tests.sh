@@ -19,7 +19,7 @@
 # TEST_FILES            paths of the C and Node test sources for the `files` stage
 # TEST_NAME             regular expression; only the C and Node tests with a matching name run
 # RERUN_MAX (5)         if more files fail in one stage, machine load is an unlikely cause, so none is rerun
-# SDKS (dart kotlin)    the SDKs that the sdk stages test besides JavaScript; may be empty
+# SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
 # LINT_STEPS            arguments of lint.sh
 # UNIT_SKIP             names of unit test programs to skip
 # VALGRIND_TESTS        names of the unit test programs for the valgrind stage
@@ -41,7 +41,7 @@ TEST_JOBS=${TEST_JOBS:-3}
 NODE_JOBS=${NODE_JOBS:-5}
 RERUN_MAX=${RERUN_MAX:-5}
 TEST_NAME=${TEST_NAME:-}
-native_sdks=(dart kotlin)
+native_sdks=(dart kotlin swift)
 export SDKS=${SDKS-${native_sdks[*]}}
 node_dirs=(live push http web client sdk)
 # These slow test files start first. CPU-heavy browser tests alternate with tests that mostly wait.

@@ -267,7 +267,17 @@ for (const { name, targets, reportedAs = (file) => file, report, step } of check
 }
 
 test('a step that finds no files fails', () => {
-  const steps = ['clang-format', 'shellcheck', 'layout', 'cppcheck', 'clang-tidy', 'clang-analyzer', 'dart', 'ktlint'];
+  const steps = [
+    'clang-format',
+    'shellcheck',
+    'layout',
+    'cppcheck',
+    'clang-tidy',
+    'clang-analyzer',
+    'dart',
+    'ktlint',
+    'swift',
+  ];
   const { output } = lint(steps, ['LICENSE']);
   assert.deepEqual(output.match(/(?<=^lint: )\S+(?= failed$)/gm), steps);
 });

@@ -43,6 +43,8 @@ async function runChecks(t, command) {
   }
 }
 
+if (DRIVERS.swift) test('the lifecycle of a Swift client', (t) => runChecks(t, [...DRIVERS.swift(), 'lifecycle']));
+
 if (DRIVERS.dart) test('the lifecycle of a Dart client', (t) => runChecks(t, compiled('test/lifecycle.dart')));
 
 for (const major of DRIVERS.kotlin ? sized(['4'], Object.keys(OKHTTP)) : []) {

@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { DRIVERS } from './lib/drivers.mjs';
 import { showsState, withDevice } from './lib/exchange.mjs';
 import { LiveDriver } from './lib/live_driver.mjs';
-import { RELEASES, startSavedServer } from './lib/releases.mjs';
+import { hasSdk, RELEASES, startSavedServer } from './lib/releases.mjs';
 
 const resyncs = (server) => /^parley_edge_resyncs_total\S* (\d+)/m.exec(server.command('status', '--metrics'))[1];
 
@@ -14,6 +14,7 @@ for (const release of Object.keys(RELEASES)) {
   const read = (file) => readFileSync(`tests/data/sdk/${release}/${file}`);
 
   for (const [sdk, build] of Object.entries(DRIVERS)) {
+    if (!hasSdk(release, sdk)) continue;
     test(`the ${sdk} SDK continues from the storage of ${release}`, async (t) => {
       const command = await build();
       const saved = JSON.parse(read(`${sdk}.json`));

@@ -3,12 +3,15 @@
 import { resolve } from 'node:path';
 import { driver as dart } from './dart.mjs';
 import { driver as kotlin } from './kotlin.mjs';
+import { driver as swift } from './swift.mjs';
 
 const javascript = (root = 'web/client') => [
   process.execPath,
   resolve(root, '../../sdk/conformance/javascript/driver.mjs'),
 ];
 
-const native = Object.entries({ dart, kotlin }).filter(([sdk]) => process.env.SDKS?.split(' ').includes(sdk) ?? true);
+const native = Object.entries({ dart, kotlin, swift }).filter(
+  ([sdk]) => process.env.SDKS?.split(' ').includes(sdk) ?? true,
+);
 
 export const DRIVERS = { javascript, ...Object.fromEntries(native) };

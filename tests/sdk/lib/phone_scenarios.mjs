@@ -1,4 +1,4 @@
-// Scenarios for what the Dart and Kotlin SDKs promise beyond the conformance suite.
+// Scenarios for what the Dart, Kotlin and Swift SDKs promise beyond the conformance suite.
 const SETUP = [
   { server: { chats: [{ chat: 'g:team', kind: 'group', role: 'member', inbox_seq: 10 }], entries: [{ seq: 2 }] } },
   { start: {} },

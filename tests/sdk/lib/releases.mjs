@@ -9,6 +9,9 @@ import { DRIVERS } from './drivers.mjs';
 /** The releases that have a conformance driver and a folder in tests/data/sdk. */
 export const RELEASES = { '1.0.0': 'ffee437c5757a84a4a1311ab1c529b8927bc262f' };
 
+/** @param {string} release @param {string} sdk */
+export const hasSdk = (release, sdk) => release !== '1.0.0' || sdk !== 'swift';
+
 /** Returns the options of a test that needs this commit. @param {string} commit */
 export const needs = (commit) => ({
   skip:

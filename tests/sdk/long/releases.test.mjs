@@ -3,17 +3,18 @@ import { test } from 'node:test';
 import { version } from '../../lib/versions.mjs';
 import { DRIVERS } from '../lib/drivers.mjs';
 import { assertCompatible } from '../lib/exchange.mjs';
-import { needs, oldDriver, RELEASES } from '../lib/releases.mjs';
+import { hasSdk, needs, oldDriver, RELEASES } from '../lib/releases.mjs';
 
 for (const [release, commit] of Object.entries(RELEASES)) {
   for (const [sdk, build] of Object.entries(DRIVERS)) {
-    test(`the ${sdk} SDK of ${release} works with this server`, needs(commit), async (t) => {
-      await assertCompatible(t, await oldDriver(commit, sdk));
-    });
-
     test(`this ${sdk} SDK works with the server of ${release}`, needs(commit), async (t) => {
       process.env.PREVIOUS = commit;
       await assertCompatible(t, await build(), version('previous').binary);
+    });
+
+    if (!hasSdk(release, sdk)) continue;
+    test(`the ${sdk} SDK of ${release} works with this server`, needs(commit), async (t) => {
+      await assertCompatible(t, await oldDriver(commit, sdk));
     });
   }
 }
