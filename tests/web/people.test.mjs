@@ -81,10 +81,13 @@ test('messages sent while blocked are not delivered, even after unblocking', asy
   await bubble(yan.page, 'two').getByRole('img', { name: 'sent', exact: true }).waitFor();
   await press(zoe.page, 'Unblock');
   await zoe.page.locator('#composer').waitFor();
+  await bubble(yan.page, 'two').locator('.mark.sent').waitFor();
   await say(yan.page, 'three');
   await bubble(zoe.page, 'three').waitFor();
   await bubble(zoe.page, 'one').waitFor(); // messages from before the block remain
   assert.equal(await bubble(zoe.page, 'two').count(), 0);
+  // An unread message between two read ones would reveal the block.
+  for (const text of ['one', 'two', 'three']) await bubble(yan.page, text).locator('.mark.read').waitFor();
   await done(yan, zoe);
 });
 
