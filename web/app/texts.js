@@ -33,7 +33,7 @@ export const translations = new EventTarget();
 
 // User-supplied text may run in the opposite direction to the UI language. When such text is an argument of a UI
 // string, it is wrapped in Unicode bidi isolates, so that the surrounding words keep their order.
-const RIGHT_TO_LEFT = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
+const RIGHT_TO_LEFT = /[\p{sc=Adlm}\p{sc=Arab}\p{sc=Hebr}\p{sc=Nkoo}\p{sc=Rohg}\p{sc=Syrc}\p{sc=Thaa}]/u;
 const LEFT_TO_RIGHT =
   /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Devanagari}\p{Script=Thai}]/u;
 /**
@@ -63,6 +63,29 @@ function merge(table, changes) {
   return /** @type {Texts} */ (Object.fromEntries(entries));
 }
 
+const RIGHT_TO_LEFT_SCRIPTS = /Adlm|Arab|Aran|Hebr|Nkoo|Rohg|Syr|Thaa/;
+
+/**
+ * Lists the keys that a table lacks. The group `problems` accepts the name of any error.
+ * @param {object} table
+ * @param {object} changes
+ * @returns {string[]}
+ */
+const unknownKeys = (table, changes) =>
+  Object.entries(changes).flatMap(([key, value]) => {
+    if (!Object.hasOwn(table, key)) return key;
+    const isGroup = value && typeof value === 'object' && key !== 'problems';
+    return isGroup ? unknownKeys(Reflect.get(table, key), value).map((inner) => `${key}.${inner}`) : [];
+  });
+
+/** An unknown key is not an error, because a table may be written for another release. @param {object} changes */
+async function warnOfUnknownKeys(changes) {
+  if (unknownKeys(en, changes).length === 0) return;
+  // The edge's script omits the English texts that only the web app uses. The other tables have every key.
+  const unknown = unknownKeys((await OTHERS.ar()).default, changes);
+  if (unknown.length > 0) console.warn(`parley: setTranslations ignores unknown keys: ${unknown.join(', ')}`);
+}
+
 export const t = merge(en, {});
 let requests = 0;
 
@@ -76,7 +99,9 @@ export async function setTranslations(tag, changes = {}) {
   const request = ++requests;
   const table = (await OTHERS[selectLanguage([tag])]?.())?.default ?? en;
   if (request !== requests) return; // a later call takes precedence
-  Object.assign(t, merge(table, changes));
+  const isRightToLeft = RIGHT_TO_LEFT_SCRIPTS.test(new Intl.Locale(canonical).maximize().script ?? '');
+  Object.assign(t, merge(isRightToLeft ? { ...table, direction: 'rtl' } : table, changes));
+  warnOfUnknownKeys(changes).catch(() => {}); // offline
   [language, locale, direction] = [canonical, withRegion(canonical), t.direction];
   translations.dispatchEvent(new Event('change'));
 }

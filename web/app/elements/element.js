@@ -6,6 +6,7 @@ import { html, nothing, render } from '../lit.js';
 import { direction, language, t } from '../texts.js';
 import { Model } from '../view_model.js';
 import { borrowClient, loginKey } from './clients.js';
+import { watchColors } from './colors.js';
 import { clientDefaults } from './defaults.js';
 import { Focus, shareInput } from './input.js';
 import { startViews } from './start.js';
@@ -36,6 +37,7 @@ export class ParleyElement extends Base {
 
   #root = this.attachShadow({ mode: 'open', delegatesFocus: true });
   #focus = new Focus(this.#root);
+  #applyColors;
   /** @type {Model | undefined} */
   #model;
   /** @type {Client | undefined} */
@@ -56,6 +58,7 @@ export class ParleyElement extends Base {
   constructor() {
     super();
     this.#root.adoptedStyleSheets = [styles()];
+    this.#applyColors = watchColors(this.#root);
   }
 
   // ---- properties ----
@@ -216,12 +219,13 @@ export class ParleyElement extends Base {
     const model = this.#model;
     const isEnded = this.#problem && (!model || model.client.connection.state === 'closed');
     const problem = isEnded ? html`<p class="lost" role="alert">${this.#problem}</p>` : model && offlineNote(model);
-    return render(
-      html`<div id="frame" tabindex="-1" class="frame embedded" lang=${language} dir=${direction} data-theme=${this.getAttribute('theme') ?? nothing}>
+    render(
+      html`<div id="frame" tabindex="-1" class="frame embedded" lang=${language} dir=${direction}>
         ${problem}${model && this.view(model)}<p id="notice" class="notice" role="status">${model?.toast}</p>
         <dialog id="popup" class="popup" part="popup"></dialog><dialog id="viewer" class="viewer"></dialog><slot name="tab-exit"></slot></div>`,
       this.#root,
     );
+    this.#applyColors();
   }
 
   /** @param {number} count */
