@@ -7,8 +7,10 @@ import java.nio.file.Files
 import java.sql.DriverManager
 import java.util.concurrent.atomic.AtomicBoolean
 
+internal const val LOCK_WAIT_MS = 10_000
+private const val PIECE = 200_000 // characters; a cursor on Android cannot hold a row of 2 MiB
 private val SETUP = listOf(
-    "PRAGMA busy_timeout = 10000",
+    "PRAGMA busy_timeout = $LOCK_WAIT_MS",
     "PRAGMA synchronous = FULL",
     // Deleted text must not survive in free pages or in a write-ahead log.
     "PRAGMA secure_delete = ON",
@@ -18,6 +20,7 @@ private val SALVAGED = listOf("format", "session", "outbox/*", "logout/*", "chat
 
 /** SQLite's messages for a corrupt file, as opposed to a locked or full one. Drivers share no exception type. */
 private val DAMAGE = Regex("disk image is malformed|malformed database schema|is not a database")
+internal val Exception.isDamage get() = DAMAGE in "$this"
 
 /** An open SQLite database. Its calls block, and a transaction stays on one thread. */
 interface SqlDatabase : AutoCloseable {
@@ -37,7 +40,7 @@ class SqliteStorage private constructor(
     /** Uses the JDBC driver `org.xerial:sqlite-jdbc`, which must be on the class path. Replaces a damaged file. */
     constructor(path: String) : this({ JdbcDatabase(path) }, File(path), { JdbcDatabase(it.path) })
 
-    /** On Android, [open] returns an adapter for the system's database. Replaces a damaged file. */
+    /** On Android, [open] is the constructor of [parley.android.AndroidDatabase]. Replaces a damaged file. */
     constructor(file: File, open: (File) -> SqlDatabase) : this({ open(file) }, file, open)
 
     /** Cannot replace a damaged file, because it does not know the path. */
@@ -48,11 +51,12 @@ class SqliteStorage private constructor(
     private val database get() = connection ?: open().also { connection = it }
 
     override suspend fun load(): Map<String, String> = withContext(Dispatchers.IO) {
+        file?.let(::finishRebuild)
         for (isConfirmed in listOf(false, true)) {
             try {
                 return@withContext database.readRows()
             } catch (error: Exception) {
-                if (file == null || !file.isFile || DAMAGE !in "$error") throw error
+                if (file == null || !file.isFile || !error.isDamage) throw error
                 if (isConfirmed) rebuild(file) // the previous holder of the lock may already have replaced the file
                 close()
             }
@@ -86,6 +90,11 @@ class SqliteStorage private constructor(
         next.moveTo(file)
     }
 
+    /** The process may have died between the two renames of [rebuild]. */
+    private fun finishRebuild(file: File) {
+        if (!file.exists() && damaged(file).exists() && rebuilt(file).exists()) rebuilt(file).moveTo(file)
+    }
+
     /** Reads both without and with the index, because either the index or the table may be damaged. */
     private fun salvage(): Map<String, String> {
         fun attempt(sql: String) = runCatching { database.query(sql) }.getOrDefault(emptyList())
@@ -108,8 +117,14 @@ private fun SqlDatabase.readRows(): Map<String, String> {
     // A damaged index would let the load succeed, and then fail a write after every start.
     val problems = query("PRAGMA integrity_check(1)").flatten() - "ok"
     check(problems.isEmpty()) { "database disk image is malformed: $problems" }
-    return query("SELECT key, value FROM parley").associate { (key, value) -> key to value }
+    return query("SELECT key, substr(value, 1, $PIECE) FROM parley")
+        .associate { (key, start) -> key to if (start.length < PIECE) start else start + readRest(key) }
 }
+
+private fun SqlDatabase.readRest(key: String) = generateSequence(PIECE + 1) { it + PIECE }
+    .map { query("SELECT substr(value, $it, $PIECE) FROM parley WHERE key = '${key.replace("'", "''")}'")[0][0] }
+    .takeWhile { it.isNotEmpty() }
+    .joinToString("")
 
 private fun SqlDatabase.writeRows(rows: Map<String, String?>) = transaction("IMMEDIATE") {
     for ((key, value) in rows) {

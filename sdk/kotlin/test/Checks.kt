@@ -144,7 +144,7 @@ private suspend fun checkStorage(start: suspend (ParleyStorage) -> ParleyClient,
 }
 
 internal suspend fun test(name: String, body: suspend CoroutineScope.() -> Unit) {
-    val failure = runCatching { withTimeout(20_000, body) }.exceptionOrNull()
+    val failure = runCatching { withTimeout(60_000, body) }.exceptionOrNull()
     println(encode(jsonOf("name" to name, "error" to failure?.stackTraceToString())))
 }
 

@@ -1,11 +1,8 @@
-// Checks of the storage lock, repair, push handlers and logout. They write files into the working directory.
+// Checks of the storage, push handlers and logout. They write files into the working directory.
 package parley.test
 
-import kotlinx.coroutines.CoroutineStart
-import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.flow.first
-import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import parley.*
 import java.io.File
@@ -19,9 +16,8 @@ import kotlin.test.assertTrue
 fun main(arguments: Array<String>) = runBlocking {
     val (url, down, annToken, bobToken) = arguments
     val bob = ParleyClient.start(url, "bob", { bobToken }, MemoryStorage())
+    StorageChecks(holdMs = 200) { JdbcDatabase(it.path) }.run()
     with(Lifecycle(url, down, annToken, bob)) {
-        checkLock()
-        checkDamage()
         checkHandler(bobToken)
         checkSpool()
         checkEncrypted()
@@ -62,76 +58,8 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
     suspend fun newChat(encrypted: Boolean? = null) =
         bob.enqueue(ChatCreateRequest(name = "Team", members = listOf("ann"), encrypted = encrypted)).chat
 
-    suspend fun ParleyClient.queue(body: String) = coroutineScope {
-        launch(start = CoroutineStart.UNDISPATCHED) { send(to = "bob", body = body) }.cancel()
-    }
-
     suspend fun until(isDone: suspend () -> Boolean) {
         while (!isDone()) delay(50)
-    }
-
-    suspend fun checkLock() {
-        test("a file has one client at a time, and the next one gets its outbox") {
-            val storage = SqliteStorage("lock.db")
-            val first = start("lock", down, storage)
-            val impatient = SqliteStorage {
-                val database = JdbcDatabase("lock.db")
-                object : SqlDatabase by database {
-                    override fun query(sql: String) = database.query(sql.replace("timeout = 10000", "timeout = 1"))
-                }
-            }
-            fails(ErrorKind.STORAGE) { start("lock", down, storage) }
-            fails(ErrorKind.STORAGE) { start("lock", down, impatient) }
-            launch {
-                delay(200)
-                first.queue("kept")
-                first.close()
-            }
-            assertEquals("kept", start("lock", down).apply { close() }.pending.value.single().request.body)
-        }
-        test("the format is stored, and a newer one is left untouched") {
-            val storage = MemoryStorage()
-            start("format", down, storage).close()
-            assertEquals("""{"version":1}""", storage.load()["format"])
-            storage.write(mapOf("format" to """{"version":2}""", "new" to "not JSON"))
-            fails(ErrorKind.STORAGE) { start("format", down, storage) }
-            assertEquals("not JSON", storage.load()["new"])
-        }
-    }
-
-    // Pages have 4,096 bytes. The third one is the index, and the last one belongs to the filler.
-    fun damage(name: String, bytes: ByteArray) = when (name) {
-        "header" -> bytes.apply { fill(7, 0, 100) }
-        "index" -> bytes.apply { fill(7, 8192, 12288) }
-        "end" -> bytes.copyOf(bytes.size - 4096)
-        else -> bytes.apply { set(toString(Charsets.ISO_8859_1).indexOf("{\"filler"), -1) }
-    }
-
-    suspend fun checkDamage() = listOf("header", "index", "end", "row").forEach { name ->
-        test("a database with a damaged $name is rebuilt and reported") {
-            val first = start(name, down)
-            first.queue("kept")
-            first.close()
-            with(SqliteStorage("$name.db")) {
-                write(mapOf("chat/g:e" to """{"summary":{"encrypted":true}}"""))
-                write(mapOf("filler" to encode(jsonOf("filler" to "x".repeat(20000)))))
-                close()
-            }
-            with(File("$name.db")) { writeBytes(damage(name, readBytes())) }
-
-            assertTrue(start(name, down).apply { close() }.storageWasRebuilt)
-            assertTrue(logged.any { it.startsWith("$name storage_rebuilt") })
-            val third = start(name, down)
-            if (name != "header") {
-                assertEquals(first.device to "kept", third.device to third.pending.value.single().request.body)
-                fails(ErrorKind.ENCRYPTION_REQUIRED) { third.send("g:e", "secret") }
-                assertTrue("$name call_failed encryption_required" in logged)
-            }
-            val copy = File("$name.db.rebuilt").apply { createNewFile() } // as if a repair had been interrupted
-            third.logout()
-            assertFalse(copy.exists())
-            assertFalse(third.storageWasRebuilt || File("$name.db.damaged").exists())
-        }
     }
 
     suspend fun checkHandler(bobToken: String) = test("a push handler works while the app runs") {

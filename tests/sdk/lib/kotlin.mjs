@@ -1,7 +1,8 @@
 // Builds the test programs of the Kotlin SDK, and apps that depend on it.
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
-import { build, KOTLIN_SDK, maven, POM, project, QUICK_START } from '../../../scripts/lib/kotlin_build.mjs';
+import { delimiter, dirname, join } from 'node:path';
+import { build, KOTLIN_SDK, maven, POM, project, QUICK_START, readFiles } from '../../../scripts/lib/kotlin_build.mjs';
 
 /** The Maven options that select each tested version of OkHttp. The POM declares 4.12, and 1.0.0 declared 3.13. */
 export const OKHTTP = {
@@ -10,9 +11,10 @@ export const OKHTTP = {
   5: ['-Dparley.okhttp.version=5.5.1', '-Dparley.okhttp.artifact=okhttp-jvm'],
 };
 
-/** @param {string[]} classPath @param {string} main */
-const java = (classPath, main) => [
+/** @param {string[]} classPath @param {string} main @param {string[]} options */
+const java = (classPath, main, options = []) => [
   'java',
+  ...options,
   ...QUICK_START,
   '--enable-native-access=ALL-UNNAMED',
   '-Dfile.encoding=UTF-8',
@@ -31,8 +33,20 @@ function dependencies(folder, file = 'classpath', args = []) {
   return readFileSync(join(folder, file), 'utf8').split(delimiter);
 }
 
+/** The SDK, its test programs and their libraries. @param {string} folder @param {string[]} okhttp */
+const classPathOf = (folder, okhttp = []) => [
+  ...['parley.jar', 'test-classes'].map((path) => join(folder, 'target', path)),
+  ...dependencies(folder, `classpath${okhttp.join('')}`, [...okhttp, '-DexcludeArtifactIds=android']),
+];
+
 // Release 1.0.0 has no POM that builds it, and compiles only against OkHttp 3.
 const POM_FOR_1_0_0 = POM.replace(/(?<=<parley.okhttp.version>)[^<]+/, '3.13.1');
+
+/** Builds the SDK of any release, and returns its project. @param {string} root */
+export function built(root) {
+  const pom = join(root, 'pom.xml');
+  return build(root, existsSync(pom) ? readFileSync(pom, 'utf8') : POM_FOR_1_0_0);
+}
 
 /**
  * Returns the command that runs a file of the `test` folder.
@@ -40,11 +54,28 @@ const POM_FOR_1_0_0 = POM.replace(/(?<=<parley.okhttp.version>)[^<]+/, '3.13.1')
  * @param {string} [root] The SDK's folder, a copy of it, or that of release 1.0.0.
  * @param {string[]} [okhttp] A value of `OKHTTP`. It changes the class path, and not the compilation.
  */
-export function program(name, root = KOTLIN_SDK, okhttp = []) {
-  const pom = join(root, 'pom.xml');
-  const folder = build(root, existsSync(pom) ? readFileSync(pom, 'utf8') : POM_FOR_1_0_0);
-  const own = ['parley.jar', 'test-classes'].map((path) => join(folder, 'target', path));
-  return java([...own, ...dependencies(folder, `classpath${okhttp.join('')}`, okhttp)], `parley.test.${name}Kt`);
+export const program = (name, root = KOTLIN_SDK, okhttp = []) =>
+  java(classPathOf(built(root), okhttp), `parley.test.${name}Kt`);
+
+/** Robolectric's builds of Android, by API level. Level 28 turns on a write-ahead log by default. */
+export const ANDROID = { 26: '8.0.0_r4-robolectric-r1-i7', 28: '9-robolectric-4913185-2-i7', 35: '15-robolectric-12650502-i7' };
+
+/** Returns the command that runs the storage checks under Robolectric. @param {string} level A key of `ANDROID`. */
+export function onAndroid(level) {
+  const folder = project(readFiles(join(KOTLIN_SDK, 'robolectric'), '.'));
+  /** @param {string} version */
+  const jars = (version) => dependencies(folder, `classpath${version}`, [`-Dandroid.version=${version}`]);
+  const android = jars(ANDROID[level]).find((jar) => jar.includes(ANDROID[level]));
+  // As in an app's tests, the class path has a recent Android, whose classes Robolectric's native library needs.
+  const classPath = [folder, ...jars(ANDROID[35]), ...classPathOf(build())];
+  execFileSync('javac', ['-proc:none', '-cp', classPath.join(delimiter), join(folder, 'OnAndroid.java')]);
+  const options = [
+    `-Dandroid.jar=${android}`,
+    `-Drobolectric.enabledSdks=${level}`,
+    `-Drobolectric.dependency.dir=${dirname(android)}`, // so that Robolectric downloads nothing itself
+    '-Drobolectric.offline=true',
+  ];
+  return [...java(classPath, 'org.junit.runner.JUnitCore', options), 'OnAndroid'];
 }
 
 /** Returns the command of the conformance driver. */
@@ -70,7 +101,7 @@ export function app(files, libraries) {
   </project>`;
   const folder = project({ 'pom.xml': pom, ...files });
   // The app has a local repository of its own, to keep this SDK out of the user's. It shares all other downloads.
-  const [shared] = dependencies(build())[0].split('/org/jetbrains/kotlin/');
+  const [shared] = classPathOf(build())[2].split('/org/jetbrains/kotlin/');
   const own = join(folder, 'repository');
   for (const name of readdirSync(shared))
     if (!existsSync(join(own, name))) symlinkSync(join(shared, name), join(own, name));
