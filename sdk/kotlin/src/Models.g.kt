@@ -369,6 +369,23 @@ class KeyDirectory(json: Json) : Model(json) {
         Field("era", era),
         Field("evicted", evicted),
     ))
+    constructor(
+        user: String? = null,
+        version: String? = null,
+        unchanged: Boolean? = null,
+        identity: String? = null,
+        devices: List<DeviceKeys>? = null,
+        sealed: String? = null,
+        era: String? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("version", version),
+        Field("unchanged", unchanged),
+        Field("identity", identity),
+        Field("devices", devices),
+        Field("sealed", sealed),
+        Field("era", era),
+    ))
     val user: String get() = json.string("user")
     /** changes whenever the directory does; 0 if the user has no keys */
     val version: String get() = json.decimal("version")
@@ -594,6 +611,11 @@ class KeysRestored(json: Json) : Model(json) {
         Field("next", next),
         Field("max_keys", maxKeys),
         Field("max_bytes", maxBytes),
+    ))
+    constructor(
+        keys: List<BackupKey>? = null,
+    ) : this(jsonOf(
+        Field("keys", keys),
     ))
     /** the keys that the backup contains */
     val keys: List<BackupKey> get() = json.list<Json>("keys").map { BackupKey(it) }
@@ -860,6 +882,19 @@ class StreamPiece(json: Json) : Model(json) {
         Field("text", text),
         Field("reload", reload),
         Field("metadata", metadata),
+    ))
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        index: Long? = null,
+        text: String? = null,
+        reload: Boolean? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("index", index),
+        Field("text", text),
+        Field("reload", reload),
     ))
     val chat: String get() = json.string("chat")
     /** position of the streamed message */
@@ -1173,6 +1208,21 @@ class Quote(json: Json) : Model(json) {
         Field("expires_ms", expiresMs),
         Field("sender_alias", senderAlias),
     ))
+    constructor(
+        seq: Long? = null,
+        sender: String? = null,
+        senderName: String? = null,
+        body: String? = null,
+        deleted: Boolean? = null,
+        expiresMs: Long? = null,
+    ) : this(jsonOf(
+        Field("seq", seq),
+        Field("sender", sender),
+        Field("sender_name", senderName),
+        Field("body", body),
+        Field("deleted", deleted),
+        Field("expires_ms", expiresMs),
+    ))
     /** position of the quoted message */
     val seq: Long get() = json.long("seq")
     /** user ID of its author */
@@ -1200,6 +1250,15 @@ class Forwarded(json: Json) : Model(json) {
         Field("sender_name", senderName),
         Field("ts_ms", tsMs),
         Field("sender_alias", senderAlias),
+    ))
+    constructor(
+        sender: String? = null,
+        senderName: String? = null,
+        tsMs: Long? = null,
+    ) : this(jsonOf(
+        Field("sender", sender),
+        Field("sender_name", senderName),
+        Field("ts_ms", tsMs),
     ))
     /** user ID of the original author */
     val sender: String get() = json.string("sender")
@@ -1338,6 +1397,107 @@ class Message(json: Json) : Model(json) {
         Field("chat_encrypted", chatEncrypted),
         Field("silent", silent),
         Field("sender_alias", senderAlias),
+    ))
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        messageId: String? = null,
+        tsMs: Long? = null,
+        kind: EntryKind? = null,
+        sender: String? = null,
+        senderName: String? = null,
+        clientMsgId: String? = null,
+        contentType: String? = null,
+        body: String? = null,
+        attachments: List<Attachment>? = null,
+        count: Long? = null,
+        users: List<String>? = null,
+        name: String? = null,
+        chatKind: ChatKind? = null,
+        inboxSeq: Long? = null,
+        era: String? = null,
+        refSeq: Long? = null,
+        quote: Quote? = null,
+        thread: Long? = null,
+        mentions: List<String>? = null,
+        mentionAll: Boolean? = null,
+        forwarded: Forwarded? = null,
+        reaction: String? = null,
+        off: Boolean? = null,
+        editedMs: Long? = null,
+        deleted: Boolean? = null,
+        hidden: Boolean? = null,
+        expiresMs: Long? = null,
+        disappeared: Boolean? = null,
+        stream: StreamState? = null,
+        pieces: Long? = null,
+        endsStream: Boolean? = null,
+        reactions: List<Reaction>? = null,
+        replies: Long? = null,
+        role: Role? = null,
+        rules: ChatRules? = null,
+        previousRules: ChatRules? = null,
+        userNames: List<String>? = null,
+        erased: Boolean? = null,
+        notice: ChannelNotice? = null,
+        channel: Boolean? = null,
+        metadata: Json? = null,
+        metadataOnly: Boolean? = null,
+        system: Boolean? = null,
+        byAdmin: Boolean? = null,
+        apps: List<String>? = null,
+        chatDeleted: Boolean? = null,
+        chatEncrypted: Boolean? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("message_id", messageId),
+        Field("ts_ms", tsMs),
+        Field("kind", kind),
+        Field("sender", sender),
+        Field("sender_name", senderName),
+        Field("client_msg_id", clientMsgId),
+        Field("content_type", contentType),
+        Field("body", body),
+        Field("attachments", attachments),
+        Field("count", count),
+        Field("users", users),
+        Field("name", name),
+        Field("chat_kind", chatKind),
+        Field("inbox_seq", inboxSeq),
+        Field("era", era),
+        Field("ref_seq", refSeq),
+        Field("quote", quote),
+        Field("thread", thread),
+        Field("mentions", mentions),
+        Field("mention_all", mentionAll),
+        Field("forwarded", forwarded),
+        Field("reaction", reaction),
+        Field("off", off),
+        Field("edited_ms", editedMs),
+        Field("deleted", deleted),
+        Field("hidden", hidden),
+        Field("expires_ms", expiresMs),
+        Field("disappeared", disappeared),
+        Field("stream", stream),
+        Field("pieces", pieces),
+        Field("ends_stream", endsStream),
+        Field("reactions", reactions),
+        Field("replies", replies),
+        Field("role", role),
+        Field("rules", rules),
+        Field("previous_rules", previousRules),
+        Field("user_names", userNames),
+        Field("erased", erased),
+        Field("notice", notice),
+        Field("channel", channel),
+        Field("metadata", metadata),
+        Field("metadata_only", metadataOnly),
+        Field("system", system),
+        Field("by_admin", byAdmin),
+        Field("apps", apps),
+        Field("chat_deleted", chatDeleted),
+        Field("chat_encrypted", chatEncrypted),
     ))
     val chat: String get() = json.string("chat")
     /** position in the chat: 1, 2, 3 and so on, without gaps */
@@ -1483,6 +1643,21 @@ class MessagePage(json: Json) : Model(json) {
         Field("oldest_available", oldestAvailable),
         Field("last_seq", lastSeq),
         Field("body_from", bodyFrom),
+    ))
+    constructor(
+        chat: String? = null,
+        messages: List<Message>? = null,
+        hasMore: Boolean? = null,
+        hasMoreAfter: Boolean? = null,
+        oldestAvailable: Long? = null,
+        lastSeq: Long? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("messages", messages),
+        Field("has_more", hasMore),
+        Field("has_more_after", hasMoreAfter),
+        Field("oldest_available", oldestAvailable),
+        Field("last_seq", lastSeq),
     ))
     val chat: String get() = json.string("chat")
     /** in ascending order of seq */
@@ -1678,6 +1853,17 @@ class ChatList(json: Json) : Model(json) {
         Field("next", next),
         Field("incomplete", incomplete),
     ))
+    constructor(
+        chats: List<ChatSummary>? = null,
+        hasMore: Boolean? = null,
+        nextPageToken: String? = null,
+        next: Long? = null,
+    ) : this(jsonOf(
+        Field("chats", chats),
+        Field("has_more", hasMore),
+        Field("next_page_token", nextPageToken),
+        Field("next", next),
+    ))
     /** summaries of the chats */
     val chats: List<ChatSummary> get() = json.list<Json>("chats").map { ChatSummary(it) }
     val hasMore: Boolean get() = json.bool("has_more")
@@ -1746,6 +1932,19 @@ class Resync(json: Json) : Model(json) {
         Field("has_more", hasMore),
         Field("next_page_token", nextPageToken),
         Field("incomplete", incomplete),
+    ))
+    constructor(
+        era: String? = null,
+        inboxSeq: Long? = null,
+        chats: List<ChatSummary>? = null,
+        hasMore: Boolean? = null,
+        nextPageToken: String? = null,
+    ) : this(jsonOf(
+        Field("era", era),
+        Field("inbox_seq", inboxSeq),
+        Field("chats", chats),
+        Field("has_more", hasMore),
+        Field("next_page_token", nextPageToken),
     ))
     /** changes when the server's data is replaced, for example by a restore; see Cursor.era */
     val era: String get() = json.decimal("era")
@@ -2445,6 +2644,17 @@ class Reporter(json: Json) : Model(json) {
         Field("text", text),
         Field("versions", versions),
     ))
+    constructor(
+        user: String? = null,
+        tsMs: Long? = null,
+        reason: String? = null,
+        text: String? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("ts_ms", tsMs),
+        Field("reason", reason),
+        Field("text", text),
+    ))
     /** the user who reported the message */
     val user: String get() = json.string("user")
     /** time of the report */
@@ -2944,6 +3154,39 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
         Field("silent", silent),
         Field("predecessor", predecessor),
     ))
+    constructor(
+        chat: String? = null,
+        to: String? = null,
+        clientMsgId: String? = null,
+        contentType: String? = null,
+        body: String? = null,
+        attachments: List<Attachment>? = null,
+        replyTo: Long? = null,
+        mentions: List<String>? = null,
+        mentionAll: Boolean? = null,
+        forward: MessageAt? = null,
+        tsMs: Long? = null,
+        metadata: Json? = null,
+        system: Boolean? = null,
+        stream: Boolean? = null,
+        epoch: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("to", to),
+        Field("client_msg_id", clientMsgId),
+        Field("content_type", contentType),
+        Field("body", body),
+        Field("attachments", attachments),
+        Field("reply_to", replyTo),
+        Field("mentions", mentions),
+        Field("mention_all", mentionAll),
+        Field("forward", forward),
+        Field("ts_ms", tsMs),
+        Field("metadata", metadata),
+        Field("system", system),
+        Field("stream", stream),
+        Field("epoch", epoch),
+    ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
     /** ID of the chat; set exactly one of chat and to */
@@ -3046,6 +3289,25 @@ class HistoryRequest(json: Json) : Request<MessagePage>("history", json) {
         Field("known_pieces", knownPieces),
         Field("known_bytes", knownBytes),
     ))
+    constructor(
+        chat: String? = null,
+        before: Long? = null,
+        after: Long? = null,
+        around: Long? = null,
+        limit: Long? = null,
+        fromStart: Boolean? = null,
+        thread: Long? = null,
+        messagesOnly: Boolean? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("before", before),
+        Field("after", after),
+        Field("around", around),
+        Field("limit", limit),
+        Field("from_start", fromStart),
+        Field("thread", thread),
+        Field("messages_only", messagesOnly),
+    ))
     override fun readResponse(frame: Json) = MessagePage(frame)
     val chat: String get() = json.string("chat")
     /**
@@ -3134,6 +3396,27 @@ class ChatsRequest(json: Json) : Request<ChatList>("chats", json) {
         Field("metadata", metadata),
         Field("pages", pages),
     ))
+    constructor(
+        before: Long? = null,
+        limit: Long? = null,
+        pageToken: String? = null,
+        unread: Boolean? = null,
+        kind: KindFilter? = null,
+        archived: Boolean? = null,
+        noArchived: Boolean? = null,
+        tag: String? = null,
+        metadata: Json? = null,
+    ) : this(jsonOf(
+        Field("before", before),
+        Field("limit", limit),
+        Field("page_token", pageToken),
+        Field("unread", unread),
+        Field("kind", kind),
+        Field("archived", archived),
+        Field("no_archived", noArchived),
+        Field("tag", tag),
+        Field("metadata", metadata),
+    ))
     override fun readResponse(frame: Json) = ChatList(frame)
     /** pagination: the smallest inbox_seq of the previous page; 0 for the newest page */
     val before: Long get() = json.long("before")
@@ -3210,6 +3493,29 @@ class ChatCreateRequest(json: Json) : Request<Sent>("chat.create", json) {
         Field("encrypted", encrypted),
         Field("disappear_s", disappearS),
     ))
+    constructor(
+        clientMsgId: String? = null,
+        kind: ChatKind? = null,
+        name: String? = null,
+        members: List<String>? = null,
+        history: HistoryRule? = null,
+        channel: Boolean? = null,
+        metadata: Json? = null,
+        locks: ChatLocks? = null,
+        chat: String? = null,
+        encrypted: Boolean? = null,
+    ) : this(jsonOf(
+        Field("client_msg_id", clientMsgId),
+        Field("kind", kind),
+        Field("name", name),
+        Field("members", members),
+        Field("history", history),
+        Field("channel", channel),
+        Field("metadata", metadata),
+        Field("locks", locks),
+        Field("chat", chat),
+        Field("encrypted", encrypted),
+    ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
     val clientMsgId: String get() = json.string("client_msg_id")
@@ -3264,6 +3570,21 @@ class ChatUpdateRequest(json: Json) : Request<Sent>("chat.update", json) {
         Field("metadata", metadata),
         Field("metadata_patch", metadataPatch),
         Field("if_metadata", ifMetadata),
+    ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        name: String? = null,
+        picture: Attachment? = null,
+        noPicture: Boolean? = null,
+        metadata: Json? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("name", name),
+        Field("picture", picture),
+        Field("no_picture", noPicture),
+        Field("metadata", metadata),
     ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
@@ -3626,6 +3947,27 @@ class MessageEditRequest(json: Json) : Request<Sent>("message.edit", json) {
         Field("metadata_patch", metadataPatch),
         Field("if_metadata", ifMetadata),
     ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        seq: Long? = null,
+        body: String? = null,
+        mentions: List<String>? = null,
+        mentionAll: Boolean? = null,
+        metadata: Json? = null,
+        metadataOnly: Boolean? = null,
+        epoch: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("seq", seq),
+        Field("body", body),
+        Field("mentions", mentions),
+        Field("mention_all", mentionAll),
+        Field("metadata", metadata),
+        Field("metadata_only", metadataOnly),
+        Field("epoch", epoch),
+    ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
     val chat: String get() = json.string("chat")
@@ -3858,6 +4200,17 @@ class StreamAppendRequest(json: Json) : Request<StreamStatus>("stream.append", j
         Field("text", text),
         Field("metadata_patch", metadataPatch),
     ))
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        index: Long? = null,
+        text: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("index", index),
+        Field("text", text),
+    ))
     override fun readResponse(frame: Json) = StreamStatus(frame)
     val chat: String get() = json.string("chat")
     /** position of the streamed message */
@@ -3882,6 +4235,15 @@ class StreamFinishRequest(json: Json) : Request<StreamStatus>("stream.finish", j
         Field("seq", seq),
         Field("interrupted", interrupted),
         Field("metadata_patch", metadataPatch),
+    ))
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        interrupted: Boolean? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("interrupted", interrupted),
     ))
     override fun readResponse(frame: Json) = StreamStatus(frame)
     val chat: String get() = json.string("chat")
@@ -4281,6 +4643,11 @@ class KeysBackupRequest(json: Json) : Request<Done>("keys.backup", json) {
         Field("keys", keys),
         Field("remove", remove),
     ))
+    constructor(
+        keys: List<BackupKey>? = null,
+    ) : this(jsonOf(
+        Field("keys", keys),
+    ))
     override fun readResponse(frame: Json) = Done(frame)
     /** at most 100, with 400 KiB in total */
     val keys: List<BackupKey> get() = json.list<Json>("keys").map { BackupKey(it) }
@@ -4298,6 +4665,11 @@ class KeysRestoreRequest(json: Json) : Request<KeysRestored>("keys.restore", jso
         Field("sessions", sessions),
         Field("list", list),
         Field("after", after),
+    ))
+    constructor(
+        sessions: List<String>? = null,
+    ) : this(jsonOf(
+        Field("sessions", sessions),
     ))
     override fun readResponse(frame: Json) = KeysRestored(frame)
     /** IDs of Megolm sessions, at most 100 */
