@@ -1,23 +1,30 @@
 package parley
 
 import kotlinx.coroutines.flow.StateFlow
-import parley.engine.Engine
+import parley.engine.*
 
 /** Everything that a chat's screen shows. */
-class ConversationView internal constructor(engine: Engine, id: String) {
-    private val cached = engine.cache[id]?.timeline?.all?.toList().orEmpty()
+class ConversationView internal constructor(engine: Engine, screen: Screen, files: OutboxFiles) {
+    private val id = screen.chat
+    private val cached = screen.timeline?.all.orEmpty().map(engine.outbox.overlay(id)::message)
 
     /** Null until the chat's summary is known. */
-    val chat: Chat? = engine.chat(id)
+    val chat: Chat? = engine.chats[id]
 
-    /** The loaded messages, oldest first and without gaps. */
-    val messages: List<Message> = engine.cache[id]?.timeline?.range.orEmpty()
+    /** The loaded messages, oldest first and without gaps. Offline, a chat without any shows its last message. */
+    val messages: List<Message> = screen.messages().map(engine.outbox.overlay(id)::message)
 
     /** Older messages may exist. */
-    val hasMore: Boolean = engine.cache[id]?.timeline?.hasOlder ?: true
+    val hasMore: Boolean = screen.hasOlder
 
-    /** The user's messages that follow [messages]. */
-    val pending: List<PendingMessage> = engine.outbox.pending.filter { it.chat == id }
+    /** [messages] ends before the newest message, because the chat was opened around an older one. */
+    val hasNewer: Boolean = screen.shownWindow != null
+
+    /** The first page is on its way. Until then, [messages] has the newest cached ones. */
+    val loading: Boolean = screen.loading
+
+    /** The user's messages that follow [messages]. Empty while [hasNewer] is true. */
+    val pending: List<PendingMessage> = engine.outbox.pending(files::pathOf).filter(screen::shows)
 
     /** The IDs of the users who are typing. */
     val typing: List<String> = engine.hints.focused[id]?.typing.orEmpty()
@@ -36,24 +43,33 @@ class ConversationView internal constructor(engine: Engine, id: String) {
 }
 
 /** A chat that is on screen. Only the 8 chats that were opened last receive typing, posts and streamed text. */
-class Conversation internal constructor(private val client: ParleyClient, private val shell: Shell, val chat: String) :
-    AutoCloseable {
-    private val observer = shell.read { shell.Observer({ chat in it }) { ConversationView(this, chat) } }
+class Conversation internal constructor(
+    private val client: ParleyClient,
+    private val shell: Shell,
+    private val screen: Screen,
+) : AutoCloseable {
+    private val observer = shell.Observer({ screen.chat in it }) { ConversationView(this, screen, shell.files) }
     val view: StateFlow<ConversationView> = observer.flow
 
-    init {
-        shell.update { hints.open += chat }
-    }
+    /** Empty while the chat of [ParleyClient.openDirect] does not exist. */
+    val chat: String get() = shell.read { screen.chat }
 
     /** Adds a page of older messages to the [view]. */
     suspend fun loadOlder() {
-        client.history(chat, before = view.value.messages.firstOrNull()?.seq)
+        if (shell.read { screen.awaitsChat }) return
+        val first = shell.read { screen.shownWindow?.from ?: screen.timeline?.range?.firstOrNull()?.seq }
+        client.history(chat, before = first)
+    }
+
+    /** Adds a page of newer messages to the [view], if it has `hasNewer`. */
+    suspend fun loadNewer() {
+        client.history(chat, after = shell.read { screen.shownWindow?.to } ?: return)
     }
 
     /** Reports that the user is typing, or has stopped. Call it for each keystroke; the client limits the rate. */
     fun typing(off: Boolean = false) = shell.update { hints.setTyping(chat, !off) }
 
     override fun close() {
-        if (observer.remove()) shell.update { hints.open -= chat }
+        if (observer.remove()) shell.update { screen.close() }
     }
 }

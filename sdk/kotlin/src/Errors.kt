@@ -14,6 +14,12 @@ class ServerException(val frame: ErrorFrame) : ParleyException(frame.name, frame
 class ClientException(kind: ErrorKind, message: String, cause: Throwable? = null) :
     ParleyException(kind.name.lowercase(), message, cause)
 
+/**
+ * The token callback throws this if the user must log in again. The client then stays closed with the error `no_token`
+ * until `connect` is called, and keeps its data. It retries after any other exception.
+ */
+class SessionEnded(override val message: String = "the token callback has ended the session") : Exception()
+
 internal fun cannotEncrypt() =
     ClientException(ErrorKind.ENCRYPTION_REQUIRED, "the chat is encrypted, and this SDK cannot encrypt")
 

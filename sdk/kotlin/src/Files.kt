@@ -4,6 +4,7 @@ package parley
 import kotlinx.coroutines.CompletableDeferred
 import okhttp3.Call
 import okhttp3.Callback
+import okhttp3.HttpUrl
 import okhttp3.MediaType
 import okhttp3.OkHttpClient
 import okhttp3.RequestBody
@@ -28,17 +29,9 @@ suspend fun ParleyClient.upload(
     open: () -> InputStream,
 ): Attachment {
     val link = request(UploadRequest(chat = chat, to = to, contentType = contentType, size = size))
-    val body = object : RequestBody() {
-        override fun contentType(): MediaType? = null // set as a header, because OkHttp 3 lacks `toMediaType`
-        override fun contentLength() = size
-
-        // OkHttp treats any other exception as a crash of its own thread.
-        override fun writeTo(sink: BufferedSink) {
-            runCatching { open().use { it.copyTo(sink.outputStream()) } }.onFailure { throw IOException(it) }
-        }
+    val put = putRequest(url.resolve(link), size, contentType, link.writeOnce) { output ->
+        open().use { it.copyTo(output) }
     }
-    val put = okhttp3.Request.Builder().url(resolve(link)).header("Content-Type", contentType).put(body)
-    if (link.writeOnce) put.header("If-None-Match", "*")
     transfer(put) {}
     return Attachment(
         ref = link.ref,
@@ -52,14 +45,34 @@ suspend fun ParleyClient.upload(
 
 /** Returns a URL for the attachment [ref] of the message [seq]. It needs no token, and lasts at least 15 minutes. */
 suspend fun ParleyClient.fileUrl(chat: String, seq: Long, ref: String): String =
-    resolve(request(DownloadRequest(chat = chat, seq = seq, ref = ref)))
+    url.resolve(request(DownloadRequest(chat = chat, seq = seq, ref = ref)))
 
 /** Writes an attachment to [output], and leaves that open. */
 suspend fun ParleyClient.download(chat: String, seq: Long, ref: String, output: OutputStream) =
     transfer(okhttp3.Request.Builder().url(fileUrl(chat, seq, ref))) { it.body?.byteStream()?.copyTo(output) }
 
 /** A relative link keeps the path prefix of a reverse proxy. */
-private fun ParleyClient.resolve(link: FileLink) = "${url.resolve(link.url.removePrefix("/"))}"
+internal fun HttpUrl.resolve(link: FileLink) = "${resolve(link.url.removePrefix("/"))}"
+
+internal fun putRequest(
+    url: String,
+    size: Long,
+    contentType: String,
+    writeOnce: Boolean,
+    write: (OutputStream) -> Unit,
+): okhttp3.Request.Builder {
+    val body = object : RequestBody() {
+        override fun contentType(): MediaType? = null // set as a header, because OkHttp 3 lacks `toMediaType`
+        override fun contentLength() = size
+
+        // OkHttp treats any other exception as a crash of its own thread.
+        override fun writeTo(sink: BufferedSink) {
+            runCatching { write(sink.outputStream()) }.onFailure { throw IOException(it) }
+        }
+    }
+    val put = okhttp3.Request.Builder().url(url).header("Content-Type", contentType).put(body)
+    return if (writeOnce) put.header("If-None-Match", "*") else put
+}
 
 private suspend fun ParleyClient.transfer(request: okhttp3.Request.Builder, consume: (Response) -> Unit) =
     http.exchange(request) { if (it.isSuccessful) consume(it) else error("the HTTP status is ${it.code}") }

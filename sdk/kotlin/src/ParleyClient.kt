@@ -35,11 +35,14 @@ class ParleyClient private constructor(
     val server: Welcome? get() = shell.read { session.welcome }
     val connection: StateFlow<Connection> = shell.Observer { session.connection }.flow
 
-    /** The chat list, in display order. */
-    val chats: StateFlow<List<Chat>> = shell.Observer({ it.isNotEmpty() }) { cache.list(outbox.reads) }.flow
+    /** The chat list, in display order. An unchanged row stays the same object. */
+    val chats: StateFlow<List<Chat>> = shell.Observer { this.chats.sorted }.flow
 
     /** The unsent and rejected messages of all chats, oldest first. */
-    val pending: StateFlow<List<PendingMessage>> = shell.Observer { outbox.pending }.flow
+    val pending: StateFlow<List<PendingMessage>> = shell.Observer { outbox.pending(shell.files::pathOf) }.flow
+
+    /** The other unconfirmed changes, such as edits, and the last 100 rejected ones, oldest first. */
+    val changes: StateFlow<List<PendingChange>> = shell.Observer { outbox.changes }.flow
 
     /** The presence of the users passed to [watch], by user ID. */
     val presence: StateFlow<Map<String, PersonNow>> = shell.Observer { hints.presence }.flow
@@ -51,7 +54,7 @@ class ParleyClient private constructor(
     /** The custom events of the open chats. */
     val chatEvents: Flow<ChatEventSent> = shell.events.filterIsInstance()
 
-    fun chat(id: String): Chat? = shell.read { this.chat(id) }
+    fun chat(id: String): Chat? = shell.read { this.chats[id] }
 
     // ---- the connection ----
 
@@ -77,26 +80,28 @@ class ParleyClient private constructor(
     fun background() = shell.update { session.setActivity(UserActivity.INACTIVE) }
 
     /** Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox. */
-    suspend fun close() = shell.stop()
+    suspend fun close() = shell.order.inTurn { shell.stop() }
 
     /**
      * Closes the client, and deletes the user's data including unsent messages. Then tries for up to 5 s to end the
      * device's push notifications.
      */
-    suspend fun logout(): LogoutResult = shell.stopWith { rows ->
+    suspend fun logout(): LogoutResult = shell.order.inTurn { shell.stopWith(::wipe) }
+
+    private suspend fun wipe(rows: Rows): LogoutResult {
         logouts.rows += "logout/$device" to shell.read { session.credentials }.patch("url" to socketUrl(url))
-        try {
-            shell.keeper?.let { usingFiles { it.spool.wipe() } }
-        } finally {
-            rows.wipe(logouts.rows)
-        }
+        listOf(
+            runCatching { shell.keeper?.let { usingFiles(shell.files.io) { it.spool.wipe() } } },
+            runCatching { rows.wipe(logouts.rows) },
+            runCatching { shell.files.wipe() },
+        ).forEach { it.getOrThrow() }
         val changed = shell.read {
             outbox.clear()
             cache.clear()
             context.take().changed
         }
         shell.publish(changed)
-        logouts.finish(rows)
+        return logouts.finish(rows)
     }
 
     /** [finishLogout] cannot open the storage while this client has it. */
@@ -121,7 +126,16 @@ class ParleyClient private constructor(
     // ---- reading ----
 
     /** Shows a chat: loads its newest messages, and subscribes to typing, posts and streamed text. Close the result. */
-    fun open(chat: String) = Conversation(this, shell, chat)
+    fun open(chat: String) = open(chat, around = null)
+
+    /** Like the other `open`, but starts at the seq [around], for example of a quote, a search result or a push. */
+    fun open(chat: String, around: Long?) = show { Screen(this, chat, around ?: 0, peer = null) }
+
+    /** Shows the direct chat with [user], which need not exist yet. Send its messages with `send(to = user)`. */
+    fun openDirect(user: String) = show { Screen(this, "", 0, peer = user) }
+
+    private fun show(screen: Engine.() -> Screen): Conversation =
+        shell.read { Conversation(this@ParleyClient, shell, screen()) }.also { shell.update {} }
 
     /** Returns a page of a chat or of a [thread], by default the newest. Offline, it returns what the cache has. */
     suspend fun history(
@@ -142,7 +156,10 @@ class ParleyClient private constructor(
             limit = limit.toLong(),
             fromStart = if (after == 0L) true else null,
         )
-        return shell.call { history.page(request, it) }
+        return shell.call { reply ->
+            fun done(page: History) = reply.done(page.copy(messages = page.messages.map(outbox.overlay(chat)::message)))
+            history.page(request, Reply(reply.fail, ::done))
+        }
     }
 
     /** Subscribes to the [presence] of at most 200 users, and replaces the previous list. */
@@ -163,9 +180,25 @@ class ParleyClient private constructor(
         attachments: List<Attachment>? = null,
         metadata: Json? = null,
         clientMsgId: String? = null,
+    ): Sent = send(chat, body, to, replyTo, mentions, attachments, metadata, clientMsgId, emptyList())
+
+    /**
+     * Like the other `send`. The outbox copies [files], uploads them, and appends them to [attachments]. If the copy
+     * fails, the message is not queued. A storage without a known file needs the `directory` of [start] for the copies.
+     */
+    suspend fun send(
+        chat: String? = null,
+        body: String? = null,
+        to: String? = null,
+        replyTo: Long? = null,
+        mentions: List<String>? = null,
+        attachments: List<Attachment>? = null,
+        metadata: Json? = null,
+        clientMsgId: String? = null,
+        files: List<OutgoingFile>,
     ): Sent {
         require((chat == null) != (to == null)) { "pass exactly one of chat and to" }
-        if (chat != null) shell.update { hints.messageSent(chat) }
+        shell.update { (chat ?: to?.let(cache::direct)?.id)?.let(hints::messageSent) }
         val message = SendRequest(
             chat = chat,
             to = to,
@@ -176,11 +209,17 @@ class ParleyClient private constructor(
             metadata = metadata,
             clientMsgId = clientMsgId,
         )
-        return enqueue(message)
+        return enqueue(message, keepsMentions = false, files.toList())
     }
 
-    /** Removes an unsent or rejected message from the outbox. Returns false if it is too late. */
-    suspend fun cancel(clientMsgId: String): Boolean = shell.call { it.done(outbox.cancel(clientMsgId)) }
+    /** Removes an unsent or rejected message, or one of [changes], from the outbox. Returns false if it is too late. */
+    suspend fun cancel(clientMsgId: String): Boolean = amend { cancel(clientMsgId) }
+
+    /** Queues a rejected message or change again. Returns false if there is none with this ID. */
+    suspend fun retry(id: String): Boolean = amend { retry(id) }
+
+    /** Replaces the text of an unsent or rejected message. Returns false if the server may have it; then use [edit]. */
+    suspend fun editPending(clientMsgId: String, body: String): Boolean = amend { editPending(clientMsgId, body) }
 
     /** Replaces the text of a message. Without [mentions], the message keeps its mentions. */
     suspend fun edit(chat: String, seq: Long, body: String, mentions: List<String>? = null): Sent =
@@ -192,14 +231,21 @@ class ParleyClient private constructor(
     suspend fun react(chat: String, seq: Long, reaction: String, off: Boolean = false): Sent =
         enqueue(MessageReactRequest(chat = chat, seq = seq, reaction = reaction, off = off))
 
+    suspend fun pin(chat: String, seq: Long, off: Boolean = false): Sent =
+        enqueue(MessagePinRequest(chat = chat, seq = seq, off = off))
+
+    /** Sets the chat's `state.draft` on all of the user's devices. An empty [body] deletes the draft. */
+    suspend fun saveDraft(chat: String, body: String, replyTo: Long? = null) {
+        enqueue(DraftRequest(chat = chat, body = body, replyTo = replyTo))
+    }
+
     /** Marks a chat as read up to [seq], by default up to its last message. */
     suspend fun read(chat: String, seq: Long? = null) {
         val known = chat(chat)
         val last = known?.last?.seq ?: 0
         val upTo = seq ?: last
         // Skipping a request without effect lets a collector call this for each update without causing another one.
-        val clearsMark = known?.state?.markedUnread == true && shell.read { chat !in outbox.reads }
-        if (upTo <= (known?.readSeq ?: 0) && !clearsMark) return
+        if (upTo <= (known?.readSeq ?: 0) && known?.state?.markedUnread != true) return
         enqueue(ReadRequest(chat = chat, seq = upTo, known = if (known?.channel == true) maxOf(upTo, last) else null))
     }
 
@@ -218,8 +264,23 @@ class ParleyClient private constructor(
         session.requests.add(frame, confirming, timeoutMs)
     }
 
-    private suspend fun <R> enqueue(request: Request<R>, keepsMentions: Boolean): R =
-        request.readResponse(shell.call { outbox.add(request, it, keepsMentions) })
+    private suspend fun <R> enqueue(
+        request: Request<R>,
+        keepsMentions: Boolean,
+        files: List<OutgoingFile> = emptyList(),
+    ): R {
+        var copies = emptyList<StoredFile>()
+        val copy = suspend {
+            shell.ensureRunning() // no copy may appear after a logout
+            copies = shell.files.copy(files)
+        }
+        return shell.order.inTurn(copy.takeIf { files.isNotEmpty() }) {
+            request.readResponse(shell.call { outbox.add(request, it, keepsMentions, files = copies) })
+        }
+    }
+
+    private suspend fun amend(work: Outbox.() -> Boolean): Boolean =
+        shell.order.inTurn { shell.call { it.done(outbox.work()) } }
 
     companion object {
         /**
@@ -245,6 +306,8 @@ class ParleyClient private constructor(
         /**
          * Like the other `start`, with more options. [directory] is shared with [ParleyBackground]. With
          * [inBackground], the user is not active until [foreground]. [log] receives diagnostic events, on any thread.
+         * The newest messages of the first [prefetchChats] chats are loaded in advance. [ioDispatcher] accesses the
+         * directory and the outbox's files.
          */
         suspend fun start(
             url: String,
@@ -260,7 +323,11 @@ class ParleyClient private constructor(
             directory: File? = null,
             log: (event: String, detail: String) -> Unit = { _, _ -> },
             inBackground: Boolean = false,
+            prefetchChats: Int = 20,
+            uploader: Uploader = OkHttpUploader(http),
+            ioDispatcher: CoroutineDispatcher = Dispatchers.IO,
         ): ParleyClient {
+            require(prefetchChats >= 0) { "prefetchChats is $prefetchChats; it must not be negative" }
             val base = baseUrl(url)
             val context = Context(user, random, ::newId)
             context.wallMs = clock.wallMs
@@ -268,13 +335,15 @@ class ParleyClient private constructor(
             var shell: Shell? = null
             try {
                 val stored = withContext(dispatcher) { rows.load() }
-                val engine = withContext(dispatcher) { Engine(context, stored, cacheLimits) }
-                val keeper = directory?.let { usingFiles { SpoolKeeper(Spool(it), engine, "$base") } }
+                val engine = withContext(dispatcher) { Engine(context, stored, cacheLimits, prefetchChats) }
+                val keeper = directory?.let { usingFiles(ioDispatcher) { SpoolKeeper(Spool(it), engine, "$base") } }
+                val folder = rows.filesFolder() ?: directory?.resolve("parley-files")
+                val files = OutboxFiles(folder, base, uploader, ioDispatcher).apply { keepOnly(engine.outbox.fileIds) }
                 context.now = clock.elapsedMs
                 if (inBackground) engine.session.setActivity(UserActivity.INACTIVE)
                 engine.session.connect() // first, so that `connection` never starts as CLOSED
                 val connect = { listener: SocketListener -> transport.open(socketUrl(base), listener) }
-                shell = Shell(engine, rows, clock, dispatcher, connect, token, keeper, log)
+                shell = Shell(engine, rows, files, clock, dispatcher, connect, token, keeper, log)
                 val logouts = Logouts(stored, transport, clock)
                 return ParleyClient(base, http, shell, logouts, rows.wasRebuilt).also { it.begin() }
             } catch (error: Exception) {

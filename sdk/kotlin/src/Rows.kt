@@ -1,5 +1,8 @@
 package parley
 
+import parley.engine.*
+import java.io.File
+
 /** The layout of the rows. A storage without the row `format` has version 1. */
 internal const val FORMAT_VERSION = 1L
 
@@ -19,13 +22,18 @@ internal class Rows(private val storage: ParleyStorage) {
         }
     }
 
+    /** The folder for the outbox's files, if the storage is a known file. */
+    suspend fun filesFolder() = sqlite?.file?.takeIf { usingFiles { it.isFile } }?.let { File("$it.files") }
+
+    /** The rows of messages remain text, which their timeline decodes when it is first used. */
     suspend fun load(): Json = usingStorage {
-        val rows = storage.load().mapValues { decode(it.value) }
+        val texts = storage.load()
+        val rows = texts.mapValues { (key, text) -> if (key.startsWith("message/")) text else decodeRow(key, text) }
         val version = rows.child("format").long("version")
         check(version <= FORMAT_VERSION) { "the storage has format $version; this SDK reads up to $FORMAT_VERSION" }
         keys += rows.keys
         wasRebuilt = rows.containsValue(null)
-        if (wasRebuilt) withoutCache(rows).also { replace(it) } else rows
+        if (wasRebuilt) withoutCache(texts).also { replace(it) } else rows
     }
 
     suspend fun write(rows: Map<String, String?>) {
@@ -50,11 +58,13 @@ internal class Rows(private val storage: ParleyStorage) {
     private suspend fun replace(rows: Map<String, Json>) =
         write(keys.associateWith { null } + rows.mapValues { encode(it.value) })
 
-    private fun withoutCache(rows: Map<String, Json?>): Map<String, Json> = buildMap {
-        for ((key, row) in rows) {
-            if (row == null) continue
-            if (IRREPLACEABLE.matches(key)) put(key, row)
-            if (row.child("summary").bool("encrypted")) put(key, jsonOf("summary" to row["summary"]))
+    private fun withoutCache(texts: Map<String, String>): Map<String, Json> = buildMap {
+        for ((key, text) in texts) {
+            if (IRREPLACEABLE.matches(key)) decodeRow(key, text)?.let { put(key, it) }
+            if (!key.startsWith("chat/")) continue
+            val old = ChatSummary(decode(text).orEmpty().child("summary"))
+            val kept = ChatSummary(chat = key.substringAfter('/'), kind = old.kind, peer = old.peer, encrypted = true)
+            if (old.encrypted) put(key, jsonOf("summary" to kept))
         }
     }
 }

@@ -28,6 +28,7 @@ import parley.engine.*
 internal class Shell(
     private val engine: Engine,
     private val storage: Rows,
+    val files: OutboxFiles,
     private val clock: ParleyClock,
     dispatcher: CoroutineDispatcher,
     private val connect: (SocketListener) -> ParleySocket,
@@ -36,6 +37,7 @@ internal class Shell(
     private val logHook: (String, String) -> Unit,
 ) {
     val scope = CoroutineScope(SupervisorJob() + dispatcher)
+    val order = CallOrder(dispatcher)
     private val wakeups = Channel<Unit>(Channel.CONFLATED)
     private val calls = mutableSetOf<CompletableDeferred<*>>()
     private val listeners = mutableSetOf<SendChannel<Model>>()
@@ -75,14 +77,19 @@ internal class Shell(
         engine.work()
     }
 
+    fun ensureRunning(): Unit = throw read { stopReason } ?: return
+
     /** Passes an event or call to the engine, and schedules a step. Does nothing once the shell is stopping. */
     fun update(work: Engine.() -> Unit) {
         read { if (stopReason == null) work() }
         wakeups.trySend(Unit)
     }
 
-    /** Like [update], for work with a result. The result is delivered after its effects are stored. */
-    suspend fun <T> call(work: Engine.(Reply<T>) -> Unit): T {
+    /**
+     * Like [update], for work with a result. The result is delivered after its effects are stored. With [hurries], the
+     * work does not wait for the long backoff of the background.
+     */
+    suspend fun <T> call(hurries: Boolean = true, work: Engine.(Reply<T>) -> Unit): T {
         val result = CompletableDeferred<T>()
         fun later(deliver: () -> Unit) = engine.context.act(Action.Complete(deliver))
         fun fail(error: ParleyException) = later {
@@ -90,8 +97,8 @@ internal class Shell(
             result.completeExceptionally(error)
         }
         read {
-            stopReason?.let { throw it }
-            session.shortenBackoff()
+            ensureRunning()
+            if (hurries) session.shortenBackoff()
             work(Reply(::fail) { later { result.complete(it) } })
             calls.add(result)
         }
@@ -112,7 +119,7 @@ internal class Shell(
     suspend fun <T> stopWith(work: suspend (Rows) -> T): T {
         val result = CompletableDeferred<T>()
         read {
-            stopReason?.let { throw it }
+            ensureRunning()
             last = { rows -> runCatching { work(rows) }.fold(result::complete, result::completeExceptionally) }
             halt(null)
         }
@@ -161,7 +168,7 @@ internal class Shell(
         if (output.rows.isNotEmpty()) storage.write(output.rows)
         keeper?.update(this, output.changed)
         publish(output.changed)
-        output.actions.forEach(::execute)
+        output.actions.forEach { execute(it) }
         timer?.cancel()
         val due = read { context.due } ?: return
         timer = scope.launch {
@@ -173,6 +180,7 @@ internal class Shell(
     private suspend fun release() {
         halt(null)
         socket?.close()
+        files.abortAll()
         publish(emptySet())
         read { calls.toList() }.forEach { it.completeExceptionally(checkNotNull(stopReason)) }
         read { listeners.toList() }.forEach { it.close() }
@@ -191,7 +199,7 @@ internal class Shell(
         read { observers.filter { it.isAffected(changed) } }.forEach { it.publish() }
     }
 
-    private fun execute(action: Action) {
+    private suspend fun execute(action: Action) {
         when (action) {
             is Action.FetchToken -> scope.launch { fetchToken() }
             is Action.OpenSocket -> socket = connect(Listener(action.number))
@@ -199,6 +207,10 @@ internal class Shell(
             is Action.SendText -> socket?.send(action.text)
             is Action.Emit -> read { listeners.toList() }.forEach { it.trySend(action.event) }
             is Action.Complete -> action.deliver()
+            is Action.StartPut -> files.put(action, this)
+            is Action.AbortPut -> files.abort(action.put)
+            is Action.DeleteFile -> files.delete(action.file)
+            is Action.Log -> log(action.event, action.detail)
         }
     }
 
@@ -226,7 +238,7 @@ internal suspend fun <T> usingStorage(work: suspend () -> T): T = coroutineScope
 }
 
 /** Runs blocking file I/O. */
-internal suspend fun <T> usingFiles(work: () -> T): T = withContext(Dispatchers.IO) {
+internal suspend fun <T> usingFiles(io: CoroutineDispatcher = Dispatchers.IO, work: () -> T): T = withContext(io) {
     try {
         work()
     } catch (error: Exception) {

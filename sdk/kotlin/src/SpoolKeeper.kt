@@ -23,18 +23,19 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
     suspend fun update(shell: Shell, changed: Set<String>) = logFailure(shell) {
         val found = shell.read { changed.filter { cache[it]?.summary?.encrypted == true } } - account.encrypted
         if (found.isEmpty()) return@logFailure
-        account = usingFiles { account.copy(encrypted = account.encrypted + found).also(spool::writeAccount) }
+        account = account.copy(encrypted = account.encrypted + found)
+            .also { usingFiles(shell.files.io) { spool.writeAccount(it) } }
     }
 
     /** A file is deleted only after the outbox has stored its request. */
     suspend fun importRequests(shell: Shell) = logFailure(shell) {
-        for ((file, request) in usingFiles { spool.list() }) {
-            shell.call<Unit> { reply ->
-                val inDoubt = request is SendRequest // the handler may have sent it
-                outbox.add(request, Reply(reply.fail) {}, keepsMentions = false, inDoubt = inDoubt)
+        for ((file, request) in usingFiles(shell.files.io) { spool.list() }) {
+            shell.call<Unit>(hurries = false) { reply ->
+                outbox.add(request, Reply(reply.fail) {}, shared = request is SendRequest)
                 reply.done(Unit) // has no effect if a full outbox has failed the call
             }
-            usingFiles { file.delete() }
+            usingFiles(shell.files.io) { file.delete() }
+            shell.update { session.shortenBackoff() } // only now, because a failed import repeats with each poll
         }
     }
 

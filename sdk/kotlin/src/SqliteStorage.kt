@@ -34,7 +34,7 @@ interface SqlDatabase : AutoCloseable {
 /** Stores the rows in SQLite. [load] locks the file until [close], and waits up to 10 s for that lock. */
 class SqliteStorage private constructor(
     private val open: () -> SqlDatabase,
-    private val file: File?,
+    internal val file: File?,
     private val openFile: (File) -> SqlDatabase,
 ) : ParleyStorage {
     /** Uses the JDBC driver `org.xerial:sqlite-jdbc`, which must be on the class path. Replaces a damaged file. */

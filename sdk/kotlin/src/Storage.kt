@@ -22,7 +22,7 @@ class MemoryStorage : ParleyStorage {
     }
 }
 
-/** The cache keeps the newest [messages] messages of the [chats] most recent chats. Open chats are not limited. */
+/** The cache keeps the newest [messages] messages of [chats] pinned or recent chats. Open chats are not limited. */
 data class CacheLimits(val chats: Int = 100, val messages: Int = 200) {
     init {
         require(chats > 0 && messages > 0) { "the cache limits must be at least 1" }

@@ -1,6 +1,8 @@
 // The immutable snapshots that the application sees.
 package parley
 
+import java.io.File
+
 enum class ConnectionStatus {
     CONNECTING,
     ONLINE,
@@ -72,4 +74,36 @@ data class PendingMessage(
     val sent: Boolean,
     /** Why the message was rejected. It then stays in the outbox until it is cancelled. */
     val error: ParleyException?,
-)
+    /** When the user sent the message, in Unix milliseconds on the server's clock. */
+    val createdMs: Long,
+    val files: List<PendingFile>,
+) {
+    // Programs that were compiled against 1.0.0 need these two signatures.
+    constructor(request: SendRequest, chat: String?, sent: Boolean, error: ParleyException?) :
+        this(request, chat, sent, error, 0, emptyList())
+
+    fun copy(
+        request: SendRequest = this.request,
+        chat: String? = this.chat,
+        sent: Boolean = this.sent,
+        error: ParleyException? = this.error,
+    ) = PendingMessage(request, chat, sent, error, createdMs, files)
+}
+
+/** [path] is the device's copy, which lasts as long as the pending message. [sentBytes] grows to the file's size. */
+data class PendingFile(val path: File, val attachment: Attachment, val sentBytes: Long)
+
+/** An unconfirmed request of the outbox, other than a message or a read position. */
+data class PendingChange(
+    /** The argument for `cancel` and `retry`. */
+    val id: String,
+    /** The request in the protocol's JSON form. */
+    val frame: Json,
+    val createdMs: Long,
+    /** Why the change was rejected. The views then no longer show its effect. */
+    val error: ParleyException?,
+) {
+    /** The request type, such as `message.edit`. */
+    val type get() = frame.string("type")
+    val chat get() = frame["chat"] as? String
+}

@@ -31,6 +31,8 @@ fun main(arguments: Array<String>) = runBlocking {
     checkMessages(ann, bob, screen.chat)
     checkStreams(ann, bob, screen)
     checkStorage(startAnn, screen)
+    checkFiles(startAnn, bob, screen)
+    checkRejections(ann)
     test("a closed client fails its calls, and ends its events") {
         ann.disconnect()
         launch(start = CoroutineStart.UNDISPATCHED) { fails(ErrorKind.CLOSED) { ann.send(screen.chat, "late") } }
@@ -151,5 +153,5 @@ internal suspend fun test(name: String, body: suspend CoroutineScope.() -> Unit)
 internal suspend fun fails(kind: ErrorKind, work: suspend () -> Unit) =
     assertEquals(kind, assertFailsWith<ParleyException> { work() }.kind)
 
-private suspend fun Conversation.shows(matches: (Message) -> Boolean) =
+internal suspend fun Conversation.shows(matches: (Message) -> Boolean) =
     view.mapNotNull { it.messages.find(matches) }.first()

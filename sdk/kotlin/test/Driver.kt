@@ -7,6 +7,7 @@ import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import parley.*
+import java.io.File
 import java.io.IOException
 
 fun main(arguments: Array<String>) {
@@ -14,8 +15,10 @@ fun main(arguments: Array<String>) {
     if (arguments.isEmpty()) return simulate(commands)
     val (_, url, user, token, path) = arguments
     runBlocking(Dispatchers.IO) {
-        val client = ParleyClient.start(url, user, { token }, SqliteStorage(path))
-        commands.forEach(App(client, this) { println(encode(listOf(it))) }::execute)
+        val shared = File("$path.shared")
+        val client = ParleyClient.start(url, user, { token }, SqliteStorage(path), directory = shared)
+        val handler = ParleyBackground(shared, { token })
+        commands.forEach(App(client, this, handler) { println(encode(listOf(it))) }::execute)
         client.close()
     }
 }
@@ -25,21 +28,20 @@ private fun simulate(commands: Sequence<Json>) {
     lateinit var app: App
     fun start(command: Json) {
         world = World(command.long("now_ms"), world.writes.take(command.long("writes").toInt()))
-        world.scope.launch {
-            val random = (command["random"] as Number).toDouble()
-            val client = world.start(command.string("user"), random, command.bool("in_background"))
-            app = App(client, world.scope, world.effects::add)
-        }
+        world.scope.launch { app = App(world.start(command), world.scope, null, world.effects::add) }
     }
     for (command in commands) {
         when (command["do"]) {
             "start" -> start(command)
+            "token" if command.bool("ended") -> world.token.completeExceptionally(SessionEnded())
             "token" if "error" in command -> world.token.completeExceptionally(IOException(command.string("error")))
             "token" -> world.token.complete(command.string("token"))
             "opened" -> world.listener?.opened()
             "receive" -> world.listener?.received(command.string("text"))
             "closed" -> world.listener.also { world.listener = null }?.closed(command.long("code").toInt(), "")
             "tick" -> world.advance(command.long("ms"))
+            "put_progress" -> world.put.progress(command.long("bytes"))
+            "put_done" -> world.put.done(command.long("status").toInt())
             else -> app.execute(command)
         }
         world.advance(0)
@@ -49,7 +51,12 @@ private fun simulate(commands: Sequence<Json>) {
 }
 
 /** Executes `call` and `view`. */
-private class App(val client: ParleyClient, val scope: CoroutineScope, val report: (Json) -> Unit) {
+private class App(
+    val client: ParleyClient,
+    val scope: CoroutineScope,
+    val handler: ParleyBackground?,
+    val report: (Json) -> Unit,
+) {
     private var conversation: Conversation? = null
 
     fun execute(command: Json) {
@@ -64,7 +71,7 @@ private class App(val client: ParleyClient, val scope: CoroutineScope, val repor
         }
     }
 
-    private suspend fun call(method: String, args: Json): Json = with(Message(args)) {
+    private suspend fun call(method: String, args: Json): Json? = with(Message(args)) {
         when (method) {
             "send" -> return send(SendRequest(args)).json
             "history" -> return history(args).let { jsonOf("messages" to it.messages, "has_more" to it.hasMore) }
@@ -73,7 +80,17 @@ private class App(val client: ParleyClient, val scope: CoroutineScope, val repor
             "delete" -> client.delete(chat, seq, args.bool("for_me"))
             "react" -> client.react(chat, seq, reaction, off)
             "read" -> client.read(chat, seq)
-            "open" -> open(chat)
+            "pin" -> client.pin(chat, seq, off)
+            "pin_chat" -> client.enqueue(ChatPinRequest(args))
+            "draft" -> client.saveDraft(chat, body, args["reply_to"] as Long?)
+            "retry" -> client.retry(clientMsgId)
+            "edit_pending" -> client.editPending(clientMsgId, body)
+            "cancel_change" -> client.cancel(client.changes.value[args.long("index").toInt()].id)
+            "retry_change" -> client.retry(client.changes.value[args.long("index").toInt()].id)
+            "push_reply" -> return checkNotNull(handler).reply(chat, body)?.json
+            "open" -> open(args)
+            "load_older" -> conversation?.loadOlder()
+            "load_newer" -> conversation?.loadNewer()
             "typing" -> conversation?.typing()
             "watch" -> client.watch(users)
             "network_changed" -> client.networkChanged()
@@ -87,7 +104,10 @@ private class App(val client: ParleyClient, val scope: CoroutineScope, val repor
     }
 
     private suspend fun send(args: SendRequest) = with(args) {
-        client.send(chat.ifEmpty { null }, body, to.ifEmpty { null }, replyTo, mentions, clientMsgId = clientMsgId)
+        val files = json.list<Json>("files").map {
+            OutgoingFile(it.string("content_type"), it.string("name")) { it.string("text").byteInputStream() }
+        }
+        client.send(chat.ifEmpty { null }, body, to.ifEmpty { null }, replyTo, mentions, null, null, clientMsgId, files)
     }
 
     private suspend fun history(args: Json) = client.history(
@@ -97,24 +117,44 @@ private class App(val client: ParleyClient, val scope: CoroutineScope, val repor
         limit = (args["limit"] as Long?)?.toInt() ?: 50,
     )
 
-    private fun open(chat: String) {
+    private fun open(args: Json) {
         conversation?.close()
-        conversation = if (chat.isEmpty()) null else client.open(chat)
+        conversation = when {
+            "to" in args -> client.openDirect(args.string("to"))
+            args.string("chat").isEmpty() -> null
+            else -> client.open(args.string("chat"), args["around"] as Long?)
+        }
     }
 
     private fun view() = jsonOf(
+        "capabilities" to listOf("changes", "files", "pending", "prefetch", "around", "direct", "phone"),
         "connection" to client.connection.value.status,
         "chats" to client.chats.value.map { it.describe() },
-        "pending" to client.pending.value.map { it.request.json.patch("error" to it.error?.name) },
+        "pending" to client.pending.value.map { it.describe() },
+        "changes" to client.changes.value.map { jsonOf("type" to it.type, "error" to it.error?.name) },
         "online" to client.presence.value.values.filter { it.state == PresenceState.ONLINE }.map { it.user },
-        "messages" to conversation?.view?.value?.messages.orEmpty(),
-        "typing" to conversation?.view?.value?.typing.orEmpty(),
-    )
+    ) + conversation?.view?.value?.describe().orEmpty()
 }
+
+private fun ConversationView.describe() = jsonOf(
+    "messages" to messages,
+    "typing" to typing,
+    "has_more" to hasMore,
+    "has_newer" to hasNewer,
+    "loading" to loading,
+    "open_pending" to pending.map { it.describe() },
+)
+
+private fun PendingMessage.describe() = request.json.patch(
+    "error" to error?.name,
+    "created_ms" to createdMs,
+    "files" to files.map { it.attachment.json.patch("sent_bytes" to it.sentBytes) },
+)
 
 private fun Chat.describe() = jsonOf(
     "chat" to id, "title" to title, "role" to role, "channel" to channel, "encrypted" to encrypted,
     "member_count" to memberCount, "unread" to unread, "mentions" to mentions, "read_seq" to readSeq,
     "others_delivered_seq" to state.othersDeliveredSeq, "others_read_seq" to state.othersReadSeq,
     "pinned_messages" to pinnedMessages, "last" to last,
+    "pinned" to state.pinned, "draft" to state.draft, "draft_reply_to" to state.draftReplyTo,
 )

@@ -1,6 +1,7 @@
 // Checks of the storage, push handlers and logout. They write files into the working directory.
 package parley.test
 
+import kotlinx.coroutines.async
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.runBlocking
@@ -20,6 +21,7 @@ fun main(arguments: Array<String>) = runBlocking {
     with(Lifecycle(url, down, annToken, bob)) {
         checkHandler(bobToken)
         checkSpool()
+        checkImport()
         checkEncrypted()
         checkLogout()
     }
@@ -116,6 +118,41 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
                 ParleyClient.start(down, "bob", { "" }, MemoryStorage(), directory = File("outage"))
             }
         }
+    }
+
+    suspend fun checkImport() {
+        test("a spooled reply cannot be cancelled while it waits for slow mode") {
+            val (world, app) = simulated("slow", emptyMap())
+            world.listener?.opened()
+            world.listener?.received("""{"type":"welcome","user":"ann"}""" + "\n" + """{"type":"live"}""")
+            world.advance(0)
+            val frame = world.effects.mapNotNull { decode(it.string("text")) }.single { it["type"] == "send" }
+            val error = ErrorFrame(name = "rate_limited", retry = Retry.SAME, afterMs = 5000, chatLimit = "slow_mode")
+            world.listener?.received(encode(error.json.patch("type" to "error", "id" to frame["id"])))
+            world.advance(0)
+            val isCancelled = world.scope.async { app.cancel(frame.string("client_msg_id")) }
+            world.advance(0)
+            assertFalse(isCancelled.await())
+        }
+        test("a spool that a full outbox cannot accept keeps the long backoff") {
+            val rejected = """{"frame":{"type":"chat.leave"},"error":{"name":"denied"}}"""
+            val (world) = simulated("full", List(10_000) { "outbox/$it" to rejected }.toMap())
+            world.advance(300_000)
+            assertTrue(world.effects.count { it["is"] == "open" } in 7..10)
+        }
+    }
+
+    /** Starts a client in the background and on virtual time, with one reply in its spool. */
+    suspend fun simulated(name: String, rows: Map<String, String>): Pair<World, ParleyClient> {
+        start(name, down).close()
+        tokenless(name).reply("g:a", "hi")
+        val world = World(0, listOf(rows))
+        val command = jsonOf("user" to "ann", "random" to 0.5, "directory" to name, "in_background" to true)
+        val app = world.scope.async { world.start(command) }
+        world.advance(0)
+        world.token.complete("token")
+        world.advance(0)
+        return world to app.await()
     }
 
     suspend fun checkEncrypted() = test("a reply to an encrypted chat never leaves the device") {

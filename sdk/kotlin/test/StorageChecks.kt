@@ -5,6 +5,7 @@ import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.awaitCancellation
 import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.delay
+import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import parley.*
@@ -13,14 +14,17 @@ import java.io.File
 import java.util.concurrent.CopyOnWriteArrayList
 import kotlin.test.assertEquals
 import kotlin.test.assertFalse
+import kotlin.test.assertSame
 import kotlin.test.assertTrue
 
 /** Called by robolectric/OnAndroid.java. The lock is held for longer than Android itself waits. */
 fun checkOnAndroid() = runBlocking { StorageChecks(holdMs = 4000, ::AndroidDatabase).run() }
 
-internal suspend fun ParleyClient.queue(body: String) = coroutineScope {
-    launch(start = CoroutineStart.UNDISPATCHED) { send(to = "bob", body = body) }.cancel()
+internal suspend fun withoutWaiting(call: suspend () -> Unit) = coroutineScope {
+    launch(start = CoroutineStart.UNDISPATCHED) { call() }.cancel()
 }
+
+internal suspend fun ParleyClient.queue(body: String) = withoutWaiting { send(to = "bob", body = body) }
 
 /** [holdMs] is how long a client has to wait for the lock. */
 internal class StorageChecks(private val holdMs: Long, private val open: (File) -> SqlDatabase) {
@@ -28,6 +32,7 @@ internal class StorageChecks(private val holdMs: Long, private val open: (File) 
 
     suspend fun run() {
         checkRows()
+        checkDecoding()
         checkLock()
         checkDamage()
     }
@@ -45,7 +50,8 @@ internal class StorageChecks(private val holdMs: Long, private val open: (File) 
 
     private suspend fun checkRows() {
         test("many rows and a large one survive, and a deleted one leaves no trace") {
-            val rows = List(3000) { "$it" to "\u00e9".repeat(500) }.toMap() + ("it's" to "a\ud83d\ude00".repeat(700_000))
+            val rows =
+                List(3000) { "$it" to "\u00e9".repeat(500) }.toMap() + ("it's" to "a\ud83d\ude00".repeat(700_000))
             val storage = sqlite("rows").apply { load() }
             storage.write(rows + ("gone" to "canary"))
             storage.write(mapOf("gone" to null))
@@ -53,6 +59,35 @@ internal class StorageChecks(private val holdMs: Long, private val open: (File) 
             storage.close()
             assertTrue(rows == storage.load())
             storage.close()
+        }
+    }
+
+    private suspend fun checkDecoding() {
+        test("the chat list needs no message row, and keeps its unchanged rows") {
+            val storage = sqlite("lazy").apply { load() }
+            storage.write(rowsOf(chats = 2, messages = 3) + ("message/g:0/2" to "damaged"))
+            start("list", storage).close()
+            assertFalse(logged.any { it.startsWith("list message_damaged") || it.startsWith("list storage_rebuilt") })
+            val client = start("lazy")
+            val top = client.chats.value.first()
+            val view = client.open("g:0").view.value
+            assertEquals(listOf(3L) to true, view.messages.map { it.seq } to view.hasMore)
+            withoutWaiting { client.enqueue(ChatPinRequest(chat = "g:1")) }
+            assertSame(top, client.chats.first { it[0].id == "g:1" }[1])
+            client.close()
+            assertTrue("lazy message_damaged message/g:0/2" in logged)
+        }
+        test("a row of the wrong shape counts as damage") {
+            val rows = mapOf(
+                "cursor" to """{"era":[]}""",
+                "outbox/1" to """{"frame":7}""",
+                "outbox/x" to """{"frame":{"type":"send"}}""",
+                "chat/g:a" to """{"listed":true,"last":{"seq":1,"reactions":[7]}}""",
+            )
+            for ((key, row) in rows) {
+                val storage = MemoryStorage().apply { write(mapOf(key to row)) }
+                assertEquals(listOf(true, false), List(2) { start(key, storage).apply { close() }.storageWasRebuilt })
+            }
         }
     }
 
@@ -85,10 +120,13 @@ internal class StorageChecks(private val holdMs: Long, private val open: (File) 
         }
     }
 
-    // Pages have 4,096 bytes. The third one is the index, and the last one belongs to the filler.
+    private fun indexPage() =
+        open(File("index.db")).use { it.query("SELECT rootpage FROM sqlite_master WHERE type = 'index'")[0][0].toInt() }
+
+    // Pages have 4,096 bytes. The last one belongs to the filler.
     private fun damage(name: String, bytes: ByteArray) = when (name) {
         "header" -> bytes.apply { fill(7, 0, 100) }
-        "index" -> bytes.apply { fill(7, 8192, 12288) }
+        "index" -> bytes.apply { indexPage().let { fill(7, 4096 * (it - 1), 4096 * it) } }
         "end" -> bytes.copyOf(bytes.size - 4096)
         else -> bytes.apply { set(toString(Charsets.ISO_8859_1).indexOf("{\"filler"), -1) }
     }

@@ -6,6 +6,7 @@ import kotlinx.coroutines.CoroutineDispatcher
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.suspendCancellableCoroutine
 import parley.*
+import java.io.File
 import kotlin.coroutines.CoroutineContext
 import kotlin.coroutines.resume
 
@@ -35,6 +36,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
     val effects = mutableListOf<Json>()
     var token = CompletableDeferred<String>()
     var listener: SocketListener? = null
+    lateinit var put: PutListener
     override val elapsedMs get() = wallMs
 
     override suspend fun sleep(ms: Long) = suspendCancellableCoroutine<Unit> { sleeper ->
@@ -42,16 +44,21 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         sleeper.invokeOnCancellation { sleepers -= sleeper }
     }
 
-    suspend fun start(user: String, random: Double, inBackground: Boolean) = ParleyClient.start(
+    /** [command] is the driver's `start`. */
+    suspend fun start(command: Json, storage: ParleyStorage = this.storage) = ParleyClient.start(
         "http://parley.test",
-        user,
+        command.string("user"),
         ::fetchToken,
         storage,
         transport = { _, next -> open(next) },
         dispatcher = dispatcher,
         clock = this,
-        random = { random },
-        inBackground = inBackground,
+        random = (command["random"] as Number)::toDouble,
+        directory = (command["directory"] as String?)?.let(::File),
+        inBackground = command.bool("in_background"),
+        prefetchChats = if ("prefetch" in command.list<String>("needs")) 20 else 0,
+        uploader = ::upload,
+        ioDispatcher = dispatcher,
     )
 
     /** Advances the time, and returns when the client is idle. */
@@ -77,6 +84,12 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         report("open")
         listener = next
         return socket
+    }
+
+    private fun upload(request: FilePut, next: PutListener) = with(request) {
+        report("put", "url" to url, "content_type" to contentType, "write_once" to writeOnce, "text" to file.readText())
+        put = next
+        AutoCloseable { report("abort") }
     }
 
     private fun report(effect: String, vararg fields: Field) {

@@ -3,16 +3,16 @@ package parley.engine
 import parley.*
 
 private const val EXPIRY_CHECK_MS = 2_000L // timers stop while a phone sleeps, so the clock is read this often
+private val TABLES = listOf("message/", "chat/", "range/")
 
-/** Pinned chats come first and imported chats last. The others are sorted by their last message. */
-private val DISPLAY_ORDER = compareBy<Chat>({ !it.state.pinned }, { it.importedMs > 0 })
-    .thenByDescending { if (it.importedMs > 0) it.importedMs else it.last?.tsMs }
-    .thenByDescending { if (it.importedMs > 0) null else it.last?.messageId?.toULongOrNull() }
-    .thenBy { it.id }
+/** The kinds of chats that need work. The cache indexes them, so that no step has to look at all chats. */
+internal enum class Subset { OUTDATED, LAGGING, STALE, FILLED, OVERSIZED }
 
 /** The records of all chats, and the work that spans them: expiry, erasure and eviction. */
 internal class Cache(private val context: Context, private val limits: CacheLimits, rows: Json) {
     private val records = mutableMapOf<String, ChatRecord>()
+    private val subsets = Subset.entries.associateWith { mutableSetOf<ChatRecord>() }
+    private val byPeer = mutableMapOf<String, ChatRecord>()
     private val contacts = rows.child("contacts").toMutableMap() // user ID -> the user's own label
     private val erased = mutableSetOf<String>()
     private val alarm = context.Alarm()
@@ -24,13 +24,14 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     val isInvisible get() = status.show == StatusShow.INVISIBLE && status.untilMs !in 1..context.serverMs
 
     init {
-        for (key in rows.keys.filter { it.substringBefore('/') in setOf("chat", "range", "message") }) {
-            val (table, id) = key.split('/')
+        for ((key, row) in rows) {
+            val id = key.removePrefix(TABLES.find(key::startsWith) ?: continue).substringBefore('/')
             val chat = records.getOrPut(id) {
                 ChatRecord(context, id, ::noteDeadline, rows.child("chat/$id"), rows.child("range/$id"))
             }
-            if (table == "message") chat.timeline.show(Message(rows.child(key)))
+            if (row is String) chat.timeline.undecoded[key] = row
         }
+        context.unindexed += records.keys
     }
 
     operator fun get(id: String) = records[id]
@@ -39,18 +40,22 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     /** The chat that a request addresses with `chat` or `to`. */
     fun target(frame: Json) = if (frame.string("to") != "") direct(frame.string("to")) else this[frame.string("chat")]
 
-    fun view(chat: ChatRecord, reads: Map<String, ReadMark>) =
-        chat.view(reads[chat.id], contacts.string(chat.summary.peer))
+    fun direct(user: String): ChatRecord? {
+        index()
+        return byPeer[user]?.takeIf { it.summary.peer == user }
+    }
 
-    fun list(reads: Map<String, ReadMark>) = all.filter { it.listed && !(it.summary.channel && it.role == Role.NONE) }
-        .map { view(it, reads) }
-        .sortedWith(DISPLAY_ORDER)
+    fun where(subset: Subset) = indexed(subset).toList()
+    fun view(chat: ChatRecord, overlay: Overlay) = chat.view(overlay, contacts.string(chat.summary.peer))
 
     fun clear() {
         for (chat in all) {
             chat.timeline.restart()
             context.save("chat/${chat.id}") { null }
+            context.changed(chat.id, row = true)
         }
+        subsets.values.forEach { it.clear() }
+        byPeer.clear()
         records.clear()
         contacts.clear()
         context.save("contacts") { contacts }
@@ -63,7 +68,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
         for (contact in changes.contacts) {
             if (contact.off) contacts -= contact.user else contacts[contact.user] = contact.name
             context.save("contacts") { contacts }
-            direct(contact.user)?.let { context.changed(it.id) }
+            direct(contact.user)?.let { context.changed(it.id, row = true) }
         }
         settings = changes.settings?.also { context.save("settings", it::json) } ?: settings
         status = changes.status?.also { context.save("status", it::json) } ?: status
@@ -79,7 +84,25 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
         evict(open)
     }
 
-    private fun direct(user: String) = all.find { it.summary.peer == user }
+    private fun indexed(subset: Subset): Set<ChatRecord> {
+        index()
+        return subsets.getValue(subset)
+    }
+
+    private fun index() = context.unindexed.drain { id ->
+        val chat = records[id] ?: return@drain
+        val peer = chat.summary.peer
+        if (peer.isNotEmpty() && byPeer[peer]?.summary?.peer != peer) byPeer[peer] = chat
+        for ((subset, members) in subsets) if (chat.belongsTo(subset)) members += chat else members -= chat
+    }
+
+    private fun ChatRecord.belongsTo(subset: Subset) = when (subset) {
+        Subset.OUTDATED -> outdated
+        Subset.LAGGING -> timeline.head in 1..<newest && readsLog
+        Subset.STALE -> timeline.stale.isNotEmpty()
+        Subset.FILLED -> timeline.head > 0
+        Subset.OVERSIZED -> timeline.size > limits.messages
+    }
 
     private fun ChatRecord.names(user: String) =
         summary.peer == user || last?.names(user) == true || timeline.all.any { it.names(user) }
@@ -97,9 +120,12 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     }
 
     private fun evict(open: List<String>) {
-        var idle = all.filter { it.timeline.head > 0 && it.timeline.journals.isEmpty() && it.id !in open }
-        if (idle.size > limits.chats) idle = idle.sortedByDescending { it.last?.tsMs }
-        idle.take(limits.chats).forEach { it.timeline.trim(limits.messages) }
-        idle.drop(limits.chats).forEach { it.timeline.restart() }
+        fun isIdle(chat: ChatRecord) = chat.timeline.journals.isEmpty() && chat.id !in open
+        val filled = indexed(Subset.FILLED)
+        if (filled.size - open.distinct().count { this[it] in filled } > limits.chats) {
+            val idle = filled.filterTo(ArrayList(filled.size), ::isIdle)
+            while (idle.size > limits.chats) idle -= idle.minBy { it.rank }.apply { timeline.restart() }
+        }
+        where(Subset.OVERSIZED).filter(::isIdle).forEach { it.timeline.trim(limits.messages) }
     }
 }

@@ -36,7 +36,7 @@ internal class Channels(
     /** Fetches the exact unread counts. A subscriber is not notified of every post. */
     fun refresh() = cache.all.forEach { if (it.readsLog && it.role != Role.NONE) it.outdate() }
 
-    fun step() = cache.all.forEach(::fillGap)
+    fun step() = cache.where(Subset.LAGGING).forEach(::fillGap)
 
     private fun append(chat: ChatRecord, entries: List<Message>) = entries.forEach {
         if (chat.timeline.head == 0L || it.seq == chat.timeline.head + 1) applyEntry(it.patch("chat" to chat.id))

@@ -41,7 +41,7 @@ internal class ChatListLoader(
     }
 
     private fun planRefresh() {
-        val outdated = cache.all.filter { it.outdated }
+        val outdated = cache.where(Subset.OUTDATED)
         val available = outdated.filter { !it.summary.unavailable }
         val sum = available.sumOf { it.revision }
         if (sum > revisions) rounds = minOf(rounds, 4) // a new change does not wait for an unavailable chat's backoff
@@ -58,7 +58,7 @@ internal class ChatListLoader(
     private fun refresh() {
         if (call != null || rest != null) return
         rounds++
-        fetchHeads(cache.all.filter { it.outdated }.map { it to it.revision }, emptyList())
+        fetchHeads(cache.where(Subset.OUTDATED).map { it to it.revision }, emptyList())
     }
 
     private fun fetchHeads(wanted: Wanted, omitted: Wanted) {
@@ -86,7 +86,8 @@ internal class ChatListLoader(
     }
 
     private fun fetch(request: Request<ChatList>, done: (ChatList) -> Unit) {
-        val before = cache.all.associateWith { it.revision to it.applied }
+        val chats = if (request is HeadsRequest) request.chats.map(cache::record) else cache.all
+        val before = chats.associateWith { it.revision to it.applied }
         call = requests.ask(request, fail = { pause() }) { page ->
             call = null
             for (summary in page.chats) {

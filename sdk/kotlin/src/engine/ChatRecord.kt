@@ -19,12 +19,14 @@ internal class ChatRecord(
     range: Json = emptyMap(),
 ) {
     private val me = context.user
-    private var state = row.childOrNull("state")?.let { ChatState(it) }
     private var count = row.long("count")
     private var seen = row.long("seen") // unread = count - seen
     private var readSeq = row.long("read_seq")
     private var rechecks = 0
+    private var knownRank: Long? = null
 
+    var state = row.childOrNull("state")?.let { ChatState(it) }
+        private set
     val timeline = Timeline(context, id, ::redact, range)
     var summary = row.childOrNull("summary")?.let { ChatSummary(it) }
         ?: ChatSummary(chat = id, kind = if (id.startsWith("d:")) ChatKind.DIRECT else ChatKind.GROUP)
@@ -47,6 +49,13 @@ internal class ChatRecord(
 
     /** The seq of the last entry that is known to exist. */
     var newest = 0L
+        set(seq) {
+            field = seq
+            context.unindexed += id
+        }
+
+    /** The cache evicts the messages of the chat with the lowest rank first. */
+    val rank get() = knownRank ?: ((last?.tsMs ?: 0) + if (state?.pinned == true) NEVER else 0).also { knownRank = it }
     val lastSeq get() = last?.seq ?: 0
     val isDirect get() = summary.kind == ChatKind.DIRECT
     val role get() = if (state?.left == true) Role.NONE else summary.role
@@ -59,12 +68,13 @@ internal class ChatRecord(
 
     fun has(seq: Long) = seq <= maxOf(applied, if (timeline.head > 0) timeline.head else lastSeq)
 
-    /** [pending] is a read position that the server has not confirmed. */
-    fun view(pending: ReadMark?, contactName: String): Chat {
+    fun view(overlay: Overlay, contactName: String): Chat {
+        val pending = overlay.read
         val unread = if (role == Role.NONE) 0 else maxOf(0, count - maxOf(seen, pending?.count ?: 0))
         val name = if (isDirect) contactName.ifEmpty { summary.peerName }.ifEmpty { summary.peer } else summary.name
         val read = maxOf(readSeq, pending?.seq ?: 0)
-        return Chat(summary, state ?: ChatState(chat = id), last, role, unread, read, name.ifEmpty { id })
+        val own = overlay.state(state ?: ChatState(chat = id))
+        return Chat(overlay.summary(summary), own, last?.let(overlay::message), role, unread, read, name.ifEmpty { id })
     }
 
     /** Removes what the device must not keep. Every message passes through here before it is stored or shown. */
@@ -80,7 +90,8 @@ internal class ChatRecord(
         fun expired(old: Message) =
             if (old.deadline == NEVER) old else redact(old).also { if (it.deleted && !old.deleted) unpin(it.seq) }
         expireRestriction()
-        timeline.updateAll(::expired)
+        timeline.expire(::expired)
+        onDeadline(timeline.deadline)
         last = last?.let(::expired)
     }
 
@@ -253,7 +264,8 @@ internal class ChatRecord(
     }
 
     private fun save() {
-        context.changed(id)
+        knownRank = null
+        context.changed(id, row = true)
         context.save("chat/$id") {
             jsonOf(
                 "summary" to summary, "state" to state, "last" to last, "listed" to listed, "outdated" to outdated,

@@ -13,6 +13,26 @@ internal sealed interface Action {
 
     /** Delivers the result of a call. */
     class Complete(val deliver: () -> Unit) : Action
+
+    /** Uploads a stored file. [reply] receives the HTTP status. The caller reports events only while [isCurrent]. */
+    class StartPut(
+        val file: String,
+        val attachment: Attachment,
+        val link: FileLink,
+        val progress: (Long) -> Unit,
+        val reply: Reply<Int>,
+    ) : Action {
+        var isCurrent = true
+    }
+
+    class AbortPut(val put: StartPut) : Action
+    class DeleteFile(val file: String) : Action
+    class Log(val event: String, val detail: String) : Action
+}
+
+/** Empties the set. Unlike with `clear`, the cost does not depend on how large the set once was. */
+internal inline fun <T> MutableSet<T>.drain(work: (T) -> Unit) {
+    while (isNotEmpty()) work(first().also(::remove))
 }
 
 /**
@@ -34,9 +54,15 @@ internal class Context(val user: String, val random: () -> Double, val newId: ()
     val serverMs get() = wallMs + skewMs
 
     private val alarms = mutableMapOf<Alarm, Long>()
-    private val rows = mutableMapOf<String, () -> Json?>()
+    private var rows = mutableMapOf<String, () -> Json?>()
     private val actions = mutableListOf<Action>()
-    private val changed = mutableSetOf<String>()
+    private var changed = mutableSetOf<String>()
+
+    /** The chats that the cache must index again. */
+    val unindexed = mutableSetOf<String>()
+
+    /** The chats whose row in the chat list must be built again. */
+    val changedRows = mutableSetOf<String>()
 
     /** The time of the next alarm. */
     val due get() = alarms.values.minOrNull()
@@ -44,13 +70,19 @@ internal class Context(val user: String, val random: () -> Double, val newId: ()
     /** [row] is evaluated once, at the end of the step. Null deletes the row. */
     fun save(key: String, row: () -> Json?) = rows.set(key, row)
     fun act(action: Action) = actions.plusAssign(action)
-    fun changed(chat: String) = changed.plusAssign(chat)
+
+    /** Without [row], the change concerns only the chat's conversation. */
+    fun changed(chat: String, row: Boolean = false) {
+        changed += chat
+        unindexed += chat
+        if (row) changedRows += chat
+    }
 
     fun take(): Output {
-        val output = Output(rows.mapValues { (_, row) -> row()?.let(::encode) }, actions.toList(), changed.toSet())
-        rows.clear()
+        val output = Output(rows.mapValues { (_, row) -> row()?.let(::encode) }, actions.toList(), changed)
+        rows = mutableMapOf()
         actions.clear()
-        changed.clear()
+        changed = mutableSetOf()
         return output
     }
 

@@ -9,7 +9,7 @@ private val WITH_CONTENT = setOf("send", "message.edit", "stream.append", "draft
  * The sync engine of one device. It does no I/O and is not thread-safe: the caller sets the time in [context], passes
  * events and calls to the parts, and then executes the output of [step].
  */
-internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : Gate {
+internal class Engine(val context: Context, rows: Json, limits: CacheLimits, prefetchChats: Int) : Gate {
     val session: Session = Session(context, rows, this, ::handle, ::lost)
     val cache = Cache(context, limits, rows)
     val history = HistoryLoader(context, session, cache)
@@ -17,29 +17,33 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : G
     private val streams = Streams(cache, history)
     val channels = Channels(session.requests, cache, ::applyEntry)
     val hints = Hints(context, session, cache, streams::catchUp)
-    val outbox = Outbox(context, session.requests, cache, history, ::confirmed, rows)
+    val outbox = Outbox(context, session, cache, history, ::confirmed, rows)
+    val chats = ChatRows(context, cache, outbox)
+    private val prefetch = Prefetch(cache, history, prefetchChats, limits)
+    val screens = mutableSetOf<Screen>()
     var sendBeforeSync = false
 
     init {
         cache.step(emptyList()) // messages may have disappeared while the app was not running
     }
 
-    fun chat(id: String) = cache[id]?.takeIf { it.listed }?.let { cache.view(it, outbox.reads) }
-
     /** Lets each part start the work that the current state calls for. */
     fun step(): Output {
         context.fireAlarms()
+        screens.forEach { it.findChat() }
         cache.step(hints.open)
         hints.step()
         streams.step()
-        outbox.step(session.canPipeline)
+        outbox.step()
         history.step(hints.open)
         if (session.online) {
             list.step()
             channels.step()
         }
+        if (session.live && list.isComplete) prefetch.step(chats.sorted, hints.open)
         session.requests.step()
         outbox.saveAttempts()
+        screens.forEach { it.updateStatus() }
         return context.take()
     }
 
@@ -50,7 +54,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : G
         val chat = cache.target(frame)
         if (chat?.listed == true) return chat.summary.unavailable || (chat.outdated && !list.isComplete)
         if (!list.isComplete) return true
-        return "to" in frame && cache.all.any { it.outdated && it.isDirect && it.summary.peer.isEmpty() }
+        return "to" in frame && cache.where(Subset.OUTDATED).any { it.isDirect && it.summary.peer.isEmpty() }
     }
 
     override fun refusal(frame: Json): ParleyException? {
@@ -69,7 +73,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : G
         if (peer != null) chat.patch("peer" to peer)
         if (type == "chat.join" && chat.role == Role.NONE) chat.applySummary(ChatSummary(response))
         if (!chat.summary.channel) return
-        if (type == "message.react") return history.reload(id, request.long("seq")) {}
+        if (type == "message.react") return history.reload(id, request.long("seq")) { outbox.settle(request) }
         chat.newest = maxOf(chat.newest, Sent(response).seq)
         if (type != "send" || chat.timeline.head == 0L) chat.outdate()
     }
@@ -114,5 +118,6 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits) : G
     private fun lost() {
         hints.lost()
         streams.clear()
+        prefetch.reset()
     }
 }

@@ -7,6 +7,7 @@ import parley.*
 /** Later than any time or seq, and safe to add to one. */
 internal const val NEVER = 1L shl 53
 private const val QUOTE_BYTES = 200
+internal val MENTIONS = setOf("mentions", "mention_all")
 private val CONTENT = setOf("body", "attachments", "metadata", "forwarded")
 private val DETAILS =
     setOf("content_type", "mentions", "mention_all", "quote", "edited_ms", "reactions", "stream", "pieces")
@@ -29,6 +30,7 @@ internal val Message.deadline get() = minOf(endOf(json), endOf(json.child("quote
 
 internal fun Message.adds(user: String) = kind == EntryKind.ADDED && user in users
 internal fun Message.names(user: String) = user == sender || user == quote?.sender || user in users || user in mentions
+internal fun Message.hasOwnReaction(reaction: String) = reactions.any { it.mine && it.matches(reaction) }
 internal fun Message.patch(vararg fields: Field) = Message(json.patch(*fields))
 
 internal fun Message.asDeleted(): Message {
@@ -54,10 +56,8 @@ internal fun Message.withoutExpired(nowMs: Long) = when {
 }
 
 /** Replaces the reaction counts of a channel's post. They do not say which reactions are the user's own. */
-internal fun Message.withCounts(counts: List<Reaction>): Message {
-    val own = reactions.filter { it.mine }
-    return patch("reactions" to counts.map { next -> next.json.patch("mine" to own.any { it.matches(next.reaction) }) })
-}
+internal fun Message.withCounts(counts: List<Reaction>) =
+    patch("reactions" to counts.map { it.json.patch("mine" to hasOwnReaction(it.reaction)) })
 
 /** Applies a later entry of the same chat. */
 internal fun Message.after(entry: Message, me: String): Message {

@@ -28,15 +28,23 @@ internal class HistoryLoader(private val context: Context, private val session: 
     private val pause = context.Alarm()
     private val filled = mutableMapOf<String, Any>() // open chat -> the circumstances in which it was loaded
     private val repairing = mutableSetOf<ChatRecord>()
+    private val loaded = mutableSetOf<String>() // the open chats whose newest page has arrived
+    val windows = mutableSetOf<Window>()
 
     /** Why an open chat could not be loaded. */
     val errors = mutableMapOf<String, ParleyException>()
 
     fun page(request: HistoryRequest, reply: Reply<History>) {
         fun useCache() = reply.done(cache.record(request.chat).timeline.read(request))
-        val isOffline = session.connection.status in setOf(ConnectionStatus.OFFLINE, ConnectionStatus.CLOSED)
-        if (isOffline || isCached(request)) return useCache()
+        if (session.isDown || isCached(request)) return useCache()
         collect(request, Reply({ if (it.isTemporary) useCache() else reply.fail(it) }, reply.done))
+    }
+
+    /** Whether the first page of an open chat is missing, and can be expected. */
+    fun isLoading(chat: String, window: Window?) = when {
+        session.isDown || chat in errors -> false
+        window?.hasEnded == false -> window.isMissingFrom(cache.record(chat).timeline)
+        else -> chat !in loaded && !isCached(HistoryRequest(chat = chat, limit = PAGE_SIZE))
     }
 
     /** Fetches the current version of a message into the cache. Retries until there is a final response. */
@@ -51,17 +59,34 @@ internal class HistoryLoader(private val context: Context, private val session: 
     fun step(open: List<String>) {
         filled.keys.retainAll(open)
         errors.keys.retainAll(open)
+        loaded.retainAll(open)
+        windows.forEach { it.joinIfAdjacent(cache.record(it.chat).timeline) }
         if (!session.live || pause.isSet) return
+        windows.forEach(::fillWindow)
         open.map(cache::record).forEach(::fill)
-        cache.all.forEach(::repair)
+        cache.where(Subset.STALE).forEach(::repair)
     }
 
     private fun fill(chat: ChatRecord) {
         val circumstances = listOf(chat, chat.timeline.generation, chat.role, session.socket)
         if (filled.put(chat.id, circumstances) == circumstances) return
+        loaded -= chat.id
         if (errors.remove(chat.id) != null) context.changed(chat.id)
         val request = HistoryRequest(chat = chat.id, limit = PAGE_SIZE)
-        if (!isCached(request)) collect(request, Reply({ fillFailed(chat.id, it) }) {})
+        if (isCached(request)) return loaded.plusAssign(chat.id)
+        collect(request, Reply({ fillFailed(chat.id, it) }) { loaded += chat.id })
+    }
+
+    private fun fillWindow(window: Window) {
+        if (window.isFetching || !window.isMissingFrom(cache.record(window.chat).timeline)) return
+        window.isFetching = true
+        fun end(page: MessagePage?) {
+            window.isFetching = false
+            if (page == null) window.hasEnded = true else window.start(cache.record(window.chat).timeline, page)
+            context.changed(window.chat)
+        }
+        val request = HistoryRequest(chat = window.chat, around = window.around, limit = PAGE_SIZE)
+        fetch(request, NEVER, { end(null) }, done = ::end)
     }
 
     private fun fillFailed(chat: String, error: ParleyException) {
@@ -90,13 +115,17 @@ internal class HistoryLoader(private val context: Context, private val session: 
         return page.messages.size >= request.limit || !page.hasMore
     }
 
-    /** Fetches pages until there are [limit] messages, because edits and reactions also count towards a page's size. */
-    private fun collect(
+    /**
+     * Fetches pages until there are [limit] messages, because edits and reactions also count towards a page's size.
+     * With [replaces], the first page replaces a timeline that is behind.
+     */
+    fun collect(
         request: HistoryRequest,
         reply: Reply<History>,
         limit: Int = request.limit.toInt(),
         earlier: List<Message> = emptyList(),
-    ): Unit = fetch(request, if (session.online) QUERY_TIMEOUT_MS else CONNECTING_MS, reply.fail) { page ->
+        replaces: Boolean = false,
+    ): Unit = fetch(request, if (session.online) QUERY_TIMEOUT_MS else CONNECTING_MS, reply.fail, replaces) { page ->
         val chat = cache.record(request.chat)
         val entries = page.messages
         val found = (if (request.isForward) earlier + entries else entries + earlier)
@@ -116,6 +145,7 @@ internal class HistoryLoader(private val context: Context, private val session: 
         request: HistoryRequest,
         timeoutMs: Long,
         fail: (ParleyException) -> Unit,
+        replaces: Boolean = false,
         done: (MessagePage) -> Unit,
     ) {
         val chat = cache.record(request.chat)
@@ -131,9 +161,14 @@ internal class HistoryLoader(private val context: Context, private val session: 
         session.requests.ask(request.without(known), timeoutMs, ::failed) { response ->
             val page = response.withPrefix(known?.body.orEmpty())
             timeline.journals -= journal
-            if (timeline.generation != generation) return@ask fetch(request, timeoutMs, fail, done)
+            if (timeline.generation != generation) return@ask fetch(request, timeoutMs, fail, done = done)
+            if (replaces && timeline.head < page.lastSeq) timeline.restart()
             timeline.merge(page, journal)
             if (request.isPlain) timeline.extend(page, request.before)
+            for (window in windows.filter { request.thread == 0L && it.isIn(timeline) }) {
+                window.extend(request, page)
+                context.changed(chat.id)
+            }
             chat.newest = maxOf(chat.newest, page.lastSeq)
             chat.refreshLast()
             val hasNews = page.messages.any { it.canBeLast && it.seq > chat.lastSeq }

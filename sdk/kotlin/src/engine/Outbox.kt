@@ -1,51 +1,16 @@
 package parley.engine
 
 import parley.*
+import java.io.File
 
 private const val OUTBOX_MAX = 10_000
 private const val RESYNC_WAIT_MS = 10_000L // a resync may have skipped the entry that a confirmed message waits for
 private const val FOLLOWERS_MAX = 32 // in all chats together, so that stalled chats cannot fill the session's window
-private const val FOLLOWER_LENGTH = 4096 // a follower counts once more for each such length of text
 private const val RETURNS_MAX = 2 // a follower that has failed this often waits for its turn, to bound repeated work
-private val REPLACEABLE = setOf("read", "draft", "device.push")
-
-private class Item(val number: Long, row: Json) {
-    var frame = row.child("frame")
-    val type = frame.string("type")
-    val id = frame["client_msg_id"]
-    val seq = frame.long("seq")
-    val mark = ReadMark(seq, row.long("read_count"))
-    val replies = mutableListOf<Reply<Json>>()
-
-    /** An edit that still needs the message's current mentions, because the server would otherwise remove them. */
-    var keepsMentions = row.bool("keeps_mentions")
-    var inDoubt = row.bool("in_doubt")
-    var started = false
-    var follows = false
-    var followable = false
-    var returns = 0
-    var call: Call? = null
-    var sent: Sent? = null
-    var error: ParleyException? = row.childOrNull("error")?.let { ServerException(ErrorFrame(it)) }
-    val isOpen get() = sent == null && error == null
-    val weight get() = 1 + frame.string("body").length / FOLLOWER_LENGTH
-
-    fun toJson() = jsonOf(
-        "frame" to frame,
-        "read_count" to mark.count,
-        "keeps_mentions" to keepsMentions,
-        "in_doubt" to inDoubt,
-        "error" to error?.let { (it as? ServerException)?.frame ?: ErrorFrame(name = it.name, message = it.message) },
-    )
-
-    fun supersedes(old: Item) =
-        type in REPLACEABLE && old.type == type && old.frame["chat"] == frame["chat"] && !old.inDoubt && old.seq <= seq
-
-    fun fail(cause: ParleyException) {
-        replies.forEach { it.fail(cause) }
-        replies.clear()
-    }
-}
+private const val SETTLE_MS = 10_000L // another device may overwrite a confirmed change before its effect arrives
+private const val REJECTED_MAX = 100 // changes, because an app need not cancel them
+private const val UPLOADS_MAX = 3
+private const val REF_MS = 23 * 3_600_000L // the server accepts a file's ref for 24 hours
 
 /**
  * The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
@@ -54,25 +19,37 @@ private class Item(val number: Long, row: Json) {
  */
 internal class Outbox(
     private val context: Context,
-    private val requests: Requests,
+    private val session: Session,
     private val cache: Cache,
     private val history: HistoryLoader,
     private val onConfirmed: (request: Json, response: Json) -> Unit,
     rows: Json,
 ) {
     private val items = rows.keys.filter { it.startsWith("outbox/") }
-        .map { Item(it.substringAfter('/').toLong(), rows.child(it)) }
+        .map { Item(it.substringAfter('/').toLong(), rows.child(it), context.serverMs) }
         .sortedBy { it.number }
         .toMutableList()
     private var lastNumber = items.lastOrNull()?.number ?: 0
+    private val requests = session.requests
+    private val uploads = mutableMapOf<Item, Upload>()
+    private val alarm = context.Alarm()
+    private var overlaid: Map<Any?, List<Item>>? = null // by chat
 
-    val pending
-        get() = items.filter { it.type == "send" }
-            .map { PendingMessage(SendRequest(it.frame), chatOf(it), it.sent != null, it.error) }
+    val fileIds get() = items.flatMap { it.files }.map { it.id }.toSet()
+    val changes
+        get() = items.filter { it.isChange && it.sent == null }
+            .map { PendingChange(it.handle, it.frame, it.createdMs, it.error) }
 
-    /** The highest unconfirmed read position of each chat. */
-    val reads
-        get() = items.filter { it.type == "read" }.sortedBy { it.seq }.associate { it.frame.string("chat") to it.mark }
+    fun pending(pathOf: (String) -> File) = items.filter { it.type == "send" }.map { item ->
+        val files = item.files.map { PendingFile(pathOf(it.id), it.attachment, it.sentBytes) }
+        PendingMessage(SendRequest(item.frame), chatOf(item), item.sent != null, item.error, item.createdMs, files)
+    }
+
+    fun overlay(chat: String): Overlay {
+        val byChat = overlaid ?: items.filter { it.isOverlaid && it.error == null }.groupBy { it.frame["chat"] }
+        overlaid = byChat
+        return Overlay(byChat[chat].orEmpty(), context.user)
+    }
 
     /** Returns a deep copy of the request's frame, which survives storage unchanged, with an idempotency key. */
     fun frameOf(request: Request<*>): Json {
@@ -81,21 +58,31 @@ internal class Outbox(
         return frame.patch("client_msg_id" to frame.string("client_msg_id").ifEmpty(context.newId))
     }
 
-    fun add(request: Request<*>, reply: Reply<Json>, keepsMentions: Boolean, inDoubt: Boolean = false) {
-        val frame = frameOf(request)
-        val candidates = withId(frame["client_msg_id"])
-        candidates.find { it.frame["chat"] == frame["chat"] && it.frame["to"] == frame["to"] }?.let { known ->
-            known.sent?.let { return reply.done(it.json) }
-            if (known.error == null) return known.replies.plusAssign(reply)
-            remove(known) // the caller retries a rejected message
+    fun add(
+        request: Request<*>,
+        reply: Reply<Json>,
+        keepsMentions: Boolean = false,
+        shared: Boolean = false,
+        files: List<StoredFile> = emptyList(),
+    ) {
+        val count = if (request is ReadRequest) cache[request.chat]?.countAt(request.seq) else null
+        val item = newItem(
+            frameOf(request),
+            "keeps_mentions" to keepsMentions,
+            "read_count" to count,
+            "shared" to shared,
+        )
+        item.files = files
+        val known = withId(item.id).find(item::hasTargetOf)
+        if (known != null && known.error == null) {
+            deleteFiles(item)
+            return known.sent?.let { reply.done(it.json) } ?: known.replies.plusAssign(reply)
         }
+        if (known != null) handOver(known, item) // the caller retries a rejected message
         if (items.size >= OUTBOX_MAX) {
+            deleteFiles(item)
             return reply.fail(ClientException(ErrorKind.OUTBOX_FULL, "the outbox already has $OUTBOX_MAX requests"))
         }
-        val count = if (request is ReadRequest) cache[request.chat]?.countAt(request.seq) else null
-        val row = jsonOf("frame" to frame, "keeps_mentions" to keepsMentions, "read_count" to count)
-        val item = Item(++lastNumber, row)
-        item.inDoubt = inDoubt
         item.replies += reply
         for (old in items.filter(item::supersedes)) {
             item.replies += old.replies
@@ -107,11 +94,31 @@ internal class Outbox(
 
     /** Returns false if the item is unknown, or if the server may be executing it. */
     fun cancel(id: String): Boolean {
-        val item = withId(id).find { it.sent == null && (it.error != null || !it.inDoubt) } ?: return false
+        val item = revocable(id).firstOrNull() ?: return false
         remove(item)
         item.fail(ClientException(ErrorKind.CANCELLED, "the request was cancelled"))
         return true
     }
+
+    /** Moves a rejected item to the end of the queue. */
+    fun retry(id: String): Boolean {
+        val old = revocable(id).find { it.error != null } ?: return false
+        val item = newItem(old.frame, "shared" to old.shared)
+        handOver(old, item)
+        items += item
+        save(item)
+        return true
+    }
+
+    fun editPending(id: String, body: String): Boolean {
+        val item = revocable(id).find { it.type == "send" } ?: return false
+        item.frame = frameOf(SendRequest(item.frame.patch("body" to body)))
+        if (item.call == null) save(item) else requeue(item)
+        return true
+    }
+
+    /** Removes a confirmed change, whose effect the caller has fetched. */
+    fun settle(frame: Json) = items.filter { it.frame === frame }.forEach(::remove)
 
     /** Completes a message by its inbox entry, which can arrive before the response or instead of it. */
     fun arrived(entry: Message) {
@@ -127,18 +134,16 @@ internal class Outbox(
     fun clear() = items.toList().forEach(::remove)
 
     fun resynced() {
-        val waiting = items.filter { it.sent != null }
+        val waiting = items.filter { it.sent != null && it.type == "send" }
         if (waiting.isNotEmpty()) context.Alarm { waiting.forEach(::remove) }.set(RESYNC_WAIT_MS)
     }
 
-    fun step(canPipeline: Boolean) {
+    fun step() {
+        removeSettled()
         val followers = items.filter { it.follows && it.isOpen }
         val pipelined = followers.map(::laneOf).toSet()
         val taken = mutableSetOf<Any>()
-        for (item in items.toList()) {
-            val sent = item.sent
-            if (sent != null && cache[sent.chat]?.has(sent.seq) == true) remove(item)
-            if (!item.isOpen) continue
+        for (item in items.filter { it.isOpen }) {
             val lane = laneOf(item)
             val isBlocked = !taken.add(Triple(lane, item.seq, item.type == "send")) || lane in taken
             if (isBlocked) continue
@@ -146,8 +151,29 @@ internal class Outbox(
             if (item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
             if (!item.started && lane !in pipelined) start(item)
         }
-        if (canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight })
+        uploads.values.toList().forEach { it.step() }
+        if (session.canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight })
     }
+
+    /** A confirmed item stays until the cache has its effect, so that the views do not flicker. */
+    private fun removeSettled() {
+        val awaited = mutableSetOf<Any>() // the state fields that an earlier item is still going to change
+        for (item in items.filter { it.sent != null }) {
+            val chat = chatOf(item)?.let(cache::get)
+            val fields = item.stateFields.map { (name) -> chat to name }
+            val expires = session.live && item.type != "send"
+            item.settlesAt = if (expires) minOf(item.settlesAt, context.now + SETTLE_MS) else NEVER
+            if ((chat != null && item.isIn(chat) && fields.none { it in awaited }) || item.settlesAt <= context.now) {
+                remove(item)
+            } else {
+                awaited.addAll(fields)
+                if (expires) alarm.setWithin(item.settlesAt - context.now)
+            }
+        }
+    }
+
+    private fun newItem(frame: Json, vararg fields: Field) =
+        Item(++lastNumber, jsonOf("frame" to frame, *fields), context.serverMs)
 
     private fun laneOf(item: Item): Any = Pair(item.id == null, chatOf(item) ?: item.frame["to"])
 
@@ -158,6 +184,7 @@ internal class Outbox(
             val previous = last.put(laneOf(item), item) ?: continue
             if (!previous.followable || previous.call?.delay != null || previous.id == item.id) continue
             if (item.started || item.type != "send" || item.returns >= RETURNS_MAX || item.weight > room) continue
+            if (item.files.isNotEmpty()) continue
             // The server would accept the follower of a stored message ahead of the messages before it.
             val stored = chatOf(item)?.let { cache[it] }?.timeline?.all.orEmpty()
             if (stored.any { it.clientMsgId == item.id && it.sender == context.user }) continue
@@ -176,10 +203,16 @@ internal class Outbox(
         if (item.call?.delay == null && error.kind != ErrorKind.OFFLINE) return reject(item, error)
         items.filter { it.followable && laneOf(it) == laneOf(item) }.forEach { it.followable = false }
         item.inDoubt = wasInDoubt || item.call?.inDoubt == true
+        item.returns++
+        requeue(item)
+    }
+
+    private fun requeue(item: Item) {
+        stop(item)
         item.started = false
         item.follows = false
+        item.followable = false
         item.call = null
-        item.returns++
         save(item)
     }
 
@@ -193,9 +226,23 @@ internal class Outbox(
 
     /** An ID is unique only within its chat. */
     private fun withId(id: Any?) = items.filter { id != null && it.id == id }
-    private fun chatOf(item: Item) = item.sent?.chat ?: item.frame["chat"] as? String ?: cache.target(item.frame)?.id
+    private fun revocable(id: String) = items.filter { it.handle == id && it.isRevocable }
+
+    private fun chatOf(item: Item) =
+        (item.sent?.json?.get("chat") ?: item.frame["chat"]) as? String ?: cache.target(item.frame)?.id
+
+    private fun upload(item: Item, file: StoredFile) {
+        if (uploads.size >= UPLOADS_MAX) return
+        item.started = true
+        fun failed(error: ParleyException) {
+            reject(item, error)
+            alarm.set(0) // the chat's next item can start
+        }
+        uploads[item] = Upload(context, session, item.frame, file, Reply(::failed) { requeue(item) }) { touch(item) }
+    }
 
     private fun start(item: Item) {
+        item.nextFile?.let { return upload(item, it) }
         item.started = true
         item.followable = item.type == "send"
         if (!item.keepsMentions || currentVersion(item) != null) return send(item)
@@ -205,25 +252,34 @@ internal class Outbox(
     /** The message that [edit] changes, or a confirmed edit of it whose entry has not arrived. */
     private fun currentVersion(edit: Item): Json? {
         val chat = edit.frame.string("chat")
-        val earlier = items.findLast { it.sent?.chat == chat && it.seq == edit.seq }
+        val earlier = items.findLast { it.type == edit.type && it.sent?.chat == chat && it.seq == edit.seq }
         return earlier?.frame ?: cache[chat]?.timeline?.get(edit.seq)?.json
     }
 
     private fun send(item: Item) {
         if (item.keepsMentions) {
-            item.frame += currentVersion(item).orEmpty().filterKeys { it == "mentions" || it == "mention_all" }
+            item.frame += currentVersion(item).orEmpty().filterKeys { it in MENTIONS }
             item.keepsMentions = false
             save(item) // a retry after a restart must be identical
         }
-        item.call = requests.add(item.frame, Reply({ reject(item, it) }) { confirm(item, it) })
+        item.call = requests.add(item.frameWithFiles(), Reply({ sendFailed(item, it) }) { confirm(item, it) })
+    }
+
+    /** Old refs are replaced only after a rejection, because the retry of a stored message must be identical. */
+    private fun sendFailed(item: Item, error: ParleyException) {
+        val expired = item.files.filter { context.serverMs - it.refMs > REF_MS }
+        if (error.kind != ErrorKind.INVALID || expired.isEmpty()) return reject(item, error)
+        expired.forEach { it.setRef(null) }
+        item.inDoubt = false
+        requeue(item)
     }
 
     private fun confirm(item: Item, response: Json) {
         if (item.type == "read") cache.target(item.frame)?.applyRead(item.mark)
-        if (item.type == "send" || item.type == "message.edit") {
-            item.sent = Sent(response) // it stays in memory until its entry arrives
-            requests.forget(item.call)
-            save(item, null)
+        if (item.type == "send" || item.isOverlaid) {
+            item.sent = Sent(response)
+            stop(item)
+            if (item.isChange) save(item) else save(item, null)
         } else {
             remove(item)
         }
@@ -233,18 +289,41 @@ internal class Outbox(
 
     private fun reject(item: Item, error: ParleyException) {
         item.error = error
-        if (item.type == "send") save(item) else remove(item)
+        stop(item)
+        if (item.type == "read") remove(item) else save(item)
         item.fail(error)
+        val rejected = items.filter { it != item && it.isChange && it.error != null }
+        if (item.isChange && rejected.size >= REJECTED_MAX) remove(rejected.first())
     }
 
-    private fun remove(item: Item) {
+    /** Removes a rejected item. Its successor inherits the files, unless it has its own. */
+    private fun handOver(old: Item, next: Item) {
+        if (next.files.isEmpty()) next.files = old.files.also { old.files = emptyList() }
+        remove(old)
+    }
+
+    private fun stop(item: Item) {
         requests.forget(item.call)
+        uploads.remove(item)?.stop()
+    }
+
+    private fun deleteFiles(item: Item) = item.files.forEach { context.act(Action.DeleteFile(it.id)) }
+
+    private fun remove(item: Item) {
+        stop(item)
+        deleteFiles(item)
         items -= item
         save(item, null)
     }
 
     private fun save(item: Item, row: Json? = item.toJson()) {
         context.save("outbox/${item.number}") { row }
-        chatOf(item)?.let(context::changed)
+        touch(item)
+    }
+
+    /** The empty ID stands for the direct chats that do not exist yet. */
+    private fun touch(item: Item) {
+        if (item.isOverlaid) overlaid = null
+        context.changed(chatOf(item).orEmpty(), row = item.isOverlaid)
     }
 }

@@ -52,7 +52,7 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
 /** Retries, timeouts and pacing. After a reconnect, requests are resent in their original order. */
 internal class Requests(
     private val context: Context,
-    private val gate: Gate,
+    val gate: Gate,
     private val write: (String) -> Unit,
     private val onReauth: () -> Unit,
 ) {

@@ -57,6 +57,7 @@ internal class Session(
     var welcome: Welcome? = null
     var live = false
     val online get() = phase == Phase.ONLINE
+    val isDown get() = phase == Phase.WAITING || phase == Phase.CLOSED
     val canPipeline get() = online && "pipelining" in welcome?.features.orEmpty()
     val connection
         get() = when (phase) {
@@ -123,6 +124,7 @@ internal class Session(
     }
 
     fun tokenFailed(cause: Throwable) {
+        if (cause is SessionEnded) return disconnect(ClientException(ErrorKind.NO_TOKEN, cause.message, cause))
         if (phase == Phase.TOKEN) retry(ClientException(ErrorKind.NO_TOKEN, "$cause", cause))
         if (online) refresh.setWithin(context.backoff(6))
     }

@@ -13,8 +13,20 @@ internal class Timeline(
     private val redact: (Message) -> Message,
     row: Json,
 ) {
-    private val messages = TreeMap<Long, Message>()
-    private var from = maxOf(1, row.long("from"))
+    private val decoded = TreeMap<Long, Message>()
+    private val messages get() = decoded.also { if (undecoded.isNotEmpty()) decodeRows() }
+
+    /** The stored rows by key, until the first use of the messages. */
+    val undecoded = mutableMapOf<String, String>()
+
+    /** No message or quote disappears before this time. A row without the field is checked once. */
+    var deadline = if (row.isEmpty()) NEVER else row.long("deadline")
+        private set(ms) {
+            field = ms
+            setRange(from, head)
+        }
+    var from = maxOf(1, row.long("from"))
+        private set
 
     /** 0 if nothing is cached. */
     var head = row.long("head")
@@ -26,13 +38,15 @@ internal class Timeline(
     val stale = mutableSetOf<Long>()
     val journals = mutableSetOf<Journal>()
     val all: Collection<Message> get() = messages.values
-    val range get() = all.filter { it.seq in from..head }
+    val range get() = all.filter { covers(it.seq) }
+    val size get() = undecoded.size + decoded.size
     val hasOlder get() = head == 0L || from > 1
 
     /** The entries that have arrived since a page was requested. */
     class Journal(val entries: MutableList<Message> = mutableListOf())
 
     operator fun get(seq: Long) = messages[seq]
+    fun covers(seq: Long) = seq in from..head
 
     /** Adds a message in memory only. */
     fun show(message: Message) {
@@ -42,8 +56,17 @@ internal class Timeline(
     }
 
     fun put(message: Message) {
-        show(redact(message))
+        val redacted = redact(message)
+        show(redacted)
         save(message.seq)
+        if (redacted.deadline < deadline) deadline = redacted.deadline
+    }
+
+    /** Passes the messages through [check] if one of them is due to disappear. */
+    fun expire(check: (Message) -> Message) {
+        if (deadline > context.serverMs) return
+        updateAll(check)
+        deadline = all.minOfOrNull { it.deadline } ?: NEVER
     }
 
     fun updateAll(change: (Message) -> Message) {
@@ -71,12 +94,16 @@ internal class Timeline(
     /** Extends the range by a merged page that has all entries before [before], or the newest ones if that is 0. */
     fun extend(page: MessagePage, before: Long) {
         if ((if (before > 0) before else page.lastSeq + 1) < from) return
-        setRange(if (page.hasMore) minOf(from, page.messages.firstOrNull()?.seq ?: from) else 1, head)
+        extendTo(if (page.hasMore) page.messages.firstOrNull()?.seq ?: from else 1)
     }
+
+    fun extendTo(seq: Long) = setRange(minOf(from, seq), head)
 
     /** Discards all messages, and continues after the entry [after]. */
     fun restart(after: Long = 0) {
         generation++
+        for (key in undecoded.keys) context.save(key) { null }
+        undecoded.clear()
         dropBefore(NEVER)
         setRange(after + 1, after)
     }
@@ -101,6 +128,23 @@ internal class Timeline(
         History(older.takeLast(size), older.size > size || hasOlder, cached = true)
     }
 
+    /** A damaged row ends the range, so that it is fetched again like any older message. */
+    private fun decodeRows() {
+        for ((key, text) in undecoded) {
+            val message = decodeRow(key, text)?.let { Message(it) }
+            if (message != null) {
+                decoded[message.seq] = message
+                if (message.stale) stale += message.seq
+            } else {
+                context.save(key) { null }
+                context.act(Action.Log("message_damaged", key))
+                setRange(maxOf(from, minOf(head, key.substringAfterLast('/').toLongOrNull() ?: head) + 1), head)
+            }
+        }
+        undecoded.clear()
+        context.unindexed += chat
+    }
+
     private fun isOlder(copy: Message): Boolean {
         val cached = messages[copy.seq] ?: return false
         val isBehindStream = cached.stream != StreamState.OPEN || cached.pieces > copy.pieces
@@ -110,7 +154,9 @@ internal class Timeline(
     private fun setRange(first: Long, last: Long) {
         from = first
         head = last
-        context.save("range/$chat") { if (head > 0) jsonOf("from" to from, "head" to head) else null }
+        context.save("range/$chat") {
+            if (head > 0) jsonOf("from" to from, "head" to head, "deadline" to deadline) else null
+        }
         context.changed(chat)
     }
 

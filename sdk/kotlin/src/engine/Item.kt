@@ -1,0 +1,87 @@
+package parley.engine
+
+import parley.*
+
+private const val FOLLOWER_LENGTH = 4096 // a follower counts once more for each such length of text
+private val REPLACEABLE = setOf("read", "draft", "device.push")
+
+/** A request in the outbox. */
+internal class Item(val number: Long, row: Json, nowMs: Long) {
+    var frame = row.child("frame")
+    val type = frame.string("type")
+    val id = frame["client_msg_id"] as? String
+    val seq = frame.long("seq")
+    val mark = ReadMark(seq, row.long("read_count"))
+    val createdMs = row["created_ms"] as? Long ?: nowMs
+    var files = row.list<Json>("files").map(::StoredFile)
+    val replies = mutableListOf<Reply<Json>>()
+
+    /** A push handler has this request too, and may send it at any time. */
+    val shared = row.bool("shared")
+
+    /** An edit that still needs the message's current mentions, because the server would otherwise remove them. */
+    var keepsMentions = row.bool("keeps_mentions")
+    var inDoubt = row.bool("in_doubt")
+    var started = false
+    var follows = false
+    var followable = false
+    var returns = 0
+    var call: Call? = null
+    var sent = row.childOrNull("sent")?.let { Sent(it) }
+    var error: ParleyException? = row.childOrNull("error")?.let { ServerException(ErrorFrame(it)) }
+
+    /** When a confirmed change stops waiting for the cache. */
+    var settlesAt = NEVER
+
+    /** The application's name for the item. */
+    val handle get() = id ?: "change-$number"
+    val isOpen get() = sent == null && error == null
+    val isChange get() = type != "send" && type != "read"
+
+    /** The server has not executed the request, and is not about to. */
+    val isRevocable get() = sent == null && (error != null || !(inDoubt || shared))
+    val weight get() = 1 + frame.string("body").length / FOLLOWER_LENGTH
+    val nextFile get() = files.find { it.attachment.ref.isEmpty() }
+
+    fun frameWithFiles(): Json {
+        if (files.isEmpty()) return frame
+        return frame.patch("attachments" to SendRequest(frame).attachments + files.map { it.attachment })
+    }
+
+    fun toJson() = jsonOf(
+        "frame" to frame,
+        "created_ms" to createdMs,
+        "read_count" to mark.count,
+        "keeps_mentions" to keepsMentions,
+        "in_doubt" to inDoubt,
+        "shared" to shared,
+        "files" to files.map { jsonOf("id" to it.id, "attachment" to it.attachment, "ref_ms" to it.refMs) },
+        "sent" to sent,
+        "error" to error?.let { (it as? ServerException)?.frame ?: ErrorFrame(name = it.name, message = it.message) },
+    )
+
+    fun hasTargetOf(other: Item) = frame["chat"] == other.frame["chat"] && frame["to"] == other.frame["to"]
+
+    fun supersedes(old: Item) =
+        type in REPLACEABLE && old.type == type && hasTargetOf(old) && old.isRevocable && old.seq <= seq
+
+    fun fail(cause: ParleyException) {
+        replies.forEach { it.fail(cause) }
+        replies.clear()
+    }
+}
+
+/** The device's copy of a pending message's file. Its attachment has a `ref` once it is uploaded. */
+internal class StoredFile(row: Json) {
+    val id = row.string("id")
+    var attachment = Attachment(row.child("attachment"))
+
+    /** When the server issued the `ref`. */
+    var refMs = row.long("ref_ms")
+    var progress = 0L
+    val sentBytes get() = if (attachment.ref.isEmpty()) progress else attachment.size
+
+    fun setRef(ref: String?) {
+        attachment = Attachment(attachment.json.patch("ref" to ref))
+    }
+}

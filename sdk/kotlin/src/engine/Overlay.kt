@@ -1,0 +1,81 @@
+package parley.engine
+
+import parley.*
+
+private val KINDS = mapOf(
+    "message.edit" to EntryKind.EDITED,
+    "message.delete" to EntryKind.DELETED,
+    "message.react" to EntryKind.REACTED,
+)
+private val DEFAULTS = setOf<Any?>(null, false, 0L, "")
+
+private val Item.isOn get() = !frame.bool("off")
+internal val Item.isOverlaid get() = type in KINDS || type == "message.pin" || stateFields.isNotEmpty()
+
+/** The fields of the chat's state that the request sets. */
+internal val Item.stateFields: List<Field>
+    get() = when (type) {
+        "draft" if frame.string("body").isEmpty() -> listOf("draft" to null, "draft_reply_to" to null)
+        "draft" -> listOf("draft" to frame["body"], "draft_reply_to" to frame["reply_to"])
+        "chat.pin" -> listOf("pinned" to isOn)
+        "chat.archive" -> listOf("archived" to isOn)
+        "chat.mute" -> listOf("muted_until_ms" to frame["until_ms"])
+        "chat.unread" -> listOf("marked_unread" to isOn)
+        "read" -> listOf("marked_unread" to false)
+        else -> emptyList()
+    }.map { (key, value) -> key to value.takeIf { it !in DEFAULTS } }
+
+/** Whether the cache shows the effect of this confirmed item. A reaction in a channel has no entry. */
+internal fun Item.isIn(chat: ChatRecord) = when {
+    type == "message.react" && chat.summary.channel -> false
+    type == "message.pin" && chat.outdated -> false
+    stateFields.isEmpty() -> chat.has(checkNotNull(sent).seq)
+    else -> stateFields.all { (key, value) -> value == chat.state?.json?.get(key).takeIf { it !in DEFAULTS } }
+}
+
+/**
+ * Applies the outbox's changes to the views of one chat. The result is never stored, so a rejected change is rolled
+ * back by leaving it out.
+ */
+internal class Overlay(private val items: List<Item>, private val me: String) {
+    /** The highest read position. */
+    val read get() = items.asReversed().filter { it.type == "read" }.maxByOrNull { it.seq }?.mark
+
+    fun message(cached: Message) = items.fold(cached, ::changed)
+
+    fun state(cached: ChatState) =
+        if (items.isEmpty()) cached else ChatState(cached.json.patch(*items.flatMap { it.stateFields }.toTypedArray()))
+
+    fun summary(cached: ChatSummary): ChatSummary {
+        val pinned = items.fold(cached.pinned) { seqs, item ->
+            when (item.type) {
+                "message.pin" -> if (item.isOn) (seqs + item.seq).distinct() else seqs - item.seq
+                "message.delete" if !item.frame.bool("for_me") -> seqs - item.seq
+                else -> seqs
+            }
+        }
+        return if (pinned == cached.pinned) cached else ChatSummary(cached.json.patch("pinned" to pinned))
+    }
+
+    /** Applies the entry that the server will create. */
+    private fun changed(message: Message, item: Item): Message {
+        val kind = KINDS[item.type]
+        if (kind == null || (message.seq != item.seq && message.quote?.seq != item.seq)) return message
+        val frame = item.frame
+        if (kind == EntryKind.REACTED && message.hasOwnReaction(frame.string("reaction")) == item.isOn) return message
+        val keepsText = kind == EntryKind.EDITED && (frame["body"] == null || frame.bool("metadata_only"))
+        if (keepsText && message.seq != item.seq) return message
+        val kept = if (keepsText || item.keepsMentions) message.json.filterKeys { it in MENTIONS } else emptyMap()
+        val entry = Message(frame + kept).patch(
+            "kind" to kind,
+            "seq" to message.asOf + 1,
+            "ref_seq" to item.seq,
+            "sender" to me,
+            "body" to if (keepsText) message.body else frame["body"],
+            "edited_ms" to item.createdMs,
+            "metadata" to (frame["metadata"] ?: message.json["metadata"]),
+            "users" to listOf(me).takeIf { frame.bool("for_me") },
+        )
+        return message.after(entry, me)
+    }
+}

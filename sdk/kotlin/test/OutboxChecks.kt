@@ -1,0 +1,83 @@
+// Checks of the outbox that need real files, or more steps than a scenario can have.
+package parley.test
+
+import kotlinx.coroutines.CompletableDeferred
+import kotlinx.coroutines.flow.first
+import parley.*
+import java.io.ByteArrayOutputStream
+import java.io.File
+import java.util.concurrent.CountDownLatch
+import kotlin.random.Random
+import kotlin.test.assertContentEquals
+import kotlin.test.assertEquals
+import kotlin.test.assertFalse
+import kotlin.test.assertTrue
+
+private val BYTES = Random(2).nextBytes(300_000)
+private val PHOTO = OutgoingFile("image/png", "a.png") { BYTES.inputStream() }
+private val COPIES = File("files.db.files")
+
+private suspend fun ParleyClient.queue(file: OutgoingFile) = withoutWaiting { send(to = "bob", files = listOf(file)) }
+
+internal suspend fun checkFiles(
+    start: suspend (ParleyStorage) -> ParleyClient,
+    bob: ParleyClient,
+    screen: Conversation,
+) {
+    suspend fun offline() = start(SqliteStorage("files.db")).apply { disconnect() }
+    test("a file that is queued offline keeps its place, survives a restart, and leaves no copy") {
+        val first = offline()
+        val mayCopy = CountDownLatch(1)
+        first.queue(OutgoingFile("image/png") { BYTES.inputStream().also { mayCopy.await() } })
+        first.queue("after the photo")
+        withoutWaiting { first.close() }
+        mayCopy.countDown()
+        first.close()
+        assertContentEquals(BYTES, first.pending.value.first().files.single().path.readBytes())
+        File(COPIES, "left by a crash").createNewFile()
+        val second = start(SqliteStorage("files.db"))
+        val text = screen.shows { it.body == "after the photo" }
+        val photo = screen.shows { it.seq == text.seq - 1 }
+        val output = ByteArrayOutputStream()
+        bob.download(screen.chat, photo.seq, photo.attachments.single().ref, output)
+        assertContentEquals(BYTES, output.toByteArray())
+        second.pending.first { it.isEmpty() }
+        second.close()
+        assertEquals(emptyList(), COPIES.list()?.toList())
+    }
+    test("an unreadable file or a lost copy is reported, and a logout deletes the copies") {
+        fails(ErrorKind.INVALID) { bob.send(screen.chat, files = listOf(PHOTO)) } // it has no directory
+        val client = offline()
+        val unreadable = OutgoingFile("image/png") { error("no permission") }
+        fails(ErrorKind.STORAGE) { client.send(screen.chat, files = listOf(PHOTO, unreadable)) }
+        assertEquals(emptyList(), COPIES.list()?.toList())
+        client.queue(PHOTO)
+        client.pending.first { it.isNotEmpty() }.single().files.single().path.writeText("cut")
+        client.connect()
+        client.pending.first { it.single().error?.kind == ErrorKind.STORAGE }
+        client.logout()
+        fails(ErrorKind.CLOSED) { client.send(screen.chat, files = listOf(PHOTO)) }
+        assertFalse(COPIES.exists())
+    }
+    test("the default uploader reports its progress") {
+        val size = BYTES.size.toLong()
+        val link = bob.request(UploadRequest(chat = screen.chat, contentType = "image/png", size = size))
+        val file = File("photo").apply { writeBytes(BYTES) }
+        val listener = object : PutListener {
+            val steps = mutableListOf<Long>()
+            val status = CompletableDeferred<Int>()
+            override fun progress(bytes: Long) = steps.plusAssign(bytes)
+            override fun done(status: Int) = check(this.status.complete(status))
+        }
+        OkHttpUploader(
+            bob.http,
+        ).start(FilePut(bob.url.resolve(link), file, size, "image/png", link.writeOnce), listener)
+        assertEquals(2, listener.status.await() / 100)
+        assertTrue(listener.steps.first() < size && listener.steps.last() == size)
+    }
+}
+
+internal suspend fun checkRejections(client: ParleyClient) = test("only the newest 100 rejected changes are kept") {
+    for (seq in 1L..101) fails(ErrorKind.NOT_FOUND) { client.delete("g:none", seq) }
+    assertEquals((2L..101).toList(), client.changes.value.map { it.frame["seq"] })
+}
