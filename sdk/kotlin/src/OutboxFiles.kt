@@ -58,6 +58,7 @@ internal class OutboxFiles(
         if (usingFiles(io) { !path.isFile || path.length() != size }) {
             return report { put.reply.fail(ClientException(ErrorKind.STORAGE, "$path is missing or damaged")) }
         }
+        if (shell.read { !put.isCurrent }) return // it was aborted during the storage write
         val listener = object : PutListener {
             override fun progress(bytes: Long) = report { put.progress(bytes) }
 
