@@ -8,7 +8,7 @@ import { loadScenarios, play } from '../../sdk/conformance/runner/scenarios.mjs'
 import { DRIVERS } from './lib/drivers.mjs';
 import { PHONE_SCENARIOS } from './lib/phone_scenarios.mjs';
 
-const COMPLETE = ['dart', 'swift']; // these drivers must have every capability
+const COMPLETE = ['dart', 'kotlin', 'swift']; // these drivers must have every capability
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   test(`the ${sdk} SDK passes every scenario`, async (t) => {

@@ -58,7 +58,11 @@ export const program = (name, root = KOTLIN_SDK, okhttp = []) =>
   java(classPathOf(built(root), okhttp), `parley.test.${name}Kt`);
 
 /** Robolectric's builds of Android, by API level. Level 28 turns on a write-ahead log by default. */
-export const ANDROID = { 26: '8.0.0_r4-robolectric-r1-i7', 28: '9-robolectric-4913185-2-i7', 35: '15-robolectric-12650502-i7' };
+export const ANDROID = {
+  26: '8.0.0_r4-robolectric-r1-i7',
+  28: '9-robolectric-4913185-2-i7',
+  35: '15-robolectric-12650502-i7',
+};
 
 /** Returns the command that runs the storage checks under Robolectric. @param {string} level A key of `ANDROID`. */
 export function onAndroid(level) {
