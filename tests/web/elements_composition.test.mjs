@@ -126,7 +126,7 @@ test('a card is rebuilt only if a field that it reads changes, and the hook can 
   await see('.body', 'in cards');
   assert.equal(await count('#a > input'), 1);
   await run(() => a.remove());
-  assert.match(problems.splice(0).join(), /For JSX, use <Chat>/);
+  assert.match(problems.splice(0).join(), /For JSX, use Chat/);
 });
 
 test('a card that grows later neither stops the list from following nor moves what the user reads', async () => {

@@ -107,7 +107,7 @@ function callHook(hook, message, previous) {
     const content = hook(message, previous);
     if (content instanceof Node || !/^\[object \w+]/.test(typeof content === 'object' ? String(content) : ''))
       return content;
-    throw new TypeError('a card must be a DOM node or a string. For JSX, use <Chat> of @parley/client/ui/react-dom');
+    throw new TypeError('a card must be a DOM node or a string. For JSX, use Chat from @parley/client/ui/react-dom');
   } catch (error) {
     reportError(error);
     return undefined;
