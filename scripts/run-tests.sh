@@ -239,7 +239,7 @@ node_files() { # DIRECTORY…
     for sdk in "${native_sdks[@]}"; do
         [[ " $SDKS " == *" $sdk "* ]] || found=$(grep -vE "^tests/sdk/(long/)?$sdk" <<<"$found")
     done
-    [ -n "$SDKS" ] || found=$(grep -vxE 'tests/sdk/(live|lifecycle).test.mjs' <<<"$found") # they need a phone SDK
+    [ -n "$SDKS" ] || found=$(grep -vxE 'tests/sdk/(live|lifecycle|react_native/app).test.mjs' <<<"$found") # for phones
     slow=$(printf 'tests/%s.test.mjs\n' "${slow_node_files[@]}")
     grep -Fx "$found" <<<"$slow"
     grep -Fxv "$slow" <<<"$found"

@@ -89,7 +89,13 @@ test('a failed load is reported, and retried when the chat appears', async () =>
   assert.equal(conversation.snapshot().error.name, 'not_found');
   emit('chats', [{ id: 'c' }]);
   await respond(1, [1]);
-  assert.deepEqual(conversation.snapshot(), { messages: [message(1)], hasMore: false, loading: false, error: null });
+  assert.deepEqual(conversation.snapshot(), {
+    messages: [message(1)],
+    hasMore: false,
+    hasNewer: false,
+    loading: false,
+    error: null,
+  });
 });
 
 test('components share open chats and watched users', () => {

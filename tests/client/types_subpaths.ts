@@ -1,4 +1,5 @@
-// Compile-time checks of @parley/client/server and @parley/client/react. types.test.mjs runs them.
+// Compile-time checks of the subpaths of @parley/client. types.test.mjs runs them.
+import { Client as NativeClient, sqliteStorage } from '../../web/client/react-native/index.js';
 import type { Backend as Implementation } from '../../web/client/server/backend.js';
 import { useMessages, usePresence } from '../../web/client/react/index.js';
 import {
@@ -61,3 +62,15 @@ export const verified = (): Webhooks[keyof Webhooks] => verifyWebhook('secret', 
 // Any other list of strings would need its own overload of `list`.
 type WithoutObjects = { [T in ListType]: [ItemOf<T>] extends [never] ? T : never }[ListType];
 export const onlyBlocks = (type: WithoutObjects): 'blocks' => type;
+
+export function useNativeClient(
+  sqlite: Parameters<typeof sqliteStorage>[0],
+  options: ConstructorParameters<typeof NativeClient>[0],
+): import('../../web/client/index.js').Client {
+  const client = new NativeClient({ ...options, storage: sqliteStorage(sqlite, 'ann.db') });
+  client.send({ to: 'bob', files: [{ bytes: new Uint8Array(1), width: 1 }] });
+  // @ts-expect-error a file needs its bytes
+  client.send({ to: 'bob', files: [{ name: 'cat.png' }] });
+  useMessages({ to: 'bob' }, { around: 7 }).loadNewer();
+  return client;
+}

@@ -39,8 +39,13 @@ export function linkLibraries(project) {
  * @param {string} project
  */
 export function installPacked(project) {
+  unpack(project);
+  linkLibraries(project);
+}
+
+/** Installs only the tarball. @param {string} project */
+export function unpack(project) {
   const target = join(project, 'node_modules/@parley/client');
   mkdirSync(target, { recursive: true });
   execFileSync('tar', ['xf', pack(), '--strip-components=1', '-C', target]);
-  linkLibraries(project);
 }

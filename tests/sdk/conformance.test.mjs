@@ -8,7 +8,7 @@ import { loadScenarios, play } from '../../sdk/conformance/runner/scenarios.mjs'
 import { DRIVERS } from './lib/drivers.mjs';
 import { PHONE_SCENARIOS } from './lib/phone_scenarios.mjs';
 
-const COMPLETE = ['dart', 'kotlin', 'swift']; // these drivers must have every capability
+const COMPLETE = ['javascript', 'dart', 'kotlin', 'swift']; // these drivers must have every capability
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   test(`the ${sdk} SDK passes every scenario`, async (t) => {
@@ -27,6 +27,15 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
     }
   });
 }
+
+test('the offline JavaScript client also passes the scenarios that need no capability', async (t) => {
+  const driver = new Driver(DRIVERS.javascript());
+  t.after(() => driver.close());
+  for (const { name, steps } of loadScenarios()) {
+    if (steps.some(({ needs, call }) => needs || call === 'send_before_sync')) continue;
+    await t.test(name, () => play(driver, { name, steps: [{ needs: ['changes'] }, ...steps] }));
+  }
+});
 
 test('a pattern ignores extra fields, but not extra elements or other values', () => {
   assert.deepEqual(mismatches({ a: 0, b: [], c: ['$x', '$x'] }, { c: [1, 1], d: 2 }), []);

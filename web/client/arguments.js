@@ -19,7 +19,7 @@ function describe(value) {
 }
 
 /** @param {string} expected @param {(value: any) => boolean} isValid @returns {Check} */
-const is = (expected, isValid) => (value, name) => {
+export const is = (expected, isValid) => (value, name) => {
   if (!isValid(value)) throw invalid(`${name} must be ${expected}, got ${describe(value)}`);
   return value;
 };
@@ -37,23 +37,23 @@ const integer = (min, max) =>
     (value) => Number.isSafeInteger(value) && value >= min && value <= (max ?? Infinity),
   );
 /** @param {Check} check @param {number} [min] @returns {Check} */
-const list = (check, min = 0) => {
+export const list = (check, min = 0) => {
   const array = is(min ? 'a non-empty array' : 'an array', (value) => Array.isArray(value) && value.length >= min);
   return (value, name) => Array.from(array(value, name), (one, i) => check(one, `${name}[${i}]`));
 };
 
 /** @type {Check} */
 const any = (value) => value;
-const text = is('a string', (value) => typeof value === 'string');
-const id = is('a non-empty string', (value) => typeof value === 'string' && value !== '');
+export const text = is('a string', (value) => typeof value === 'string');
+export const id = is('a non-empty string', (value) => typeof value === 'string' && value !== '');
 /** @type {Check} */
 const user = (value, name) => (Number.isSafeInteger(value) ? String(value) : id(value, name));
 const seq = integer(1);
-const count = integer(0); // 0 means absent
+export const count = integer(0); // 0 means absent
 const pageSize = integer(1, 200);
 const boolean = is('true or false', (value) => [true, false, 0, 1].includes(value));
 /** @type {Check} */
-const flag = (value, name) => (value === undefined ? value : Boolean(boolean(value ?? false, name)));
+export const flag = (value, name) => (value === undefined ? value : Boolean(boolean(value ?? false, name)));
 const callback = is('a function', (value) => typeof value === 'function');
 const record = is('an object', (value) => Boolean(value) && typeof value === 'object' && !Array.isArray(value));
 const role = oneOf('owner', 'admin', 'member');
@@ -72,7 +72,7 @@ const time = is(
  *   of `exclusive`.
  * @returns {Check}
  */
-const object =
+export const object =
   (fields, { some, exclusive = [] } = {}) =>
   (value, name) => {
     /** @type {Record<string, any>} */

@@ -48,7 +48,7 @@ const hasTabs = () => isPage() && typeof BroadcastChannel !== 'undefined';
  * @param {Chat} a
  * @param {Chat} b
  */
-const newestFirst = (a, b) =>
+export const newestFirst = (a, b) =>
   Number(b.pinned) - Number(a.pinned) ||
   Number(a.importedMs > 0) - Number(b.importedMs > 0) ||
   (a.importedMs > 0 ? b.importedMs - a.importedMs || (a.id < b.id ? -1 : 1) : 0) ||
@@ -242,7 +242,8 @@ export class BaseClient extends RequestMethods {
     } else {
       rows = await this.#platform.rows(this.#storageName, this.#options);
     }
-    const engine = new Engine({
+    const engine = new (this.#platform.Engine ?? Engine)({
+      put: this.#platform.put,
       url,
       user,
       token,
@@ -288,6 +289,11 @@ export class BaseClient extends RequestMethods {
     const link = this.#link ?? this.#stoppingLink;
     if (!link) throw new ParleyError({ name: 'closed', message: 'call connect() first' });
     return link.call(method, plain).catch((error) => Promise.reject(withStackOf(error, call)));
+  }
+
+  /** For subclasses. @param {BaseClient} client @param {string} method @param {any[]} args */
+  static callEngine(client, method, ...args) {
+    return client.#call(method, ...args);
   }
 
   /**

@@ -47,7 +47,7 @@ export class Engine {
   connection = { state: 'closed', live: false };
   #connection = this.connection; // the current state, which may not be reported yet
   #options;
-  #context;
+  context;
   #device = '';
   #cache = new ChatCache();
   #messages;
@@ -81,7 +81,7 @@ export class Engine {
       this.#expiry.schedule(ms),
     );
     const context = /** @type {import('./internal.js').Context} */ (this.#services());
-    this.#context = context;
+    this.context = context;
     this.#calls = new Calls(context);
     this.#channels = new Channels(context);
     this.#delivery = new Delivery(context);
@@ -150,7 +150,7 @@ export class Engine {
     await this.#messages.expire(this.#expiry.now);
     await this.#listing.load();
     this.#mutations.load(await rows.range('o/', 'o0'));
-    if (encryption) this.#context.cipher = await encryption.attach(this.#context, device);
+    if (encryption) this.context.cipher = await encryption.attach(this.context, device);
     const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
     this.#updateSession((session, now) => session.connect(now));
@@ -211,7 +211,7 @@ export class Engine {
       pending,
       me: this.#cache.me(items),
       presence: [...this.#hints.presence.values()],
-      encryption: this.#context.cipher.status,
+      encryption: this.context.cipher.status,
     };
   }
 
@@ -278,7 +278,7 @@ export class Engine {
     this.#listing.close();
     this.#expiry.close();
     this.#channels.close();
-    this.#context.cipher.close?.();
+    this.context.cipher.close?.();
     this.#streams.clear();
     this.#delivery.close();
     this.#calls.close();
@@ -298,7 +298,7 @@ export class Engine {
 
   /** @param {import('./internal.js').Action} action */
   #act(action) {
-    if (action.do === 'welcome' || action.do === 'inbox') this.#context.cipher.received?.(action.frame);
+    if (action.do === 'welcome' || action.do === 'inbox') this.context.cipher.received?.(action.frame);
     switch (action.do) {
       case 'attempt':
         this.#persist({ put: [['k/attempt', action.attempt]] });
@@ -366,7 +366,7 @@ export class Engine {
       await this.#persist({}); // persist recent mutations before the program exits
       const error = reason();
       if (error) this.#mutations.abandon(error);
-      if (error) this.#context.cipher.abandon?.(error);
+      if (error) this.context.cipher.abandon?.(error);
     }, 0);
   }
 
@@ -432,7 +432,7 @@ export class Engine {
       return this.#applyEntries(this.#inbox.splice(0, n).map(({ type: _, ...entry }) => /** @type {any} */ (entry)));
     }
     const frame = /** @type {Frame} */ (this.#inbox.shift());
-    if (type === 'resync') return this.#resync(await decryptResponse(this.#context.cipher, this.#cache, frame));
+    if (type === 'resync') return this.#resync(await decryptResponse(this.context.cipher, this.#cache, frame));
     if (type === 'state') return this.#applyState(frame);
     this.#connection = { ...this.#connection, live: this.#connection.state === 'online' };
     this.#streams.focused(this.#hints.open);
@@ -445,7 +445,7 @@ export class Engine {
       await this.#channels.applyNotices(entries);
       return void (await this.#delivery.emit(entries));
     }
-    const plain = await this.#context.cipher.decrypt(entries);
+    const plain = await this.context.cipher.decrypt(entries);
     if (!this.#isClosed) await this.#storeEntries(plain, (stored) => this.#delivery.emit(stored));
   }
 
@@ -557,9 +557,9 @@ export class Engine {
 
   // ---- mutations ----
 
-  /** @param {string} type @param {Record<string, any>} fields @param {string} id @returns {Promise<any>} */
-  write(type, fields, id) {
-    const result = this.#mutations.write(type, fields, id);
+  /** @param {string} type @param {Record<string, any>} fields @param {string} id @param {any[]} [rows] */
+  write(type, fields, id, rows) {
+    const result = this.#mutations.write(type, fields, id, rows);
     this.#rejectIfClosed();
     return result;
   }
@@ -574,7 +574,7 @@ export class Engine {
   ask(type, fields, ms = QUERY_TIMEOUT_MS, skipsCold = false) {
     const frame = { ...fields, type };
     const send = () => this.#calls.ask(frame, ms, skipsCold);
-    const lookup = hasPlaintext(frame) && this.#context.cipher.isSecret?.(type, fields);
+    const lookup = hasPlaintext(frame) && this.context.cipher.isSecret?.(type, fields);
     return lookup ? lookup.then((isSecret) => (isSecret ? Promise.reject(new ParleyError(WITHHELD)) : send())) : send();
   }
 
@@ -583,7 +583,7 @@ export class Engine {
    * @param {string} type @param {Record<string, any>} fields @param {number} [ms]
    */
   async query(type, fields, ms, skipsCold = false) {
-    return decryptResponse(this.#context.cipher, this.#cache, await this.ask(type, fields, ms, skipsCold), fields.chat);
+    return decryptResponse(this.context.cipher, this.#cache, await this.ask(type, fields, ms, skipsCold), fields.chat);
   }
 
   /**
@@ -598,7 +598,7 @@ export class Engine {
   /** @param {string} method @param {any[]} args */
   encryption(method, ...args) {
     this.#rejectIfClosed();
-    return this.#context.cipher.call(method, args);
+    return this.context.cipher.call(method, args);
   }
 
   /** @param {Record<string, any>} fields @returns {Promise<import('./protocol.js').Page>} */
@@ -661,7 +661,7 @@ export class Engine {
    * @param {boolean} on
    */
   typing(chat, on) {
-    if (on) this.#context.cipher.typing?.(chat);
+    if (on) this.context.cipher.typing?.(chat);
     const { show, untilMs = 0 } = this.#cache.me(this.#mutations.items).status;
     const isHidden = show === 'invisible' && (untilMs === 0 || untilMs > this.#options.clock.wall());
     this.#hints.typing(chat, on && !isHidden && !readsLog(this.#cache.get(chat)));
@@ -686,11 +686,11 @@ export class Engine {
     if (!device || this.#isClosed || this.#driver?.phase === 'closed') return;
     this.#delivery.close();
     this.#mutations.close();
-    this.#context.cipher.close?.();
+    this.context.cipher.close?.();
     this.#updateSession((session, now) => session.hurry(now));
     await this.#within(
       LOGOUT_MS,
-      removeOwnDevice(this.#context.ask, this.#device).catch(() => {}),
+      removeOwnDevice(this.context.ask, this.#device).catch(() => {}),
     );
   }
 
@@ -702,7 +702,7 @@ export class Engine {
     this.#isErased = true;
     await this.#logOut();
     await this.close();
-    await this.#context.cipher.erase?.();
+    await this.context.cipher.erase?.();
     await this.#options.rows.erase();
     this.#options.emit('erased', undefined);
   }

@@ -18,13 +18,18 @@ const BACKOFF_CAP_MS = 10000;
 // A 4xx status fails an upload permanently, because the file or the URL is invalid. The statuses in RETRYABLE are
 // exceptions: they are retried, as 5xx statuses are.
 const CLIENT_ERROR = 400;
-const RETRYABLE = new Set([408, 409, 425, 429]);
+export const RETRYABLE = new Set([408, 409, 425, 429]);
 const DENIED = 403; // HTTP status if the signed URL has expired
 // HTTP status if a write-once URL was already used. An earlier attempt then succeeded, but its response was lost.
 const EXISTS = 412;
 
+/** React Native has neither throwIfAborted() nor `reason`. @param {AbortSignal} [signal] */
+function checkAborted(signal) {
+  if (signal?.aborted) throw signal.reason ?? new ParleyError({ name: 'cancelled' });
+}
+
 /** @param {number} ms @param {AbortSignal} [signal] */
-const sleep = (ms, signal) =>
+export const sleep = (ms, signal) =>
   new Promise((done) => {
     const timer = setTimeout(done, ms);
     const wake = () => {
@@ -65,7 +70,35 @@ export async function untilOnline(query, signal, end = performance.now() + RETRY
       if (/** @type {Error} */ (error).name !== 'offline' || performance.now() >= end) throw error;
     }
     await sleep(BACKOFF_BASE_MS, signal);
-    signal?.throwIfAborted();
+    checkAborted(signal);
+  }
+}
+
+/**
+ * @param {Put} put
+ * @param {string} url
+ * @param {Blob | Uint8Array} file
+ * @param {Record<string, string>} headers
+ * @param {AbortSignal | undefined} signal
+ * @param {import('./internal.js').OnProgress} onProgress
+ */
+export async function tryPut(put, url, file, headers, signal, onProgress) {
+  const own = new AbortController();
+  const stop = () => own.abort();
+  let timer = setTimeout(stop, STALLED_MS);
+  const onSent = (/** @type {number} */ sent) => {
+    clearTimeout(timer);
+    timer = setTimeout(stop, STALLED_MS);
+    onProgress(sent);
+  };
+  signal?.addEventListener('abort', stop);
+  try {
+    return await put(url, file, { headers, signal: own.signal, onSent });
+  } catch {
+    return undefined; // the connection failed
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', stop);
   }
 }
 
@@ -98,7 +131,7 @@ export class Files {
     const { size, contentType: type } = description;
     const end = performance.now() + RETRY_FOR_MS;
     for (let isFirst = true; ; isFirst = false) {
-      signal?.throwIfAborted();
+      checkAborted(signal);
       /** @type {Link} */
       const link = await untilOnline(() => this.#ask('upload', { chat, to, contentType: type, size }), signal, end);
       const headers = { 'Content-Type': type, ...(link.writeOnce && { 'If-None-Match': '*' }) };
@@ -121,8 +154,8 @@ export class Files {
    */
   async #send(url, file, { headers, end, signal, onProgress }) {
     for (let n = 0; ; n++) {
-      const answer = await this.#try(url, file, headers, signal, onProgress);
-      signal?.throwIfAborted();
+      const answer = await tryPut(this.#put, url, file, headers, signal, onProgress);
+      checkAborted(signal);
       const isFull = answer?.text.includes('disk_full');
       if (answer && (answer.status < CLIENT_ERROR || isFull || (answer.status < 500 && !RETRYABLE.has(answer.status))))
         return answer;
@@ -132,34 +165,7 @@ export class Files {
           : new ParleyError({ name: 'unavailable', message: 'the file storage does not respond' });
       onProgress(0);
       await sleep(jitteredBackoff(n, BACKOFF_BASE_MS, BACKOFF_CAP_MS), signal);
-      signal?.throwIfAborted();
-    }
-  }
-
-  /**
-   * @param {string} url
-   * @param {Blob | Uint8Array} file
-   * @param {Record<string, string>} headers
-   * @param {AbortSignal | undefined} signal
-   * @param {import('./internal.js').OnProgress} onProgress
-   */
-  async #try(url, file, headers, signal, onProgress) {
-    const own = new AbortController();
-    const stop = () => own.abort();
-    let timer = setTimeout(stop, STALLED_MS);
-    const onSent = (/** @type {number} */ sent) => {
-      clearTimeout(timer);
-      timer = setTimeout(stop, STALLED_MS);
-      onProgress(sent);
-    };
-    signal?.addEventListener('abort', stop);
-    try {
-      return await this.#put(url, file, { headers, signal: own.signal, onSent });
-    } catch {
-      return undefined; // the connection failed
-    } finally {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', stop);
+      checkAborted(signal);
     }
   }
 

@@ -325,6 +325,8 @@ export interface Pending {
   sent?: Sent;
   /** A temporary error such as `disk_full` or `busy`. The client retries the request. */
   delay?: ErrorData;
+  /** With `@parley/client/offline`: the message's `files`, and the progress of their uploads. */
+  files?: (Omit<Attachment, 'ref' | 'key'> & { id: string; sentBytes: number })[];
 }
 
 export interface UploadOptions {
@@ -347,6 +349,8 @@ export interface History<M = Metadata> {
   hasMore: boolean;
   /** `device` if the page was served from local storage alone. */
   from: 'device' | 'server';
+  /** With `@parley/client/offline`: the page is not on the device, so it has only the chat's last message. */
+  incomplete?: boolean;
 }
 export interface HistoryOptions {
   /** Set at most one of `before`, `after` and `around`. Without them, the newest messages are returned. */

@@ -40,6 +40,7 @@ const browser = {
 };
 
 export class Client extends BaseClient {
+  static platform = browser;
   /** @param {import('./index.js').Options} options */
   constructor(options) {
     super(options, browser);

@@ -170,6 +170,8 @@ export interface OutboxItem extends Pending {
   count?: number;
   /** For `read.all`: the highest `order` of any chat at the time of the call. */
   order?: number;
+  /** With offline/: the request may have left the device. */
+  tried?: boolean;
 }
 
 export interface Kept {
@@ -255,6 +257,7 @@ export interface EngineOwner {
 }
 /** The functions that differ between browsers and Node. */
 export interface Platform {
+  Engine?: typeof Engine;
   /** Creates IDs for requests, devices and tabs. */
   newId: () => string;
   /** Resolves when the page is idle. */
@@ -279,6 +282,11 @@ export interface Services extends Pick<EngineOptions, 'user' | 'rows' | 'clock' 
   expiry: ExpiryTimer;
   /** With the option `encryption`, start() replaces it before it connects. */
   cipher: Cipher;
+  /** The hooks of offline/ into the outbox. They wrap the cipher's methods of the same names. */
+  offline?: Pick<Cipher, 'prepare' | 'recover'> & {
+    /** Returns the rows to write while the item's row is deleted. `sent` is the response that confirmed it. */
+    ended(item: OutboxItem, sent?: Pending['sent']): Put[];
+  };
 
   sendMode: () => SendMode;
   isOnline: () => boolean;
@@ -320,9 +328,21 @@ export interface Parts {
   mutations: Pick<Mutations, 'isConverting' | 'reset' | 'resume' | 'rulesChanged'>;
 }
 
+/** The context of offline/, which extends these parts. */
+export interface OfflineContext extends Context {
+  calls: Calls;
+  listing: Listing;
+  mutations: Mutations;
+}
+/** An attachment in the outbox whose bytes are in the storage. It has no `ref` until it is uploaded. */
+export interface LocalFile extends Partial<Attachment> {
+  local: { id: string; chunks: number; uploadedMs?: number };
+}
+
 // ---- options ----
 
 export interface EngineOptions {
+  put: PutFile;
   user: string;
   name?: string;
   /** The number of entries to keep per chat. */

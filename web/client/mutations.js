@@ -44,7 +44,7 @@ const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leav
  * @param {OutboxItem} [value] Omit it to delete the row.
  * @returns {import('./internal.js').Put}
  */
-const rowOf = ({ n }, value) => [`o/${padded(n)}`, value];
+export const rowOf = ({ n }, value) => [`o/${padded(n)}`, value];
 
 /** @param {ErrorData} error @returns {ErrorData} */
 const errorData = ({ name, message = name, code = 0, restriction }) => ({
@@ -56,7 +56,7 @@ const errorData = ({ name, message = name, code = 0, restriction }) => ({
 
 export class Mutations {
   #context;
-  #outbox;
+  outbox;
   /** @type {Map<string, {promise: Promise<any>} & Promised>} The callers' promises, by item identity. */
   #results = new Map();
   /** @type {Map<number, OutboxItem>} Request key -> outbox item. */
@@ -86,17 +86,17 @@ export class Mutations {
   /** @param {import('./internal.js').Context} context */
   constructor(context) {
     this.#context = context;
-    this.#outbox = new Outbox((user) => context.cache.directWith(user));
+    this.outbox = new Outbox((user) => context.cache.directWith(user));
   }
 
   /** @param {OutboxItem[]} items The items read from storage. */
   load(items) {
-    this.#outbox.load(items);
+    this.outbox.load(items);
     this.#lastItem = items.at(-1)?.n ?? 0;
     this.#trimRejected();
   }
   get items() {
-    return this.#outbox.items;
+    return this.outbox.items;
   }
   /** The outbox items as the application sees them. */
   get pending() {
@@ -163,20 +163,21 @@ export class Mutations {
    * @param {string} type
    * @param {Record<string, any>} fields
    * @param {string} id The idempotency key: repeated calls with the same ID and recipient are executed once.
+   * @param {import('./internal.js').Put[]} [rows] Stored in the same write.
    * @returns {Promise<any>}
    */
-  write(type, fields, id) {
+  write(type, fields, id, rows = []) {
     const identity = identityOf({ id, fields });
     const known = this.#results.get(identity);
     if (known) return known.promise;
-    const problem = this.#validate(type, fields);
+    const problem = this.validate(type, fields);
     if (problem) return Promise.reject(new ParleyError(problem));
-    const item = this.#outbox.find({ id, fields });
+    const item = this.outbox.find({ id, fields });
     if (item?.sent) return Promise.resolve(fields.stream ? { ...item.sent, dup: true } : item.sent);
     if (item?.error) return Promise.reject(new ParleyError(item.error));
     const result = this.#newResult(identity);
     this.#context.hints.written(fields.chat);
-    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#context.clock.wall() });
+    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#context.clock.wall() }, rows);
     return result;
   }
 
@@ -192,7 +193,7 @@ export class Mutations {
   }
 
   /** @param {string} type @param {Record<string, any>} fields @returns {ErrorData | undefined} */
-  #validate(type, { body }) {
+  validate(type, { body }) {
     if (this.#isClosed) return { name: 'closed', message: 'the client is closed', code: 0 };
     const limit = type === 'draft' ? DRAFT_MAX : TEXT_MAX;
     const length = typeof body === 'string' && body.length > limit ? lengthOf(body) : 0;
@@ -203,16 +204,16 @@ export class Mutations {
       return { name: 'outbox_full', message: `the outbox is full: ${OUTBOX_MAX} requests are pending`, code: 0 };
   }
 
-  /** @param {OutboxItem} item */
-  async #put(item) {
+  /** @param {OutboxItem} item @param {import('./internal.js').Put[]} rows */
+  async #put(item, rows) {
     if (item.type === 'read.all') item.order = this.#context.cache.newestOrder;
     if (item.type === 'read') item.count = await this.#countAt(item);
     const chat = item.type === 'read' ? this.#context.cache.get(item.fields.chat) : undefined;
     // For a channel, set `known` to the seq of the newest post that the client has loaded. The server then notifies the
     // client only of posts after that seq.
     if (chat?.channel) item.fields = { ...item.fields, known: Math.max(item.fields.seq, chat.last?.seq ?? 0) };
-    await this.#context.persist({ put: [rowOf(item, item)] });
-    const replaced = this.#outbox.put(item);
+    await this.#context.persist({ put: [...rows, rowOf(item, item)] });
+    const replaced = this.outbox.put(item);
     if (replaced.length > 0) await this.#context.persist({ put: replaced.map((one) => rowOf(one)) });
     for (const one of replaced) this.#settle(one, ({ done }) => done({ type: 'done' }));
     this.#touch(item);
@@ -226,7 +227,7 @@ export class Mutations {
     this.#isSendScheduled = true;
     queueMicrotask(() => {
       this.#isSendScheduled = false;
-      this.#notify();
+      this.notify();
       this.send();
     });
   }
@@ -250,7 +251,7 @@ export class Mutations {
   send() {
     const mode = this.#context.sendMode();
     if (this.#isClosed || mode === 'none') return;
-    for (const item of this.#outbox.next(({ fields }) => mode === 'early' && this.#context.cache.isEncrypted(fields))) {
+    for (const item of this.outbox.next(({ fields }) => mode === 'early' && this.#context.cache.isEncrypted(fields))) {
       if (item.fields.keepMentions) this.#sendWithMentions(item);
       else this.#request(item);
     }
@@ -259,14 +260,14 @@ export class Mutations {
 
   #sendFollower() {
     if (this.#areFollowersPaused) return;
-    const item = this.#context.sendMode() === 'pipelined' && this.#outbox.nextFollower();
+    const item = this.#context.sendMode() === 'pipelined' && this.outbox.nextFollower();
     if (item) this.#request(item);
   }
 
   /** @param {OutboxItem} item A follower that has to be sent again. */
   #putBack(item) {
     if (!this.#isWanted(item)) return;
-    this.#outbox.putBack(item);
+    this.outbox.putBack(item);
     this.#pauseFollowers();
   }
 
@@ -285,8 +286,8 @@ export class Mutations {
    * @param {OutboxItem} item
    */
   async #request(item, attempt = 0) {
-    const { cipher, persist, cache } = this.#context;
-    const preparing = cipher.prepare(item, async (fields) => {
+    const { cipher, persist, cache, offline } = this.#context;
+    const preparing = (offline ?? cipher).prepare(item, async (fields) => {
       item.fields = fields;
       if (this.#isWanted(item)) await persist({ put: [rowOf(item, item)] });
     });
@@ -299,9 +300,9 @@ export class Mutations {
     if (!this.#isWanted(item)) return void this.#delays.delete(identityOf(item));
     // The chat may have become encrypted meanwhile, or the connection may have changed.
     const mayFollow = fields && !fields.epoch && this.#context.sendMode() === 'pipelined';
-    if (this.#outbox.predecessorOf(item) && !mayFollow) return this.#putBack(item);
+    if (this.outbox.predecessorOf(item) && !mayFollow) return this.#putBack(item);
     if (error) return this.#notPrepared(item, error, attempt);
-    if (this.#delays.delete(identityOf(item))) this.#notify();
+    if (this.#delays.delete(identityOf(item))) this.notify();
     if (fields) return this.#transmit(item, fields, attempt);
     this.#finish(item, { type: 'done' });
     persist({ put: cache.takeDirtyRows() });
@@ -309,7 +310,7 @@ export class Mutations {
 
   /** @param {OutboxItem} item */
   #isWanted(item) {
-    return !this.#isClosed && this.#outbox.isBusy(item);
+    return !this.#isClosed && this.outbox.isBusy(item);
   }
 
   /** @param {OutboxItem} item @param {ErrorData} error @param {number} attempt */
@@ -320,7 +321,7 @@ export class Mutations {
     this.#delays.delete(identityOf(item));
     if (!KEYS_MISSING.test(error.name)) return this.#reject(item, errorData(error));
     this.#delays.set(identityOf(item), { ...errorData(error), afterMs: SOON_MS });
-    if (item.type === 'send') this.#outbox.slow(item);
+    if (item.type === 'send') this.outbox.slow(item);
     if (reported !== error.name) {
       this.#scheduleSend();
       this.#context.emit('held', errorData(error));
@@ -353,7 +354,7 @@ export class Mutations {
   /** @param {OutboxItem} item @param {Record<string, any>} fields @param {number} attempt */
   #transmit(item, fields, attempt) {
     const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
-    const predecessor = this.#outbox.predecessorOf(item);
+    const predecessor = this.outbox.predecessorOf(item);
     let key = 0;
     key = this.#context.calls.request(
       { ...fields, type: item.type, ...id, ...(predecessor && { predecessor }) },
@@ -364,22 +365,23 @@ export class Mutations {
         this.#intervals.delete(key);
         this.#delays.delete(identityOf(item));
         const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
-        const needsKeys = hasText && this.#context.cipher.recover?.(fields, frame.name, frame.message);
+        const { offline, cipher } = this.#context;
+        const needsKeys = hasText && (offline ?? cipher).recover?.(fields, frame.name, frame.message);
         const isTemporary = frame.type === 'error' && (frame.retry ?? 'no') !== 'no';
         if (isTemporary && !NOT_EXECUTED.test(frame.name)) this.#inDoubt.add(item);
         if (predecessor && (needsKeys || isTemporary)) return this.#putBack(item);
-        if (needsKeys) this.#outbox.stopFollowers(item);
+        if (needsKeys) this.outbox.stopFollowers(item);
         if (needsKeys) this.#hold(item, attempt);
         else this.#finish(item, frame);
       },
     );
     // Record the request key only if the item is still in flight. The session may already have rejected it
     // synchronously.
-    if (!this.#outbox.isBusy(item)) return;
+    if (!this.outbox.isBusy(item)) return;
     this.#sending.set(key, item);
     this.#intervals.set(key, slowInterval(this.#context.cache.get(item.fields.chat)));
     if (item.type !== 'send' || fields.epoch || this.#intervals.get(key)) return;
-    this.#outbox.allowFollower(item);
+    this.outbox.allowFollower(item);
     this.#sendFollower();
   }
 
@@ -434,11 +436,11 @@ export class Mutations {
   delayed(key, { name, message = name, code = 0, afterMs = 0, chatLimit }) {
     const item = this.#sending.get(key);
     if (!item) return;
-    this.#outbox.stopFollowers(item);
+    this.outbox.stopFollowers(item);
     const last = this.#delays.get(identityOf(item));
     if (!last || last.name !== name || last.chatLimit !== chatLimit || (last.afterMs ?? 0) < afterMs) {
       this.#delays.set(identityOf(item), { name, message, code, afterMs, ...(chatLimit && { chatLimit }) });
-      this.#notify();
+      this.notify();
     }
     this.#letOthersPass(item, chatLimit);
   }
@@ -447,7 +449,7 @@ export class Mutations {
   #letOthersPass(item, chatLimit) {
     const isPassable = item.type === 'send' ? chatLimit : chatLimit === 'cold_storage' && item.fields.seq;
     if (!isPassable) return;
-    this.#outbox.slow(item);
+    this.outbox.slow(item);
     this.#scheduleSend();
   }
 
@@ -467,10 +469,10 @@ export class Mutations {
   arrived(entry) {
     const { chat, seq, messageId, tsMs, clientMsgId } = entry;
     this.#arriving.delete(`${chat} ${seq}`);
-    for (const item of this.#outbox.confirmedBy(entry)) {
+    for (const item of this.outbox.confirmedBy(entry)) {
       this.#finish(item, { type: 'ack', chat, seq, messageId, tsMs, clientMsgId });
-      this.#outbox.remove(item);
-      this.#notify();
+      this.outbox.remove(item);
+      this.notify();
       this.send();
     }
   }
@@ -482,15 +484,15 @@ export class Mutations {
    */
   reset() {
     const { cache, clock } = this.#context;
-    this.#outbox.drop(this.items.filter(({ sent }) => sent && cache.has(sent.chat, sent.seq)));
+    this.outbox.drop(this.items.filter(({ sent }) => sent && cache.has(sent.chat, sent.seq)));
     const waiting = this.items.filter(({ sent }) => sent);
     clock.clear(this.#resyncTimer);
     if (waiting.length > 0 && !this.#isClosed)
       this.#resyncTimer = clock.set(() => {
-        this.#outbox.drop(waiting);
-        this.#notify();
+        this.outbox.drop(waiting);
+        this.notify();
       }, RESYNC_WAIT_MS);
-    this.#notify();
+    this.notify();
   }
 
   /**
@@ -500,41 +502,46 @@ export class Mutations {
    */
   #finish(given, frame) {
     const { cache, optimistic, persist } = this.#context;
-    const item = this.#outbox.find(given);
+    const item = this.outbox.find(given);
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
     if (type === 'error') return this.#reject(item, errorData(/** @type {any} */ (frame)));
-    if (item.type === 'send') this.#outbox.remember(item.id);
+    if (item.type === 'send') this.outbox.remember(item.id);
     const isArriving = this.#arriving.has(`${answer.chat} ${answer.seq}`);
     const isHere = item.type !== 'send' || (cache.has(answer.chat, answer.seq) && !isArriving);
-    if (isHere) this.#outbox.remove(item);
+    if (isHere) this.outbox.remove(item);
     // Otherwise the sent message stays in `pending` until its inbox entry arrives.
-    else this.#outbox.confirm(item, /** @type {any} */ (answer));
+    else this.outbox.confirm(item, /** @type {any} */ (answer));
     const addsEntry = item.type !== 'message.react' || !cache.get(item.fields.chat)?.channel;
     if (isChange(item) && addsEntry && !cache.has(answer.chat, answer.seq))
       optimistic.confirm({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#context.clock.wall());
     // Until its state update arrives, a confirmed draft exists only in the chat's row. The next engine must find it.
-    persist({ put: [rowOf(item), ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });
+    persist({ put: [...this.#endRows(item, answer), ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });
     this.#context.channels.confirmed(item, answer);
     this.#settle(item, ({ done }) => done(answer));
     // Mark the affected chats as changed. No `changed` event is emitted for the message, because the optimistic
     // update has already shown the result.
     cache.touch(item);
-    this.#notify();
+    this.notify();
     this.send();
+  }
+
+  /** @param {OutboxItem} item @param {any} [sent] */
+  #endRows(item, sent) {
+    return [rowOf(item), ...(this.#context.offline?.ended(item, sent) ?? [])];
   }
 
   /** @param {OutboxItem} item @param {ErrorData} error */
   #reject(item, error) {
-    this.#outbox.stopFollowers(item);
+    this.outbox.stopFollowers(item);
     this.#pauseFollowers();
-    const refused = this.#outbox.refuse(item, error);
+    const refused = this.outbox.refuse(item, error);
     // The start of a stream has no text to keep, and its caller may still send an ordinary message instead.
     const isText = item.type === 'send' && !item.fields.stream;
-    if (!isText) this.#outbox.remove(refused);
-    this.#context.persist({ put: [rowOf(item, isText ? refused : undefined)] });
+    if (!isText) this.outbox.remove(refused);
+    this.#context.persist({ put: isText ? [rowOf(item, refused)] : this.#endRows(refused) });
     this.#trimRejected();
     this.#settle(item, ({ fail }) => fail(new ParleyError(error)));
     this.#changed(item);
@@ -548,8 +555,8 @@ export class Mutations {
     if (this.items.length <= REFUSED_MAX) return;
     const old = this.items.filter(({ error }) => error).slice(0, -REFUSED_MAX);
     if (old.length === 0) return;
-    this.#outbox.drop(old);
-    this.#context.persist({ put: old.map((item) => rowOf(item)) });
+    this.outbox.drop(old);
+    this.#context.persist({ put: old.flatMap((item) => this.#endRows(item)) });
   }
 
   /** @param {OutboxItem} item @param {(result: Promised) => void} how */
@@ -562,7 +569,7 @@ export class Mutations {
   /** @param {OutboxItem} item */
   #changed(item) {
     this.#touch(item);
-    this.#notify();
+    this.notify();
   }
   /** @param {OutboxItem} item */
   #touch(item) {
@@ -571,7 +578,7 @@ export class Mutations {
     if (isChange(item))
       messages.serialize(() => messages.get([/** @type {any} */ (item.fields)])).then(emitChanged, () => {});
   }
-  #notify() {
+  notify() {
     if (this.items.length <= THROTTLE_ABOVE) this.#emitPending();
     else this.#throttleTimer ??= this.#context.clock.set(() => this.#emitPending(), THROTTLE_MS);
     this.#context.show();
@@ -588,9 +595,9 @@ export class Mutations {
   #withdraw(item) {
     if (this.#held.has(item)) return true;
     if (this.#inDoubt.has(item)) return false;
-    if (!this.#outbox.isBusy(item)) return true;
+    if (!this.outbox.isBusy(item)) return true;
     const [key] = [...this.#sending].find(([, one]) => one === item) ?? [];
-    if (!key) return Boolean(this.#outbox.predecessorOf(item)); // a follower that is still being prepared
+    if (!key) return Boolean(this.outbox.predecessorOf(item)); // a follower that is still being prepared
     if (!this.#context.calls.withdraw(key)) return false;
     this.#sending.delete(key);
     this.#intervals.delete(key);
@@ -603,15 +610,15 @@ export class Mutations {
     // cancel(error.id) must spare the other chats' messages.
     const item = open.find(({ error }) => error) ?? open.find((one) => this.#withdraw(one));
     if (!item) {
-      const follower = open.find((one) => this.#outbox.isReturning(one) && !this.#inDoubt.has(one));
+      const follower = open.find((one) => this.outbox.isReturning(one) && !this.#inDoubt.has(one));
       if (!follower || this.#isClosed) return false;
       await new Promise((/** @type {import('./internal.js').Resolve} */ resume) => {
         this.#cancelling.set(follower, [...(this.#cancelling.get(follower) ?? []), resume]);
       });
       return !this.#isClosed && this.cancel(id);
     }
-    this.#outbox.remove(item);
-    await this.#context.persist({ put: [rowOf(item)] });
+    this.outbox.remove(item);
+    await this.#context.persist({ put: this.#endRows(item) });
     this.#settle(item, ({ fail }) =>
       fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })),
     );

@@ -45,6 +45,7 @@ const node = {
 };
 
 export class Client extends BaseClient {
+  static platform = node;
   /** @param {import('./index.js').Options} options */
   constructor(options) {
     super(options, node);

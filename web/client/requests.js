@@ -107,10 +107,10 @@ export class Requests {
     return this.#all.get(key)?.tries === 0 && this.#all.delete(key);
   }
 
-  /** Ends the retry delay of a request. @param {number} key */
-  release(key) {
+  /** Ends the retry delay of a request at the time `at`. @param {number} key */
+  release(key, at = 0) {
     const request = this.#all.get(key);
-    if (request) request.at = 0;
+    if (request) request.at = at;
   }
 
   /** Marks all requests as unsent, because they may have been lost with the connection. */

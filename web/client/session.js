@@ -237,6 +237,10 @@ export class Session {
   withdraw(key) {
     return this.#requests.withdraw(key);
   }
+  /** Holds a request until retryNow(). @param {number} key */
+  hold(key) {
+    this.#requests.release(key, Infinity);
+  }
   /** Retries a delayed request at once. @param {number} key @param {number} now */
   retryNow(key, now) {
     this.#requests.release(key);

@@ -1,13 +1,18 @@
 // Maps the driver protocol's calls and visible state to the public API of @parley/client.
 import { decode, toWireNames } from '../../../web/client/codec.js';
-import { Conversation } from '../../../web/client/react/conversation.js';
+import { Conversation, pendingIn } from '../../../web/client/react/conversation.js';
 
 /** @typedef {import('../runner/match.mjs').Json} Json */
+
+const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone'];
+
+/** @param {Json} file */
+const toFile = ({ text, ...file }) => ({ ...file, bytes: Buffer.from(text) });
 
 export class App {
   #client;
   #report;
-  /** @type {{chat: string, conversation: Conversation, unsubscribe: () => void, typing: string[]} | undefined} */
+  /** @type {{chat: string, to?: string, conversation: Conversation, unsubscribe: () => void, typing: string[]} | undefined} */
   #open;
 
   /** @param {any} client @param {(effect: Json) => void} report */
@@ -16,6 +21,10 @@ export class App {
     this.#report = (effect) => report(toWireNames(effect));
     client.on('typing', ({ chat, users }) => {
       if (chat === this.#open?.chat) this.#open.typing = users;
+    });
+    client.on('chats', () => {
+      const { chat, to } = this.#open ?? {};
+      if (!chat && client.directWith(to)) this.#show({ to });
     });
     client.setActivity('active');
     this.started = client.connect();
@@ -29,15 +38,29 @@ export class App {
     );
   }
 
+  get #changes() {
+    return this.#client.pending.filter(({ type }) => type !== 'send' && type !== 'read');
+  }
+
   view() {
     const { connection, chats, pending, presence } = this.#client;
+    const state = this.#open?.conversation.snapshot();
     const value = {
+      capabilities: CAPABILITIES,
       connection: connection.state,
       chats: chats.map(({ id, ...chat }) => ({ chat: id, ...chat })),
-      messages: this.#open?.conversation.snapshot().messages,
+      ...state,
+      openPending: state && pendingIn(this.#client, pending, this.#open ?? {}, state).map(({ fields }) => fields),
+      changes: this.#changes.map(({ type, error }) => ({ type, error: error?.name })),
       pending: pending
         .filter(({ type }) => type === 'send')
-        .map(({ id, fields, error }) => ({ clientMsgId: id, body: fields.body, error: error?.name })),
+        .map(({ id, fields, error, atMs, files }) => ({
+          clientMsgId: id,
+          createdMs: atMs,
+          files,
+          body: fields.body,
+          error: error?.name,
+        })),
       typing: this.#open?.typing,
       online: [...presence.values()].filter(({ state }) => state === 'online').map(({ user }) => user),
     };
@@ -49,14 +72,24 @@ export class App {
     const client = this.#client;
     const { chat, seq, ...options } = args;
     const methods = {
-      send: () => client.send(args),
+      send: () => client.send({ ...args, files: args.files?.map(toFile) }),
+      push_reply: () => client.send(args), // in React Native, a push handler shares the app's client
+      retry: () => client.retry(args.clientMsgId),
+      edit_pending: () => client.editPending(args.clientMsgId, args.body),
+      cancel_change: () => client.cancel(this.#changes[args.index ?? 0].id),
+      retry_change: () => client.retry(this.#changes[args.index ?? 0].id),
+      pin: () => client.pin(chat, seq, !args.off),
+      pin_chat: () => client.pinChat(chat, !args.off),
+      draft: () => client.saveDraft(chat, args.body ?? '', args.replyTo),
       cancel: () => client.cancel(args.clientMsgId),
       edit: () => client.edit(chat, seq, args.body),
       delete: () => client.remove(chat, seq, options),
       react: () => client.react(chat, seq, args.reaction, !args.off),
       read: () => client.read(chat, seq),
       history: () => client.history(chat, options),
-      open: () => this.#show(chat),
+      open: () => this.#show(args),
+      load_older: () => this.#open?.conversation.loadOlder(),
+      load_newer: () => this.#open?.conversation.loadNewer(),
       typing: () => client.typing(chat),
       watch: () => client.watch(args.users),
       foreground: () => client.setActivity('active'),
@@ -68,16 +101,12 @@ export class App {
     return await methods[method]();
   }
 
-  /** @param {string} chat */
-  #show(chat) {
-    if (this.#open) {
-      this.#open.unsubscribe();
-      this.#client.open(this.#open.chat, false);
-      this.#open = undefined;
-    }
-    if (!chat) return;
-    this.#client.open(chat);
-    const conversation = new Conversation(this.#client, chat);
-    this.#open = { chat, conversation, unsubscribe: conversation.subscribe(() => {}), typing: [] };
+  /** @param {Json} target */
+  #show({ to, around, chat = this.#client.directWith(to)?.id }) {
+    this.#open?.unsubscribe();
+    if (this.#open?.chat) this.#client.open(this.#open.chat, false);
+    if (chat) this.#client.open(chat);
+    const conversation = new Conversation(this.#client, chat, undefined, around);
+    this.#open = { chat, to, conversation, unsubscribe: conversation.subscribe(() => {}), typing: [] };
   }
 }

@@ -1,7 +1,7 @@
 // The conformance driver of @parley/client.
 // usage: node driver.mjs [live URL USER TOKEN STORAGE_FILE]
 import { createInterface } from 'node:readline';
-import { Client } from '../../../web/client/node.js';
+import { Client } from '../../../web/client/offline/node.js';
 import { App } from './app.mjs';
 import { Simulation } from './simulation.mjs';
 

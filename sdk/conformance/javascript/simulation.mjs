@@ -2,6 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { BaseClient } from '../../../web/client/client.js';
+import { OfflineClient } from '../../../web/client/offline/client.js';
+import { SessionEnded } from '../../../web/client/offline/engine.js';
 import { MemoryRows } from '../../../web/client/storage/memory.js';
 import { OwnRows } from '../../../web/client/storage/own.js';
 import { App } from './app.mjs';
@@ -21,6 +23,7 @@ export class Simulation {
   #app;
   #socket;
   #token;
+  #upload;
 
   // The client has no option for its clock, so this replaces the clock of the whole process.
   constructor() {
@@ -43,7 +46,7 @@ export class Simulation {
   }
 
   /** @param {Json} command */
-  start({ user, now_ms, random, writes }) {
+  start({ user, now_ms, random, writes, needs = [] }) {
     this.#timers.clear(); // the previous client is idle, so it never runs again
     this.#log.length = writes;
     this.#now = now_ms;
@@ -57,16 +60,19 @@ export class Simulation {
       newId: randomUUID,
       open: (_, events) => this.#openSocket(events),
       rows: () => OwnRows.open(() => this.#openStorage(), user),
-      put: () => Promise.reject(new Error('scenarios upload no files')),
+      put: (url, bytes, options) => this.#put(url, bytes, options),
     };
-    const client = new BaseClient({ url: 'ws://parley.invalid/v1/ws', user, token }, platform);
+    const options = { url: 'ws://parley.invalid/v1/ws', user, token };
+    const prefetchChats = needs.includes('prefetch') ? undefined : 0;
+    const client =
+      needs.length > 0 ? new OfflineClient({ ...options, prefetchChats }, platform) : new BaseClient(options, platform);
     this.#app = new App(client, (effect) => this.#effects.push(effect));
   }
 
   /** @param {Json} command */
-  token({ token, error }) {
+  token({ token, error, ended }) {
     if (token) this.#token.resolve(token);
-    else this.#token.reject(new Error(error));
+    else this.#token.reject(ended ? new SessionEnded() : new Error(error));
   }
   opened() {
     this.#socket.opened();
@@ -82,6 +88,15 @@ export class Simulation {
   /** @param {Json} command */
   call(command) {
     this.#app.call(command);
+  }
+  /** @param {Json} command */
+  put_progress({ bytes }) {
+    this.#upload.onSent(bytes);
+  }
+  /** @param {Json} command */
+  put_done({ status }) {
+    if (status) this.#upload.resolve({ status, text: '' });
+    else this.#upload.reject(new Error('the connection failed'));
   }
   view() {
     this.#app.view();
@@ -121,6 +136,25 @@ export class Simulation {
       send: (text) => this.#effects.push({ is: 'send', text }),
       close: () => this.#effects.push({ is: 'close' }),
     };
+  }
+
+  /** @param {string} url @param {Uint8Array} bytes @param {Json} options */
+  #put(url, bytes, { headers, signal, onSent }) {
+    const text = Buffer.from(bytes).toString();
+    this.#effects.push({
+      is: 'put',
+      url,
+      content_type: headers['Content-Type'],
+      write_once: 'If-None-Match' in headers,
+      text,
+    });
+    return new Promise((resolve, reject) => {
+      this.#upload = { resolve, reject, onSent };
+      signal.addEventListener('abort', () => {
+        this.#effects.push({ is: 'abort' });
+        reject(signal.reason);
+      });
+    });
   }
 
   #openStorage() {

@@ -4,8 +4,9 @@ import { isNoAccess, isOffline } from '../errors.js';
 
 /**
  * @typedef {import('../protocol.js').Message} Message
- * @typedef {Omit<import('./index.js').Messages, 'pending' | 'loadOlder'>} State
+ * @typedef {Omit<import('./index.js').PagedMessages, 'pending' | 'loadOlder' | 'loadNewer'>} State
  * @typedef {{message: Message, isNew: boolean}} Update
+ * @typedef {{before?: number, after?: number, around?: number}} Position
  */
 
 /**
@@ -20,28 +21,52 @@ function applied(messages, { message, isNew }) {
   return isNew || at < 0 ? messages : messages.map((one, i) => (i === at ? message : one));
 }
 
+/** A new message cannot be appended to a list that ends early. @param {Update} update @param {boolean} hasNewer */
+const fits = ({ isNew, message }, hasNewer) => !(isNew && hasNewer) || message.chatDeleted;
+
+/**
+ * Returns the pending messages to show below a list.
+ * @param {import('../index.js').Client} client
+ * @param {import('../index.js').Pending[]} outbox
+ * @param {{chat?: string | null, to?: string}} where
+ * @param {State} state
+ */
+export function pendingIn(client, outbox, { chat, to }, { messages, hasNewer }) {
+  if (hasNewer) return [];
+  const own = new Set(messages.filter(({ sender }) => sender === client.user).map((one) => one.clientMsgId));
+  const peer = to ?? (chat ? client.chat(chat)?.peer : undefined);
+  return outbox.filter(
+    ({ id, type, fields }) =>
+      type === 'send' && (fields.to ? fields.to === peer : fields.chat === chat) && !own.has(id),
+  );
+}
+
 export class Conversation {
   #client;
   #chat;
   #limit;
+  #around; // the seq at which to load the list again, until the list has reached the newest message
   /** @type {State} */
   #state;
   #changed = () => {};
   /** @type {Update[] | null} The updates since the running load began, or null. Its page may predate them. */
   #updates = null;
   #isCurrent = false; // true if the newest page was requested after the client had caught up with the server
+  #isIncomplete = false;
   #loadedAccess = ''; // the value of #access when the last load began
 
   /**
    * @param {import('../index.js').Client} client
    * @param {string | null | undefined} chat
    * @param {number} [limit]
+   * @param {number} [around]
    */
-  constructor(client, chat, limit) {
+  constructor(client, chat, limit, around) {
+    this.#around = around || undefined;
     this.#client = client;
     this.#chat = chat ?? '';
     this.#limit = limit;
-    this.#state = { messages: [], hasMore: false, loading: Boolean(chat), error: null };
+    this.#state = { messages: [], hasMore: false, hasNewer: false, loading: Boolean(chat), error: null };
     this.initial = this.#state;
   }
 
@@ -59,7 +84,8 @@ export class Conversation {
       client.on('gap', ({ chat }) => void (chat === this.#chat && this.#load())),
       client.on('connection', ({ state, live }) => {
         const isFirst = state !== 'closed' && this.#state.loading && !this.#updates;
-        if (isFirst || (live && !this.#isCurrent)) this.#load();
+        const isRetry = state === 'connecting' && this.#isIncomplete;
+        if (isFirst || isRetry || (live && !this.#isCurrent)) this.#load();
       }),
       client.on('chats', (chats) => {
         if (chats.some(({ id }) => id === this.#chat) && (isOffline(this.#state.error) || this.#isOutdated))
@@ -75,7 +101,12 @@ export class Conversation {
 
   loadOlder = async () => {
     const { messages, hasMore, loading, error } = this.#state;
-    if (!loading && (hasMore || error)) await this.#load(hasMore ? messages[0]?.seq : undefined);
+    if (!loading && (hasMore || error)) await this.#load({ before: hasMore ? messages[0]?.seq : undefined });
+  };
+
+  loadNewer = async () => {
+    const { messages, hasNewer, loading } = this.#state;
+    if (!loading && hasNewer) await this.#load({ after: messages.at(-1)?.seq });
   };
 
   // What the chat list says about the user's access to the chat.
@@ -103,23 +134,28 @@ export class Conversation {
   #take(update) {
     if (update.message.chat !== this.#chat) return;
     this.#updates?.push(update);
+    if (!fits(update, this.#state.hasNewer)) return;
+    if (update.message.chatDeleted) this.#set({ hasNewer: false });
     const messages = applied(this.#state.messages, update);
     if (messages !== this.#state.messages) this.#set({ messages });
   }
 
   /**
-   * Loads the page before the seq `before` and prepends it to the list. Without `before`, replaces the list with the
+   * Adds the page before or after a seq to the list. Without one, replaces the list with the page at #around, or the
    * newest page. The result of any load that is still running is discarded.
-   * @param {number} [before]
+   * @param {{before?: number, after?: number}} [where]
    */
-  async #load(before) {
+  async #load({ before, after } = {}) {
+    const isFirst = !before && !after;
+    const around = isFirst ? this.#around : undefined;
     /** @type {Update[]} */
     const updates = [];
     this.#updates = updates;
-    if (!before) this.#isCurrent = this.#client.connection.live;
+    if (isFirst) this.#isCurrent = this.#client.connection.live;
     this.#loadedAccess = this.#access;
     this.#set({ loading: true, error: null });
-    const result = await this.#client.history(this.#chat, { before, limit: this.#limit }).then(
+    const newest = this.#client.chat(this.#chat)?.last?.seq ?? 0;
+    const result = await this.#page({ before, after, around }).then(
       (page) => ({ page, error: null }),
       (error) => ({ page: null, error }),
     );
@@ -128,12 +164,36 @@ export class Conversation {
     if (!result.page) {
       const { error } = result;
       const isRejected = error.code > 0 && !isOffline(error);
-      if (!before && !isRejected) this.#isCurrent = false;
-      this.#set({ loading: false, error, ...(isNoAccess(error) && { messages: [], hasMore: false }) });
+      if (isFirst && !isRejected) this.#isCurrent = false;
+      this.#set({ loading: false, error, ...(isNoAccess(error) && { messages: [], hasMore: false, hasNewer: false }) });
       if (this.#isOutdated) this.#load();
       return;
     }
-    const messages = [...result.page.messages, ...(before ? this.#state.messages : [])];
-    this.#set({ messages: updates.reduce(applied, messages), hasMore: result.page.hasMore, loading: false });
+    const { page } = result;
+    if (isFirst) this.#isIncomplete = Boolean(page.incomplete);
+    if (page.incomplete) this.#isCurrent = false;
+    const old = this.#state;
+    const messages = [...(after ? old.messages : []), ...page.messages, ...(before ? old.messages : [])];
+    const endsEarly = (messages.at(-1)?.seq ?? newest) < newest;
+    const hasNewer = before ? old.hasNewer : endsEarly && Boolean(after ? page.hasMore : around);
+    if (after && !hasNewer) this.#around = undefined;
+    this.#set({
+      messages: updates.filter((update) => fits(update, hasNewer)).reduce(applied, messages),
+      hasMore: after ? old.hasMore : page.hasMore,
+      hasNewer,
+      loading: false,
+    });
+  }
+
+  /** Returns the newest page instead of one `around` that is unavailable offline. @param {Position} position */
+  async #page(position) {
+    const limit = this.#limit;
+    try {
+      return await this.#client.history(this.#chat, { ...position, limit });
+    } catch (error) {
+      if (!position.around || !isOffline(error)) throw error;
+      this.#isCurrent = false;
+      return this.#client.history(this.#chat, { limit });
+    }
   }
 }

@@ -39,11 +39,20 @@ export interface Messages<M = Metadata> {
   /** Loads the previous page, or retries after an error. It never rejects. */
   loadOlder(): Promise<void>;
 }
-/** Loads the newest page of a chat and keeps it current. `limit` is the page size. It does not mark the chat as read. */
+export interface PagedMessages<M = Metadata> extends Messages<M> {
+  /** True if `messages` ends before the chat's newest message. `pending` is then empty. */
+  hasNewer: boolean;
+  /** Loads the next page. It never rejects. */
+  loadNewer(): Promise<void>;
+}
+/**
+ * Loads the newest page of a chat, or the page `around` a seq, and keeps it current. `{to: user}` is the direct chat
+ * with a user, which need not exist yet. `limit` is the page size. It does not mark the chat as read.
+ */
 export declare function useMessages<M extends Metadata = Metadata>(
-  chat: ChatId,
-  options?: { limit?: number },
-): Messages<M>;
+  chat: ChatId | { to: string },
+  options?: { limit?: number; around?: number },
+): PagedMessages<M>;
 
 /** Returns the other users who are typing. Call `setTyping(true)` on every keystroke. */
 export declare function useTyping(chat: ChatId): { users: string[]; setTyping(on?: boolean): void };

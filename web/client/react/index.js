@@ -1,7 +1,7 @@
 // Entry point of @parley/client/react: a provider and hooks that render the state of a Client.
 'use client';
 import { createContext, createElement, useCallback, useContext, useEffect, useMemo, useSyncExternalStore } from 'react';
-import { Conversation } from './conversation.js';
+import { Conversation, pendingIn } from './conversation.js';
 import { openChat, typeIn } from '../open_chats.js';
 import { presenceStore, typingStore } from './subscriptions.js';
 
@@ -77,21 +77,20 @@ function useOpen(chat, shown) {
 }
 
 /** @type {typeof import('./index.js').useMessages<any>} */
-export function useMessages(chat, { limit } = {}) {
+export function useMessages(where, { limit, around } = {}) {
   const client = useClient();
-  const conversation = useMemo(() => new Conversation(client, chat, limit), [client, chat, limit]);
+  const to = typeof where === 'object' ? where?.to : undefined;
+  const chat = useClientState(EVENTS.chats, (state) =>
+    to ? state.chats.find(({ peer }) => peer === to)?.id : /** @type {string | undefined} */ (where),
+  );
+  const conversation = useMemo(() => new Conversation(client, chat, limit, around), [client, chat, limit, around]);
   const state = useStore(conversation);
   const outbox = useClientState(EVENTS.pending, ({ pending }) => pending);
   useOpen(chat, limit ?? PAGE);
   return useMemo(() => {
-    const own = new Set(state.messages.filter(({ sender }) => sender === client.user).map((one) => one.clientMsgId));
-    const peer = chat ? client.chat(chat)?.peer : undefined;
-    const pending = outbox.filter(
-      ({ id, type, fields }) =>
-        type === 'send' && (fields.to ? fields.to === peer : fields.chat === chat) && !own.has(id),
-    );
-    return { ...state, pending, loadOlder: conversation.loadOlder };
-  }, [client, chat, conversation, state, outbox]);
+    const pending = pendingIn(client, outbox, { chat, to }, state);
+    return { ...state, pending, loadOlder: conversation.loadOlder, loadNewer: conversation.loadNewer };
+  }, [client, chat, to, conversation, state, outbox]);
 }
 
 /** @type {typeof import('./index.js').useTyping} */

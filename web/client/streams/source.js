@@ -13,7 +13,7 @@ function iteratorOf(pieces) {
     const reader = pieces.getReader();
     return { next: () => reader.read(), return: () => reader.cancel() };
   }
-  const iterate = pieces?.[Symbol.asyncIterator] ?? pieces?.[Symbol.iterator];
+  const iterate = pieces?.[Symbol.asyncIterator ?? '@@asyncIterator'] ?? pieces?.[Symbol.iterator]; // for Hermes
   if (!iterate) throw invalid('stream: pieces must be an async iterable, an iterable, or a function that returns one');
   return iterate.call(pieces);
 }

@@ -1,0 +1,64 @@
+// The methods that index.d.ts adds to the plain client.
+import { checkArguments, checkOptions, count, flag, id, invalid, is, list, object, text } from '../arguments.js';
+import { BaseClient } from '../client.js';
+import { toAttachment } from './copies.js';
+import { OfflineEngine } from './engine.js';
+
+const PREFETCH_CHATS = 20;
+const FILES_BYTES_MAX = 32 * 1024 * 1024; // a message's files pass through memory
+
+const bytes = is(
+  'a Uint8Array or an ArrayBuffer',
+  (value) => ArrayBuffer.isView(value) || value instanceof ArrayBuffer,
+);
+const checkFiles = list(
+  object({ bytes, name: text, contentType: text, width: count, height: count, preview: flag }, { some: ['bytes'] }),
+);
+
+/** @param {Record<string, any>} message */
+function withFiles({ files: given, ...message }) {
+  /** @type {import('./index.js').OutgoingFile[]} */
+  const files = checkFiles(given, 'send: message.files');
+  if (files.length === 0) return message;
+  const size = files.reduce((sum, file) => sum + file.bytes.byteLength, 0);
+  if (size > FILES_BYTES_MAX)
+    throw invalid(`send: the files have ${size} bytes; the limit is ${FILES_BYTES_MAX}. Use upload() instead.`);
+  return { ...message, attachments: [...(message.attachments ?? []), ...files.map(toAttachment)] };
+}
+
+export class OfflineClient extends BaseClient {
+  /** @param {import('./index.js').Options} options @param {import('../internal.js').Platform} platform */
+  constructor({ prefetchChats, ...options }, platform) {
+    checkOptions({ prefetchChats }, object({ prefetchChats: count }));
+    class Engine extends OfflineEngine {
+      /** @param {import('../internal.js').EngineOptions} given */
+      constructor(given) {
+        super(given, prefetchChats ?? PREFETCH_CHATS);
+      }
+    }
+    super(options, { ...platform, Engine });
+  }
+
+  /** @param {import('../index.js').NewMessage & {files?: import('./index.js').OutgoingFile[]}} message */
+  send(message) {
+    try {
+      return super.send(message?.files ? withFiles(message) : message);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+  /** @param {string} id @returns {Promise<boolean>} */
+  retry(id) {
+    return BaseClient.callEngine(this, 'retry', id);
+  }
+  /** @param {string} id @param {string} body @returns {Promise<boolean>} */
+  editPending(id, body) {
+    return BaseClient.callEngine(this, 'editPending', id, body);
+  }
+  /** @param {string} id @returns {Promise<string>} */
+  pendingFileUrl(id) {
+    return BaseClient.callEngine(this, 'pendingFileUrl', id);
+  }
+}
+
+checkArguments(OfflineClient, { retry: { id }, editPending: { id, body: text }, pendingFileUrl: { id } }, 'reject');

@@ -1,0 +1,86 @@
+// The copies of files that wait for their upload. A storage holds JSON, so the rows `f/` have chunks in base64.
+//
+// In the outbox, such a file is an attachment without a `ref`. If the plain client opens the storage, the server
+// therefore rejects the message instead of storing it without the file.
+import { ParleyError } from '../errors.js';
+
+/**
+ * @typedef {import('../internal.js').LocalFile} LocalFile
+ * @typedef {import('../internal.js').Put} Put
+ */
+
+// Both are multiples of 3, so that their base64 can be concatenated.
+const CHUNK_BYTES = 3 * 65536;
+const ARGUMENTS_MAX = 3 * 1024;
+
+/** @param {Uint8Array} bytes @param {number} size */
+const split = (bytes, size) =>
+  Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) => bytes.subarray(i * size, (i + 1) * size));
+
+/** @param {Uint8Array} bytes */
+const toBase64 = (bytes) =>
+  split(bytes, ARGUMENTS_MAX)
+    .map((part) => btoa(Reflect.apply(String.fromCharCode, null, part)))
+    .join('');
+
+/** @param {LocalFile} file */
+const keysOf = ({ local }) => Array.from({ length: local.chunks }, (_, i) => `f/${local.id}/${i}`);
+
+/** Returns a file in a form that can pass to the engine, even in another tab. @param {import('./index.js').OutgoingFile} file */
+export function toAttachment({ bytes, contentType, ...rest }) {
+  const view =
+    'buffer' in bytes ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength) : new Uint8Array(bytes);
+  const base64 = split(view, CHUNK_BYTES).map(toBase64);
+  return { ...rest, contentType: contentType || 'application/octet-stream', size: view.length, base64 };
+}
+
+/**
+ * Moves the bytes out of a request's attachments into rows.
+ * @param {Record<string, any>} fields @param {() => string} newId
+ */
+export function extractCopies(fields, newId) {
+  /** @type {Put[]} */
+  const rows = [];
+  const attachments = fields.attachments?.map((/** @type {Record<string, any>} */ { base64, ...attachment }) => {
+    if (attachment.ref || !base64) return attachment;
+    const file = { ...attachment, local: { id: newId(), chunks: base64.length } };
+    for (const [i, key] of keysOf(file).entries()) rows.push([key, base64[i]]);
+    return file;
+  });
+  return { fields: attachments ? { ...fields, attachments } : fields, rows };
+}
+
+/** @param {import('../index.js').Pending} item @returns {LocalFile[]} */
+export const filesOf = ({ fields }) =>
+  fields.attachments?.filter((/** @type {LocalFile} */ file) => file.local?.chunks >= 0) ?? [];
+
+/** @param {import('../index.js').Pending} item @returns {Put[]} */
+export const deleteCopies = (item) =>
+  filesOf(item)
+    .flatMap(keysOf)
+    .map((key) => [key, undefined]);
+
+/** @param {import('../internal.js').Rows} rows @param {LocalFile} file @returns {Promise<string[]>} */
+export async function readChunks(rows, file) {
+  const chunks = await rows.get(keysOf(file));
+  if (!chunks.includes(undefined)) return chunks;
+  throw new ParleyError({ name: 'storage', message: `the storage no longer has the file "${file.name ?? ''}"` });
+}
+
+/** @param {import('../internal.js').Rows} rows @param {LocalFile} file */
+export async function readBytes(rows, file) {
+  const bytes = new Uint8Array(file.size ?? 0);
+  let at = 0;
+  for (const chunk of await readChunks(rows, file)) {
+    const text = atob(chunk);
+    for (let i = 0; i < text.length; i++) bytes[at++] = text.charCodeAt(i);
+  }
+  return bytes;
+}
+
+/** Returns an item whose files are uploaded as the server must see it. @param {import('../internal.js').OutboxItem} item */
+export function withoutCopies(item) {
+  if (filesOf(item).length === 0) return item;
+  const attachments = item.fields.attachments.map((/** @type {LocalFile} */ { local: _, ...file }) => file);
+  return { ...item, fields: { ...item.fields, attachments } };
+}

@@ -1,0 +1,37 @@
+/**
+ * The public API of @parley/client/offline. See docs/clients/offline-javascript.md for an overview.
+ * @module @parley/client/offline
+ */
+import { Client as PlainClient } from '../index.js';
+import type { Attachment, Metadata, NewMessage, Options as PlainOptions, Sent } from '../index.js';
+
+export interface Options extends PlainOptions {
+  /** How many chats at the top of the list get their newest 50 messages without being opened. Default: 20. */
+  prefetchChats?: number;
+}
+
+export interface OutgoingFile extends Omit<Attachment, 'ref' | 'key' | 'size'> {
+  bytes: Uint8Array | ArrayBuffer;
+}
+
+/** Throw it from the token callback if the login has ended. The client is `closed` until `connect()`. */
+export declare class SessionEnded extends Error {}
+
+/**
+ * A client for apps that are often offline. Unlike the plain client, it keeps the newest 100 rejected changes in
+ * `pending`, and does not wait for the promise of a `message` listener.
+ */
+export declare class Client<M extends Metadata = Metadata> extends PlainClient<M> {
+  constructor(options: Options);
+  /**
+   * Sends a message. Its `files`, of at most 32 MiB together, are stored with it, and uploaded when it is first in its
+   * chat's queue. It fails with `transfer` if the file storage refuses one, and with `storage` if the copy is lost.
+   */
+  send(message: NewMessage<M> & { files?: OutgoingFile[] }): Promise<Sent>;
+  /** Moves a rejected item of `pending` to the end of the outbox. Resolves with false if there is none. */
+  retry(id: string): Promise<boolean>;
+  /** Replaces the text of a pending or rejected message. Resolves with false if the server may already have it. */
+  editPending(id: string, body: string): Promise<boolean>;
+  /** Returns one of `Pending.files` as a `data:` URL, for a preview. */
+  pendingFileUrl(id: string): Promise<string>;
+}

@@ -1,0 +1,46 @@
+/**
+ * The public API of @parley/client/react-native. See docs/clients/react-native.md for an overview.
+ * @module @parley/client/react-native
+ */
+import type { Metadata, Storage } from '../index.js';
+import { Client as OfflineClient, type Options as OfflineOptions } from '../offline/index.js';
+
+export { SessionEnded } from '../offline/index.js';
+
+export interface Options extends Omit<OfflineOptions, 'file' | 'encryption'> {
+  /** The result of `sqliteStorage()`, or a custom storage that admits one client at a time. */
+  storage: () => Storage | Promise<Storage>;
+  /** `AppState` from `react-native`. The user is active only while the app is. */
+  appState: {
+    currentState?: string | null;
+    addEventListener(type: 'change', listener: (state: string) => void): { remove(): void };
+  };
+  /** The default export of `@react-native-community/netinfo`. Without it, a new network is noticed by timeouts. */
+  netInfo?: {
+    addEventListener(
+      listener: (state: { type: string; isConnected: boolean | null; isInternetReachable?: boolean | null }) => void,
+    ): () => void;
+  };
+}
+
+/** The client of `@parley/client/offline`. It follows the app's state and the network from `connect()` to `close()`. */
+export declare class Client<M extends Metadata = Metadata> extends OfflineClient<M> {
+  constructor(options: Options);
+}
+
+/** The part of expo-sqlite's `SQLiteDatabase` that the storage uses. */
+export interface Database {
+  execAsync: (sql: string) => Promise<unknown>;
+  runAsync: (sql: string, parameters: string[]) => Promise<unknown>;
+  getAllAsync: (sql: string, parameters: (string | number)[]) => Promise<unknown[]>;
+  closeAsync: () => Promise<unknown>;
+}
+
+/**
+ * Returns a storage in the database `name`, which belongs to one user. `sqlite` is the module `expo-sqlite`. If another
+ * client has the database open, `connect()` rejects with `storage`.
+ */
+export declare function sqliteStorage(
+  sqlite: { openDatabaseAsync(name: string, options: { useNewConnection: boolean }): Promise<Database> },
+  name: string,
+): () => Promise<Storage>;
