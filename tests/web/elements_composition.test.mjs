@@ -67,6 +67,24 @@ test('slots fill the header, the composer and a chat without messages', async ()
   assert.equal(await page.isVisible('[slot=empty]'), false);
 });
 
+test('an empty list shows its slot, and focus() waits for its first chat unless the user has moved on', async () => {
+  await run(() => (document.body.innerHTML = '<input id="elsewhere">'));
+  const addList = (user) =>
+    page.evaluate(
+      ([id, token]) => add(id, { token, innerHTML: '<p slot="empty">No tickets</p>' }, 'parley-chat-list').focus(),
+      [user, lib.token(user, user)],
+    );
+  await addList('eli');
+  await see('#eli [slot=empty]');
+  await run(() => peer.send({ to: 'eli', body: 'Hi' }));
+  await see('#eli [data-chat]:focus');
+  await addList('flo');
+  await page.focus('#elsewhere');
+  await run(() => peer.send({ to: 'flo', body: 'Hi' }));
+  await see('#flo [data-chat]');
+  await see('#elsewhere:focus');
+});
+
 test('a lazy direct chat is created by the first message', async () => {
   await run(() => {
     add('a', { client: own, peer: 'dot', innerHTML: '<p slot="empty">Ask us</p>' }).toggleAttribute('lazy');

@@ -123,12 +123,16 @@ export class Focus {
         : stops.at(this.#entry);
     const isLoading = !this.#root.querySelector('#messages, [data-chat]');
     target?.focus(options);
-    this.#wanted = isLoading ? { from: document.activeElement, options } : undefined;
+    this.#wanted = isLoading ? { from: this.#focused, options } : undefined;
+  }
+
+  get #focused() {
+    return this.#root.activeElement ?? document.activeElement;
   }
 
   /** Repeats a waiting request, unless the user has focused something else since. */
   retry() {
-    if (this.#wanted?.from === document.activeElement) this.request(this.#wanted.options);
+    if (this.#wanted?.from === this.#focused) this.request(this.#wanted.options);
     else this.#wanted = undefined;
   }
 }
