@@ -78,9 +78,11 @@ for (const kind of ['Radix', 'MUI', 'Bootstrap', 'Native'])
     await show('InDialog', { kind });
     await checkTab();
 
+    await run(() => getSelection().removeAllRanges()); // a caret in the composer would lift Radix's scroll lock
     await page.hover('#messages');
+    await page.$eval('#messages', (box) => box.scrollTo(0, 600));
     await page.mouse.wheel(0, -300);
-    await see('#newer');
+    await until('the wheel has scrolled', () => page.$eval('#messages', (box) => box.scrollTop < 400));
 
     await page.click('#chat-menu');
     await page.keyboard.press('Tab');
