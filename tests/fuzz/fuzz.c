@@ -1,8 +1,7 @@
 /* Helpers shared by the libFuzzer targets (fuzz_*.c). */
 #include "tests/fuzz/fuzz.h"
 
-#include <dirent.h>
-#include <fcntl.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -66,6 +65,7 @@ const mesh_conf *fuzz_conf_nodes(void)
     };
     if (conf == NULL) {
         conf = mesh_conf_new();
+        fuzz_must(mesh_conf_set(conf, "router.presence_cache_mib", "1")); /* each input allocates it */
         for (size_t i = 0; i < sizeof nodes / sizeof *nodes; i++) {
             if (mesh_conf_add_node(conf, &nodes[i]) != MESH_OK) {
                 abort();
@@ -140,14 +140,17 @@ void fuzz_grow(Mesh__Msg *msg, mesh_slice *packed, mesh_arena *arena)
 
 static char dir[] = "/dev/shm/parley-fuzz-XXXXXX";
 
+static int remove_entry(const char *path, const struct stat *info, int type, struct FTW *where)
+{
+    (void)info;
+    (void)type;
+    (void)where;
+    return remove(path);
+}
+
 static void remove_dir(void)
 {
-    DIR *entries = opendir(dir);
-    for (const struct dirent *e = entries != NULL ? readdir(entries) : NULL; e != NULL; e = readdir(entries)) {
-        (void)unlinkat(dirfd(entries), e->d_name, 0);
-    }
-    (void)closedir(entries);
-    (void)rmdir(dir);
+    (void)nftw(dir, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
 }
 
 const char *fuzz_dir(void)
@@ -160,31 +163,35 @@ const char *fuzz_dir(void)
     return dir;
 }
 
-void fuzz_drain_to(mesh_out *out, mesh_arena *arena, void (*receive)(void *arg, const Mesh__Msg *msg), void *arg)
+bool fuzz_drain_to(mesh_out *out, mesh_arena *arena, fuzz_receive *receive, void *arg)
 {
+    bool any = false;
     mesh_peer peer;
     mesh_buf frame;
     while (mesh_out_take(out, &peer, &frame)) {
         mesh_frame_reader reader;
         Mesh__Msg *msg;
+        mesh_slice packed;
         mesh_err err = mesh_frame_open(&reader, mesh_buf_slice(&frame));
         while (err == MESH_OK) {
             mesh_arena_reset(arena);
-            err = mesh_frame_next(&reader, arena, &msg, NULL);
+            err = mesh_frame_next(&reader, arena, &msg, &packed);
             if (err == MESH_OK && receive != NULL) {
-                receive(arg, msg);
+                receive(arg, peer, msg, packed);
             }
         }
         if (err != MESH_AGAIN) {
             abort(); /* the core produced a malformed frame */
         }
         mesh_buf_fini(&frame);
+        any = true;
     }
+    return any;
 }
 
 void fuzz_drain(mesh_out *out, mesh_arena *arena)
 {
-    fuzz_drain_to(out, arena, NULL, NULL);
+    (void)fuzz_drain_to(out, arena, NULL, NULL);
 }
 
 int fuzz_chunk(mesh_slice *rest, mesh_slice *chunk)
@@ -200,4 +207,36 @@ int fuzz_chunk(mesh_slice *rest, mesh_slice *chunk)
     rest->data += n;
     rest->size -= n;
     return 1;
+}
+
+mesh_slice fuzz_split(mesh_slice *rest, char separator)
+{
+    const uint8_t *end = memchr(rest->data, separator, rest->size);
+    mesh_slice first = { rest->data, end != NULL ? (size_t)(end - rest->data) : rest->size };
+    size_t used = first.size + (end != NULL);
+    *rest = (mesh_slice){ rest->data + used, rest->size - used };
+    return first;
+}
+
+mesh_slice fuzz_slice(const char *text)
+{
+    return (mesh_slice){ (const uint8_t *)text, strlen(text) };
+}
+
+char *fuzz_string(mesh_slice bytes, mesh_arena *arena)
+{
+    return memcpy(mesh_arena_alloc(arena, bytes.size + 1), bytes.data, bytes.size);
+}
+
+void fuzz_must(mesh_err err)
+{
+    if (err != MESH_OK) {
+        abort();
+    }
+}
+
+void fuzz_print_problem(void *arg, const char *what)
+{
+    (void)arg;
+    (void)puts(what);
 }

@@ -28,10 +28,17 @@ void fuzz_grow(Mesh__Msg *msg, mesh_slice *packed, mesh_arena *arena);
 const char *fuzz_dir(void);
 /* Consumes all outgoing frames of a core and decodes them as their receiver would. */
 void fuzz_drain(mesh_out *out, mesh_arena *arena);
-/* Like fuzz_drain, and passes each message to `receive`. */
-void fuzz_drain_to(mesh_out *out, mesh_arena *arena, void (*receive)(void *arg, const Mesh__Msg *msg), void *arg);
+/* Like fuzz_drain, and passes each message to `receive`. Returns true if there was one. */
+typedef void fuzz_receive(void *arg, mesh_peer to, Mesh__Msg *msg, mesh_slice packed);
+bool fuzz_drain_to(mesh_out *out, mesh_arena *arena, fuzz_receive *receive, void *arg);
 /* Reads the next chunk (a u16le length, then that many bytes). The last chunk may be truncated. Returns false at the
  * end of the input. */
 int fuzz_chunk(mesh_slice *rest, mesh_slice *chunk);
+/* Returns the bytes before the first separator, or all of them, and moves *rest past it. */
+mesh_slice fuzz_split(mesh_slice *rest, char separator);
+mesh_slice fuzz_slice(const char *text);
+char *fuzz_string(mesh_slice bytes, mesh_arena *arena); /* a copy that ends with a NUL */
+void fuzz_must(mesh_err err);                           /* aborts unless it is MESH_OK */
+void fuzz_print_problem(void *arg, const char *what);   /* a mesh_conf_problem */
 
 #endif

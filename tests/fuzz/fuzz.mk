@@ -5,6 +5,7 @@ FUZZ_T := $(patsubst tests/fuzz/fuzz_%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
 
 ifeq ($(MODE),fuzz)
 CFLAGS += -w # lint and the other build modes check for warnings
+CFLAGS += -fno-inline-functions # reach.sh cannot see an inlined function
 build-fuzz: $(FUZZ_T:%=$(B)/tests/fuzz/fuzz_%)
 else
 build-fuzz:
@@ -18,11 +19,21 @@ build-corpus: $(CORPUS)
 fuzz-run:
 	tests/fuzz/run.sh build/fuzz $(FUZZ_SECONDS) $(FUZZ_T)
 
-$(B)/tests/fuzz/fuzz_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/fuzz.o $(B)/tests/fuzz/response.o $(B)/tests/fixtures/mesh/wire_reference.o $(B)/tests/fixtures/edge/json_reference.o $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
-	$(LINK) -fsanitize=fuzzer $(LDLIBS)
+# The library comes last, so that the helpers can replace its disk and its clock.
+FUZZ_O := $(patsubst %,$(B)/tests/%.o,fuzz/fuzz fuzz/response fixtures/mesh/wire_reference fixtures/edge/json_reference \
+    simulator/kv_mem)
+FUZZ_LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) $(LTO) -o $@ $(filter %.o,$^) $(B)/libparley.a $(LDLIBS)
 
-$(B)/tests/fuzz/replay_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/fuzz.o $(B)/tests/fuzz/response.o $(B)/tests/fixtures/mesh/wire_reference.o $(B)/tests/fixtures/edge/json_reference.o $(B)/tests/fuzz/replay.o $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
-	$(LINK) $(LDLIBS)
+FUZZ_CLUSTER := $(foreach t,edge http socket,$(B)/tests/fuzz/fuzz_$(t) $(B)/tests/fuzz/replay_$(t))
+$(FUZZ_CLUSTER): $(B)/tests/fuzz/cluster.o
+$(FUZZ_CLUSTER): private LDLIBS += -Wl,--wrap=mesh_log_audit
+$(B)/tests/fuzz/fuzz_edge $(B)/tests/fuzz/replay_edge: $(B)/tests/fuzz/alter.o
+
+$(B)/tests/fuzz/fuzz_%: $(B)/tests/fuzz/fuzz_%.o $(FUZZ_O) $(B)/libparley.a
+	$(FUZZ_LINK) -fsanitize=fuzzer
+
+$(B)/tests/fuzz/replay_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/replay.o $(FUZZ_O) $(B)/libparley.a
+	$(FUZZ_LINK)
 
 $(B)/tests/fuzz/seeds: $(patsubst %.c,$(B)/%.o,$(wildcard tests/fuzz/seeds*.c)) $(B)/libparley.a
 	$(LINK) $(LDLIBS)

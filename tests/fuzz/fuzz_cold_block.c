@@ -4,6 +4,7 @@
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/cold/segment.h"
+#include "store/recovery/backup.h"
 #include "tests/fuzz/fuzz.h"
 
 static uint8_t key[STORE_COLD_KEY_SIZE];
@@ -26,6 +27,9 @@ static void check_plaintext(mesh_slice plain, mesh_arena *arena)
         assert(entry.size == block->entries[i].len);
         assert(entry.size == 0 || memcmp(entry.data, block->entries[i].data, entry.size) == 0);
     }
+    row.size = (uint32_t)sealed.size;
+    bool backed_up = store_backup_has_block(fuzz_file(mesh_buf_slice(&sealed)), &row, arena);
+    assert(backed_up == cached);
     (void)store_cold_block_decode(&row, plain, arena);
     store_cold_cache_destroy(&cache);
     mesh_buf_fini(&sealed);
@@ -52,6 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const Store__ColdBlockRow *row = store_cold_index_unpack((mesh_slice){ data, size }, arena);
     if (row != NULL) {
         assert(store_cold_index_count(row, row->last_seq) - row->count < STORE_COLD_BLOCK_ENTRIES);
+        (void)store_backup_has_block(fuzz_file((mesh_slice){ data, size }), row, arena);
     }
     mesh_arena_destroy(&arena);
     return 0;

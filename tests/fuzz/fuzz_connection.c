@@ -6,7 +6,6 @@
  * signed file links. */
 #include <assert.h>
 #include <errno.h>
-#include <ftw.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -127,19 +126,6 @@ static void on_release(void *arg, edge_conn_limit *address)
     edge.open = false;
 }
 
-static int remove_entry(const char *path, const struct stat *info, int type, struct FTW *where)
-{
-    (void)info;
-    (void)type;
-    return where->level > 0 ? remove(path) : 0;
-}
-
-/* Removes the fuzz directory recursively, because the cleanup of fuzz_dir does not handle subdirectories. */
-static void remove_files(void)
-{
-    (void)nftw(fuzz_dir(), remove_entry, 4, FTW_DEPTH | FTW_PHYS);
-}
-
 static void start(void)
 {
     static const char key[] = "0123456789abcdef0123456789abcdef";
@@ -154,7 +140,7 @@ static void start(void)
     edge_ws_conf ws = { .uv = &edge.uv, .core = edge.core, .out = edge.out, .release = on_release };
     if (uv_loop_init(&edge.uv) != 0 || mesh_ip_filter_parse("192.0.2.1", &edge.proxies) != MESH_OK ||
         edge_ws_new(&ws, &edge.ws) != MESH_OK || edge_http_static_new("web/console", &edge.http) != MESH_OK ||
-        mesh_conf_set(edge.conf, "media.dir", fuzz_dir()) != MESH_OK || atexit(remove_files) != 0 ||
+        mesh_conf_set(edge.conf, "media.dir", fuzz_dir()) != MESH_OK ||
         mesh_conf_set(edge.conf, "media.free_min_mib", "1") != MESH_OK ||
         edge_media_new(edge.conf, &edge.media) != MESH_OK) {
         abort();

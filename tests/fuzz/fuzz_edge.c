@@ -1,48 +1,68 @@
-/* Fuzzes the edge core with client and router messages. The input is split into chunks (see fuzz_chunk), each a
- * selector byte and a message. The selector's low two bits choose the sender: 0 is the router, 1 a JSON client, 2 a
- * protobuf client. The value 3 opens new client sessions instead. */
-#include <stdlib.h>
-#include <string.h>
-
-#include "edge/auth/jwt.h"
-#include "edge/core/core.h"
+/* Fuzzes the edge core with client requests, router messages and the responses of a store. The input is split into
+ * chunks (see fuzz_chunk), each a selector byte and data. The selector's low three bits are one of the steps below, and
+ * its other bits are the number N. */
+#include "tests/fuzz/alter.h"
+#include "tests/fuzz/cluster.h"
 #include "tests/fuzz/fuzz.h"
 
-static const char key[] = "0123456789abcdef0123456789abcdef";
+enum {
+    ROUTER,   /* the data is a message from the router */
+    JSON,     /* frames from the JSON client */
+    PROTOBUF, /* frames from the protobuf client */
+    OPEN,     /* opens new sessions for both clients */
+    BACKEND,  /* a request for fuzz_cluster_post */
+    ALTER,    /* after N more responses, changes the next one with fuzz_alter */
+    REPLACE,  /* the same, but the data is a message that takes the place of the response */
+    WAIT      /* N seconds pass */
+};
 
-typedef struct edge_under_test {
-    edge_core *core;
-    mesh_out *out;
-    mesh_arena *arena;
+static struct {
+    fuzz_cluster *cluster;
     edge_session_id clients[2]; /* sessions of the JSON client and the protobuf client */
-    mesh_time now;
-} edge_under_test;
+    unsigned change, skip;      /* the pending ALTER or REPLACE, and its N */
+    mesh_slice change_data;
+} edge;
 
-static void open_clients(edge_under_test *e)
+static Mesh__Msg *decode(mesh_slice *bytes, mesh_arena *arena)
 {
-    for (int i = 0; i < 2; i++) {
-        char *token = edge_jwt_create((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }, "ann", NULL, "Ann",
-                                      e->now.wall / 1000, 3600);
-        (void)!edge_core_open(e->core, i == 0 ? EDGE_JSON : EDGE_PROTOBUF, token, e->now, &e->clients[i]);
-        free(token);
+    ProtobufCMessage *msg = NULL;
+    if (mesh_wire_unpack(&mesh__msg__descriptor, *bytes, arena, &msg) == MESH_OK) {
+        fuzz_grow((Mesh__Msg *)msg, bytes, arena);
+    }
+    return (Mesh__Msg *)msg;
+}
+
+static void change_response(Mesh__Msg *msg, mesh_arena *arena)
+{
+    if (msg->corr == 0 || edge.skip-- > 0) {
+        return;
+    }
+    edge.cluster->intercept = NULL;
+    if (edge.change == ALTER) {
+        fuzz_alter(&msg->done->base, edge.change_data, arena); /* all bodies share one union */
+        return;
+    }
+    Mesh__Msg *other = decode(&edge.change_data, arena);
+    if (other != NULL) {
+        other->corr = msg->corr;
+        *msg = *other;
     }
 }
 
-static void write_clients(edge_under_test *e)
+static void write_clients(const fuzz_cluster *c)
 {
     edge_session_id id;
-    while (edge_core_next_ready(e->core, &id)) {
+    while (edge_core_next_ready(c->edge, &id)) {
         uint16_t code = 0;
         const char *reason = NULL;
-        mesh_slice bytes = edge_core_pending(e->core, id, &code, &reason);
-        size_t n = bytes.size;
+        size_t n = edge_core_pending(c->edge, id, &code, &reason).size;
         if (n > 0) {
-            edge_core_wrote(e->core, id, n, e->now, e->out);
+            edge_core_wrote(c->edge, id, n, c->now, c->out);
         }
         if (code != 0) {
-            edge_core_closed(e->core, id, e->now, e->out);
+            edge_core_closed(c->edge, id, c->now, c->out);
             for (int i = 0; i < 2; i++) {
-                e->clients[i] = e->clients[i] == id ? 0 : e->clients[i];
+                edge.clients[i] = edge.clients[i] == id ? 0 : edge.clients[i];
             }
         } else if (n == 0) {
             break;
@@ -50,66 +70,43 @@ static void write_clients(edge_under_test *e)
     }
 }
 
-/* The edge holds a client's requests until its attach succeeds, and a fuzzer cannot guess the IDs in that response. */
-static void accept_attach(void *arg, const Mesh__Msg *request)
+static void step(fuzz_cluster *c, unsigned kind, unsigned n, mesh_slice bytes, mesh_arena *arena)
 {
-    edge_under_test *e = arg;
-    if (request->body_case != MESH__MSG__BODY_ATTACH) {
+    const Mesh__Msg *msg = kind == ROUTER ? decode(&bytes, arena) : NULL;
+    if (msg != NULL) {
+        edge_core_message(c->edge, c->router, msg, bytes, c->now, c->out);
+    } else if ((kind == JSON || kind == PROTOBUF) && edge.clients[kind - JSON] != 0) {
+        edge_core_input(c->edge, edge.clients[kind - JSON], bytes, c->now, c->out);
+    } else if (kind == OPEN) {
+        (void)!edge_core_open(c->edge, EDGE_JSON, c->token, c->now, &edge.clients[0]);
+        (void)!edge_core_open(c->edge, EDGE_PROTOBUF, c->token, c->now, &edge.clients[1]);
+    } else if (kind == BACKEND) {
+        (void)fuzz_cluster_post(bytes);
+    } else if (kind == ALTER || kind == REPLACE) {
+        edge.change = kind;
+        edge.skip = n;
+        edge.change_data = bytes;
+        c->intercept = change_response;
         return;
     }
-    Mesh__Attached attached = MESH__ATTACHED__INIT;
-    attached.session = request->attach->session;
-    attached.era = 5;
-    MESH_MSG(response, ATTACHED, attached, &attached);
-    response.corr = request->corr;
-    mesh_buf packed = { 0 };
-    mesh_wire_pack(&response, &packed);
-    edge_core_message(e->core, FUZZ_ROUTER, &response, mesh_buf_slice(&packed), e->now, e->out);
-    mesh_buf_fini(&packed);
-}
-
-static void step(edge_under_test *e, uint8_t who, mesh_slice bytes)
-{
-    ProtobufCMessage *msg;
-    if ((who & 3) == 3) {
-        open_clients(e);
-    } else if ((who & 3) == 0) {
-        mesh_arena_reset(e->arena);
-        if (mesh_wire_unpack(&mesh__msg__descriptor, bytes, e->arena, &msg) == MESH_OK) {
-            fuzz_grow((Mesh__Msg *)msg, &bytes, e->arena);
-            edge_core_message(e->core, FUZZ_ROUTER, (const Mesh__Msg *)msg, bytes, e->now, e->out);
-        }
-    } else if (e->clients[(who & 3) - 1] != 0) {
-        edge_core_input(e->core, e->clients[(who & 3) - 1], bytes, e->now, e->out);
-    }
-    (void)edge_core_turn(e->core, e->now, e->out);
-    write_clients(e);
-    fuzz_drain_to(e->out, e->arena, accept_attach, e);
+    fuzz_cluster_run(kind == WAIT ? (mesh_ms)n * 1000 : 20);
+    write_clients(c);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static mesh_arena *arena;
-    if (arena == NULL) {
-        arena = mesh_arena_new();
-    }
-    edge_core_conf conf = { .conf = fuzz_conf_nodes(),
-                            .self = FUZZ_EDGE,
-                            .seed = 1,
-                            .keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }) };
-    edge_under_test e = { .now = { 1000, 1700000000000 }, .arena = arena };
-    e.core = edge_core_new(&conf, e.now);
-    e.out = mesh_out_new(mesh_conf_nodes(conf.conf));
-    edge_core_up(e.core, FUZZ_ROUTER, 7, e.now, e.out);
+    mesh_arena *arena = mesh_arena_new();
+    edge.cluster = fuzz_cluster_start();
+    edge.clients[0] = edge.clients[1] = 0;
     mesh_slice rest = { data, size }, chunk;
     while (fuzz_chunk(&rest, &chunk)) {
-        e.now.mono += 20;
-        e.now.wall += 20;
         if (chunk.size > 0) {
-            step(&e, chunk.data[0], (mesh_slice){ chunk.data + 1, chunk.size - 1 });
+            mesh_slice bytes = { chunk.data + 1, chunk.size - 1 };
+            step(edge.cluster, chunk.data[0] % 8u, chunk.data[0] / 8u, bytes, arena);
+            mesh_arena_reset(arena);
         }
     }
-    edge_core_destroy(&e.core);
-    mesh_out_destroy(&e.out);
+    fuzz_cluster_stop();
+    mesh_arena_destroy(&arena);
     return 0;
 }

@@ -11,6 +11,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t n = 0;
     if (edge_http_head_parse((mesh_slice){ data, size }, &head, &n) == MESH_OK) {
         assert(n <= size && n <= EDGE_HTTP_HEAD_MAX);
+        assert(!edge_http_head_accepts_gzip(&head) || head.accept_encoding.size > 0);
+        (void)edge_http_head_has_etag(&head, "\"a\"");
         unsigned status = edge_http_head_route(&head, "https://example.org");
         if (status == 101) {
             edge_http_head again;

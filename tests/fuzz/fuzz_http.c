@@ -1,48 +1,27 @@
-/* Fuzzes the HTTP API: parses a request head, reads the body in two pieces and passes the request to the core. The
- * token is always valid; fuzz_token.c covers tokens. */
+/* Fuzzes the HTTP API: parses a request head, reads the body in two pieces and runs the request on a cluster. A request
+ * without a token gets a user's valid one, and the token "key" becomes an API key. fuzz_token.c covers tokens. */
 #include <assert.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "edge/auth/jwt.h"
-#include "edge/core/api_request.h"
-#include "edge/core/core.h"
 #include "edge/http/http_body.h"
 #include "edge/http/http_head.h"
+#include "tests/fuzz/cluster.h"
 #include "tests/fuzz/fuzz.h"
 
-static const char key[] = "0123456789abcdef0123456789abcdef";
-
-typedef struct edge_under_test {
-    edge_core *core;
-    mesh_out *out;
-    mesh_time now;
-    char *token;
-    uint64_t caller;
-} edge_under_test;
-
-static void ask(edge_under_test *e, const edge_http_head *head, mesh_slice body)
+static void ask(const fuzz_cluster *c, const edge_http_head *head, mesh_slice body)
 {
-    edge_api_request call = { .caller = ++e->caller,
-                              .get = head->method == EDGE_GET,
-                              .name = edge_http_head_api_path(head),
-                              .query = head->query,
-                              .token = { (const uint8_t *)e->token, strlen(e->token) },
-                              .last_event = head->last_event,
-                              .codec = head->content_type.size % 2 == 0 ? EDGE_JSON : EDGE_PROTOBUF,
-                              .body = body };
-    edge_reply reply;
-    if (edge_api_request_take(e->core, &call, e->now, e->out) != MESH_OK) {
-        return;
-    }
-    while (edge_api_request_next(e->core, e->now, e->out, &reply)) {
-        assert(reply.caller > 0 && reply.caller <= e->caller && reply.status >= 200);
-        mesh_buf_fini(&reply.body);
-    }
+    mesh_slice token = edge_http_head_is(head->token, "key") ? fuzz_slice(c->api_key) : head->token;
+    (void)fuzz_cluster_call((edge_api_request){ .get = head->method == EDGE_GET,
+                                                .name = edge_http_head_api_path(head),
+                                                .query = head->query,
+                                                .token = token.size > 0 ? token : fuzz_slice(c->token),
+                                                .last_event = head->last_event,
+                                                .gzip = edge_http_head_accepts_gzip(head),
+                                                .codec = head->content_type.size % 2 == 0 ? EDGE_JSON : EDGE_PROTOBUF,
+                                                .body = body });
 }
 
 /* Handles one request. Returns its size in bytes, or 0 if no further request can follow. */
-static size_t take_request(edge_under_test *e, mesh_slice bytes)
+static size_t take_request(const fuzz_cluster *c, mesh_slice bytes)
 {
     edge_http_head head;
     size_t size;
@@ -51,7 +30,7 @@ static size_t take_request(edge_under_test *e, mesh_slice bytes)
     }
     mesh_slice rest = { bytes.data + size, bytes.size - size };
     if (!head.body) {
-        ask(e, &head, (mesh_slice){ 0 });
+        ask(c, &head, (mesh_slice){ 0 });
         return size;
     }
     edge_http_body body;
@@ -65,7 +44,7 @@ static size_t take_request(edge_under_test *e, mesh_slice bytes)
     }
     if (err == MESH_OK) {
         assert(used <= rest.size && body.bytes.size <= used);
-        ask(e, &head, mesh_buf_slice(&body.bytes));
+        ask(c, &head, mesh_buf_slice(&body.bytes));
     }
     edge_http_body_close(&body);
     return err == MESH_OK ? size + used : 0;
@@ -73,28 +52,11 @@ static size_t take_request(edge_under_test *e, mesh_slice bytes)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static mesh_arena *arena;
-    if (arena == NULL) {
-        arena = mesh_arena_new();
-    }
-    mesh_slice secret = { (const uint8_t *)key, sizeof key - 1 };
-    edge_core_conf conf = {
-        .conf = fuzz_conf_nodes(), .self = FUZZ_EDGE, .seed = 1, .keys = edge_jwt_keys_of_text(secret)
-    };
-    edge_under_test e = { .now = { 1000, 1700000000000 } };
-    e.core = edge_core_new(&conf, e.now);
-    e.out = mesh_out_new(mesh_conf_nodes(conf.conf));
-    e.token = edge_jwt_create(secret, "ann", NULL, "Ann", e.now.wall / 1000, 3600);
-    edge_core_up(e.core, FUZZ_ROUTER, 7, e.now, e.out);
+    const fuzz_cluster *c = fuzz_cluster_start();
     mesh_slice rest = { data, size };
     for (size_t n = 1; n > 0 && rest.size > 0; rest = (mesh_slice){ rest.data + n, rest.size - n }) {
-        e.now.mono += 20;
-        n = take_request(&e, rest);
-        (void)edge_core_turn(e.core, e.now, e.out);
-        fuzz_drain(e.out, arena);
+        n = take_request(c, rest);
     }
-    edge_core_destroy(&e.core);
-    mesh_out_destroy(&e.out);
-    free(e.token);
+    fuzz_cluster_stop();
     return 0;
 }

@@ -1,16 +1,17 @@
 /* Fuzzes a client socket at the edge, from the first HTTP byte to the last WebSocket frame, through libwebsockets. Each
- * chunk is a byte of the flags below, followed by the client's data. */
+ * chunk is a byte of the flags below, followed by the client's data. Requests run on a cluster. */
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <uv.h>
 
-#include "edge/auth/jwt.h"
+#include "edge/codec/codec.h"
 #include "edge/http/http_conn.h"
-#include "edge/ws/ws.h"
+#include "edge/ws/ws_priv.h"
 #include "mesh/clock.h"
 #include "mesh/num.h"
+#include "tests/fuzz/cluster.h"
 #include "tests/fuzz/fuzz.h"
 
 static const mesh_allow NO_PROXIES = { .n = 0 };
@@ -27,25 +28,21 @@ enum {
 #define LONG_AFTER_HELLO 600000u
 #define LATER_MS 100000 /* later than every socket timeout */
 
-static const char key[] = "0123456789abcdef0123456789abcdef";
-
 typedef struct edge_under_test {
     uv_loop_t uv;
-    edge_core *core;
+    fuzz_cluster *cluster;
     edge_ws *ws;
     edge_http_static *http;
     edge_http_conns *conns;
     edge_conn_limit_table *addresses;
-    mesh_out *out;
-    mesh_arena *arena;
     size_t open; /* number of open sockets */
-    bool upgraded;
+    bool upgraded, protobuf;
     size_t longest; /* size to which REPEAT expands the next chunk */
 } edge_under_test;
 
 static mesh_err on_open(void *arg, const edge_http_head *head, edge_session_id *session_p)
 {
-    return edge_core_open(((edge_under_test *)arg)->core, head->kind, NULL, mesh_clock_now(), session_p);
+    return edge_core_open(((edge_under_test *)arg)->cluster->edge, head->kind, NULL, mesh_clock_now(), session_p);
 }
 
 static void on_adopt(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
@@ -68,34 +65,29 @@ static void on_release(void *arg, edge_conn_limit *address)
 
 static void turn(edge_under_test *e, mesh_ms later)
 {
-    mesh_time now = mesh_clock_now();
-    now.mono += later;
     uv_run(&e->uv, UV_RUN_NOWAIT);
+    fuzz_cluster_run(20 + later);
+    mesh_time now = mesh_clock_now();
     (void)edge_http_conns_tick(e->conns, now.mono);
-    (void)edge_core_turn(e->core, now, e->out);
     edge_ws_flush(e->ws, now);
     (void)edge_ws_tick(e->ws, now);
     edge_ws_resume(e->ws);
-    fuzz_drain(e->out, e->arena);
 }
 
 static edge_under_test *start(void)
 {
     static edge_under_test e;
     static const edge_http_conn_handler handler = { .open = on_open, .adopt = on_adopt, .metrics = on_metrics };
-    if (e.core != NULL) {
+    e.cluster = fuzz_cluster_start();
+    edge_ws_conf ws = {
+        .uv = &e.uv, .core = e.cluster->edge, .out = e.cluster->out, .release = on_release, .release_arg = &e
+    };
+    if (e.ws != NULL) {
+        e.ws->conf = ws; /* libwebsockets starts only once */
         return &e;
     }
-    edge_core_conf conf = { .conf = fuzz_conf_nodes(),
-                            .self = FUZZ_EDGE,
-                            .seed = 1,
-                            .keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }) };
     (void)uv_loop_init(&e.uv);
-    e.arena = mesh_arena_new();
-    e.out = mesh_out_new(FUZZ_NODES);
-    e.core = edge_core_new(&conf, mesh_clock_now());
     e.addresses = edge_conn_limit_new(100, &NO_PROXIES);
-    edge_ws_conf ws = { .uv = &e.uv, .core = e.core, .out = e.out, .release = on_release, .release_arg = &e };
     if (edge_ws_new(&ws, &e.ws) != MESH_OK || edge_http_static_new("web/console", &e.http) != MESH_OK) {
         abort();
     }
@@ -119,7 +111,7 @@ static int connect_client(edge_under_test *e)
         abort();
     }
     e->open++;
-    e->upgraded = false;
+    e->upgraded = e->protobuf = false;
     e->longest = LONG;
     edge_http_conns_add(e->conns, fds[0], address, 0);
     return fds[1];
@@ -173,17 +165,24 @@ static void put_upgrade(edge_under_test *e, int fd, bool protobuf)
     put(e, fd, mesh_buf_slice(&head));
     mesh_buf_fini(&head);
     e->upgraded = true;
+    e->protobuf = protobuf;
 }
 
 static void put_hello(edge_under_test *e, int fd)
 {
-    mesh_buf text = { 0 };
-    char *token = edge_jwt_create((mesh_slice){ (const uint8_t *)key, sizeof key - 1 }, "ann", NULL, "Ann",
-                                  mesh_clock_now().wall / 1000, 3600);
-    mesh_buf_printf(&text, "{\"type\":\"hello\",\"id\":1,\"token\":\"%s\",\"device\":\"d\"}", token);
-    put_frame(e, fd, 0x81, mesh_buf_slice(&text));
-    mesh_buf_fini(&text);
-    free(token);
+    char *features[] = { "state", "requests", "channels", "events", "streams", "previews", "backlog", "deflate" };
+    Client__Hello hello = CLIENT__HELLO__INIT;
+    hello.token = e->cluster->token;
+    hello.device = "phone";
+    hello.features = features;
+    hello.n_features = sizeof features / sizeof *features;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_HELLO;
+    request.hello = &hello;
+    mesh_buf frame = { 0 };
+    edge_codec_put_request(e->protobuf ? EDGE_PROTOBUF : EDGE_JSON, &request, &frame);
+    put_frame(e, fd, e->protobuf ? 0x82 : 0x81, mesh_buf_slice(&frame));
+    mesh_buf_fini(&frame);
     e->longest = LONG_AFTER_HELLO;
 }
 
@@ -229,5 +228,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
         turn(e, i > 20 ? LATER_MS : 0);
     }
+    fuzz_cluster_stop();
     return 0;
 }

@@ -131,7 +131,8 @@ void seeds_chunk(mesh_buf *out, const char *head, const void *bytes, size_t n)
     mesh_buf_put(out, bytes, n);
 }
 
-void seeds_chunk_request(const Client__Request *request, mesh_buf *out)
+/* Appends one chunk for each client of fuzz_edge.c: the request as JSON, and as protobuf. */
+static void chunk_request(const Client__Request *request, mesh_buf *out)
 {
     mesh_buf one = { 0 };
     edge_codec_put_request(EDGE_JSON, request, &one);
@@ -317,6 +318,8 @@ static void fill_requests(mesh_samples *m, const char *direct)
     heads.n_chats = 1;
     heads.chats = asks;
     SAMPLE(heads, HEADS, heads, &heads);
+    m->send.key = m->history.key = (char *)direct;
+    m->create.key = m->edit.key = m->members.key = create.chat;
 }
 
 static void fill_rest(mesh_samples *m, const char *direct)
@@ -434,19 +437,18 @@ static void put_mesh(const char *dir, mesh_buf *out)
     const Mesh__Msg *dialog[] = { &m.attach, &m.attached, &m.send, &m.sent, &m.deliver, &m.appended, &m.ack, &m.done };
     for (size_t i = 0; i < sizeof dialog / sizeof *dialog; i++) {
         bool from_store = i % 2 == 1 || dialog[i] == &m.deliver;
-        seeds_chunk_msg(out, from_store ? "\1" : "\0", dialog[i]);
+        seeds_chunk_msg(out, from_store ? "\5" : "\0", dialog[i]);
     }
     seeds_put_buf(out);
 
     seeds_begin(dir, "edge");
     seeds_chunk_msg(out, "\0", &m.ring);
     seeds_chunk(out, "\3", "", 0);
-    put_requests(seeds_chunk_request, out);
+    put_requests(chunk_request, out);
     seeds_chunk_msg(out, "\0", &m.attached);
     seeds_chunk_msg(out, "\0", &m.sent);
     seeds_chunk_msg(out, "\0", &m.live);
     seeds_put_buf(out);
-    seeds_requests(&m.ring, out);
 }
 
 int main(int argc, char **argv)
@@ -469,6 +471,8 @@ int main(int argc, char **argv)
     seeds_begin(argv[1], "event");
     put_events(&out);
     put_mesh(argv[1], &out);
+    seeds_requests(argv[1], &out);
+    seeds_formats(argv[1]);
     seeds_http(argv[1]);
     seeds_wals(argv[1]);
     seeds_cold_blocks(argv[1]);

@@ -15,10 +15,9 @@ void seeds_put_buf(mesh_buf *b); /* also empties the buffer */
 /* Appends a chunk in the format of fuzz_chunk: the byte at `head` (unless it is NULL), then `bytes`. */
 void seeds_chunk(mesh_buf *out, const char *head, const void *bytes, size_t n);
 void seeds_chunk_msg(mesh_buf *out, const char *head, const Mesh__Msg *msg);
-/* Appends one chunk for each client of fuzz_edge.c: the request as JSON, and as protobuf. */
-void seeds_chunk_request(const Client__Request *request, mesh_buf *out);
 
 void seeds_texts(const char *dir);
+void seeds_formats(const char *dir);
 void seeds_http(const char *dir);
 void seeds_wals(const char *dir);
 void seeds_cold_blocks(const char *dir);
@@ -26,7 +25,7 @@ void seeds_keys(const char *dir);
 void seeds_empty_stores(mesh_buf *out); /* appends chunks that make the store bootstrap its group */
 void seeds_replicas(mesh_buf *out);     /* this function and those below it write complete seed files */
 void seeds_followers(mesh_buf *out);
-void seeds_requests(const Mesh__Msg *ring, mesh_buf *out);
+void seeds_requests(const char *dir, mesh_buf *out);
 void seeds_confirmed(const char *dir, mesh_buf *out);
 void seeds_sockets(const char *dir, mesh_buf *out);
 void seeds_states(const char *dir, mesh_buf *out);

@@ -1,97 +1,275 @@
-/* Seeds that reach the edge's request handlers: both clients log in, and send every type of request in the schema. */
+/* Seeds for the edge, socket and http targets: every type of request in the schema, and scenarios that take several
+ * steps. They refer to the chats of tests/fuzz/cluster.h. JSON is written with single quotes here. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/auth/request_types.h"
 #include "edge/codec/codec.h"
+#include "mesh/fault.h"
 #include "tests/fuzz/seeds.h"
 
-#define REQUESTS_PER_SEED 8
+#define REQUESTS_PER_SEED 16
+#define HEX "6b2c36af9098423e2de53e654019f91f"
+#define TIMES_8(s) s s s s s s s s
+#define FEATURES "'features':['state','requests','channels','events','streams','previews','backlog','deflate']"
 
-/* Valid JSON values. A row applies to the field of that name in the message `only`, or in any request if it is NULL. */
+typedef struct request {
+    enum { USER, CONNECTION, BACKEND } sender; /* CONNECTION is a user's request that has no HTTP endpoint */
+    const char *name, *fields;
+} request;
+
+/* Valid values. A row applies to the field of that name in the messages that start with `type`. The first such row
+ * counts, and a NULL value omits the field. */
 static const struct {
-    const char *only, *field, *value;
+    const char *type, *field, *value;
 } samples[] = {
-    { NULL, "chat", "\"g:1\"" },
-    { NULL, "chats", "[\"g:1\"]" },
-    { NULL, "client_msg_id", "\"m1\"" },
-    { NULL, "seq", "1" },
-    { NULL, "limit", "10" },
-    { NULL, "user", "\"bob\"" },
-    { NULL, "users", "[\"bob\",\"cyd\"]" },
-    { NULL, "members", "[\"bob\",\"cyd\"]" },
-    { NULL, "mentions", "[\"bob\"]" },
-    { NULL, "device", "\"phone\"" },
-    { NULL, "name", "\"lunch\"" },
-    { NULL, "body", "\"hello\"" },
-    { NULL, "text", "\"hello\"" },
-    { NULL, "query", "\"hello world\"" },
-    { NULL, "reaction", "\"+1\"" },
-    { NULL, "tags", "[\"work\"]" },
-    { "KeysSet", "identity", "\"key\"" },
-    { "KeysSet", "put", "[{\"id\":\"phone\",\"keys\":\"key\",\"one_time_keys\":[\"one\"],\"fallback_key\":\"two\"}]" },
-    { "KeysClaim", "devices", "[{\"user\":\"bob\",\"device\":\"phone\"}]" },
-    { "KeysSend", "to", "[{\"user\":\"bob\",\"messages\":[{\"device\":\"phone\",\"body\":\"key\"}]}]" },
-    { "KeysSync", "one_time_keys", "[\"one\",\"two\"]" },
-    { "KeysBackup", "keys", "[{\"session\":\"one\",\"index\":1,\"data\":\"key\"}]" },
-    { "KeysRestore", "sessions", "[\"one\"]" },
+    { "ChatCreate", "chat", NULL },
+    { "ChatLeave", "chat", "'c'" },
+    { "ChatDelete", "chat", "'c'" },
+    { "ChatNotify", "chat", "'c'" },
+    { "ChatNotify", "notify", "'all'" },
+    { "ChatConvert", "channel", "true" },
+    { "ChatRemove", "members", "['cyd']" },
+    { "ChatUninvite", "invite_id", "'0123456789abcdef'" },
+    { "ChatRole", "role", "'admin'" },
+    { "ChatRules", "rename", "'admin'" },
+    { "ChatAnswer", "verdict", "'accept'" },
+    { "ChatImport", "chat", "'c'" },
+    { "ChatImport", "messages", "[{'as':'ann','client_msg_id':'i','ts_ms':1700000000000,'body':'old'}]" },
+    { "MessageDelete", "for_me", "true" },
+    { "Stream", "seq", "3" },
+    { "Stream", "index", "1" },
+    { "Upload", "content_type", "'image/png'" },
+    { "Upload", "size", "5" },
+    { "Download", "ref", "'parley:" HEX "." HEX "'" },
+    { "ChatPreview", "invite", "'g." HEX "'" },
+    { "Account", "user", "'dan'" },
+    { "Account", "device", "'tablet'" },
+    { "KeysSet", "identity", "'key'" },
+    { "KeysSet", "put", "[{'id':'phone','keys':'key','one_time_keys':['one'],'fallback_key':'two'}]" },
+    { "KeysClaim", "devices", "[{'user':'ann','device':'phone'}]" },
+    { "KeysSend", "to", "[{'user':'ann','messages':[{'device':'phone','body':'key'}]}]" },
+    { "KeysSync", "one_time_keys", "['one','two']" },
+    { "KeysSync", "counter", "1" },
+    { "KeysBackup", "keys", "[{'session':'one','index':1,'data':'key'}]" },
+    { "KeysRestore", "sessions", "['one']" },
+    { "Keys", "chat", NULL },
+    { "Keys", "users", NULL },
+    { "", "chat", "'g'" },
+    { "", "chats", "['c']" },
+    { "", "seq", "2" },
+    { "", "limit", "10" },
+    { "", "user", "'bob'" },
+    { "", "users", "['ann','bob']" },
+    { "", "members", "['bob','cyd']" },
+    { "", "mentions", "['bob']" },
+    { "", "device", "'phone'" },
+    { "", "name", "'lunch'" },
+    { "", "prefix", "'ann'" },
+    { "", "body", "'hello'" },
+    { "", "text", "'hello'" },
+    { "", "query", "'hello world'" },
+    { "", "reaction", "'+1'" },
+    { "", "tags", "['work']" },
+    { "", "password", "'password'" },
+    { "", "new_password", "'password'" },
 };
 
-static void put_json(const ProtobufCFieldDescriptor *type, mesh_arena *arena, mesh_buf *json)
+/* A row without a name ends a seed. */
+static const request scenarios[] = {
+    { USER, "send", "'to':'bob','client_msg_id':'a','forward':{'chat':'g','seq':2}" },
+    { USER, "send", "'chat':'g','client_msg_id':'long','body':'" TIMES_8(TIMES_8("enough to compress ")) "'" },
+    { USER, "history", "'chat':'g'" },
+    { USER, "chats", "'limit':1,'pages':3" },
+    { USER, "chats", "'kind':'group'" },
+    { CONNECTION, "focus", "'chat':'c'" },
+    { USER, "send", "'chat':'c','client_msg_id':'b','body':'news'" },
+    { BACKEND, "message.edit",
+      "'as':'ann','chat':'g','seq':2,'client_msg_id':'c','metadata_only':true,"
+      "'metadata_patch':{'b':18446744073709551616},'if_metadata':{'a':1}" },
+    { BACKEND, "report", "'as':'bob','chat':'g','seq':2,'reason':'spam'" },
+    { BACKEND, "reports", "" },
+    { BACKEND, "user.export", "'user':'ann'" },
+    { USER, "chat.answer", "'chat':'g','verdict':'decline'" },
+    { 0 },
+    { USER, "send", "'chat':'g','client_msg_id':'r','body':'refuse'" },
+    { USER, "send", "'chat':'g','client_msg_id':'c','body':'change'" },
+    { USER, "chat.create", "'client_msg_id':'a','kind':'direct','members':['bob']" },
+    { BACKEND, "chat.create", "'as':'ann','chat':'e','client_msg_id':'b','name':'e','encrypted':true" },
+    { USER, "keys.set", "'identity':'key','put':[{'id':'phone','keys':'key','fallback_key':'two'}]" },
+    { USER, "keys.query", "'chat':'e'" },
+    { USER, "keys.claim", "'chat':'e','devices':[{'user':'ann','device':'phone'}]" },
+    { BACKEND, "account.password", "'as':'bob','new_password':'password'" },
+    { BACKEND, "user.ban", "'user':'unknown'" },
+    { BACKEND, "chat.preview", "'invite':'g." HEX "'" },
+    { CONNECTION, "refresh", "'token':'a.b.c'" },
+    { 0 },
+};
+
+/* ---- encodings ---- */
+
+static mesh_buf text; /* the result of the latest encode_* call */
+static unsigned last_id;
+
+static void encode_body(const char *before, const request *r)
 {
-    const ProtobufCMessageDescriptor *desc = type->descriptor;
-    void *body = mesh_arena_alloc_uninit(arena, desc->sizeof_message);
-    protobuf_c_message_init(desc, body);
-    Client__Request request = CLIENT__REQUEST__INIT;
-    request.id = type->id;
-    request.body_case = (Client__Request__BodyCase)type->id;
-    request.hello = body; /* all bodies share one union */
-    edge_codec_put_request(EDGE_JSON, &request, json);
-    json->size -= strlen("}\n");
-    for (size_t i = 0; i < sizeof samples / sizeof *samples; i++) {
-        if ((samples[i].only == NULL || strcmp(samples[i].only, desc->short_name) == 0) &&
-            protobuf_c_message_descriptor_get_field_by_name(desc, samples[i].field) != NULL) {
-            mesh_buf_printf(json, ",\"%s\":%s", samples[i].field, samples[i].value);
-        }
+    mesh_buf_clear(&text);
+    mesh_buf_printf(&text, "%s%s}", before, r->fields);
+    for (size_t i = 0; i < text.size; i++) {
+        text.data[i] = text.data[i] == '\'' ? '"' : text.data[i];
     }
-    mesh_buf_puts(json, "}");
 }
 
-static Client__Request *sample(const ProtobufCFieldDescriptor *type, mesh_arena *arena)
+static void encode_frame(const request *r, edge_codec_kind kind)
 {
-    mesh_buf json = { 0 };
+    char before[64], detail[128] = "";
+    (void)snprintf(before, sizeof before, "{'type':'%s','id':%u%s", r->name, ++last_id, r->fields[0] ? "," : "");
+    encode_body(before, r);
+    mesh_arena *arena = mesh_arena_new();
     edge_codec_reader reader;
-    Client__Request *request;
+    Client__Request *decoded;
     uint64_t id;
     uint32_t fault;
-    char detail[128] = "";
-    put_json(type, arena, &json);
-    edge_codec_open(&reader, EDGE_JSON, mesh_buf_slice(&json));
-    if (edge_codec_request(&reader, arena, &request, &id, &fault, detail, sizeof detail) != MESH_OK) {
-        fprintf(stderr, "seeds: the sample of %s is invalid: %s\n", type->name, detail);
+    edge_codec_open(&reader, EDGE_JSON, mesh_buf_slice(&text));
+    if (edge_codec_request(&reader, arena, &decoded, &id, &fault, detail, sizeof detail) != MESH_OK) {
+        fprintf(stderr, "seeds: the sample of %s is invalid: %s\n", r->name, detail);
         exit(1);
     }
-    mesh_buf_fini(&json);
-    return request;
+    mesh_buf_clear(&text);
+    edge_codec_put_request(kind, decoded, &text);
+    mesh_arena_destroy(&arena);
 }
 
-void seeds_requests(const Mesh__Msg *ring, mesh_buf *out)
+static void chunk_frame(mesh_buf *out, const char *head, const request *r, edge_codec_kind kind)
+{
+    encode_frame(r, kind);
+    seeds_chunk(out, head, text.data, text.size);
+}
+
+/* Sends the request twice, and changes or replaces the second response. */
+static void put_edge(const request *r, mesh_buf *out)
+{
+    if (out->size == 0) {
+        seeds_chunk(out, "\3", "", 0);
+        chunk_frame(out, "\1", &(request){ CONNECTION, "hello", "'device':'phone'," FEATURES }, EDGE_JSON);
+        chunk_frame(out, "\2", &(request){ CONNECTION, "hello", "'device':'laptop'," FEATURES }, EDGE_PROTOBUF);
+    }
+    Mesh__Fault fault = MESH__FAULT__INIT;
+    fault.code = FAULT_DENIED;
+    MESH_MSG(denied, FAULT, fault, &fault);
+    if (r->sender == BACKEND) {
+        char before[64];
+        (void)snprintf(before, sizeof before, "%s {", r->name);
+        encode_body(before, r);
+        seeds_chunk(out, "\4", text.data, text.size);
+    } else {
+        chunk_frame(out, "\1", r, EDGE_JSON);
+    }
+    if (strcmp(r->name, "send") == 0) {
+        seeds_chunk_msg(out, "\6", &denied);
+    } else if (strcmp(r->name, "members") == 0) { /* only a cluster with several shards sets these two fields */
+        seeds_chunk(out, "\5", "\1\0\7\1", 4);    /* members[0].profile_elsewhere */
+    } else if (strcmp(r->name, "unread") == 0) {
+        seeds_chunk(out, "\5", "\4\0default/g", 11); /* to_verify[0] */
+    } else {
+        seeds_chunk(out, "\5", "\1\0\1a", 4);
+    }
+    if (r->sender == BACKEND) {
+        seeds_chunk(out, "\4", text.data, text.size);
+    } else {
+        chunk_frame(out, "\2", r, EDGE_PROTOBUF);
+    }
+}
+
+static void put_socket(const request *r, mesh_buf *out)
+{
+    if (r->sender != BACKEND) {
+        chunk_frame(out, out->size == 0 ? "\x9d" : "\x98", r, EDGE_JSON); /* a text frame; the first also logs in */
+    }
+}
+
+static void put_http(const request *r, mesh_buf *out)
+{
+    char hello[64] = "";
+    if (r->sender == CONNECTION) {
+        (void)snprintf(hello, sizeof hello, "{\"type\":\"hello\",\"device\":\"d%u\"}\n", last_id);
+        encode_frame(r, EDGE_JSON);
+    } else {
+        encode_body("{", r);
+    }
+    mesh_buf_printf(out, "POST /v1/%s HTTP/1.1\r\nHost: x\r\n%sContent-Length: %zu\r\n\r\n%s",
+                    r->sender == CONNECTION ? "poll" : r->name,
+                    r->sender == BACKEND ? "Authorization: Bearer key\r\n" : "Accept-Encoding: gzip\r\n",
+                    strlen(hello) + text.size, hello);
+    mesh_buf_put(out, text.data, text.size);
+}
+
+/* ---- requests ---- */
+
+typedef void put_request(const request *r, mesh_buf *out);
+
+static const char *sample_value(const char *type, const char *field)
+{
+    for (size_t i = 0; i < sizeof samples / sizeof *samples; i++) {
+        if (strncmp(type, samples[i].type, strlen(samples[i].type)) == 0 && strcmp(field, samples[i].field) == 0) {
+            return samples[i].value;
+        }
+    }
+    return NULL;
+}
+
+static void put_sample(const ProtobufCFieldDescriptor *member, put_request *put, mesh_buf *out)
+{
+    const ProtobufCMessageDescriptor *desc = member->descriptor;
+    const edge_request_type *type = edge_request_types_get(member->id);
+    char name[32], id[16];
+    (void)snprintf(id, sizeof id, "'m%u'", member->id);
+    (void)snprintf(name, sizeof name, "%s", member->name);
+    for (char *at = name; (at = strchr(at, '_')) != NULL;) {
+        *at = '.';
+    }
+    mesh_buf fields = { 0 };
+    for (unsigned i = 0; i < desc->n_fields; i++) {
+        const char *field = desc->fields[i].name;
+        const char *value = strcmp(field, "client_msg_id") == 0 ? id : sample_value(desc->short_name, field);
+        if (value != NULL) {
+            mesh_buf_printf(&fields, "%s'%s':%s", fields.size > 0 ? "," : "", field, value);
+        }
+    }
+    mesh_buf_put(&fields, "", 1);
+    bool needs_key = ((unsigned)type->permission & ~(unsigned)EDGE_RIGHTS_USER) != 0;
+    bool needs_connection = type->request_class == EDGE_REQUEST_CONNECTION;
+    put(&(request){ needs_key ? BACKEND : needs_connection ? CONNECTION : USER, name, (char *)fields.data }, out);
+    mesh_buf_fini(&fields);
+}
+
+static void put_corpus(const char *dir, const char *target, put_request *put, mesh_buf *out)
 {
     const ProtobufCMessageDescriptor *all = &client__request__descriptor;
-    mesh_arena *arena = mesh_arena_new();
-    /* This hello has no token, so the edge uses the valid one with which fuzz_edge.c opens a session. */
-    const Client__Request *hello = sample(protobuf_c_message_descriptor_get_field_by_name(all, "hello"), arena);
-    for (unsigned first = 0; first < all->n_fields; first += REQUESTS_PER_SEED) {
-        seeds_chunk_msg(out, "\0", ring);
-        seeds_chunk(out, "\3", "", 0);
-        seeds_chunk_request(hello, out);
-        for (unsigned i = first; i < first + REQUESTS_PER_SEED && i < all->n_fields; i++) {
-            const ProtobufCFieldDescriptor *type = &all->fields[i];
-            if ((type->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 && type->id != hello->body_case) {
-                seeds_chunk_request(sample(type, arena), out);
-            }
-        }
-        seeds_put_buf(out);
+    seeds_begin(dir, target);
+    seeds_skip_to(50);
+    last_id = 0;
+    for (size_t i = 0; i < sizeof scenarios / sizeof *scenarios; i++) {
+        scenarios[i].name != NULL ? put(&scenarios[i], out) : seeds_put_buf(out);
     }
-    mesh_arena_destroy(&arena);
+    for (unsigned i = 0, n = 0; i < all->n_fields; i++) {
+        unsigned id = all->fields[i].id;
+        bool ends_session = id == CLIENT__REQUEST__BODY_HELLO || id == CLIENT__REQUEST__BODY_REFRESH;
+        if ((all->fields[i].flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 && !ends_session) {
+            put_sample(&all->fields[i], put, out);
+            n++;
+        }
+        if (out->size > 0 && (n % REQUESTS_PER_SEED == 0 || i + 1 == all->n_fields)) {
+            seeds_put_buf(out);
+        }
+    }
+}
+
+void seeds_requests(const char *dir, mesh_buf *out)
+{
+    put_corpus(dir, "edge", put_edge, out);
+    put_corpus(dir, "socket", put_socket, out);
+    put_corpus(dir, "http", put_http, out);
+    mesh_buf_fini(&text);
 }

@@ -30,6 +30,8 @@ static void put_sockets(const char *dir, mesh_buf *out)
     chunk_text(out, "\x9b", "\x08\x01");
     chunk_text(out, "\xa8", "\x02\x08\x01");
     seeds_put_buf(out);
+    chunk_text(out, "\xaf", "\x02\x08\x01"); /* upgrade, hello and a binary frame in protobuf */
+    seeds_put_buf(out);
 }
 
 static void put_manifests(const char *dir, mesh_buf *out)

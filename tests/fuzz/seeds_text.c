@@ -2,6 +2,7 @@
  * LevelDB files. */
 #include "client.pb-c.h"
 #include "edge/codec/codec.h"
+#include "mesh/owner.h"
 #include "tests/fuzz/seeds.h"
 #include <errno.h>
 #include <stdio.h>
@@ -31,10 +32,12 @@ void seeds_texts(const char *dir)
          "node\n    edge1\n        role = edge\n        public_key = rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7\n"
          "    store1\n        role = store\n        endpoint = tcp://127.0.0.1:7101\n"
          "        public_key = D:)Q[IlAW!ahhC2ac:9*A}h:p?([4%wOTJ%JR%cs\n        shard = 0\n"
-         "edge\n    port = 8080\n    rate = 0\n");
+         "edge\n    port = 8080\n    rate = 5\n");
     text("cluster\n    hash_key = \"00112233445566778899aabbccddeeff\"\n    hash_key = \"00\"\n");
     text("cluster\n  name = x\n\tname = \"\n=\n    =\n#\n");
     text("node\n    a\n        role = nothing\n    a\n        shard = 99999999999999999999\n");
+    text("cluster\n    hash_key = 00112233445566778899aabbccddeeff\n    listen_host = \"::\"\n    later = 1\n"
+         "tenant\n    default\n        later = 1\n");
 
     seeds_begin(dir, "token");
     text("1{\"alg\":\"HS256\",\"typ\":\"JWT\"}\n{\"sub\":\"ann\",\"exp\":1700003600,\"name\":\"Ann\",\"tenant\":"
@@ -89,6 +92,7 @@ void seeds_texts(const char *dir)
     seeds_begin(dir, "search");
     text("\"new york\" 1.2.3 www.a.b/c\nNew, York 1.2.3 www.a.b/c");
     text("«用 zoom» łodz 🙏\n用Zoom Łódź🙏");
+    text("@ann a@b\nhi @ann, a@b");
 
     seeds_begin(dir, "head");
     text("GET /v1/ws HTTP/1.1\r\nHost: localhost:8080\r\nUpgrade: websocket\r\nConnection: keep-alive, Upgrade\r\n"
@@ -97,15 +101,40 @@ void seeds_texts(const char *dir)
     text("GET / HTTP/1.1\r\nHost: x\r\nIf-None-Match: \"a\"\r\n\r\nmore");
     text("GET /?token=x HTTP/1.1\r\nHost: x\r\nHost: y\r\n\r\n");
     text("POST / HTTP/1.0\nContent-Length: 5\r\n folded\r\n\r\nhello");
+    text("GET / HTTP/1.1\r\nHost: [::1]:80\r\nAccept-Encoding: br, *;q=0.0, x-gzip ; q=0.5\r\n\r\n");
 
     seeds_begin(dir, "http");
-    text("POST /v1/send HTTP/1.1\r\nHost: x\r\nContent-Length: 44\r\n\r\n"
+    text("POST /v1/send HTTP/1.1\r\nHost: x\r\nContent-Length: 43\r\n\r\n"
          "{\"to\":\"bob\",\"client_msg_id\":\"a\",\"body\":\"x\"}"
-         "GET /v1/history?chat=d%3Ax&limit=5&from_start=true HTTP/1.1\r\nHost: x\r\n\r\n");
+         "GET /v1/history?chat=g&limit=5&from_start=true HTTP/1.1\r\nHost: x\r\n\r\n");
     text("POST /v1/poll HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
          "20\r\n{\"type\":\"hello\",\"device\":\"tab\"}\n\r\n0\r\n\r\n"
-         "POST /v1/poll HTTP/1.1\r\nHost: x\r\nContent-Length: 24\r\n\r\n{\"type\":\"ping\",\"id\":1}\n");
+         "POST /v1/poll HTTP/1.1\r\nHost: x\r\nContent-Length: 23\r\n\r\n{\"type\":\"ping\",\"id\":1}\n");
     text("GET /v1/who?chat=%00&seq=-1 HTTP/1.1\r\nHost: x\r\n\r\n");
+    text("GET /v1/events?device=tab HTTP/1.1\r\nHost: x\r\nAccept-Encoding: gzip\r\n\r\n");
+}
+
+void seeds_formats(const char *dir)
+{
+    seeds_begin(dir, "address");
+    text("\xef\xbb\xbfws://[::1]:8080/v1/ws, wss://chat.example\nws://[::ffff:127.0.0.1]");
+    text("[fe80::1%lo]:7101 localhost:0,65535,,https://[::1]:9000/bucket team/a.b/");
+
+    seeds_begin(dir, "container");
+    text("chat-edge2.example|PARLEY_EDGE_PORT=tcp://127.0.0.1:80\nPARLEY_EDGE_PORT_80_TCP_ADDR=x\nPARLEY_EDGE_RATE=5"
+         "|1073741824\n|0::/pod/a\n");
+    text("edge|PARLEY_EDGE_PROT=1\nPARLEY_EDGE_TRUSTED_PROXIES=::1/128\nPARLEY_CLUSTER_TENANTS=a b"
+         "|max\n|3:cpu:/\n4:memory:/a/b\n");
+
+    seeds_begin(dir, "metadata");
+    text("{\"a\":1,\"b\":[{\"c\":\"},\\\"\"}],\"d\":19.99}\n{\"a\":null,\"e\":{}}\n{\"a\":1.0,\"e\":null}");
+    text("{\"a\": 18446744073709551616,\"\":1e300}\n{\"a\\\\\":-9223372036854775809,\"\\u00e9\":true}\n{\"a\":2}");
+
+    char object[MESH_OWNER_TEXT_SIZE], both[2 * MESH_OWNER_TEXT_SIZE];
+    mesh_owner_format((mesh_owner_record){ .value = 7, .written_ms = 1800000000000 }, object);
+    (void)snprintf(both, sizeof both, "%s|%s", object, object);
+    seeds_begin(dir, "owner");
+    text(both);
 }
 
 void seeds_wals(const char *dir)
