@@ -15,6 +15,7 @@ func runBenchmark() async throws {
   try FileManager.default.removeItem(at: folder)
 
   Scheduler.install()
+  alarm(600)  // an event that reaches no observer would be awaited forever
   let accounts = try await [Account(chats: 20), Account(chats: 2000)]
   var hasFailed = false
   for kind in ["piece", "typing", "receipt", "message"] {
@@ -77,7 +78,8 @@ private final class Account {
     Task { for await _ in client.chats { updated() } }
     Task { for await _ in client.open("g:0") { updated() } }
     await world.greet()
-    await world.receive(["type": "live"], frame("message", chat: 0).patched(["stream": "open"]))
+    await world.receive(["type": "live"])
+    await world.receive(frame("message", chat: 0).patched(["stream": "open"]))
   }
 
   /// Returns the microseconds per event, from its frame to the observers. Receipts and messages go to random chats.
