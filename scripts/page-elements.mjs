@@ -72,3 +72,6 @@ const setup = (build) => {
 await bundle(SHARED, { plugins: [{ name: 'sources', setup }] });
 // The SDK looks for its worker next to its own code.
 writeFileSync(join(out, 'ui/worker.js'), "import '../client/encryption/worker.js';\n");
+
+const launcher = readFileSync('web/client/ui/launcher.js', 'utf8').replace("'@parley/client/ui'", "'./index.js'");
+writeFileSync(join(out, 'ui/launcher.js'), (await esbuild.transform(launcher, { format: 'esm', minify: true })).code);

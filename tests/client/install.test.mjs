@@ -57,7 +57,8 @@ async function checkBundles(project) {
   linkLibraries(project);
   assert.ok((await bundle("import '@parley/client/ui';")).includes('"parley-chat-list"'));
   // Server-side rendering imports the elements without a DOM.
-  await run(project, process.execPath, '--input-type=module', '-e', "import '@parley/client/ui/react';");
+  for (const entry of ['react', 'launcher'])
+    await run(project, process.execPath, '--input-type=module', '-e', `import '@parley/client/ui/${entry}';`);
 }
 
 // Runs the README's quick start program unchanged, as `user` writing to `to`, until it prints `wanted`.

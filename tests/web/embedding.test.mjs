@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { extname } from 'node:path';
@@ -189,11 +189,13 @@ test("two chats from the edge's script exchange messages", async (t) => {
 test('two chats from the npm package exchange messages', async (t) => {
   const project = tempDir('shop');
   installPacked(project);
+  writeFileSync(`${project}/launcher.js`, "import '@parley/client/ui/launcher';");
   const { outputFiles } = await createRequire(`${project}/`)('esbuild').build({
     stdin: {
       contents: "import '@parley/client/ui'; export * from '@parley/client/ui/react-dom';",
       resolveDir: project,
     },
+    entryPoints: { launcher: `${project}/launcher.js` },
     nodePaths: ['tests/web/node_modules'],
     outdir: '/',
     bundle: true,
@@ -204,6 +206,14 @@ test('two chats from the npm package exchange messages', async (t) => {
   for (const { path, text } of outputFiles) files.set(path, text);
   const onlyOwnScripts = strictPolicy().replace(/script-src[^;]*/, "script-src 'self'");
   await converse(await visitPair(t, '/stdin.js', ['eva', 'fay'], onlyOwnScripts));
+
+  const widget = `<script type="module" src="/launcher.js"></script><parley-launcher>
+    <parley-chat url="${lib.base}" token="${token('eva', 'eva')}" peer="fay"></parley-chat></parley-launcher>`;
+  const { page, problems } = await visit(t, widget, onlyOwnScripts);
+  assert.equal(await page.locator('parley-chat:defined').count(), 0);
+  await page.getByRole('button', { name: 'Chat' }).click();
+  await message(page, 'Hello').waitFor();
+  assert.deepEqual(problems, []);
 });
 
 test("an encrypted chat loads its worker and WebAssembly from the edge's origin", async (t) => {

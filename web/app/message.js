@@ -393,7 +393,8 @@ export function messageList(model, chat) {
     me,
     readBy: hasRead ? readBy.count : 0,
   });
-  return messageRows(model, chat, all);
+  const shown = model.has('events') ? all : all.filter((line) => line.type !== 'event' || line.message.kind === 'text');
+  return messageRows(model, chat, shown);
 }
 
 /**

@@ -7,6 +7,7 @@ import type { Chat, Client, Message, Metadata } from '../index.js';
 /** The attribute `no-FEATURE` turns a feature off. */
 export type Feature =
   | 'emoji'
+  | 'events'
   | 'files'
   | 'header'
   | 'info'

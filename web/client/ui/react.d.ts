@@ -11,6 +11,7 @@ import type {
   SelectActions,
   Token,
 } from './index.js';
+import type { LauncherAttributes, ParleyLauncher } from './launcher.js';
 
 export * from './index.js';
 
@@ -40,6 +41,8 @@ declare module 'react' {
         renderExtra?: RenderMessage<AnyMetadata>;
       };
       'parley-chat-list': Props<ParleyChatList> & { for?: string };
+      'parley-launcher': DetailedHTMLProps<HTMLAttributes<ParleyLauncher>, ParleyLauncher> &
+        LauncherAttributes & { 'onparley-toggle'?: (event: HTMLElementEventMap['parley-toggle']) => void };
     }
   }
 }
