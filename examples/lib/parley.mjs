@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -12,7 +13,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /**
  * Returns before the server listens. The server SDK retries until it does.
  * @param {object} options
- * @param {URL} options.config A cluster.conf. It can use token.key, hook.key, and the placeholders URL and HASH_KEY.
+ * @param {URL} options.config A cluster.conf. It can use token.key, hook.key, and the placeholders below.
  * @param {string} options.rights The permissions of the backend's API key.
  * @param {string[]} options.ports The ports of the example and of parley.
  */
@@ -30,6 +31,7 @@ export function startParley({ config, rights, ports: [port = '3000', chatPort = 
   const hookSecret = randomBytes(32).toString('base64');
   const settings = readFileSync(config, 'utf8')
     .replaceAll('@URL@', url)
+    .replace('@WEB_DIR@', join(ROOT, 'build/web'))
     .replace('@HASH_KEY@', randomBytes(16).toString('hex'));
   const files = { 'token.key': tokenSecret, 'hook.key': hookSecret, 'cluster.conf': settings };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(data, name), text, { mode: 0o600 });
@@ -37,9 +39,11 @@ export function startParley({ config, rights, ports: [port = '3000', chatPort = 
 
   const server = spawn(parley, ['serve', '--data', data, '--port', chatPort], {
     cwd: ROOT, // a binary without a web app of its own serves build/web
-    stdio: ['ignore', 'ignore', 'inherit'],
+    stdio: ['ignore', 'ignore', 'pipe'],
   });
-  server.on('exit', (code) => process.exit(code ?? 1));
+  // Audit events are logged at every log level, and would bury the example's own output.
+  createInterface(server.stderr).on('line', (line) => line.includes(' event=audit ') || console.error(line));
+  server.on('close', (code) => process.exit(code ?? 1));
   process.prependListener('exit', () => server.kill('SIGKILL'));
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => server.kill());
   return { port: Number(port), url, chatUrl, key, tokenSecret, hookSecret };
