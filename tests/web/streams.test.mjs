@@ -4,13 +4,18 @@ import { test } from 'node:test';
 import { Client } from '../../web/client/node.js';
 import { startStream } from '../client/lib/stream.mjs';
 import { findings } from './axe.mjs';
-import { base, login, openChat, token, until } from './lib.mjs';
+import { base, login, numbered, openChat, token, until } from './lib.mjs';
 
-test('a reply grows, survives a reload, can be stopped, and ends for a former member', async (t) => {
-  const { page, context } = await login('ann', 'Ann');
+async function connectBot(t, context) {
   const bot = new Client({ url: base, user: 'bot', token: () => token('bot', 'Assistant') });
   t.after(() => Promise.all([bot.close(), context.close()]));
   await bot.connect();
+  return bot;
+}
+
+test('a reply grows, survives a reload, can be stopped, and ends for a former member', async (t) => {
+  const { page, context } = await login('ann', 'Ann');
+  const bot = await connectBot(t, context);
   const pieces = startStream(bot, { to: 'ann' });
   const shows = (hasText) => page.locator('.bubble', { hasText }).waitFor();
   pieces.write('Once upon');
@@ -46,9 +51,7 @@ test('Markdown loads on demand, renders while it streams, and loses its markup i
   const { page, context } = await login('bea', 'Bea', options, (fresh) =>
     fresh.on('request', (one) => requests.push(one.url())),
   );
-  const bot = new Client({ url: base, user: 'bot', token: () => token('bot', 'Assistant') });
-  t.after(() => Promise.all([bot.close(), context.close()]));
-  await bot.connect();
+  const bot = await connectBot(t, context);
   await bot.send({ to: 'bea', body: '# **Plain**' });
   await openChat(page, '# Plain');
   assert.doesNotMatch(requests.join(), /document\.js/);
@@ -80,4 +83,20 @@ test('Markdown loads on demand, renders while it streams, and loses its markup i
   await page.locator('.text:has(mark)', { hasText }).waitFor();
   assert.doesNotMatch(requests.join(), /chart\.png/);
   assert.deepEqual(page.problems, []);
+});
+
+test('a growing reply keeps the reading position if the page hides deleted messages', async (t) => {
+  const { page, context } = await login('cat', 'Cat', { bypassCSP: true });
+  const bot = await connectBot(t, context);
+  await page.addStyleTag({ content: '::part(deleted-message) { display: none; }' });
+  const pieces = startStream(bot, { to: 'cat' });
+  await openChat(page, 'Writing…');
+  const sent = await Promise.all(numbered('line', 30).map((body) => bot.send({ to: 'cat', body })));
+  await page.locator('.body', { hasText: 'line 30' }).waitFor();
+  for (const { chat, seq } of sent.slice(13, 16)) await bot.remove(chat, seq);
+  await until('three rows are hidden', async () => (await page.locator('.bubble:not(:visible)').count()) === 3);
+  await page.$eval('#messages', (box) => box.scrollTo(0, 0));
+  pieces.end('tall\n'.repeat(9));
+  await page.locator('.stream').waitFor({ state: 'detached' });
+  assert.equal(await page.$eval('#messages', (box) => box.scrollTop), 0);
 });

@@ -162,7 +162,7 @@ const bubble = ({
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" part=${classes.includes('mine') ? 'message own-message' : 'message'} data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${forwarded}${quote}${text}${extra}${status}${attachments}${below}${link}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${forwarded}${quote}${text}${extra}${status}${attachments}${below}${link}<div
   class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
@@ -184,6 +184,7 @@ function stored(model, chat, message, isNext, root) {
     isForMe && 'for-me',
     isAction && 'action',
     isPlaceholder && 'deleted',
+    deleted && 'gone',
     isNext && 'next',
   ];
   const time = isEdited(message) ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
@@ -202,7 +203,7 @@ function stored(model, chat, message, isNext, root) {
     !isMine &&
     !isNext &&
     (chat.kind === 'group' || alias) &&
-    html`${chat.kind === 'group' ? avatar(model, { id: sender, name: alias || names.of(sender) }) : nothing}<div class="sender hue-${hue(sender)}" title=${sender}>${alias || names.labelOf(sender)}</div>`;
+    html`${chat.kind === 'group' ? avatar(model, { id: sender, name: alias || names.of(sender) }) : nothing}<div part="sender" class="sender hue-${hue(sender)}" title=${sender}>${alias || names.labelOf(sender)}</div>`;
   if (isPlaceholder)
     return bubble({
       classes,
@@ -317,7 +318,7 @@ function waiting(model, item, root) {
 function draw(model, chat, line, root) {
   switch (line.type) {
     case 'day':
-      return html`<div class="day"><span>${formatDay(line.ms)}</span></div>`;
+      return html`<div class="day" part="day"><span>${formatDay(line.ms)}</span></div>`;
     case 'new':
       return html`<div class="first-new">${t.newMessages}</div>`;
     case 'event': {

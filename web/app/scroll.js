@@ -35,7 +35,8 @@ export const isAtEnd = (/** @type {Model} */ model) => model.timeline.atEnd && i
  */
 function firstInView(box) {
   const top = box.scrollTop + box.offsetTop;
-  const lines = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('[data-seq]')]);
+  const all = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('[data-seq]')]);
+  const lines = all.filter((line) => line.offsetHeight); // a page can hide rows through their parts
   let [low, high] = [0, lines.length]; // binary search; the rows are in vertical order
   while (low < high) {
     const middle = (low + high) >> 1;

@@ -56,7 +56,7 @@ const groupPhoto = (chat, { seq, ref }) =>
 export function avatar(model, { id, name, isGroup = false, isChannel = false, state, picture }) {
   const letter = firstCharacter(name.replace(/^[^\p{L}\p{N}]+/u, '') || name) || '?';
   const face = isGroup ? '' : model.names.avatarUrl(id);
-  return html`<div class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}" data-face=${isGroup ? nothing : id}><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
+  return html`<div part="avatar" class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}" data-face=${isGroup ? nothing : id}><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
     picture ? [picture] : [],
     ({ ref }) => ref,
     (one) => groupPhoto(id, one),
