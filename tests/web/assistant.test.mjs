@@ -1,0 +1,245 @@
+// Runs examples/assistant in Chromium, with a mock of an OpenAI-compatible endpoint and with its scripted model.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { chromium } from 'playwright-core';
+import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { findings } from './axe.mjs';
+
+/** A request to the mock, which the test answers step by step. */
+class Completion {
+  constructor({ url, headers }, body, response) {
+    Object.assign(this, { url, headers, body, response });
+    this.turns = body.messages.slice(1).map(({ content }) => content);
+    response.on('close', () => (this.isClosed = true));
+    response.setHeader('Content-Type', 'text/event-stream');
+  }
+  /** Sends an event in two parts, split inside a character if it has one of several bytes. */
+  async event(data) {
+    const bytes = Buffer.from(`: keep-alive\n\ndata: ${JSON.stringify(data)}\r\n\r\n`);
+    const cut = bytes.findIndex((byte) => byte > 127) + 1 || 30;
+    this.response.write(bytes.subarray(0, cut));
+    await sleep(5);
+    this.response.write(bytes.subarray(cut));
+  }
+  delta(delta, reason = null) {
+    return this.event({ object: 'chat.completion.chunk', choices: [{ index: 0, delta, finish_reason: reason }] });
+  }
+  async say(text) {
+    for (const content of text.match(/.{1,4}/gsu) ?? []) await this.delta({ content });
+  }
+  async end(text, reason = 'stop') {
+    await this.say(text);
+    await this.delta({}, reason);
+    await this.event({ choices: [], usage: { total_tokens: 9 } });
+    this.response.end('data: [DONE]\n\n');
+  }
+  fail(status, message) {
+    this.response.writeHead(status, { 'Retry-After': '0.01' }).end(JSON.stringify({ error: { message } }));
+  }
+}
+
+const requests = [];
+const mock = createServer(async (request, response) => {
+  const body = await json(request);
+  requests.push(new Completion(request, body, response));
+});
+const examples = [];
+const problems = [];
+let browser, example, ann;
+
+async function start(settings) {
+  const ports = [await freePort(0), await freePort(0)];
+  const env = { ...process.env, PARLEY: parley, OPENAI_BASE_URL: '', ...settings };
+  const child = run(process.execPath, ['examples/assistant/start.mjs', ...ports], { env, stdio: 'pipe' });
+  const started = { child, url: `http://127.0.0.1:${ports[0]}`, log: '' };
+  examples.push(child);
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => (started.log += bytes));
+  await logs(started, /kill -9 \d+\n/);
+  return started;
+}
+const logs = (one, pattern) =>
+  until(
+    `the log has ${pattern}`,
+    () => pattern.test(one.log),
+    60000,
+    () => one.log,
+  );
+const nextRequest = () =>
+  until(
+    'the model is called',
+    () => requests.shift(),
+    30000,
+    () => example.log + problems,
+  );
+
+async function open({ url }, user, options) {
+  const page = await browser.newPage(options);
+  page.on('pageerror', (error) => problems.push(String(error)));
+  await page.goto(`${url}/?user=${user}`);
+  return page;
+}
+async function say(page, text) {
+  await page.getByRole('textbox').fill(text);
+  await page.getByRole('textbox').press('Enter');
+}
+const ask = (page, text) => say(page, text).then(nextRequest);
+const button = (page, name) => page.getByRole('button', { name, exact: true });
+async function newChat(text) {
+  await button(ann, 'New chat').click();
+  await ann.getByText('How can I help?').waitFor();
+  return ask(ann, text);
+}
+/** Waits until the chat has exactly these messages. */
+function shows(page, ...expected) {
+  let bodies;
+  const check = async () =>
+    (bodies = await page.locator('.bubble:visible .body').allTextContents()).join('|') === expected.join('|');
+  return until(`the chat is ${expected}`, check, 30000, () => `${bodies}\n${example.log}`);
+}
+
+before(async () => {
+  await once(mock.listen(0, '127.0.0.1'), 'listening');
+  const OPENAI_BASE_URL = `http://127.0.0.1:${mock.address().port}/v1/`;
+  example = await start({ OPENAI_BASE_URL, OPENAI_MODEL: 'mock-1', OPENAI_API_KEY: 'test-key' });
+  const executablePath =
+    process.env.CHROMIUM ?? ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'].find(existsSync);
+  browser = await chromium.launch({ executablePath, args: ['--disable-gpu'] });
+  ann = await open(example, 'ann', { permissions: ['clipboard-read', 'clipboard-write'] });
+});
+after(async () => {
+  await browser?.close();
+  for (const child of examples) child.kill();
+  await Promise.all(examples.map(({ ended }) => ended));
+  mock.close().closeAllConnections();
+});
+
+test('a reply shows its tool call and citations, and continues after a reload', async () => {
+  const first = await newChat('Prices?');
+  assert.deepEqual(
+    [first.url, first.headers.authorization, first.body.model, first.body.stream, first.turns],
+    ['/v1/chat/completions', 'Bearer test-key', 'mock-1', true, ['Prices?']],
+  );
+  await button(ann, 'Stop').waitFor();
+  const { name } = first.body.tools[0].function;
+  const calls = ['valid', 'broken'].map((id, index) => ({ index, id, type: 'function', function: { name } }));
+  await first.delta({ role: 'assistant', content: null, tool_calls: calls });
+  for (const [i, part] of ['{"que', '{oops', 'ry":"plans"}'].entries())
+    await first.delta({ tool_calls: [{ index: i % 2, function: { arguments: part } }] });
+  await first.end('', 'tool_calls');
+
+  const second = await nextRequest();
+  assert.deepEqual(
+    second.body.messages.slice(3).map((turn) => turn.tool_call_id),
+    ['valid', 'broken'],
+  );
+  assert.match(second.turns[3], /"error"/);
+  await ann.getByText('Searched for “plans”').waitFor();
+  await second.say('Pro is **12 €');
+  await shows(ann, 'Prices?', 'Pro is 12 €');
+  await ann.reload();
+  await shows(ann, 'Prices?', 'Pro is 12 €');
+  const source = await ann.getByRole('link', { name: '1. Plans and pricing' }).getAttribute('href');
+  assert.match(await (await fetch(source)).text(), /Hobby/);
+  assert.deepEqual(await findings(ann), []);
+  await second.end(`** 🎉 ${JSON.parse(second.turns[2])[0].citation}`);
+  await shows(ann, 'Prices?', 'Pro is 12 € 🎉 [1]');
+  assert.equal(await ann.getByRole('link', { name: '[1]' }).getAttribute('href'), source);
+});
+
+test('Stop aborts the request to the model, and Regenerate replaces the reply', async () => {
+  const first = await newChat('A story');
+  await first.say('Once');
+  await shows(ann, 'A story', 'Once');
+  await button(ann, 'Stop').click();
+  await until('the request is aborted', () => first.isClosed);
+  await button(ann, 'Regenerate').click();
+  const second = await nextRequest();
+  assert.deepEqual(second.turns, ['A story']);
+  await second.end('Twice');
+  await shows(ann, 'A story', 'Twice');
+  await button(ann, 'Copy').click();
+  await button(ann, 'Copied').waitFor();
+  assert.equal(await ann.evaluate(() => navigator.clipboard.readText()), 'Twice');
+  assert.equal(await ann.locator(':is(.avatar, .sender, .day):visible').count(), 0, 'the page hides these parts');
+});
+
+test('users are answered at the same time, and the questions of one chat in turn', async () => {
+  const first = await newChat('One');
+  await say(ann, 'Two');
+  const bob = await open(example, 'bob');
+  const other = await ask(bob, 'Mine');
+  assert.deepEqual(other.turns, ['Mine']);
+  await Promise.all([first.say('First'), other.end('Yours')]);
+  await shows(bob, 'Mine', 'Yours');
+  await bob.close();
+  await first.end('');
+  const second = await nextRequest();
+  assert.deepEqual(second.turns, ['One', 'First', 'Two']);
+  await second.end('Second');
+  await shows(ann, 'One', 'First', 'Two', 'Second');
+  await button(ann, 'Regenerate').waitFor(); // fails if there are two
+
+  const seq = Number(await ann.getAttribute('.extra.last', 'data-seq'));
+  const body = JSON.stringify({ chat: ann.url().split('#')[1], seq });
+  for (const path of ['/api/regenerate?user=bob', '/webhook'])
+    assert.equal((await fetch(example.url + path, { method: 'POST', body })).status, 400);
+});
+
+test("the endpoint's temporary errors are retried, and others are logged and offer Regenerate", async () => {
+  (await newChat('Hello')).fail(429, 'Slow down');
+  (await nextRequest()).fail(503, 'Overloaded');
+  for (const [reason, text, fail] of [
+    [/401.*Incorrect key/, '', (one) => one.fail(401, 'Incorrect key')],
+    [/Out of memory/, 'A', (one) => one.event({ error: { message: 'Out of memory' } })],
+    [/complete event stream/, 'B', (one) => one.response.end()],
+    [/terminated/, 'C', (one) => one.response.destroy()],
+  ]) {
+    const request = await nextRequest();
+    await request.say(text);
+    await shows(ann, 'Hello', text);
+    await fail(request);
+    await logs(example, reason);
+    await ann.getByText('could not finish').waitFor();
+    await button(ann, 'Regenerate').click();
+  }
+  await (await nextRequest()).end('Hi');
+  await shows(ann, 'Hello', 'Hi');
+  await button(ann, 'Regenerate').waitFor();
+});
+
+test('a bot that is killed in mid-reply replaces that reply, and repeats no other', async () => {
+  await (await newChat('Still there?')).say('Half');
+  await shows(ann, 'Still there?', 'Half');
+  process.kill(Number(/kill -9 (\d+)/.exec(example.log)[1]), 'SIGKILL');
+  await (await nextRequest()).end('Whole');
+  await shows(ann, 'Still there?', 'Whole');
+  await ann.reload();
+  await shows(ann, 'Still there?', 'Whole');
+  assert.equal(requests.length, 0);
+});
+
+test('without an endpoint, a scripted model answers and the page says so', async () => {
+  const scripted = await start();
+  const page = await open(scripted, 'ann', { viewport: { width: 360, height: 740 }, colorScheme: 'dark' });
+  await page.getByText('Scripted model').waitFor();
+  await page.getByText('How can I help?').waitFor();
+  assert.deepEqual(await findings(page), []);
+  await button(page, 'Which plan fits a small team?').click();
+  await page.getByRole('cell', { name: 'Business' }).waitFor();
+  await button(page, 'Regenerate').waitFor();
+  assert.deepEqual(await findings(page), []);
+  await button(page, 'Chats').click();
+  await page.getByRole('navigation').getByText('Which plan').click();
+  await page.getByRole('link', { name: '1. Plans and pricing' }).waitFor();
+  assert.deepEqual(problems, []);
+
+  await page.close();
+  scripted.child.kill();
+  assert.equal((await scripted.child.ended).code, 0, scripted.log);
+  await until('the backend has ended too', () => fetch(scripted.url).then(() => false, Boolean));
+});
