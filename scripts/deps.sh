@@ -55,7 +55,7 @@ long_packages=(
     firefox-esr webkit2gtk-driver xvfb xauth locales # web app tests in Firefox and WebKit
 )
 peer_packages=(
-    ejabberd erlang-p1-pgsql # the server that docs/operations/benchmarks.md compares parley with
+    ejabberd erlang-p1-pgsql # the server that docs/internals/benchmarks.md compares parley with
 )
 swift_packages=(swiftlang swiftlang-dev libsqlite3-dev libcurl4-openssl-dev zlib1g-dev git)
 # llhttp is the HTTP parser. Debian 12 ships it as source, and later releases as a library.

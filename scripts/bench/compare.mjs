@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Compares the throughput, latency and memory use of two builds by running them alternately, and prints the ratios. Run
 // it in the repository root. The same load generator, with JSON clients, drives both builds.
-// docs/operations/benchmarks.md describes the options.
+// docs/internals/benchmarks.md describes the options.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';

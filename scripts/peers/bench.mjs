@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Runs the same workloads against parley and ejabberd in turns, and writes the results as JSON.
-// docs/operations/benchmarks.md describes the method and the options. PARLEY selects the binary.
+// docs/internals/benchmarks.md describes the method and the options. PARLEY selects the binary.
 //
 // usage: bench.mjs [--quick] [--only WORKLOAD,…] [--out FILE] [--SIZE N]…
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

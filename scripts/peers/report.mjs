@@ -81,7 +81,7 @@ function publish(results) {
     `\`make bench-peers\` measured ${setups[0]}. Both servers write each message to disk before they deliver it. ` +
     `Rounds: ${rounds}, with ${seconds} s per message workload. Several rounds are shown as the median and the range. ` +
     'A ratio above 1 favors parley. ' +
-    '[Benchmarks](benchmarks.md#comparison-with-ejabberd) has the method and both configurations.';
+    '[Benchmarks](../internals/benchmarks.md#comparison-with-ejabberd) has the method and both configurations.';
   const table = [
     '| Measurement | parley | ejabberd | Ratio | Generator CPU, of one core (parley; ejabberd) |',
     '|---|---|---|---|---|',

@@ -16,7 +16,7 @@ bench-compare: $(B)/parley $(B)/tests/bench/bench
 	+node scripts/bench/compare.mjs --base '$(BASE)' --new $(B) --bench $(B)/tests/bench/bench --load $(B)/parley \
 	    $(COMPARE_ARGS)
 
-# Compares parley with ejabberd (docs/operations/benchmarks.md). PEERS_ARGS passes options to the script.
+# Compares parley with ejabberd (docs/internals/benchmarks.md). PEERS_ARGS passes options to the script.
 bench-peers: $(B)/parley
 	PARLEY=$(B)/parley node scripts/peers/bench.mjs $(PEERS_ARGS)
 

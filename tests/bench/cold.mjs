@@ -1,4 +1,4 @@
-// Measures cold storage in a directory, with lines from IRC logs. docs/operations/benchmarks.md describes the method.
+// Measures cold storage in a directory, with lines from IRC logs. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/cold.mjs [CHATS]
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

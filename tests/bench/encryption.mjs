@@ -1,4 +1,4 @@
-// Measures end-to-end encryption in Chromium. docs/operations/benchmarks.md describes the method.
+// Measures end-to-end encryption in Chromium. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/encryption.mjs [MEMBERS [DEVICES]]
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';

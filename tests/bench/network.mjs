@@ -1,4 +1,4 @@
-// The JavaScript SDK on a slow network. docs/operations/benchmarks.md describes the method.
+// The JavaScript SDK on a slow network. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/network.mjs [--rate N [--users N] [--seconds N]]
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Streams one message to many viewers. docs/operations/benchmarks.md describes the method.
+// Streams one message to many viewers. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/stream.mjs [VIEWERS]
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
