@@ -38,7 +38,7 @@ after(() => server?.stop());
 test('the docs show each JavaScript example verbatim and link to the other languages', () => {
   const guides = ['custom-clients', 'example-backend', 'encryption'].map((name) => `guides/${name}.md`);
   const pages = ['quick-start.md', ...guides].map(doc).join('\n');
-  for (const file of readdirSync('examples').filter((name) => !/^websocket|\.c$/.test(name))) {
+  for (const file of readdirSync('examples').filter((name) => !/^websocket|^lib$|\.c$/.test(name))) {
     assert.ok(pages.includes(`/examples/${file})`), `no page links to examples/${file}`);
     if (kind(file) !== 'mjs') continue;
     const listing = `\`\`\`js\n${readFileSync(`examples/${file}`, 'utf8')}\`\`\``;
