@@ -45,6 +45,29 @@ test('on, off and once add and remove listeners', async () => {
   await assert.rejects(bob.once('message'), { name: 'closed' });
 });
 
+test('the last event for a message has its current content, even if it changed within one batch', async () => {
+  const [xia, yul, witness] = await Promise.all([enter('xia'), enter('yul'), enter('yul')]);
+  const shown = new Map();
+  let release;
+  yul.on('changed', (message) => shown.set(message.seq, message));
+  yul.on('message', (message) => {
+    shown.set(message.seq, message);
+    if (message.body === 'hold') return new Promise((resolve) => (release = resolve));
+  });
+  const { chat } = await xia.send({ to: 'yul', body: 'hold' });
+  await until('the listener waits', () => release);
+  const [edited, deleted] = [await xia.send({ chat, body: 'old' }), await xia.send({ chat, body: 'secret' })];
+  await xia.edit(chat, edited.seq, 'new');
+  await xia.remove(chat, deleted.seq);
+  await xia.send({ chat, body: 'end' });
+  await until('the batch has been delivered', () => witness.chat(chat)?.last?.body === 'end');
+  release();
+  const last = await xia.send({ chat, body: 'after' });
+  await until('the batch has been handled', () => shown.has(last.seq));
+  await Promise.all([xia, yul, witness].map((client) => client.close()));
+  assert.deepEqual([shown.get(edited.seq).body, shown.get(deleted.seq).deleted], ['new', true]);
+});
+
 test('a loop over once() misses no message of a burst', async () => {
   const [cat, dan] = await Promise.all([enter('cat'), enter('dan')]);
   const got = [];

@@ -466,10 +466,14 @@ export class Engine {
     for (const entry of own) this.#mutations.arrived(entry);
     for (const { chat, kind } of entries) if (kind === 'rules' || kind === 'role') this.#mutations.rulesChanged(chat);
     this.#emitUpdates();
-    this.#emitChanged(changed);
+    // A change must follow its `message` event, which would otherwise bring back the old content.
+    const isNew = (/** @type {Message} */ { chat, seq }) =>
+      entries.some((entry) => entry.seq === seq && entry.chat === chat);
+    this.#emitChanged(changed.filter((message) => !isNew(message)));
     if (entries.some(({ chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();
     this.#channels.entriesApplied(entries);
     if (!(await emitMessages(withFinalText(entries, changed)))) return;
+    this.#emitChanged(changed.filter(isNew));
     this.#streams.delivered(entries);
     for (const chat of gaps) this.#options.emit('gap', { chat });
     for (const place of stale) this.#refetch(place);
