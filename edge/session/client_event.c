@@ -426,6 +426,8 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
     to->read_count = from->read_count;
     to->others_delivered_seq = from->others_delivered_seq;
     to->others_read_seq = from->others_read_seq;
+    to->n_others_missed = from->n_others_missed;
+    to->others_missed = from->others_missed;
     to->mentions = from->subscriber_mentions && (features & EDGE_FEATURE_CHANNELS) == 0 ? 0 : from->mentions;
     to->muted_until_ms = from->muted_until_ms;
     to->pinned = from->pinned;

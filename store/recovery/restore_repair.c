@@ -344,6 +344,9 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
         state->read_count = mesh_min(state->read_count, count);
         state->others_delivered_seq = mesh_min(state->others_delivered_seq, end);
         state->others_read_seq = mesh_min(state->others_read_seq, end);
+        for (size_t i = 0; i < state->n_others_missed; i++) {
+            state->others_missed[i] = mesh_min(state->others_missed[i], i % 2 == 0 ? end + 1 : end);
+        }
         state->mentions = mentions;
         size_t kept = 0;
         for (size_t i = 0; i < state->n_hidden; i++) {

@@ -65,8 +65,9 @@ function showWhole(model, id) {
  * @param {number} seq
  * @returns {keyof typeof MARKS}
  */
-function markOf({ othersReadSeq, othersDeliveredSeq, channel }, seq) {
+function markOf({ othersReadSeq, othersDeliveredSeq, othersMissed, channel }, seq) {
   if (channel) return 'sent'; // channel subscribers send no delivery or read receipts
+  if (othersMissed?.some((last, i) => i % 2 && othersMissed[i - 1] <= seq && seq <= last)) return 'sent';
   if (seq <= othersReadSeq) return 'read';
   return seq <= othersDeliveredSeq ? 'delivered' : 'sent';
 }

@@ -487,6 +487,7 @@ export function toPublicChat(record, items, contacts) {
     readSeq: own.readSeq ?? 0,
     othersDeliveredSeq: own.othersDeliveredSeq ?? 0,
     othersReadSeq: own.othersReadSeq ?? 0,
+    ...(own.othersMissed && { othersMissed: own.othersMissed }),
     pinnedMessages: role === 'none' && !chat.channel ? [] : chat.pinnedMessages,
     rules: { ...DEFAULT_RULES, ...chat.rules, ...(chat.encrypted && { encrypted: 'on' }) },
     picture: chat.picture,

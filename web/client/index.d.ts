@@ -207,6 +207,8 @@ export interface Chat<M = Metadata> {
   /** Delivery and read receipts: all other members have received, or read, everything up to this `seq`. */
   othersDeliveredSeq: number;
   othersReadSeq: number;
+  /** Exceptions to the receipts: the first and last `seq` of each range that the peer of a direct chat never received. */
+  othersMissed?: number[];
   /** The `seq` of each pinned message. */
   pinnedMessages: number[];
   /** In a group, the minimum role for each action. */

@@ -918,6 +918,11 @@ export interface ChatState {
    * receives no entries, so only this field reports these deletions.
    */
   hidden?: number[];
+  /**
+   * In a direct chat: the messages that the receipts do not cover, because the peer never received them. Each pair
+   * of numbers is the first and last seq of a range.
+   */
+  othersMissed?: number[];
 }
 
 /**

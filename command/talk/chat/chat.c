@@ -295,7 +295,7 @@ static void on_changes(void *arg, const Client__StateChanges *changes)
         room->own = *changes->chats[i];
         room->own.chat = room->own.draft = NULL;
         room->own.hidden = NULL;
-        room->own.n_hidden = 0;
+        room->own.n_hidden = room->own.n_others_missed = 0;
         room->seen = mesh_max(room->seen, room->own.read_count);
         if (asks) {
             talk_chat_print(chat, "(%s is a message request: /open %s, then /accept, /decline or /block)", room->name,

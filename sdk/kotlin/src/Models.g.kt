@@ -1980,6 +1980,45 @@ class ChatState(json: Json) : Model(json) {
         left: Boolean? = null,
         restriction: Restriction? = null,
         hidden: List<Long>? = null,
+        othersMissed: List<Long>? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("read_seq", readSeq),
+        Field("read_count", readCount),
+        Field("others_delivered_seq", othersDeliveredSeq),
+        Field("others_read_seq", othersReadSeq),
+        Field("mentions", mentions),
+        Field("muted_until_ms", mutedUntilMs),
+        Field("pinned", pinned),
+        Field("archived", archived),
+        Field("marked_unread", markedUnread),
+        Field("tags", tags),
+        Field("draft", draft),
+        Field("draft_reply_to", draftReplyTo),
+        Field("request", request),
+        Field("left", left),
+        Field("restriction", restriction),
+        Field("hidden", hidden),
+        Field("others_missed", othersMissed),
+    ))
+    constructor(
+        chat: String? = null,
+        readSeq: Long? = null,
+        readCount: Long? = null,
+        othersDeliveredSeq: Long? = null,
+        othersReadSeq: Long? = null,
+        mentions: Long? = null,
+        mutedUntilMs: Long? = null,
+        pinned: Boolean? = null,
+        archived: Boolean? = null,
+        markedUnread: Boolean? = null,
+        tags: List<String>? = null,
+        draft: String? = null,
+        draftReplyTo: Long? = null,
+        request: Boolean? = null,
+        left: Boolean? = null,
+        restriction: Restriction? = null,
+        hidden: List<Long>? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("read_seq", readSeq),
@@ -2040,6 +2079,11 @@ class ChatState(json: Json) : Model(json) {
      * receives no entries, so only this field reports these deletions.
      */
     val hidden: List<Long> get() = json.list("hidden")
+    /**
+     * In a direct chat: the messages that the receipts do not cover, because the peer never received them. Each
+     * pair of numbers is the first and last seq of a range.
+     */
+    val othersMissed: List<Long> get() = json.list("others_missed")
 }
 
 /**

@@ -146,6 +146,23 @@ static void find_rise(rise *r, const store_lowest *before, const store_lowest *a
     }
 }
 
+/* Lists the gaps in the peer's membership that the receipts have passed. A block that still holds is never listed. */
+static void attach_missed(store_fsm *fsm, const store_chat *chat, const store_member *author, Mesh__Marks *marks)
+{
+    if (chat->kind != MESH__CHAT_KIND__CHAT_DIRECT || chat->n_members != 2 || fsm->level < STORE_GROUP_LEVEL_V1_1) {
+        return;
+    }
+    const store_member *peer = chat->members[chat->members[0] == author ? 1 : 0];
+    marks->others_missed = mesh_arena_alloc(fsm->arena, sizeof(uint64_t[2]) * peer->n_spans);
+    for (unsigned i = 0; i < peer->n_spans; i++) {
+        uint64_t first = mesh_max(i > 0 ? peer->spans[i - 1].to : 0, chat->deleted_seq) + 1;
+        if (first < peer->spans[i].from && first <= mesh_max(marks->others_delivered_seq, marks->others_read_seq)) {
+            marks->others_missed[marks->n_others_missed++] = first;
+            marks->others_missed[marks->n_others_missed++] = peer->spans[i].from - 1;
+        }
+    }
+}
+
 static void notify_author(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change,
                           const store_member *author)
 {
@@ -163,6 +180,7 @@ static void notify_author(store_fsm *fsm, const store_chat *chat, const store_re
     if (marks.others_delivered_seq != 0 || marks.others_read_seq != 0) {
         marks.to = (char *)(uintptr_t)author->user;
         marks.chat = chat->id;
+        attach_missed(fsm, chat, author, &marks);
         store_notice_send(fsm, &marks);
     }
 }
@@ -269,6 +287,7 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
         uint64_t read = others(&chat->read, read_of(chat, member));
         marks.others_delivered_seq = delivered != NONE ? delivered : 0;
         marks.others_read_seq = read != NONE ? read : 0;
+        attach_missed(fsm, chat, member, &marks);
     }
     /* The new member may have been a subscriber of this channel until now, with an unread count that still includes
      * deleted or expired posts. The user's shard needs the number of those posts, so include it in `marks`. */

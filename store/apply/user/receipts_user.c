@@ -258,6 +258,19 @@ static void wake_for_notice(store_fsm *fsm, store_user *user, const Mesh__Marks 
     }
 }
 
+/* Notices can arrive out of order. The list that ends later is the newer one. */
+static void apply_missed(store_fsm *fsm, const Mesh__Marks *marks, store_state_item *item)
+{
+    Mesh__ChatState *state = item->row.chat;
+    size_t n = marks->n_others_missed, known = state->n_others_missed, size = n * sizeof *state->others_missed;
+    if (n > 0 && fsm->level >= STORE_GROUP_LEVEL_V1_1 &&
+        (known == 0 || marks->others_missed[n - 1] > state->others_missed[known - 1])) {
+        state->others_missed = memcpy(mesh_arena_alloc(fsm->arena, size), marks->others_missed, size);
+        state->n_others_missed = n;
+        item->changed = true;
+    }
+}
+
 void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
 {
     store_user *user;
@@ -297,6 +310,7 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
     }
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
     raise_to(&item->row.chat->others_read_seq, marks->others_read_seq, &item->changed);
+    apply_missed(fsm, marks, item);
     if (marks->read_seq > 0 || marks->read_count > 0) {
         apply_read_position(fsm, user, marks, item);
         store_push_read(fsm, user);

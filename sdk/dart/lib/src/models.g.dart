@@ -1534,6 +1534,7 @@ final class ChatState extends Model {
       bool? left,
       Restriction? restriction,
       List<int>? hidden,
+      List<int>? othersMissed,
   })
     : super(writeFields({
       'chat': chat,
@@ -1553,6 +1554,7 @@ final class ChatState extends Model {
       'left': left,
       'restriction': restriction,
       'hidden': hidden,
+      'others_missed': othersMissed,
   }));
   const ChatState.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1592,6 +1594,9 @@ final class ChatState extends Model {
   /// The seqs of the last 100 messages that the user deleted with `for_me` while not a member. A former member
   /// receives no entries, so only this field reports these deletions.
   List<int> get hidden => readList(json['hidden']);
+  /// In a direct chat: the messages that the receipts do not cover, because the peer never received them. Each pair
+  /// of numbers is the first and last seq of a range.
+  List<int> get othersMissed => readList(json['others_missed']);
 }
 
 /// Changes to the user's read markers, drafts, settings and other state since the position in Cursor.state_seq.

@@ -1754,7 +1754,8 @@ public struct ChatState: ParleyModel {
     request: Bool? = nil,
     left: Bool? = nil,
     restriction: Restriction? = nil,
-    hidden: [Int]? = nil
+    hidden: [Int]? = nil,
+    othersMissed: [Int]? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -1774,6 +1775,7 @@ public struct ChatState: ParleyModel {
     json.set("left", left)
     json.set("restriction", restriction)
     json.set("hidden", hidden)
+    json.set("others_missed", othersMissed)
   }
   public var chat: String { json.get("chat", or: "") }
   /// position up to which the user has read
@@ -1812,6 +1814,9 @@ public struct ChatState: ParleyModel {
   /// The seqs of the last 100 messages that the user deleted with `for_me` while not a member. A former member
   /// receives no entries, so only this field reports these deletions.
   public var hidden: [Int] { json.get("hidden", or: []) }
+  /// In a direct chat: the messages that the receipts do not cover, because the peer never received them. Each pair
+  /// of numbers is the first and last seq of a range.
+  public var othersMissed: [Int] { json.get("others_missed", or: []) }
 }
 
 /// Changes to the user's read markers, drafts, settings and other state since the position in Cursor.state_seq.

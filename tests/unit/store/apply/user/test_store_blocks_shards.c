@@ -82,3 +82,25 @@ TEST(leaving_a_chat_reaches_the_users_shard)
     assert_string_equal(fixture_seen_seqs(c.bobs, c.ann, c.chat), "1 3");
     pair_destroy(c.p);
 }
+
+TEST(receipts_exclude_the_messages_of_a_block_once_it_has_ended)
+{
+    cast c = cast_new();
+    for (uint64_t round = 0; round < 2; round++) {
+        ASSERT_KIND(fixture_block(c.bobs, c.bob, c.ann, true), DONE);
+        fixture_send_direct(c.bobs, c.ann, c.bob, round == 0 ? "missed" : "missed-again");
+        pair_settle(c.p);
+        const Mesh__ChatState *feed = fixture_chat_state(c.anns, c.ann, c.chat);
+        assert_int_equal(feed != NULL ? feed->n_others_missed : 0, 2 * round);
+        ASSERT_KIND(fixture_block(c.bobs, c.bob, c.ann, false), DONE);
+        fixture_send_direct(c.bobs, c.ann, c.bob, round == 0 ? "read" : "read-again");
+        ASSERT_KIND(fixture_read(c.bobs, c.bob, c.chat, 2 * round + 2), DONE);
+        pair_settle(c.p);
+    }
+    const Mesh__ChatState *feed = fixture_chat_state(c.anns, c.ann, c.chat);
+    const uint64_t ranges[] = { 1, 1, 3, 3 };
+    assert_int_equal(feed->others_read_seq, 4);
+    assert_int_equal(feed->n_others_missed, 4);
+    assert_memory_equal(feed->others_missed, ranges, sizeof ranges);
+    pair_destroy(c.p);
+}
