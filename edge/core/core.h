@@ -36,7 +36,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now);
 void edge_core_destroy(edge_core **core_p);
 /* Lowers the session limit at startup, if the process has too few file descriptors for edge.max_sockets. */
 void edge_core_set_sockets(edge_core *core, size_t max);
-/* Applies the reloadable limits (docs/reference/limits.md). `limits` must stay valid until the next call. */
+/* Applies the reloadable limits (docs/guides/rate-limits.md). `limits` must stay valid until the next call. */
 void edge_core_set_limits(edge_core *core, const mesh_conf *limits);
 /* Replaces the token verification keys and takes ownership of them. Open sessions continue until their tokens
  * expire. */

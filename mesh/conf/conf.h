@@ -19,7 +19,7 @@
  *           url = "https://app.example/parley"
  *           secret_file = hook.key
  *           events = "message joined left"   # any of changed, chat, joined, left, message, read, reported, stream
- *   tenant                                   # per-tenant limits: docs/reference/limits.md
+ *   tenant                                   # per-tenant limits: docs/guides/rate-limits.md
  *       <name>
  *           new_chats = 100
  *   edge / router / store / log ...          # settings; `parley config defaults` lists them
