@@ -6,13 +6,19 @@ import { join, relative } from 'node:path';
 
 const ENTRY = 'app/elements/script.js';
 const TEXTS = 'app/texts/en.js';
+const ARABIC = 'app/texts/ar.js';
 const ICONS = 'lib/icons.js';
+const PLACEHOLDER = JSON.stringify('??');
 /** These libraries are large, so the script shares the web app's files. */
 const SHARED = ['lib/emoji.js', 'lib/markdown.js', 'client/encryption/libraries.js'];
 
 const [packages, out] = process.argv.slice(2).map((path) => realpathSync(path));
 const esbuild = createRequire(`${packages}/`)('esbuild');
 const read = (/** @type {string} */ file) => readFileSync(join(out, file), 'utf8');
+const tableOf = async (/** @type {string} */ file) =>
+  (await import(`data:text/javascript,${encodeURIComponent(read(file))}`)).default;
+const wordsOf = (/** @type {string} */ text) => new Set(text.match(/\w+/g));
+const pathOf = (/** @type {string} */ file) => JSON.stringify(join(out, file));
 
 /**
  * @param {string[]} external Modules to leave out.
@@ -34,24 +40,57 @@ const bundle = (external, options) =>
   });
 
 // A first pass finds the lazy parts, and the names that the code can look up in the tables of texts and icons.
-const { outputFiles, metafile } = await bundle([...SHARED, TEXTS, 'app/texts/ar.js', ICONS], {
+const { outputFiles, metafile } = await bundle([...SHARED, TEXTS, ARABIC, ICONS], {
   write: false,
   metafile: true,
 });
 const code = outputFiles.map(({ text }) => text).join('\n');
-const words = new Set(code.match(/\w+/g));
+const words = wordsOf(code);
 const eager = new Set([ENTRY]);
 for (const file of eager)
   for (const { path, kind, external } of metafile.inputs[file].imports)
     if (kind === 'import-statement' && !external) eager.add(path);
 
-/** Returns the English table without the entries that only the rest of the web app uses. */
-const usedTexts = () =>
-  read(TEXTS).replace(/^ {2}(\w+):.*\n(?: {2}[ )\]}].*\n)*/gm, (entry, key) => (words.has(key) ? entry : ''));
+const isEager = ({ path }) => Object.keys(metafile.outputs[relative(out, path)].inputs).some((file) => eager.has(file));
+const eagerWords = wordsOf(outputFiles.map((file) => (isEager(file) ? file.text : '')).join('\n'));
+const helpers = read(TEXTS).match(/(?<=^(?:const|function) )\w+/gm) ?? [];
+const canMove = (text) => typeof text !== 'object' && !helpers.some((name) => wordsOf(String(text)).has(name));
+/** Only lazy parts show these texts. The first load has placeholders, so that a page can already translate them. */
+const lazyTexts = Object.entries(await tableOf(TEXTS)).filter(
+  ([key, text]) => words.has(key) && !eagerWords.has(key) && canMove(text),
+);
+
+/** Returns the English table without the entries that only lazy parts or the rest of the web app use. */
+function usedTexts() {
+  const isKept = (key) => words.has(key) && !lazyTexts.some(([lazy]) => lazy === key);
+  const keysOf = (type) => JSON.stringify(lazyTexts.flatMap(([key, text]) => (text.constructor === type ? key : [])));
+  const table = read(TEXTS).replace(/^ {2}(\w+):.*\n(?: {2}[ )\]}].*\n)*/gm, (all, key) => (isKept(key) ? all : ''));
+  return `${table.replace('export default', 'const english =')}
+    const loaded = {};
+    for (const key of ${keysOf(String)}) english[key] = ${PLACEHOLDER};
+    for (const key of ${keysOf(Function)}) english[key] = (...values) => loaded[key](...values);
+    export default english;
+    export function $addTexts(current, texts) {
+      Object.assign(loaded, texts);
+      for (const table of [english, current])
+        for (const key in texts) if (table[key] === ${PLACEHOLDER}) table[key] = texts[key];
+    }`;
+}
+
+/** Returns the code that supplies the texts of a lazy file. @param {string} file */
+function textsOf(file) {
+  const named = wordsOf(read(file));
+  const entries = lazyTexts
+    .filter(([key]) => named.has(key))
+    .map(([key, text]) => `${key}: ${typeof text === 'string' ? JSON.stringify(text) : text}`);
+  if (entries.length === 0 || file === ARABIC) return '';
+  return `import { $addTexts } from ${pathOf(TEXTS)};
+    import { t as $current } from ${pathOf('app/texts.js')};
+    $addTexts($current, { ${entries} });`;
+}
 
 async function usedIcons() {
-  const { default: all } = await import(`data:text/javascript,${encodeURIComponent(read(ICONS))}`);
-  const used = Object.entries(all)
+  const used = Object.entries(await tableOf(ICONS))
     .filter(([name]) => code.includes(`"${name}"`) || code.includes(`icon-${name}`))
     .map(([name, svg]) => [name, svg.replace(/class="[^"]*"/, '').replace(/\s+/g, ' ')]);
   return `export default ${JSON.stringify(Object.fromEntries(used))};`;
@@ -63,7 +102,7 @@ function sourceOf(file) {
   if (file === ICONS) return usedIcons();
   // esbuild writes a chunk for each set of parts that share code. If every lazy part imports the entry point, the first
   // load is a single chunk, which compresses better.
-  return eager.has(file) ? read(file) : `import ${JSON.stringify(join(out, ENTRY))};\n${read(file)}`;
+  return eager.has(file) ? read(file) : `import ${pathOf(ENTRY)};${textsOf(file)}\n${read(file)}`;
 }
 
 const setup = (build) => {

@@ -149,3 +149,13 @@ test('a misspelled translation key causes a warning, but a key of the web app do
   await until('the console has a warning', () => warnings.length > 0);
   assert.deepEqual(warnings, ['parley: setTranslations ignores unknown keys: sned, marks.raed']);
 });
+
+test('the strings of a lazy part load with it, and can be translated before that', async () => {
+  await show();
+  await translate('de', { leaveThis: 'Übersetzt' });
+  await page.click('#about-group');
+  await page.getByText('Übersetzt').waitFor();
+  assert.doesNotMatch(await page.innerHTML('#panel'), /\?\?/);
+  await translate('en');
+  await page.locator('#panel').getByText('Leave group').waitFor();
+});
