@@ -349,8 +349,17 @@ test('no prefix of a streamed document shows markup or links to half an address'
   assert.equal(shownDocument('**a', 'finished'), '{p **a}');
 });
 
-test('a document with too many levels or cells is shown as plain text', () => {
+test('a reference links only to a whole address, and a source without one stays visible', () => {
+  assert.equal(shownDocument('Yes[1].\n\n[1]: Handbook.pdf'), '{p Yes[1].}{p [1]: Handbook.pdf}');
+  const text = '[1] [2]\n\n[1]: https://x.example/\n[2]: https://y.example/';
+  assert.deepEqual(details(text, ['link']), ['https://x.example/', 'https://y.example/']);
+  for (const stream of ['open', 'stopped'])
+    assert.deepEqual(details(text.slice(0, -4), ['a', 'link'], stream), ['https://x.example/']);
+});
+
+test('a document with too many levels, cells or copies of an address is shown as plain text', () => {
   const table = `${'|a'.repeat(200)}\n${'|-'.repeat(200)}\n${'b\n'.repeat(200)}`;
-  for (const text of [`${'>'.repeat(50)} a`, `${'*'.repeat(200)}a${'*'.repeat(200)}`, table])
+  const links = `[a]: https://x.example/${'a'.repeat(1000)}\n\n${'[a] '.repeat(1000)}`;
+  for (const text of [`${'>'.repeat(50)} a`, `${'*'.repeat(200)}a${'*'.repeat(200)}`, table, links])
     assert.deepEqual(parseDocument(text), [text]);
 });

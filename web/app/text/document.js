@@ -6,11 +6,18 @@ import { createLinkFinder } from './links.js';
 /** @typedef {import('./markdown.js').Node} Node */
 /** @typedef {ReturnType<typeof createLinkFinder>} LinkFinder */
 
-// Beyond these limits, a message is shown as plain text. A few kilobytes can describe a table of 65,000 cells.
+// Beyond these limits, a message is shown as plain text. A few kilobytes can describe a table of 65,000 cells, or
+// refer to one long address thousands of times.
 const NESTING_MAX = 40;
 const TOKENS_MAX = 30000;
+const TARGETS_MAX = 500000; // characters in the addresses of all links
+
+const ABSOLUTE = /^(https?:\/\/|mailto:)/i;
 
 // ---- text that ends in the middle of a construct ----
+
+/** Removes a link's definition whose address may be incomplete. @param {string} text */
+const withoutHalfDefinition = (text) => text.replace(/\n {0,3}\[[^[\]\n]+\]:\s*(?:https?|mailto):\S*$/i, '');
 
 /**
  * Removes the last lines while their meaning depends on what follows: bare markers, and the header of a table.
@@ -55,7 +62,7 @@ const textIn = (node) => (typeof node === 'string' ? node : node.children.map(te
  * @returns {Node[]}
  */
 function labelledLink(target, label) {
-  if (!/^(https?:\/\/|mailto:)/i.test(target)) return label;
+  if (!ABSOLUTE.test(target)) return label;
   try {
     const { href, hostname, pathname } = new URL(target);
     const place = (hostname || pathname).replace(/^www\./, '');
@@ -112,6 +119,7 @@ class Tree {
   #outline = [];
   #findLinks;
   #cut;
+  #targetsLength = 0;
 
   /** @param {LinkFinder} findLinks @param {Token} [cut] The text at which a partial message ends. */
   constructor(findLinks, cut) {
@@ -135,11 +143,18 @@ class Tree {
     return nodes.flat().filter(Boolean);
   }
 
+  /** @param {string} target @param {Node[]} label */
+  #link(target, label) {
+    this.#targetsLength += target.length;
+    if (this.#targetsLength > TARGETS_MAX) throw new RangeError('the links are too long');
+    return labelledLink(target, label);
+  }
+
   /** @param {Token} token @param {Node[]} children @returns {Node[]} */
   #branch(token, children) {
     const element = (tag = token.tag, detail = '') => [{ tag, children, isBlock: token.block, detail }];
     if (token.hidden) return children; // a paragraph of a tight list
-    if (token.tag === 'a') return labelledLink(token.attrGet('href') ?? '', children);
+    if (token.tag === 'a') return this.#link(token.attrGet('href') ?? '', children);
     if (token.tag === 'li') return element('li', token.info ? '' : '•');
     if (token.tag === 'ol') return element('ol', String(token.attrGet('start') ?? ''));
     if (/^t[hd]$/.test(token.tag))
@@ -155,7 +170,7 @@ class Tree {
     const { type, tag, content, info, block } = token;
     const children = (token.children ?? []).values();
     if (type === 'inline') return this.read(children, parent);
-    if (tag === 'img') return labelledLink((parent !== 'a' && token.attrGet('src')) || '', this.read(children, 'a'));
+    if (tag === 'img') return this.#link((parent !== 'a' && token.attrGet('src')) || '', this.read(children, 'a'));
     if (tag === 'br') return ['\n'];
     if (tag === 'code' && block) {
       const [language] = info.trim().split(/\s/);
@@ -180,7 +195,9 @@ function lastInline(tokens) {
 export function createDocumentParser(MarkdownIt) {
   const md = new MarkdownIt('default', { maxNesting: NESTING_MAX });
   const findLinks = createLinkFinder(md.linkify);
-  md.validateLink = () => true; // labelledLink() decides
+  // A line such as "[1]: Handbook" is a source, and must not vanish as a link's definition. Inline, labelledLink() decides.
+  md.core.ruler.before('block', 'definitions', () => (md.validateLink = (target) => ABSOLUTE.test(target)));
+  md.core.ruler.before('inline', 'links', () => (md.validateLink = () => true));
   md.inline.ruler.before('emphasis', 'address', underscoresInAddress);
   md.core.ruler.before('inline', 'close_markers', ({ tokens, env }) => {
     const last = env.isPartial && lastInline(tokens);
@@ -201,7 +218,8 @@ export function createDocumentParser(MarkdownIt) {
     const isPartial = ['open', 'stopped', 'interrupted'].includes(stream);
     blockTokens = 0;
     try {
-      const tokens = md.parse(stream === 'open' ? withoutUndecided(text) : text, { isPartial });
+      const source = isPartial ? withoutHalfDefinition(text) : text;
+      const tokens = md.parse(stream === 'open' ? withoutUndecided(source) : source, { isPartial });
       if (tokens.some(isTooDeep)) return [text];
       const cut = isPartial ? lastInline(tokens)?.children?.findLast(({ content }) => content) : undefined;
       return [{ tag: 'document', children: new Tree(findLinks, cut).read(tokens.values()) }];
