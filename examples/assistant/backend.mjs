@@ -72,6 +72,8 @@ async function handle(request) {
 
 await parley.call('user.set', { user: BOT, name: 'Assistant' }); // retries until parley is up
 const server = createServer(async (request, response) => {
+  // parley accepts only the origin in cluster.conf, which "localhost" is not.
+  if (request.headers.host !== new URL(url).host) return response.writeHead(302, { Location: url + request.url }).end();
   const [type, body, status = 200] = await handle(request).catch(({ message }) => ['text/plain', message, 400]);
   response.writeHead(status, { 'Content-Type': `${type}; charset=utf-8` }).end(body);
 });

@@ -171,7 +171,7 @@ test('Stop aborts the request to the model, and Regenerate replaces the reply', 
 test('users are answered at the same time, and the questions of one chat in turn', async () => {
   const first = await newChat('One');
   await say(ann, 'Two');
-  const bob = await open(example, 'bob');
+  const bob = await open({ url: example.url.replace('127.0.0.1', 'localhost') }, 'bob');
   const other = await ask(bob, 'Mine');
   assert.deepEqual(other.turns, ['Mine']);
   await Promise.all([first.say('First'), other.end('Yours')]);
