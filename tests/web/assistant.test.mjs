@@ -115,7 +115,8 @@ after(async () => {
   await browser?.close();
   for (const child of examples) child.kill();
   await Promise.all(examples.map(({ ended }) => ended));
-  mock.close().closeAllConnections();
+  mock.close();
+  mock.closeAllConnections();
 });
 
 test('a reply shows its tool call and citations, and continues after a reload', async () => {
