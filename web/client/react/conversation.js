@@ -155,7 +155,7 @@ export class Conversation {
     this.#loadedAccess = this.#access;
     this.#set({ loading: true, error: null });
     const newest = this.#client.chat(this.#chat)?.last?.seq ?? 0;
-    const result = await this.#page({ before, after, around }).then(
+    const result = await this.#page({ before, after, around }, newest).then(
       (page) => ({ page, error: null }),
       (error) => ({ page: null, error }),
     );
@@ -174,7 +174,7 @@ export class Conversation {
     if (page.incomplete) this.#isCurrent = false;
     const old = this.#state;
     const messages = [...(after ? old.messages : []), ...page.messages, ...(before ? old.messages : [])];
-    const endsEarly = (messages.at(-1)?.seq ?? newest) < newest;
+    const endsEarly = page.endsEarly ?? (messages.at(-1)?.seq ?? newest) < newest;
     const hasNewer = before ? old.hasNewer : endsEarly && Boolean(after ? page.hasMore : around);
     if (after && !hasNewer) this.#around = undefined;
     this.#set({
@@ -185,11 +185,21 @@ export class Conversation {
     });
   }
 
-  /** Returns the newest page instead of one `around` that is unavailable offline. @param {Position} position */
-  async #page(position) {
+  /**
+   * Returns the newest page instead of one `around` that is unavailable offline.
+   * @param {Position} position
+   * @param {number} newest The last seq in the chat list. A page that goes beyond it has `endsEarly`.
+   * @returns {Promise<import('../index.js').History & {endsEarly?: boolean}>}
+   */
+  async #page(position, newest) {
     const limit = this.#limit;
     try {
-      return await this.#client.history(this.#chat, { ...position, limit });
+      const page = await this.#client.history(this.#chat, { ...position, limit });
+      const last = page.messages.at(-1)?.seq ?? 0;
+      if (last <= newest) return page;
+      if (!position.around) return { ...page, endsEarly: page.hasMore };
+      const next = await this.#client.history(this.#chat, { after: last, limit: 1 });
+      return { ...page, endsEarly: next.hasMore || next.messages.length > 0 };
     } catch (error) {
       if (!position.around || !isOffline(error)) throw error;
       this.#isCurrent = false;
