@@ -69,6 +69,19 @@ test('a dead connection is detected within 10 s for an active user, and within 3
   }
 });
 
+test('a held request stays held when a WebSocket takes over from long polling', () => {
+  const { session, online, take, frame } = start();
+  online();
+  const key = session.request({ type: 'send' }, 0);
+  take();
+  session.hold(key);
+  session.opened(0, true);
+  frame({ type: 'welcome', user: 'ann' });
+  assert.ok(!take().includes('write send'));
+  session.retryNow(key, 0);
+  assert.deepEqual(take(), ['write send']);
+});
+
 test('becoming active sends a ping at once', () => {
   const harness = start({ activity: 'away' });
   harness.online();

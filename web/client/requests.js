@@ -117,7 +117,8 @@ export class Requests {
   restart() {
     this.#pausedUntil = 0;
     for (const request of this.#all.values()) {
-      Object.assign(request, { sent: false, at: 0 });
+      request.sent = false;
+      if (request.at < Infinity) request.at = 0; // a held request stays held
       if (request.frame.predecessor) this.#giveUp(request);
     }
   }
@@ -213,12 +214,9 @@ export class Requests {
    */
   answer(frame, now) {
     const request = this.#all.get(frame.id ?? 0);
-    if (!request) return undefined;
+    if (!request) return;
     const retry = frame.type === 'error' ? (frame.retry ?? 'no') : 'no';
-    if (retry === 'no' || retry === 'resync') {
-      this.#end(request, frame);
-      return undefined;
-    }
+    if (retry === 'no' || retry === 'resync') return void this.#end(request, frame);
     const least = retry === 'later' ? LATER_MS : (frame.afterMs ?? 0);
     request.sent = false;
     const wait = frame.chatLimit === 'slow_mode' ? Math.min(least, SLOW_MODE_MS) : least;
