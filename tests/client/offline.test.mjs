@@ -9,7 +9,7 @@ import { encryption } from '../../web/client/encryption/node.js';
 import { Client as PlainClient } from '../../web/client/node.js';
 import { Client } from '../../web/client/offline/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
-import { until } from '../lib/cluster.mjs';
+import { tempDir, until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
 const PHOTO = { bytes: Buffer.from('a secret photo'), name: 'cat.png', contentType: 'image/png' };
@@ -82,6 +82,31 @@ test('a message whose copy is lost is rejected, and cancelling deletes a copy', 
   assert.deepEqual(await copies(), []);
 });
 
+test('after a storage failure, a queued photo is still sent, and a logout still clears the storage', async (t) => {
+  const { chat, storage } = await queuePhoto(t, 'ida');
+  let { token } = OFFLINE;
+  const ida = await start(t, 'ida', { storage, token: () => token() });
+  storage().write = () => Promise.reject(new Error('the disk is full'));
+  ida.saveDraft(chat, 'text');
+  assert.match((await ida.once('error')).message, /continuing in memory/);
+  delete storage().write;
+  token = () => real.token('ida');
+  await until('the message arrives', () => ida.chat(chat)?.last?.body === 'Look');
+  assert.equal(await ida.logout(), 'done');
+  assert.deepEqual([...storage().values.keys()], ['writer']);
+});
+
+test('a logout without a valid token says so, and frees the storage for another user', async (t) => {
+  const file = join(tempDir('logout'), 'rows');
+  for (const [user, token] of Object.entries({ jan: '', kim: 'canary', lea: await real.token('max') })) {
+    const client = await start(t, user, { file, token: () => token });
+    await until('the login fails', () => client.connection.error);
+    client.send({ to: 'bob', body: 'canary' });
+    assert.deepEqual(await Promise.all([client.logout(), client.logout()]), Array(2).fill('deletePushToken'));
+    assert.equal(readFileSync(file, 'utf8'), '');
+  }
+});
+
 test('a listener can await a send while the client is catching up', async (t) => {
   const { chat, storage } = await queuePhoto(t, 'dan');
   await (await start(t, 'dan')).send({ chat, body: 'ping' });
@@ -108,7 +133,7 @@ test('invalid files and options are reported with their cause', async (t) => {
   assert.throws(() => real.client('fay', { prefetchChats: -1 }, Client), /prefetchChats must be an integer/);
 });
 
-test("the guide's photo from a second tab is sent after both tabs were closed", async (t) => {
+test("the guide's photo from a second tab is sent after both tabs were closed, and any tab can log out", async (t) => {
   const [, example] = /```js\nimport .*?\n(.*?)```/s.exec(readFileSync('docs/clients/offline-javascript.md', 'utf8'));
   const contents = `import { Client } from './web/client/offline/index.js';
     window.start = (options) => (window.client = new Client(options)).connect();
@@ -135,8 +160,14 @@ test("the guide's photo from a second tab is sent after both tabs were closed", 
     return new Promise((done) => window.example({ ...options, showProgress: (files) => files[0] && done() }));
   });
   await Promise.all([leader.close(), second.close()]);
-  await inTab(([login, , token]) => window.start({ ...login, token: () => token }));
+  const logIn = ([login, , token]) => window.start({ ...login, token: () => token });
+  const online = await inTab(logIn);
   await until('the photo arrives', () => hal.chat(chat).last?.attachments);
   const { seq, attachments } = hal.chat(chat).last;
   assert.equal(await (await hal.file(chat, seq, attachments[0].ref)).text(), 'pixels');
+
+  assert.equal(await (await inTab(logIn)).evaluate(() => window.client.logout()), 'done');
+  await until('the other tab closes', () => online.evaluate(() => window.client.connection.state === 'closed'));
+  const next = await inTab(([login]) => window.start({ ...login, token: () => '' }));
+  for (const tab of [online, next]) assert.deepEqual(await tab.evaluate(() => window.client.chats), []);
 });

@@ -6,14 +6,14 @@ import { Driver } from '../../sdk/conformance/runner/driver.mjs';
 import { mismatches } from '../../sdk/conformance/runner/match.mjs';
 import { loadScenarios, play } from '../../sdk/conformance/runner/scenarios.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
-import { PHONE_SCENARIOS } from './lib/phone_scenarios.mjs';
+import { phoneScenarios } from './lib/phone_scenarios.mjs';
 
 const COMPLETE = ['javascript', 'dart', 'kotlin', 'swift']; // these drivers must have every capability
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   test(`the ${sdk} SDK passes every scenario`, async (t) => {
     const command = await build();
-    const scenarios = [...loadScenarios(), ...(sdk === 'javascript' ? [] : PHONE_SCENARIOS)];
+    const scenarios = [...loadScenarios(), ...phoneScenarios(sdk)];
     const driver = new Driver(command);
     try {
       for (const scenario of scenarios)

@@ -1,32 +1,14 @@
 // The storage lock, repair, push handlers and logout of the phone SDKs, against a real server.
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { tempDir } from '../lib/cluster.mjs';
+import { apnsSettings } from '../lib/apns.mjs';
 import { sized } from '../lib/size.mjs';
 import { compiled } from './lib/dart.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
 import { OKHTTP, program } from './lib/kotlin.mjs';
 import { setUp } from './lib/sandbox.mjs';
-
-/** Returns the settings that let a device register for notifications. @param {string} url */
-function apnsSettings(url) {
-  const file = join(tempDir('apns'), 'key.p8');
-  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
-  return {
-    PUSH_APNS_KEY_FILE: file,
-    PUSH_APNS_KEY_ID: 'ABC123DEFG',
-    PUSH_APNS_TEAM: 'DEF123GHIJ',
-    PUSH_APNS_APPS: 'com.example.chat',
-    PUSH_APNS_URL: url,
-    PUSH_APNS_SANDBOX_URL: url,
-  };
-}
 
 /** @param {import('node:test').TestContext} t @param {string[]} command */
 async function runChecks(t, command) {

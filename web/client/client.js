@@ -28,7 +28,7 @@ const EVENT_TIMEOUT_MS = 3000; // sendEvent() fails after this long, because the
  */
 /** @template {keyof Events} E @typedef {import('./internal.js').Listener<E>} Listener */
 
-const CLOCK = {
+export const CLOCK = {
   now: () => performance.now(),
   wall: () => Date.now(),
   set: (/** @type {Callback} */ call, /** @type {number} */ ms) => setTimeout(call, ms),
@@ -243,7 +243,6 @@ export class BaseClient extends RequestMethods {
       rows = await this.#platform.rows(this.#storageName, this.#options);
     }
     const engine = new (this.#platform.Engine ?? Engine)({
-      put: this.#platform.put,
       url,
       user,
       token,

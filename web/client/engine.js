@@ -136,7 +136,7 @@ export class Engine {
   }
 
   /** Loads the persisted state and starts connecting. */
-  async start() {
+  async start(Kind = Session) {
     const { rows, user, name, random, clock, newId, encryption } = this.#options;
     const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = '', skewMs = 0] = await rows.get(
       ['device', 'attempt', 'cursor', 'me', 'failed', 'skew'].map((key) => `k/${key}`),
@@ -151,7 +151,7 @@ export class Engine {
     await this.#listing.load();
     this.#mutations.load(await rows.range('o/', 'o0'));
     if (encryption) this.context.cipher = await encryption.attach(this.context, device);
-    const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
+    const session = new Kind({ user, device, name, random, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
     this.#updateSession((session, now) => session.connect(now));
     this.#buildIndex();
@@ -204,7 +204,7 @@ export class Engine {
    */
   snapshot() {
     const { items, pending } = this.#mutations;
-    const chats = this.#cache.ids.map((id) => this.#cache.show(id, items)).filter((chat) => chat !== undefined);
+    const chats = this.#cache.ids.flatMap((id) => this.#cache.show(id, items) ?? []);
     return {
       connection: this.connection,
       chats,
@@ -563,9 +563,8 @@ export class Engine {
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} id @param {any[]} [rows] */
   write(type, fields, id, rows) {
-    const result = this.#mutations.write(type, fields, id, rows);
     this.#rejectIfClosed();
-    return result;
+    return this.#mutations.write(type, fields, id, rows);
   }
   /** @param {string} id */
   cancel(id) {

@@ -341,8 +341,12 @@ export interface LocalFile extends Partial<Attachment> {
 
 // ---- options ----
 
-export interface EngineOptions {
+export interface OfflineOptions extends EngineOptions {
   put: PutFile;
+  prefetchChats: number;
+  logouts: import('./offline/logout.js').Logouts;
+}
+export interface EngineOptions {
   user: string;
   name?: string;
   /** The number of entries to keep per chat. */

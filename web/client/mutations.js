@@ -34,7 +34,7 @@ const SOON_MS = 5000;
 const KEYS_CHANGING = /^(stale_keys|stale_device|waiting|crashed|closed|replaced)$/;
 const KEYS_MISSING = /^(locked|no_keys|identity_changed)$/;
 const HOLD_BASE_MS = 20;
-const NOT_EXECUTED = /^(out_of_order|busy|rate_limited|disk_full)$/;
+export const NOT_EXECUTED = /^(out_of_order|busy|rate_limited|disk_full)$/;
 
 // Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leave|role|rules|join|convert|ban))$/;
@@ -544,7 +544,8 @@ export class Mutations {
     this.#context.persist({ put: isText ? [rowOf(item, refused)] : this.#endRows(refused) });
     this.#trimRejected();
     this.#settle(item, ({ fail }) => fail(new ParleyError(error)));
-    this.#changed(item);
+    this.#touch(item);
+    this.notify();
     if (!item.fields.stream) this.#context.emit('refused', refused);
     this.send();
   }
@@ -566,11 +567,6 @@ export class Mutations {
     if (result) how(result);
   }
 
-  /** @param {OutboxItem} item */
-  #changed(item) {
-    this.#touch(item);
-    this.notify();
-  }
   /** @param {OutboxItem} item */
   #touch(item) {
     const { cache, messages, emitChanged } = this.#context;
@@ -601,6 +597,7 @@ export class Mutations {
     if (!this.#context.calls.withdraw(key)) return false;
     this.#sending.delete(key);
     this.#intervals.delete(key);
+    this.#delays.delete(identityOf(item));
     return true;
   }
 
@@ -622,7 +619,8 @@ export class Mutations {
     this.#settle(item, ({ fail }) =>
       fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })),
     );
-    this.#changed(item);
+    this.#touch(item);
+    this.notify();
     this.send();
     return true;
   }

@@ -24,7 +24,7 @@ import { Watchdog } from './watchdog.js';
 const NO_REASON = 'cannot connect to the server; see the browser console for the reason';
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 10000;
-const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
+export const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
 const WELCOME_MS = 10000;
 // Timeout for `welcome` while the server's disk is full, because the server delays `welcome` until there is space.
 const FULL_WELCOME_MS = 120000;

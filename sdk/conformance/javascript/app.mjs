@@ -16,7 +16,7 @@ export class App {
   #open;
 
   /** @param {any} client @param {(effect: Json) => void} report */
-  constructor(client, report) {
+  constructor(client, report, inBackground = false) {
     this.#client = client;
     this.#report = (effect) => report(toWireNames(effect));
     client.on('typing', ({ chat, users }) => {
@@ -26,7 +26,7 @@ export class App {
       const { chat, to } = this.#open ?? {};
       if (!chat && client.directWith(to)) this.#show({ to });
     });
-    client.setActivity('active');
+    if (!inBackground) client.setActivity('active');
     this.started = client.connect();
   }
 
@@ -83,6 +83,7 @@ export class App {
       draft: () => client.saveDraft(chat, args.body ?? '', args.replyTo),
       cancel: () => client.cancel(args.clientMsgId),
       edit: () => client.edit(chat, seq, args.body),
+      edit_metadata: () => client.editMetadata(chat, seq, args.metadata),
       delete: () => client.remove(chat, seq, options),
       react: () => client.react(chat, seq, args.reaction, !args.off),
       read: () => client.read(chat, seq),

@@ -46,7 +46,7 @@ export class Simulation {
   }
 
   /** @param {Json} command */
-  start({ user, now_ms, random, writes, needs = [] }) {
+  start({ user, now_ms, random, writes, needs = [], in_background }) {
     this.#timers.clear(); // the previous client is idle, so it never runs again
     this.#log.length = writes;
     this.#now = now_ms;
@@ -66,7 +66,7 @@ export class Simulation {
     const prefetchChats = needs.includes('prefetch') ? undefined : 0;
     const client =
       needs.length > 0 ? new OfflineClient({ ...options, prefetchChats }, platform) : new BaseClient(options, platform);
-    this.#app = new App(client, (effect) => this.#effects.push(effect));
+    this.#app = new App(client, (effect) => this.#effects.push(effect), in_background);
   }
 
   /** @param {Json} command */

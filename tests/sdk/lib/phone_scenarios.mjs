@@ -1,5 +1,6 @@
-// Scenarios for what the Dart, Kotlin and Swift SDKs promise beyond the conformance suite.
+// Scenarios for what the phone SDKs and the offline JavaScript client promise beyond the conformance suite.
 const SETUP = [
+  { needs: ['phone'] },
   { server: { chats: [{ chat: 'g:team', kind: 'group', role: 'member', inbox_seq: 10 }], entries: [{ seq: 2 }] } },
   { start: {} },
   { login: {} },
@@ -10,9 +11,38 @@ const QUICK_FAILURES = Array(6)
   .flat();
 const LONG_BACKOFF = [{ call: 'background' }, ...QUICK_FAILURES, { close: 1006 }];
 
-export const PHONE_SCENARIOS = Object.entries({
-  // The JavaScript SDK sends before it has caught up, because a message listener may wait for a send. Its option
-  // `encryption({ required: true })` prevents plaintext instead.
+const SLOW_MODE = { type: 'error', name: 'rate_limited', retry: 'same', after_ms: 5000, chat_limit: 'slow_mode' };
+const REFUSED = { error: 'encryption_required' };
+
+/** @param {string} sdk */
+const scenariosOf = (sdk) => ({
+  // The JavaScript SDK supports encrypted chats, whose drafts stay on the device.
+  'a draft for a chat that has become encrypted is rejected, or kept on the device': [
+    { close: 1006 },
+    { call: 'edit', chat: 'g:team', seq: 2, body: 'secret' },
+    { call: 'draft', chat: 'g:team', body: 'secret' },
+    { hello: {} },
+    { welcome: {} },
+    { server: { chats: [{ chat: 'g:team', kind: 'group', role: 'member', inbox_seq: 10, encrypted: true }] } },
+    { deliver: [{ seq: 3, count: 1, kind: 'rules', chat_encrypted: true }] },
+    { receive: [{ type: 'live', era: '$era', inbox_seq: 11 }] },
+    { not_sent: { body: 'secret' }, within_ms: 15000 },
+    sdk === 'javascript'
+      ? { view: { changes: [REFUSED], chats: [{ draft: 'secret' }] } }
+      : { view: { changes: [REFUSED, REFUSED], chats: [{ draft: '' }] } },
+  ],
+  'a confirmed draft stays, unless another device has restored the previous one': [
+    ...['a b', 'c'].flatMap((body, i) => [
+      { call: 'draft', chat: 'g:team', body },
+      { sent: { type: 'draft' } },
+      { reply: { type: 'done' } },
+      { receive: [{ type: 'state', era: '$era', state_seq: i + 1, chats: [{ chat: 'g:team', draft: 'a b' }] }] },
+      { tick: 11000 },
+      { view: { chats: [{ draft: 'a b' }] } },
+    ]),
+    { start: {} },
+    { view: { chats: [{ draft: 'a b' }] } },
+  ],
   'no plaintext is sent to a chat that was encrypted while the device was offline': [
     { close: 1006 },
     { call: 'send', chat: 'g:team', body: 'secret' },
@@ -37,10 +67,18 @@ export const PHONE_SCENARIOS = Object.entries({
   'a message that waits for slow mode can be cancelled': [
     { call: 'send', chat: 'g:team', body: 'one', client_msg_id: 'm1' },
     { sent: { body: 'one' } },
-    { reply: { type: 'error', name: 'rate_limited', retry: 'same', after_ms: 5000, chat_limit: 'slow_mode' } },
+    { reply: SLOW_MODE },
     { call: 'cancel', client_msg_id: 'm1' },
     { view: { pending: [] } },
     { not_sent: { body: 'one' }, within_ms: 10000 },
+  ],
+  'a message that was repeated after slow mode cannot be cancelled': [
+    { call: 'send', chat: 'g:team', body: 'one', client_msg_id: 'm1' },
+    { sent: { body: 'one' } },
+    { reply: SLOW_MODE },
+    { sent: { body: 'one' }, within_ms: 6000 },
+    { call: 'cancel', client_msg_id: 'm1' },
+    { view: { pending: [{ body: 'one' }] } },
   ],
   'the foreground revives a session only if it was replaced': [
     { close: 4001 },
@@ -81,4 +119,11 @@ export const PHONE_SCENARIOS = Object.entries({
     { call: 'send', chat: 'g:team', body: 'two', client_msg_id: '' },
     { view: { pending: [{ body: 'one' }, { body: 'two' }] } },
   ],
-}).map(([name, steps]) => ({ name, steps: [...SETUP, ...steps] }));
+});
+
+/** @param {string} sdk */
+export const phoneScenarios = (sdk) =>
+  Object.entries(scenariosOf(sdk)).map(([name, steps]) => ({
+    name: `lifecycle: ${name}`,
+    steps: [...SETUP, ...steps],
+  }));

@@ -1,11 +1,16 @@
 // The example of docs/clients/react-native.md, bundled with Metro, against a real server.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { retryIfDamaged } from '../../../web/client/offline/damage.js';
 import { sqliteStorage } from '../../../web/client/react-native/sqlite.js';
 import { Real } from '../../client/lib/real.mjs';
+import { apnsSettings } from '../../lib/apns.mjs';
 import { tempDir, until } from '../../lib/cluster.mjs';
 import { bundle } from './bundle.mjs';
 import { expoSqlite, Phone } from './phone.mjs';
@@ -14,7 +19,10 @@ const folder = tempDir('phone');
 const code = await bundle();
 let real, bob;
 before(async () => {
-  real = await Real.up((data) => ({ PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_FREE_MIN_MIB: '1' }));
+  const apns = createServer((socket) => socket.destroy()).unref();
+  await once(apns.listen(0, '127.0.0.1'), 'listening');
+  const push = apnsSettings(`https://127.0.0.1:${apns.address().port}`);
+  real = await Real.up((data) => ({ ...push, PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_FREE_MIN_MIB: '1' }));
   bob = await real.enter('bob');
 });
 after(async () => {
@@ -99,10 +107,12 @@ test("uploads and streams work with React Native's signals and async iterators",
 });
 
 test('a second client cannot open the database until the first has closed', async (t) => {
-  const { client } = await launch(t, 'eve');
+  const { phone, client } = await launch(t, 'eve');
   await assert.rejects(launch(t, 'eve'), { name: 'storage', message: /another client/ });
   await client.close();
   await launch(t, 'eve');
+  await assert.rejects(async () => client.connect(), { name: 'storage' });
+  assert.deepEqual(phone.events.eventNames(), []);
 });
 
 test('a write that is cut off at any statement changes nothing', async () => {
@@ -123,4 +133,110 @@ test('a write that is cut off at any statement changes nothing', async () => {
   assert.deepEqual(await storage.get(['a', ...put.map(([key]) => key)]), [undefined, ...put.keys()]);
   assert.deepEqual(await storage.range('b1001\0', '~', 2), [2, 3]);
   await storage.close();
+});
+
+for (const user of ['online', 'retry', 'restart']) {
+  test(`a logout deletes the data and the push registration (${user})`, async (t) => {
+    const observer = await real.enter(user);
+    t.after(() => observer.close());
+    const isRemoved = async () => !(await observer.pushes()).devices?.length;
+    const { phone, client } = await launch(t, user);
+    await client.registerPush({ platform: 'apns', token: 'ab'.repeat(32) });
+    await client.send({ to: 'bob', body: 'canary' });
+    const isOnline = user === 'online';
+    if (!isOnline) phone.setOnline(false);
+    client.send({ to: 'bob', body: 'canary' });
+    assert.equal(await client.logout(), isOnline ? 'done' : 'pending');
+    assert.deepEqual([await isRemoved(), ...client.chats, ...client.pending], [isOnline]);
+    assert.ok(!readFileSync(join(folder, `parley-${user}.db`)).includes('canary'));
+    phone.setOnline(true);
+    if (user === 'restart') await launch(t, user);
+    else assert.equal(await client.finishLogout(), 'done');
+    await until('the registration is deleted', isRemoved);
+  });
+}
+
+// Pages have 4,096 bytes. The third one is the index, and the last one belongs to the filler.
+const DAMAGES = {
+  header: (bytes) => bytes.fill(7, 0, 100),
+  index: (bytes) => bytes.fill(7, 8192, 12288),
+  end: (bytes) => bytes.subarray(0, -4096),
+  row: (bytes) => Buffer.from(bytes.toString('latin1').replaceAll('"body":"Hello"', '"body"?"Hello"'), 'latin1'),
+};
+
+async function damage(name, how, put) {
+  const storage = await sqliteStorage(expoSqlite(folder), name)();
+  await storage.write({ clear: [], put: [...put, ['filler', 'x'.repeat(20000)]] });
+  await storage.close();
+  writeFileSync(join(folder, name), how(readFileSync(join(folder, name))));
+}
+
+for (const [user, how] of Object.entries(DAMAGES)) {
+  test(`a database with a damaged ${user} is rebuilt and reported`, async (t) => {
+    const first = await launch(t, user);
+    first.press();
+    await first.shows('Hello');
+    const { device } = first.client.connection;
+    first.phone.setOnline(false);
+    first.client.send({ to: 'bob', body: 'kept', files: [{ bytes: first.phone.app.bytes([1, 2]) }] });
+    await first.shows('Hello', 'kept (sending)');
+    first.phone.kill();
+    await damage(`parley-${user}.db`, how, [['e/chat/g:e', 'g:e']]);
+
+    const second = await launch(t, user, { isOnline: false });
+    assert.match(second.phone.warnings.join(), /^parley: \S+ was damaged and has been rebuilt[^,]*$/);
+    second.phone.kill();
+    const { phone, client, shows } = await launch(t, user);
+    await shows('Hello', ...(user === 'header' ? [] : ['kept']));
+    assert.deepEqual([...phone.warnings, ...readdirSync(folder).filter((name) => name.endsWith('salvaged'))], []);
+    if (user === 'header') return;
+    assert.equal(client.connection.device, device);
+    await assert.rejects(async () => client.send({ chat: 'g:e', body: 'secret' }), { name: 'encryption_required' });
+  });
+}
+
+test('damage that a running client finds is repaired, and later messages are still durable', async (t) => {
+  const first = await launch(t, 'fay');
+  first.press();
+  first.client.send({ to: 'bob', body: 'two' });
+  await first.shows('Hello', 'two');
+  await first.client.close();
+  await damage('parley-fay.db', DAMAGES.row, []);
+  const { phone, client, shows } = await launch(t, 'fay');
+  await shows('Hello', 'two');
+  assert.match(phone.warnings.join(), /rebuilt/);
+  phone.setOnline(false);
+  client.send({ to: 'bob', body: 'three' });
+  await shows('Hello', 'two', 'three (sending)');
+  phone.kill();
+  await (await launch(t, 'fay')).shows('Hello', 'two', 'three');
+});
+
+for (const method of ['erase', 'logout']) {
+  test(`${method}() deletes a database whose damage was unnoticed`, async (t) => {
+    const name = `parley-${method}.db`;
+    await damage(name, (bytes) => bytes.fill(7, bytes.length - 8192), [['f/1/0', 'canary']]);
+    const { phone, client } = await launch(t, method, { isOnline: false });
+    assert.deepEqual(phone.warnings, []);
+    await client[method]();
+    assert.deepEqual([phone.warnings.length, readFileSync(join(folder, name)).includes('canary')], [1, false]);
+  });
+}
+
+test('a repair that is cut off at any statement loses nothing', async () => {
+  for (let statement = 0, isCut = true; isCut; statement++) {
+    const name = `cut${statement}.db`;
+    await damage(name, DAMAGES.end, [['o/1', 'kept']]);
+    const repair = (sqlite) => retryIfDamaged(sqliteStorage(sqlite, name, { onRebuilt() {} }));
+    let remaining = statement;
+    let sqlite;
+    isCut = await new Promise((done, fail) => {
+      sqlite = expoSqlite(folder, () => (remaining-- === 0 ? new Promise(() => done(true)) : undefined));
+      repair(sqlite).then(() => done(false), fail);
+    });
+    sqlite.closeAll();
+    const storage = await repair(expoSqlite(folder));
+    assert.deepEqual(await storage.get(['o/1', 'filler']), ['kept', undefined]);
+    await storage.close();
+  }
 });

@@ -1,5 +1,6 @@
 // Runs a bundle in a V8 context that has only the globals of React Native 0.79, with substitutes for native modules.
 import { EventEmitter } from 'node:events';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createContext, runInContext } from 'node:vm';
 import { put } from '../../../web/client/transport/node_put.js';
@@ -27,6 +28,7 @@ export function expoSqlite(folder, beforeStatement = () => {}) {
   const opened = [];
   return {
     closeAll: () => opened.filter((db) => db.isOpen).forEach((db) => db.close()),
+    deleteDatabaseAsync: async (name) => beforeStatement('') ?? rmSync(join(folder, name)),
     async openDatabaseAsync(name) {
       const db = new Database(join(folder, name));
       opened.push(db);
@@ -72,6 +74,7 @@ export class Phone {
   events = new EventEmitter();
   /** The frames that the app has sent. */
   frames = [];
+  warnings = [];
   #isOnline;
   #isKilled = false;
   #sockets = [];
@@ -81,7 +84,8 @@ export class Phone {
     this.#isOnline = isOnline;
     this.#sqlite = expoSqlite(folder, () => (this.#isKilled ? new Promise(() => {}) : undefined));
     this.globals = createContext({
-      ...{ console, queueMicrotask, clearTimeout, TextEncoder, atob, btoa },
+      console: { ...console, warn: (text) => this.warnings.push(text) },
+      ...{ queueMicrotask, clearTimeout, TextEncoder, atob, btoa },
       setTimeout: (call, ms) => Number(setTimeout(() => this.#isKilled || call(), ms).unref()),
       setImmediate: queueMicrotask,
       performance: { now: () => performance.now() },

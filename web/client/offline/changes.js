@@ -11,7 +11,8 @@ import { isChange } from '../optimistic.js';
  */
 
 const REJECTED_MAX = 100;
-const CONFIRMED_MS = 10000; // the time online after which an entry counts as lost, as after a restore from backup
+// The time online after which an entry counts as lost, as after a restore from backup.
+export const CONFIRMED_MS = 10000;
 
 /** @param {OutboxItem} item */
 const keyOf = ({ n }) => `r/${padded(n)}`;

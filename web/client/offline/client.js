@@ -3,6 +3,7 @@ import { checkArguments, checkOptions, count, flag, id, invalid, is, list, objec
 import { BaseClient } from '../client.js';
 import { toAttachment } from './copies.js';
 import { OfflineEngine } from './engine.js';
+import { Logouts } from './logout.js';
 
 const PREFETCH_CHATS = 20;
 const FILES_BYTES_MAX = 32 * 1024 * 1024; // a message's files pass through memory
@@ -26,21 +27,54 @@ function withFiles({ files: given, ...message }) {
   return { ...message, attachments: [...(message.attachments ?? []), ...files.map(toAttachment)] };
 }
 
+/** Equals the plain client's private name for its database. @param {BaseClient} client */
+const storageNameOf = ({ tenant, user, url }) => `parley${tenant === 'default' ? '' : `:${tenant}`} ${user} ${url}`;
+
+/** @param {Error} error */
+function ignoreClosed(error) {
+  if (error.name !== 'closed') throw error;
+}
+
 export class OfflineClient extends BaseClient {
+  #logouts;
+  /** @type {Promise<import('./index.js').LogoutResult> | undefined} */
+  #loggingOut;
+
   /** @param {import('./index.js').Options} options @param {import('../internal.js').Platform} platform */
   constructor({ prefetchChats, ...options }, platform) {
     checkOptions({ prefetchChats }, object({ prefetchChats: count }));
+    const logouts = new Logouts(() => platform.rows(storageNameOf(this), options), platform.open);
     class Engine extends OfflineEngine {
       /** @param {import('../internal.js').EngineOptions} given */
       constructor(given) {
-        super(given, prefetchChats ?? PREFETCH_CHATS);
+        super({ ...given, logouts, put: platform.put, prefetchChats: prefetchChats ?? PREFETCH_CHATS });
       }
     }
     super(options, { ...platform, Engine });
+    this.#logouts = logouts;
+  }
+
+  logout() {
+    this.#loggingOut ??= this.#logOut().finally(() => (this.#loggingOut = undefined));
+    return this.#loggingOut;
+  }
+  async #logOut() {
+    await this.connect();
+    // The engine closes the client in every tab, possibly before the call returns.
+    await BaseClient.callEngine(this, 'logout')
+      .catch(ignoreClosed)
+      .finally(() => this.close());
+    return this.#logouts.finish();
+  }
+  /** @returns {Promise<import('./index.js').LogoutResult>} */
+  async finishLogout() {
+    if (this.#loggingOut) return this.#loggingOut;
+    return (await BaseClient.callEngine(this, 'finishLogout').catch(ignoreClosed)) ?? this.#logouts.finish();
   }
 
   /** @param {import('../index.js').NewMessage & {files?: import('./index.js').OutgoingFile[]}} message */
   send(message) {
+    if (message?.clientMsgId === '') message = { ...message, clientMsgId: undefined };
     try {
       return super.send(message?.files ? withFiles(message) : message);
     } catch (error) {

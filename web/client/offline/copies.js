@@ -60,6 +60,12 @@ export const deleteCopies = (item) =>
     .flatMap(keysOf)
     .map((key) => [key, undefined]);
 
+/** @param {import('../internal.js').Rows} rows @param {import('../index.js').Pending[]} items @returns {Promise<Put[]>} */
+export async function readCopies(rows, items) {
+  const keys = items.flatMap(filesOf).flatMap(keysOf);
+  return (await rows.get(keys)).map((chunk, i) => [keys[i], chunk]);
+}
+
 /** @param {import('../internal.js').Rows} rows @param {LocalFile} file @returns {Promise<string[]>} */
 export async function readChunks(rows, file) {
   const chunks = await rows.get(keysOf(file));

@@ -1,18 +1,24 @@
 // Extends the engine for apps that are often offline. It steps in at two places: `context.offline` between the outbox
 // and the session, and #emit() between the engine and the application.
+import { newMe } from '../chat_cache.js';
 import { hasPlaintext } from '../encrypted.js';
 import { Engine } from '../engine.js';
 import { ParleyError, report } from '../errors.js';
 import { rowOf } from '../mutations.js';
 import { Changes } from './changes.js';
-import { deleteCopies, extractCopies, filesOf, readChunks, withoutCopies } from './copies.js';
+import { deleteCopies, extractCopies, filesOf, readChunks, readCopies, withoutCopies } from './copies.js';
+import { Damaged } from './damage.js';
+import { Drafts } from './drafts.js';
 import { Gate } from './gate.js';
 import { Prefetch } from './prefetch.js';
+import { OfflineSession } from './session.js';
 import { Uploads } from './uploads.js';
 
 /** @typedef {import('../internal.js').OutboxItem} OutboxItem */
 
 const WAITING = { name: 'waiting' }; // makes the outbox prepare the item again later
+// Unlike other errors of the storage, this one starts a new engine on the same storage, and not in memory.
+const REOPEN = new ParleyError({ name: 'replaced' });
 
 export class SessionEnded extends Error {}
 
@@ -21,25 +27,34 @@ export class OfflineEngine extends Engine {
   #options;
   #gate;
   #changes;
+  #drafts;
   #uploads;
   #prefetch;
   /** @type {WeakSet<OutboxItem>} The items that an earlier connection may have sent. */
   #inDoubt = new WeakSet();
   /** @type {Set<() => void>} Each function fails a running request for a page. */
   #fetches = new Set();
+  /** @type {OfflineSession | undefined} */
+  #session;
   #isWaiting = false; // an item has found the gate closed
   #isClosed = false;
 
-  /** @param {import('../internal.js').EngineOptions} options @param {number} prefetchChats */
-  constructor(options, prefetchChats) {
-    super({ ...options, emit: (event, detail) => this.#emit(event, detail), token: () => this.#token() });
+  /** @param {import('../internal.js').OfflineOptions} options */
+  constructor(options) {
+    super({
+      ...options,
+      emit: (event, detail) => this.#emit(event, detail),
+      token: () => this.#token(),
+      broken: (error) => options.broken(error instanceof Damaged ? REOPEN : error),
+    });
     const context = /** @type {import('../internal.js').OfflineContext} */ (this.context);
     this.#context = context;
     this.#options = options;
     this.#gate = new Gate(context);
     this.#changes = new Changes(context);
+    this.#drafts = new Drafts(context);
     this.#uploads = new Uploads(context, options, this.#gate);
-    this.#prefetch = new Prefetch(this, prefetchChats, options.keep);
+    this.#prefetch = new Prefetch(this, options.prefetchChats, options.keep);
     context.offline = {
       prepare: (item, rewrite) => this.#prepare(item, rewrite),
       recover: (fields, error, message) => {
@@ -54,7 +69,8 @@ export class OfflineEngine extends Engine {
 
   async start() {
     await this.#changes.load();
-    await super.start();
+    await super.start(OfflineSession);
+    this.#context.updateSession((session) => (this.#session = /** @type {OfflineSession} */ (session)));
     this.#inDoubt = new WeakSet(this.#context.mutations.items.filter(({ tried, error }) => tried && !error));
   }
 
@@ -63,7 +79,39 @@ export class OfflineEngine extends Engine {
     this.#gate.isLive = false;
     this.#uploads.close();
     this.#changes.stopTimers();
+    this.#drafts.stopTimers();
     return super.close();
+  }
+
+  async rescue() {
+    const { rows, mutations } = this.#context;
+    const copies = await readCopies(rows, mutations.items).catch(() => []);
+    return [...copies, ...(await super.rescue())];
+  }
+
+  logout() {
+    const { url, user, rows, logouts, emit } = this.#options;
+    const { login } = /** @type {OfflineSession} */ (this.#session);
+    rows.erase = async () => {
+      await logouts.begin({ url, user, ...login });
+      for (const event of /** @type {const} */ (['reset', 'chats', 'pending'])) emit(event, []);
+      emit('me', newMe());
+    };
+    return this.erase();
+  }
+
+  finishLogout() {
+    return this.#options.logouts.finish(this.#context.rows);
+  }
+
+  /** The client repeats the failed call on the next engine. @param {unknown} error @returns {never} */
+  #readFailed(error) {
+    if (error instanceof Damaged) this.#context.failed(error);
+    throw error;
+  }
+
+  #shortenBackoff() {
+    this.#context.updateSession(() => this.#session?.shortenBackoff());
   }
 
   async #token() {
@@ -112,6 +160,7 @@ export class OfflineEngine extends Engine {
   #connectionChanged({ live, state }) {
     this.#gate.isLive = live;
     if (live) this.#uploads.reconnected();
+    if (live) this.finishLogout().catch(() => {}); // the next connection tries again
     if (state === 'offline' || state === 'closed') for (const giveUp of this.#fetches) giveUp();
   }
 
@@ -121,6 +170,7 @@ export class OfflineEngine extends Engine {
     this.#gate.update();
     this.#uploads.update();
     this.#changes.update(this.#gate.isLive);
+    this.#drafts.update(chats, this.#gate.isLive);
     if (this.#gate.isLive && this.#isWaiting) {
       this.#isWaiting = false;
       this.#context.mutations.resume();
@@ -150,7 +200,7 @@ export class OfflineEngine extends Engine {
   /** @param {string} chat @param {import('../index.js').HistoryOptions} options */
   async history(chat, options) {
     const { cache, optimistic, mutations } = this.#context;
-    const page = await super.history(chat, options);
+    const page = await super.history(chat, options).catch((error) => this.#readFailed(error));
     const last = cache.show(chat, [])?.last;
     const isNewest = !options.before && !options.around && options.after === undefined;
     const isMissing = isNewest && page.from === 'device' && page.hasMore && page.messages.length === 0;
@@ -160,6 +210,11 @@ export class OfflineEngine extends Engine {
       ...(isMissing && { incomplete: true }),
       messages: messages.map((message) => this.#changes.showQuote(message)),
     };
+  }
+
+  /** @param {string} words @param {{chat?: string, limit?: number}} [options] */
+  search(words, options) {
+    return super.search(words, options).catch((error) => this.#readFailed(error));
   }
 
   /** @param {string} id */
@@ -179,6 +234,7 @@ export class OfflineEngine extends Engine {
     const replaced = this.#changes.rejected.filter(
       (old) => old.type === type && old.fields.chat === fields.chat && (type === 'draft' || type === 'device.push'),
     );
+    this.#shortenBackoff();
     return super.write(type, fields, id, [...rows, ...this.#changes.remove(replaced)]);
   }
 
@@ -230,6 +286,7 @@ export class OfflineEngine extends Engine {
     if (!item) return false;
     const problem = mutations.validate(item.type, item.fields);
     if (problem) throw new ParleyError(problem);
+    this.#shortenBackoff();
     mutations.outbox.remove(item);
     mutations.write(item.type, item.fields, id, item.type === 'send' ? [rowOf(item)] : this.#changes.remove([item]));
     await persist({});

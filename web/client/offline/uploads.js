@@ -34,7 +34,7 @@ export class Uploads {
 
   /**
    * @param {import('../internal.js').OfflineContext} context
-   * @param {import('../internal.js').EngineOptions} options
+   * @param {import('../internal.js').OfflineOptions} options
    * @param {import('./gate.js').Gate} gate
    */
   constructor(context, options, gate) {

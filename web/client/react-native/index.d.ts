@@ -5,7 +5,7 @@
 import type { Metadata, Storage } from '../index.js';
 import { Client as OfflineClient, type Options as OfflineOptions } from '../offline/index.js';
 
-export { SessionEnded } from '../offline/index.js';
+export { type LogoutResult, SessionEnded } from '../offline/index.js';
 
 export interface Options extends Omit<OfflineOptions, 'file' | 'encryption'> {
   /** The result of `sqliteStorage()`, or a custom storage that admits one client at a time. */
@@ -39,8 +39,15 @@ export interface Database {
 /**
  * Returns a storage in the database `name`, which belongs to one user. `sqlite` is the module `expo-sqlite`. If another
  * client has the database open, `connect()` rejects with `storage`.
+ *
+ * When the client finds the database damaged, the storage replaces it, and calls `onRebuilt` or logs a warning. It keeps
+ * the outbox, the device ID and which chats are encrypted, as far as they are readable. The server has the rest.
  */
 export declare function sqliteStorage(
-  sqlite: { openDatabaseAsync(name: string, options: { useNewConnection: boolean }): Promise<Database> },
+  sqlite: {
+    openDatabaseAsync(name: string, options: { useNewConnection: boolean }): Promise<Database>;
+    deleteDatabaseAsync(name: string): Promise<unknown>;
+  },
   name: string,
+  options?: { onRebuilt?: () => void },
 ): () => Promise<Storage>;

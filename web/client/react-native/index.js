@@ -1,6 +1,7 @@
 // Entry point of @parley/client/react-native: the offline client, which follows the app's state and the network.
 import { Client as PlainClient } from '../index.js';
 import { OfflineClient } from '../offline/client.js';
+import { retryIfDamaged } from '../offline/damage.js';
 import { OwnRows } from '../storage/own.js';
 
 export { SessionEnded } from '../offline/engine.js';
@@ -30,13 +31,20 @@ export class Client extends OfflineClient {
 
   connect() {
     this.#unfollow ??= this.#follow();
-    return super.connect();
+    const unlessClosed = () => (this.#unfollow ? super.connect() : Promise.resolve());
+    return retryIfDamaged(unlessClosed).catch((error) => {
+      this.#unfollow?.();
+      throw error;
+    });
   }
 
   close() {
     this.#unfollow?.();
-    this.#unfollow = undefined;
     return super.close();
+  }
+
+  erase() {
+    return retryIfDamaged(() => super.erase());
   }
 
   #follow() {
@@ -54,6 +62,7 @@ export class Client extends OfflineClient {
       if (before && before !== network) this.networkChanged();
     });
     return () => {
+      this.#unfollow = undefined;
       subscription.remove();
       unsubscribe?.();
     };

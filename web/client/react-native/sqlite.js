@@ -1,5 +1,9 @@
 // A storage on expo-sqlite. Each call crosses to a native thread, so one statement handles many rows.
 import { ParleyError } from '../errors.js';
+import { Damaged } from '../offline/damage.js';
+import { isDamage, salvage } from './salvage.js';
+
+/** @typedef {Parameters<typeof import('./index.js').sqliteStorage>[0]} Sqlite */
 
 const STATEMENT_ROWS = 200;
 // The first transaction takes a lock that lasts until close(). Deleted text is overwritten, and leaves no journal.
@@ -41,6 +45,11 @@ class SqliteStorage {
     return rows.map(({ value }) => value);
   }
 
+  /** @returns {Promise<[string, unknown][]>} */
+  async entries() {
+    return (await this.#select('1', [])).map(({ key, value }) => [key, value]);
+  }
+
   /** @param {string} condition @param {(string | number)[]} parameters */
   async #select(condition, parameters) {
     const rows = await this.#db.getAllAsync(`SELECT key, value FROM parley WHERE ${condition}`, parameters);
@@ -71,18 +80,113 @@ class SqliteStorage {
   }
 }
 
-/** @type {typeof import('./index.js').sqliteStorage} */
-export function sqliteStorage(sqlite, name) {
-  if (!sqlite?.openDatabaseAsync) throw new TypeError("sqliteStorage: pass the result of import * from 'expo-sqlite'");
-  if (typeof name !== 'string' || !name) throw new TypeError(`sqliteStorage: expected a file name, got ${name}`);
-  return async () => {
-    // A shared connection would share its lock.
-    const db = await sqlite.openDatabaseAsync(name, { useNewConnection: true });
-    await db.execAsync(SETUP).catch(async ({ message }) => {
-      await db.closeAsync();
+// A shared connection would share its lock.
+/** @param {Sqlite} sqlite @param {string} name */
+const connect = (sqlite, name) => sqlite.openDatabaseAsync(name, { useNewConnection: true });
+
+// A repair passes the salvaged rows through a second database, so that a crash at any point loses none of them.
+class SqliteFile {
+  #sqlite;
+  #name;
+  #copy;
+  #onRebuilt;
+  #isDamaged = false;
+
+  /** @param {Sqlite} sqlite @param {string} name @param {() => void} onRebuilt */
+  constructor(sqlite, name, onRebuilt) {
+    this.#sqlite = sqlite;
+    this.#name = name;
+    this.#copy = `${name}.salvaged`;
+    this.#onRebuilt = onRebuilt;
+  }
+
+  async open() {
+    /** @type {SqliteStorage | undefined} */
+    let storage;
+    try {
+      if (this.#isDamaged) await this.#evacuate();
+      storage = await this.#lock(this.#name);
+      if ((await storage.range('', '~', 1)).length === 0) await this.#restore(storage);
+      await this.#deleteCopy();
+      return this.#watched(storage);
+    } catch (error) {
+      await storage?.close();
+      if (isDamage(error)) throw this.#damaged();
+      const { message } = /** @type {Error} */ (error);
       const reason = /locked/.test(message) ? 'another client is using it' : message;
-      throw new ParleyError({ name: 'storage', message: `cannot open ${name}: ${reason}` });
+      throw new ParleyError({ name: 'storage', message: `cannot open ${this.#name}: ${reason}` });
+    }
+  }
+
+  /** @param {string} name */
+  async #lock(name) {
+    const db = await connect(this.#sqlite, name);
+    await db.execAsync(SETUP).catch(async (error) => {
+      await db.closeAsync();
+      throw error;
     });
     return new SqliteStorage(db);
-  };
+  }
+
+  #damaged() {
+    this.#isDamaged = true;
+    return new Damaged({ name: 'storage', message: `${this.#name} is damaged` });
+  }
+
+  /**
+   * Closes the storage at the first sign of damage, and fails all later calls.
+   * @param {SqliteStorage} storage @returns {import('../index.js').Storage}
+   */
+  #watched(storage) {
+    /** @type {Damaged | undefined} */
+    let damage;
+    const failed = async (/** @type {unknown} */ error) => {
+      if (!isDamage(error)) throw error;
+      damage = this.#damaged();
+      await storage.close();
+      throw damage;
+    };
+    /** @template T @param {() => Promise<T>} work */
+    const run = (work) => (damage ? Promise.reject(damage) : work().catch(failed));
+    return {
+      get: (keys) => run(() => storage.get(keys)),
+      range: (from, to, limit) => run(() => storage.range(from, to, limit)),
+      write: (batch) => run(() => storage.write(batch)),
+      close: async () => damage ?? storage.close(),
+    };
+  }
+
+  async #evacuate() {
+    const db = await connect(this.#sqlite, this.#name);
+    const rows = await salvage(db).finally(() => db.closeAsync());
+    await this.#deleteCopy();
+    const copy = await this.#lock(this.#copy);
+    // One more row, so that the repair is reported even if nothing was readable.
+    await copy.write({ clear: [], put: [...rows, ['k/rebuilt', true]] }).finally(() => copy.close());
+    await this.#sqlite.deleteDatabaseAsync(this.#name);
+    this.#isDamaged = false;
+  }
+
+  /** @param {SqliteStorage} storage */
+  async #restore(storage) {
+    const copy = await this.#lock(this.#copy);
+    const put = await copy.entries().finally(() => copy.close());
+    if (put.length === 0) return;
+    await storage.write({ clear: [], put });
+    queueMicrotask(this.#onRebuilt);
+  }
+
+  #deleteCopy() {
+    return this.#sqlite.deleteDatabaseAsync(this.#copy).catch(() => {}); // there is usually none
+  }
+}
+
+/** @type {typeof import('./index.js').sqliteStorage} */
+export function sqliteStorage(sqlite, name, { onRebuilt } = {}) {
+  if (!sqlite?.openDatabaseAsync || !sqlite.deleteDatabaseAsync)
+    throw new TypeError("sqliteStorage: pass the result of import * from 'expo-sqlite'");
+  if (typeof name !== 'string' || !name) throw new TypeError(`sqliteStorage: expected a file name, got ${name}`);
+  const warn = () => console.warn(`parley: ${name} was damaged and has been rebuilt; unsent changes may be lost`);
+  const file = new SqliteFile(sqlite, name, onRebuilt ?? warn);
+  return () => file.open();
 }

@@ -1,0 +1,8 @@
+import { ParleyError } from '../errors.js';
+
+/** The error of a storage that has closed itself, and that is rebuilt when it is opened again. */
+export class Damaged extends ParleyError {}
+
+/** @template T @param {() => Promise<T>} work Opens the storage. */
+export const retryIfDamaged = (work) =>
+  work().catch((error) => (error instanceof Damaged ? work() : Promise.reject(error)));
