@@ -6,6 +6,7 @@
 #   test           for `make check`; Debian packages only
 #   dart, kotlin   the toolchain of that SDK
 #   swift          the same; on Debian 12, in a Debian 13 tree of 3 GB under ~/.cache/parley
+#   python         the libraries and tools of the Python SDK, from PyPI, in ~/.cache/parley/python
 #   s3             SeaweedFS, without which the tests against a real S3 server are skipped
 #   helm           Helm and a Kubernetes API server, for `make long-helm`
 #   docs           MkDocs, for `make docs`
@@ -179,6 +180,21 @@ install_dart() {
     fi
 }
 
+# Installs the SDK's dependencies without the SDK itself, so that several checkouts can share the environment.
+install_python() {
+    local dir=$programs/python wanted
+    wanted=$(/usr/bin/python3 -c 'import sys, tomllib
+project = tomllib.load(sys.stdin.buffer)["project"]
+print(f"# {sys.version_info[:2]}", *project["dependencies"], *project["optional-dependencies"]["dev"], sep="\n")' \
+        <"$(dirname "$0")/../sdk/python/pyproject.toml")
+    [ "$wanted" != "$(cat "$dir/installed.txt" 2>/dev/null)" ] || return 0
+    echo "deps.sh: installing Python packages in $dir"
+    /usr/bin/python3 -m venv "$dir"
+    "$dir/bin/pip" install -q --disable-pip-version-check -r /dev/stdin <<<"$wanted" ||
+        die "pip could not install the packages in sdk/python/pyproject.toml"
+    echo "$wanted" >"$dir/installed.txt"
+}
+
 add_swift() {
     want+=("${runner_packages[@]}")
     if command -v swift >/dev/null; then
@@ -210,6 +226,10 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             command -v javac >/dev/null || want+=(default-jdk-headless)
             ;;
         swift) add_swift ;;
+        python)
+            want+=("${runner_packages[@]}" python3-venv)
+            with_python=1
+            ;;
         s3) install_from_conda seaweedfs weed ;;
         helm)
             want+=(iproute2 openssl)
@@ -220,7 +240,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             ;;
         docs) want+=(mkdocs mkdocs-material python3-pymdownx) ;;
         long)
-            add_groups test dart kotlin swift s3 helm docs
+            add_groups test dart kotlin swift python s3 helm docs
             want+=("${long_packages[@]}")
             install_from_conda geckodriver geckodriver                    # drives Firefox
             install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
@@ -231,36 +251,40 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
             ;;
         *)
-            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|s3|helm|docs|long|peers]…" >&2
+            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|s3|helm|docs|long|peers]…" >&2
             exit 2
             ;;
         esac
     done
 }
 
-want=("${run_packages[@]}")
+install_packages() { # those in `want` that are missing
+    local package missing=() raft=()
+    for package in "${want[@]}"; do
+        if [ "$package" = libraft-dev ]; then
+            installed "$package" && dpkg-query -W -f '${Version}' "$package" | grep -q "^$raft_version" || raft=("$package")
+        else
+            installed "$package" || missing+=("$package")
+        fi
+    done
+    [ -n "${raft[*]}${missing[*]}" ] || return 0
+
+    echo "deps.sh: installing" "${raft[@]}" "${missing[@]}"
+    apt_get update
+    hold_services
+    [ -z "${raft[*]}" ] || install_raft
+    # A server must not replace one that is installed. A library may: libcurl4-openssl-dev replaces libcurl4-gnutls-dev.
+    local libraries=() others=()
+    for package in "${missing[@]}"; do
+        if [[ $package == lib* ]]; then libraries+=("$package"); else others+=("$package"); fi
+    done
+    [ -z "${libraries[*]}" ] || apt_get install "${libraries[@]}"
+    [ -z "${others[*]}" ] || apt_get install --no-remove "${others[@]}"
+}
+
+want=("${run_packages[@]}") with_python=''
 # npm installs the libraries of the web app, the lint tools and the test dependencies.
 command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
 add_groups "$@"
-
-missing=() raft=()
-for package in "${want[@]}"; do
-    if [ "$package" = libraft-dev ]; then
-        installed "$package" && dpkg-query -W -f '${Version}' "$package" | grep -q "^$raft_version" || raft=("$package")
-    else
-        installed "$package" || missing+=("$package")
-    fi
-done
-[ -n "${raft[*]}${missing[*]}" ] || exit 0
-
-echo "deps.sh: installing" "${raft[@]}" "${missing[@]}"
-apt_get update
-hold_services
-[ -z "${raft[*]}" ] || install_raft
-# A server must not replace one that is installed. A library may: libcurl4-openssl-dev replaces libcurl4-gnutls-dev.
-libraries=() others=()
-for package in "${missing[@]}"; do
-    if [[ $package == lib* ]]; then libraries+=("$package"); else others+=("$package"); fi
-done
-[ -z "${libraries[*]}" ] || apt_get install "${libraries[@]}"
-[ -z "${others[*]}" ] || apt_get install --no-remove "${others[@]}"
+install_packages
+[ -z "$with_python" ] || install_python

@@ -1,0 +1,57 @@
+"""The operations that differ between Backend and AsyncBackend.
+
+The logic is written once, as coroutines that wait only through these classes. BlockingIO blocks instead of suspending,
+so `run` completes such a coroutine in one step, on the caller's thread and without an event loop.
+"""
+
+import asyncio
+import time
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from typing import Any, TypeVar, cast
+
+import httpx
+
+T = TypeVar("T")
+
+
+def run(coroutine: Coroutine[Any, Any, T]) -> T:
+    try:
+        coroutine.send(None)
+    except StopIteration as end:
+        return cast(T, end.value)
+    raise AssertionError("a blocking call was suspended")
+
+
+class BlockingIO:
+    def __init__(self, client: httpx.Client) -> None:
+        self.client = client
+
+    async def send(self, request: httpx.Request) -> httpx.Response:
+        return self.client.send(request, follow_redirects=False)
+
+    async def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)  # noqa: ASYNC251
+
+    async def call_blocking(self, function: Callable[[], T]) -> T:
+        return function()
+
+    def chunks(self, read: Callable[[], bytes]) -> Iterator[bytes]:
+        return iter(read, b"")
+
+
+class AsyncIO:
+    def __init__(self, client: httpx.AsyncClient) -> None:
+        self.client = client
+
+    async def send(self, request: httpx.Request) -> httpx.Response:
+        return await self.client.send(request, follow_redirects=False)
+
+    async def sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+    async def call_blocking(self, function: Callable[[], T]) -> T:
+        return await asyncio.to_thread(function)
+
+    async def chunks(self, read: Callable[[], bytes]) -> AsyncIterator[bytes]:
+        while chunk := await asyncio.to_thread(read):
+            yield chunk

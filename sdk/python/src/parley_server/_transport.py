@@ -1,0 +1,103 @@
+"""Sends HTTP requests with retries. It has no code for individual request types."""
+
+import contextlib
+import math
+import random
+import re
+import time
+from collections.abc import Awaitable, Callable, Mapping
+from typing import Any
+
+import httpx
+
+from ._arguments import Fields, api_url_of, encode, request_of
+from ._errors import ParleyError, warn
+from ._io import AsyncIO, BlockingIO, T
+
+RETRY_FOR_S = 30.0
+TIMEOUT_S = 15.0
+_BACKOFF_BASE_S = 0.2
+_BACKOFF_CAP_S = 5.0
+_RETRYABLE = {408, 429, 502, 503, 504}  # HTTP statuses of a proxy or a bucket
+
+
+def _frame_of(response: httpx.Response) -> Fields:
+    with contextlib.suppress(ValueError):
+        if isinstance(frame := response.json(), dict):
+            return frame
+    return {}
+
+
+def _target_of(request: httpx.Request) -> str:
+    """Names a request in an error. The signed URL of a file is a credential, so it is omitted."""
+    return str(request.url) if request.method == "POST" else f"file transfer with {request.url.netloc.decode()}"
+
+
+def error_of(response: httpx.Response) -> ParleyError:
+    """Describes a failure, whether the response is from parley, a proxy or a bucket."""
+    frame = _frame_of(response)
+    if frame.get("type") == "error" and "name" in frame:
+        return ParleyError(frame.pop("name"), frame.pop("message", ""), frame)
+    after = response.headers.get("retry-after", "")
+    details = {"retry": "same", "after_ms": int(after) * 1000 if after.isdecimal() else 0}
+    return ParleyError(
+        "unavailable",
+        f"{_target_of(response.request)}: the server responded with HTTP {response.status_code} and no parley frame",
+        details if response.status_code in _RETRYABLE else None,
+    )
+
+
+class Transport:
+    def __init__(self, io: BlockingIO | AsyncIO, url: str, key: str, retry_for: float, timeout: float) -> None:
+        if not isinstance(key, str) or not re.fullmatch(r"[!-~]+", key := key.lstrip("\ufeff").strip()):
+            raise ValueError("key: must be an API key from `parley key make`")
+        if not retry_for >= 0:
+            raise ValueError(f"retry_for: must be 0 or a positive number of seconds, got {retry_for}")
+        if not 0 < timeout < math.inf:
+            raise ValueError(f"timeout: must be a positive number of seconds, got {timeout}")
+        self.io = io
+        self.url = api_url_of(url)
+        self._headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json"}
+        self._retry_for = retry_for
+        self._timeout = timeout
+
+    async def request(self, type: str, arguments: Mapping[str, Any]) -> Fields:
+        request = request_of(type, arguments)
+        body = encode(type, request, strict=bool(arguments.get("strict")))
+        try:
+            frame = await self.retry(lambda: self._post(type, body))
+        except ParleyError as error:
+            error.client_msg_id = request.get("client_msg_id")
+            raise
+        if ignored := frame.get("ignored_fields"):
+            warn(f"{type}: the server ignored the unknown fields {', '.join(ignored)}")
+        return frame
+
+    async def _post(self, type: str, body: bytes) -> Fields:
+        response = await self.send("POST", self.url + type, headers=self._headers, content=body)
+        frame = _frame_of(response)
+        if not response.is_success or frame.get("type", "error") == "error":
+            raise error_of(response)
+        return frame
+
+    async def send(self, method: str, url: str, **options: Any) -> httpx.Response:
+        """Makes one attempt. It does not add the API key, which must not reach a bucket."""
+        request = self.io.client.build_request(method, url, timeout=self._timeout, **options)
+        try:
+            return await self.io.send(request)
+        except httpx.RequestError as error:
+            raise ParleyError("offline", f"{_target_of(request)}: {error!r}", {"retry": "same"}) from error
+
+    async def retry(self, attempt: Callable[[], Awaitable[T]]) -> T:
+        """Repeats an attempt after temporary errors, with exponential backoff and full jitter."""
+        end = time.monotonic() + self._retry_for
+        backoff = _BACKOFF_BASE_S
+        while True:
+            try:
+                return await attempt()
+            except ParleyError as error:
+                delay = error.after_ms / 1000 + random.uniform(0, backoff)
+                if error.details.get("retry") != "same" or time.monotonic() + delay >= end:
+                    raise
+            await self.io.sleep(delay)
+            backoff = min(2 * backoff, _BACKOFF_CAP_S)
