@@ -317,7 +317,7 @@ docs:
 	node scripts/docs/build.mjs
 
 format:
-	git ls-files '*.c' '*.h' | xargs clang-format -i
+	git ls-files '*.c' '*.h' '*.java' | xargs clang-format -i
 	scripts/npm-install.sh scripts/lint
 	scripts/lint/node_modules/.bin/biome format --write
 	LINT_FIX=1 LINT_FILES="$$(git diff --name-only --diff-filter=d $(or $(BASE),HEAD))" scripts/lint.sh dart ktlint swift

@@ -34,7 +34,7 @@ is_needed() { # REGEX
 }
 
 step_clang-format() {
-    files '\.[ch]$' | xargs -r clang-format --dry-run --Werror
+    files '\.([ch]|java)$' | xargs -r clang-format --dry-run --Werror
 }
 
 # Shell scripts are recognized by their extension or by their first line.

@@ -84,7 +84,7 @@ const checks = [
   },
   {
     name: 'clang-format',
-    targets: inEach(cFolders, 'planted_format.c', 'planted_format.h'),
+    targets: [...inEach(cFolders, 'planted_format.c', 'planted_format.h'), 'sdk/kotlin/robolectric/OnAndroid.java'],
     bug: () => 'extern  int planted;\n',
     report: '^FILE:.*clang-format-violations',
     step: 'clang-format',

@@ -72,7 +72,8 @@ export function onAndroid(level) {
   const android = jars(ANDROID[level]).find((jar) => jar.includes(ANDROID[level]));
   // As in an app's tests, the class path has a recent Android, whose classes Robolectric's native library needs.
   const classPath = [folder, ...jars(ANDROID[35]), ...classPathOf(build())];
-  execFileSync('javac', ['-proc:none', '-cp', classPath.join(delimiter), join(folder, 'OnAndroid.java')]);
+  const lint = ['-Xlint:all,-classfile,-path', '-Werror']; // those two concern the dependencies
+  execFileSync('javac', ['-proc:none', ...lint, '-cp', classPath.join(delimiter), join(folder, 'OnAndroid.java')]);
   const options = [
     `-Dandroid.jar=${android}`,
     `-Drobolectric.enabledSdks=${level}`,
