@@ -36,11 +36,13 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
     const call = async (type, fields) =>
       (await fetch(`${server.url}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) })).json();
     await call('send', { to: 'bob', client_msg_id: 'a', body });
-    await until('the chat is listed', async () => (await call('chats', {})).chats);
+    // Only the 20 newest chats are prefetched, so the long message is downloaded once.
+    const newer = Array.from({ length: 20 }, (_, i) => `user${i}`);
+    for (const to of newer) await call('send', { to, client_msg_id: to, body: 'hi' });
+    await until('the chats are listed', async () => (await call('chats', {})).chats?.length > newer.length);
     const app = await launch(t, link.port, (user) => server.token(user));
-    await app.shows({ chats: [{ last: { body } }] });
-    const copies = app.supports('prefetch') ? 2 : 1; // the prefetched page has the message too
-    assert.ok(link.downloaded / copies < body.length / 2, `${link.downloaded} bytes`);
+    await app.shows({ chats: [...newer.map(() => ({})), { last: { body } }] });
+    assert.ok(link.downloaded < body.length / 2, `${link.downloaded} bytes`);
   });
 
   test(`the ${sdk} SDK drops a connection that exceeds the declared size or the limit`, {
