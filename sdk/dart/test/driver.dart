@@ -139,6 +139,8 @@ class App {
         await client.cancel(clientMsgId);
       case 'edit':
         await client.edit(chat, seq, body);
+      case 'edit_metadata':
+        await client.enqueue(MessageEditRequest.fromJson(args));
       case 'delete':
         await client.delete(chat, seq, forMe: given('for_me') ?? false);
       case 'react':

@@ -54,7 +54,7 @@ Future<String> newChat({bool? encrypted}) async =>
     (await bob.enqueue(ChatCreateRequest(name: 'Team', members: ['ann'], encrypted: encrypted))).chat;
 
 Future<Iterable<String>> texts(String chat) async =>
-    (await bob.request(HistoryRequest(chat: chat))).messages.skip(1).map((one) => one.body);
+    (await bob.request(HistoryRequest(chat: chat, messagesOnly: true))).messages.skip(1).map((one) => one.body);
 
 Future<void> until(Future<bool> Function() test) async {
   for (var tries = 0; !await test(); tries++) {
@@ -140,6 +140,9 @@ Future<void> checkHandler() => check('a push handler fetches, marks as read and 
   final app = await start('app');
   final first = await bob.send(chat: chat, body: 'one');
   await bob.send(chat: chat, body: 'two');
+  for (var i = 0; i < 20; i++) {
+    await bob.react(chat, first.seq, '👍', off: i.isOdd); // a page of entries that are not messages
+  }
   await app.chats.firstWhere((_) => app.chat(chat)?.unread == 2);
   Future<Object?> fetch(Json push) async => (await handler('app').fetch(push))?.messages.map((one) => one.body);
   expect(await fetch({'chat_id': '', 'chat': pushHash(app.device, chat)}), '(one, two)');
@@ -153,7 +156,7 @@ Future<void> checkHandler() => check('a push handler fetches, marks as read and 
     [null, null],
   );
   expect(await failure(ParleyBackground('app', () => bobToken).fetch({'chat_id': chat})), ErrorKind.denied);
-  expect((await handler('app').reply(chat, 'three'))?.seq, first.seq + 2);
+  expect((await handler('app').reply(chat, 'three'))?.seq, first.seq + 22);
   expect(await tokenless('app').reply(chat, 'four'), null);
   await until(() async => '${await texts(chat)}' == '(one, two, three, four)' && spooled('app') == 0);
   expect(logged.lastWhere((line) => line.startsWith('app ')), 'app connection live');

@@ -31,7 +31,7 @@ class ParleyBackground(
     suspend fun fetch(payload: Json): PushContent? {
         val api = api()
         val chat = find(api, payload) ?: return null
-        val messages = api.request(HistoryRequest(chat = chat.chat, limit = FETCH_MAX)).messages
+        val messages = api.request(HistoryRequest(chat = chat.chat, limit = FETCH_MAX, messagesOnly = true)).messages
             .filter { it.kind == EntryKind.TEXT && !it.deleted }
             .filter { it.seq > chat.readSeq && it.sender != api.account.user }
         return PushContent(ChatSummary(chat.json - "last"), messages.map { it.withoutCiphertext(chat.encrypted) })

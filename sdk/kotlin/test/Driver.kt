@@ -77,6 +77,7 @@ private class App(
             "history" -> return history(args).let { jsonOf("messages" to it.messages, "has_more" to it.hasMore) }
             "cancel" -> client.cancel(clientMsgId)
             "edit" -> client.edit(chat, seq, body)
+            "edit_metadata" -> client.enqueue(MessageEditRequest(args))
             "delete" -> client.delete(chat, seq, args.bool("for_me"))
             "react" -> client.react(chat, seq, reaction, off)
             "read" -> client.read(chat, seq)

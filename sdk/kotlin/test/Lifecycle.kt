@@ -55,7 +55,8 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
     fun handler(name: String) = ParleyBackground(File(name), { annToken })
     fun tokenless(name: String) = ParleyBackground(File(name), { error("no network") })
     fun spooled(name: String) = Spool(File(name)).list().map { it.first }
-    suspend fun texts(chat: String) = bob.request(HistoryRequest(chat = chat)).messages.drop(1).joinToString { it.body }
+    suspend fun texts(chat: String) =
+        bob.request(HistoryRequest(chat = chat, messagesOnly = true)).messages.drop(1).joinToString { it.body }
 
     suspend fun newChat(encrypted: Boolean? = null) =
         bob.enqueue(ChatCreateRequest(name = "Team", members = listOf("ann"), encrypted = encrypted)).chat
@@ -69,6 +70,7 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
         val app = start("app")
         val first = bob.send(chat, "one")
         bob.send(chat, "two")
+        repeat(20) { bob.react(chat, first.seq, "👍", off = it % 2 == 1) } // a page of entries that are not messages
         until { app.chat(chat)?.last?.body == "two" }
         suspend fun fetch(push: Field) = handler("app").fetch(mapOf(push))?.messages?.joinToString { it.body }
         assertEquals("one, two", fetch("chat" to pushHash(app.device, chat)))
@@ -76,7 +78,7 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
         until { fetch("chat_id" to chat) == "two" }
         assertNull(fetch("chat" to "00") ?: fetch("read" to true))
         fails(ErrorKind.DENIED) { ParleyBackground(File("app"), { bobToken }).fetch(mapOf("chat_id" to chat)) }
-        assertEquals(first.seq + 2, handler("app").reply(chat, "three")?.seq)
+        assertEquals(first.seq + 22, handler("app").reply(chat, "three")?.seq)
         assertNull(tokenless("app").reply(chat, "four"))
         until { texts(chat) == "one, two, three, four" && spooled("app").isEmpty() }
         assertEquals("app connection live", logged.last { it.startsWith("app ") })

@@ -121,6 +121,7 @@ private final class App {
     case "cancel_change": try await client.cancel(client.changes.value[args.get("index", or: 0)].id)
     case "retry_change": try await client.retry(client.changes.value[args.get("index", or: 0)].id)
     case "edit": try await client.edit(seq, in: chat, body: body)
+    case "edit_metadata": try await client.enqueue(MessageEditRequest(json: args))
     case "delete": try await client.delete(seq, in: chat, forMe: args.get("for_me", or: false))
     case "react": try await client.react(given.reaction, to: seq, in: chat, off: given.off)
     case "read": try await client.markRead(chat, upTo: seq)

@@ -64,7 +64,7 @@ final class LifecycleChecks {
   }
 
   private func texts(_ chat: String) async throws -> [String] {
-    try await bob.request(HistoryRequest(chat: chat)).messages.dropFirst().map(\.body)
+    try await bob.request(HistoryRequest(chat: chat, messagesOnly: true)).messages.dropFirst().map(\.body)
   }
 
   private func queue(_ body: String, on app: ParleyClient, files: [OutgoingFile] = []) async throws {
@@ -130,6 +130,8 @@ final class LifecycleChecks {
     let (app, handler) = (try await start("app"), handler("app"))
     let first = try await bob.send("one", to: .chat(chat))
     try await bob.send("two", to: .chat(chat))
+    // A page of entries that are not messages.
+    for i in 0..<20 { try await bob.react("👍", to: first.seq, in: chat, off: i % 2 == 1) }
     try await until { app.chat(chat)?.unread == 2 }
     try await expect(handler.fetch(push(app, chat))?.messages.map(\.body), ["one", "two"])
     try await expect(handler.markRead(chat, upTo: first.seq), true)
@@ -138,7 +140,7 @@ final class LifecycleChecks {
     try await expectError(.denied) {
       try await ParleyBackground(directory: file("app")) { self.bobToken }.fetch(push(app, chat))
     }
-    try await expect(handler.reply("three", in: chat)?.seq, first.seq + 2)
+    try await expect(handler.reply("three", in: chat)?.seq, first.seq + 22)
     try await expect(tokenless("app").reply("four", in: chat), nil)
     try await until { try await texts(chat) == ["one", "two", "three", "four"] && spooled("app").isEmpty }
     try expect(logged["app"]?.last, "connection live")

@@ -53,6 +53,22 @@ const scenariosOf = (sdk) => ({
     { not_sent: { body: 'secret' } },
     { result: { error: 'encryption_required' } },
   ],
+  'an edit keeps the mentions after a change of the metadata': [
+    { deliver: [{ seq: 3, sender: 'ann', mentions: ['bob'] }] },
+    { call: 'edit_metadata', chat: 'g:team', seq: 3, metadata: { done: true } },
+    { call: 'edit', chat: 'g:team', seq: 3, body: 'new' },
+    { sent: { type: 'message.edit', metadata: { done: true } } },
+    { reply: { type: 'ack', chat: 'g:team', seq: 4 } },
+    { sent: { body: 'new', mentions: ['bob'] } },
+  ],
+  'a reaction in a channel reloads its own post': [
+    { server: { chats: [{ chat: 'g:team', kind: 'group', role: 'admin', inbox_seq: 10, channel: true }] } },
+    { resync: {} },
+    { call: 'react', chat: 'g:team', seq: 1, reaction: '👍' },
+    { sent: { type: 'message.react' } },
+    { reply: { type: 'ack', seq: 1 } },
+    { sent: { type: 'history', limit: 1, ...(sdk === 'javascript' ? { from_start: true } : { around: 1 }) } },
+  ],
   'after a restart, only a message that never left the device can be cancelled': [
     { close: 1006 },
     { call: 'send', chat: 'g:team', body: 'one', client_msg_id: 'm1' },

@@ -29,7 +29,7 @@ final class ParleyBackground {
   Future<PushContent?> fetch(Map<Object?, Object?> payload) => _use((api) async {
     final chat = await _find(api, payload);
     if (chat == null) return null;
-    final page = await api.request(HistoryRequest(chat: chat.chat, limit: _fetchMax));
+    final page = await api.request(HistoryRequest(chat: chat.chat, limit: _fetchMax, messagesOnly: true));
     final messages = [
       for (final one in page.messages)
         if (one.kind == EntryKind.text && !one.deleted && one.seq > chat.readSeq && one.sender != api.account.user)

@@ -98,7 +98,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
 
     private fun ChatRecord.belongsTo(subset: Subset) = when (subset) {
         Subset.OUTDATED -> outdated
-        Subset.LAGGING -> timeline.head in 1..<newest && readsLog
+        Subset.LAGGING -> isLagging
         Subset.STALE -> timeline.stale.isNotEmpty()
         Subset.FILLED -> timeline.head > 0
         Subset.OVERSIZED -> timeline.size > limits.messages

@@ -63,6 +63,9 @@ internal class ChatRecord(
     /** The entries come from `posts` and `history`. Only a channel's staff gets them through the inbox. */
     val readsLog get() = summary.channel && role != Role.OWNER && role != Role.ADMIN
 
+    /** A channel's timeline is behind its log. It restarts if the gap is large, so it must not absorb a window yet. */
+    val isLagging get() = timeline.head in 1..<newest && readsLog
+
     /** The inbox reports every change to the messages. It omits a channel's reactions. */
     val followsInbox get() = !summary.channel && role != Role.NONE
 

@@ -60,7 +60,10 @@ internal class HistoryLoader(private val context: Context, private val session: 
         filled.keys.retainAll(open)
         errors.keys.retainAll(open)
         loaded.retainAll(open)
-        windows.forEach { it.joinIfAdjacent(cache.record(it.chat).timeline) }
+        for (window in windows) {
+            val chat = cache.record(window.chat)
+            if (!chat.isLagging) window.joinIfAdjacent(chat.timeline)
+        }
         if (!session.live || pause.isSet) return
         windows.forEach(::fillWindow)
         open.map(cache::record).forEach(::fill)

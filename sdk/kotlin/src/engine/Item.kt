@@ -36,6 +36,7 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
     /** The application's name for the item. */
     val handle get() = id ?: "change-$number"
     val isOpen get() = sent == null && error == null
+    val editsText get() = type == "message.edit" && frame["body"] != null && !frame.bool("metadata_only")
     val isChange get() = type != "send" && type != "read"
 
     /** The server has not executed the request, and is not about to. */

@@ -252,7 +252,7 @@ internal class Outbox(
     /** The message that [edit] changes, or a confirmed edit of it whose entry has not arrived. */
     private fun currentVersion(edit: Item): Json? {
         val chat = edit.frame.string("chat")
-        val earlier = items.findLast { it.type == edit.type && it.sent?.chat == chat && it.seq == edit.seq }
+        val earlier = items.findLast { it.editsText && it.sent?.chat == chat && it.seq == edit.seq }
         return earlier?.frame ?: cache[chat]?.timeline?.get(edit.seq)?.json
     }
 

@@ -63,7 +63,7 @@ internal class Overlay(private val items: List<Item>, private val me: String) {
         if (kind == null || (message.seq != item.seq && message.quote?.seq != item.seq)) return message
         val frame = item.frame
         if (kind == EntryKind.REACTED && message.hasOwnReaction(frame.string("reaction")) == item.isOn) return message
-        val keepsText = kind == EntryKind.EDITED && (frame["body"] == null || frame.bool("metadata_only"))
+        val keepsText = kind == EntryKind.EDITED && !item.editsText
         if (keepsText && message.seq != item.seq) return message
         val kept = if (keepsText || item.keepsMentions) message.json.filterKeys { it in MENTIONS } else emptyMap()
         val entry = Message(frame + kept).patch(

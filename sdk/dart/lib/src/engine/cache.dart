@@ -129,7 +129,7 @@ final class Cache {
 
   bool _belongs(ChatRecord chat, Subset subset) => switch (subset) {
     Subset.outdated => chat.outdated,
-    Subset.lagging => chat.timeline.head > 0 && chat.timeline.head < chat.newest && chat.readsLog,
+    Subset.lagging => chat.isLagging,
     Subset.stale => chat.timeline.stale.isNotEmpty,
     Subset.filled => chat.timeline.head > 0,
     Subset.oversized => chat.timeline.length > _limits.messages,

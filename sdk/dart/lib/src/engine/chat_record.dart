@@ -81,6 +81,9 @@ final class ChatRecord {
   /// The entries come from `posts` and `history`. Only a channel's staff gets them through the inbox.
   bool get readsLog => summary.channel && role != Role.owner && role != Role.admin;
 
+  /// A channel's timeline is behind its log. It restarts if the gap is large, so it must not absorb a window yet.
+  bool get isLagging => timeline.head > 0 && timeline.head < newest && readsLog;
+
   /// The inbox reports every change to the messages. It omits a channel's reactions.
   bool get followsInbox => !summary.channel && role != Role.none;
 

@@ -67,7 +67,8 @@ final class HistoryLoader {
     errors.removeWhere((id, _) => !open.contains(id));
     _loaded.retainWhere(open.contains);
     for (final window in windows) {
-      window.joinIfAdjacent(_cache.record(window.chat).timeline);
+      final chat = _cache.record(window.chat);
+      if (!chat.isLagging) window.joinIfAdjacent(chat.timeline);
     }
     if (!_session.live || _pause.isSet) return;
     windows.forEach(_fillWindow);

@@ -300,9 +300,7 @@ final class Outbox {
   /// The message that [edit] changes, or a confirmed edit of it whose entry has not arrived.
   Json? _currentVersion(Item edit) {
     final chat = _chatOf(edit);
-    final earlier = _items
-        .where((item) => (item.type, item.sent?.chat, item.seq) == (edit.type, chat, edit.seq))
-        .lastOrNull;
+    final earlier = _items.where((it) => it.editsText && it.sent?.chat == chat && it.seq == edit.seq).lastOrNull;
     return earlier?.frame ?? _cache[chat]?.timeline[edit.seq]?.json;
   }
 

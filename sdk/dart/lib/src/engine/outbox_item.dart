@@ -50,6 +50,7 @@ final class Item {
   String get handle => id ?? 'change-$number';
   int get seq => frame['seq'] as int? ?? 0;
   bool get isOpen => sent == null && error == null;
+  bool get editsText => type == 'message.edit' && frame['body'] != null && frame['metadata_only'] != true;
   bool get isChange => type != 'send' && type != 'read';
 
   /// The server has not executed the request, and is not about to.

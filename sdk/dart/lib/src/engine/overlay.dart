@@ -73,7 +73,7 @@ final class Overlay {
     if (kind == null || (message.seq != item.seq && message.quote?.seq != item.seq)) return message;
     final frame = item.frame;
     if (kind == EntryKind.reacted && message.hasOwnReaction('${frame['reaction']}') == item._isOn) return message;
-    final keepsText = kind == EntryKind.edited && (frame['body'] == null || frame['metadata_only'] == true);
+    final keepsText = kind == EntryKind.edited && !item.editsText;
     if (keepsText && message.seq != item.seq) return message;
     final entry = Message.fromJson(frame).patch({
       'kind': kind,

@@ -123,7 +123,7 @@ final class Cache {
     if !peer.isEmpty, lastIndex.byPeer[peer]?.summary.peer != peer { lastIndex.byPeer[peer] = chat }
     lastIndex.ranks[chat] = timeline.head > 0 ? chat.rank : nil
     include(in: &lastIndex.outdated, if: chat.outdated)
-    include(in: &lastIndex.lagging, if: timeline.head > 0 && timeline.head < chat.newest && chat.readsLog)
+    include(in: &lastIndex.lagging, if: chat.isLagging)
     include(in: &lastIndex.stale, if: !timeline.stale.isEmpty)
     include(in: &lastIndex.oversized, if: timeline.count > limits.messages)
   }

@@ -56,6 +56,9 @@ final class ChatRecord: Unique {
   /// The entries come from `posts` and `history`. Only a channel's staff gets them through the inbox.
   var readsLog: Bool { summary.channel && role != .owner && role != .admin }
 
+  /// A channel's timeline is behind its log. It restarts if the gap is large, so it must not absorb a window yet.
+  var isLagging: Bool { timeline.head > 0 && timeline.head < newest && readsLog }
+
   /// The inbox reports every change to the messages. It omits a channel's reactions.
   var followsInbox: Bool { !summary.channel && role != .none }
 

@@ -82,7 +82,10 @@ final class HistoryLoader {
     filled = filled.filter { open.contains($0.key) }
     errors = errors.filter { open.contains($0.key) }
     loaded.formIntersection(open)
-    for window in windows { window.joinIfAdjacent(cache.record(window.chat).timeline) }
+    for window in windows {
+      let chat = cache.record(window.chat)
+      if !chat.isLagging { window.joinIfAdjacent(chat.timeline) }
+    }
     guard session.live, !pause.isSet else { return }
     windows.forEach(fill)
     open.map(cache.record).forEach(fill)

@@ -213,7 +213,7 @@ final class Outbox {
 
   /// The message that `edit` changes, or a confirmed edit of it whose entry has not arrived.
   private func currentVersion(for edit: OutboxItem) -> JSONObject? {
-    let earlier = items.last { $0.type == edit.type && $0.sent?.chat == edit.chat && $0.seq == edit.seq }
+    let earlier = items.last { $0.editsText && $0.sent?.chat == edit.chat && $0.seq == edit.seq }
     return earlier?.frame ?? cache[edit.chat]?.timeline[edit.seq]?.json
   }
 

@@ -61,6 +61,7 @@ final class OutboxItem: Unique {
   var handle: String { id ?? "change-\(number)" }
   var isOpen: Bool { sent == nil && error == nil }
   var isMessage: Bool { type == "send" }
+  var editsText: Bool { type == "message.edit" && frame["body"] != nil && !frame.get("metadata_only", or: false) }
   var isChange: Bool { !isMessage && type != "read" }
 
   /// The server has not executed the request, and is not about to.

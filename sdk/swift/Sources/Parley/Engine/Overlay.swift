@@ -61,7 +61,7 @@ struct Overlay {
     guard let kind = kinds[item.type], message.seq == item.seq || message.quote?.seq == item.seq else { return nil }
     var entry = Message(json: item.frame)
     if kind == .reacted, message.hasOwnReaction(entry.reaction) == item.isOn { return nil }
-    let keepsText = kind == .edited && (item.frame["body"] == nil || entry.metadataOnly)
+    let keepsText = kind == .edited && !item.editsText
     if keepsText, message.seq != item.seq { return nil }
     let metadata = item.frame["metadata"] ?? message.json["metadata"]
     entry = entry.patched([

@@ -27,7 +27,8 @@ public struct ParleyBackground: Sendable {
   public func fetch(_ payload: PushPayload) async throws -> PushContent? {
     try await use { api in
       guard let chat = try await api.find(payload) else { return nil }
-      let unread = try await api.request(HistoryRequest(chat: chat.chat, limit: fetchMax)).messages.filter {
+      let page = try await api.request(HistoryRequest(chat: chat.chat, limit: fetchMax, messagesOnly: true))
+      let unread = page.messages.filter {
         $0.kind == .text && !$0.deleted && $0.seq > chat.readSeq && $0.sender != api.account.user
       }
       let messages = unread.map { $0.withoutCiphertext(isChatEncrypted: chat.encrypted) }
