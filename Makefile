@@ -218,8 +218,12 @@ check-build:
 
 SDKS ?= dart kotlin swift
 check-sdk:
-	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk
+	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk $(addprefix driver-,$(filter dart kotlin swift,$(SDKS)))
 	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk
+
+# The first build of a driver takes minutes, which must not count towards a test's timeout.
+driver-%: always
+	node --input-type=module -e "await (await import('./tests/sdk/lib/$*.mjs')).driver()"
 
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, bare Debian, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
