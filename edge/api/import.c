@@ -6,13 +6,14 @@
 
 #include "edge/auth/permissions.h"
 #include "edge/common/unicode.h"
-#include "edge/handler/handle_media.h"
+#include "edge/handler/handle_edit.h"
 #include "edge/handler/handle_message.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
 
 /* Converts an imported message to the equivalent `send` request. */
 static Client__Send send_of(const Client__OldMessage *old)
@@ -26,6 +27,10 @@ static Client__Send send_of(const Client__OldMessage *old)
     send.attachments = old->attachments;
     send.reply_to = old->reply_to;
     send.ts_ms = old->ts_ms;
+    send.n_mentions = old->n_mentions;
+    send.mentions = old->mentions;
+    send.mention_all = old->mention_all;
+    send.system = old->system;
     return send;
 }
 
@@ -47,12 +52,20 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
         *fault = FAULT_DENIED;
         return "This API key lacks the `as` permission, which is needed to act for other users.";
     }
+    if (old->system && (ctx->session->rights & EDGE_RIGHT_ADMIN) == 0) {
+        *fault = FAULT_DENIED;
+        return "system: requires the `admin` permission, and a request without a top-level `as`";
+    }
     if (old->as_name[0] != '\0' && !edge_unicode_is_name(old->as_name, MESH_USER_NAME_MAX)) {
         return edge_field_check_name(ctx, "as_name", old->as_name, MESH_USER_NAME_MAX);
     }
     if (old->ts_ms == 0) {
         return "ts_ms: must be set to the time when the message was sent";
     }
+    if (old->edited_ms != 0 && (old->edited_ms < old->ts_ms || edge_handle_check_time(ctx, old->edited_ms) != NULL)) {
+        return "edited_ms: must be between ts_ms and now, in milliseconds since 1970";
+    }
+    to->edited_ms = old->edited_ms;
     send.chat = (char *)(uintptr_t)mesh_qid_bare(chat);
     return edge_handle_message(ctx, &send, to, fault);
 }
@@ -75,13 +88,20 @@ static char *order_warning(mesh_arena *arena, const Mesh__SentMany *sent)
     return mesh_arena_strdup(arena, text);
 }
 
+/* If the edge has rejected the message after those that it sent, `saved` is the mesh_fault and the error message. */
 static bool on_imported(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
-    (void)saved;
     if (response->body_case == MESH__MSG__BODY_FAULT) {
         return false;
     }
     const Mesh__SentMany *sent = response->sent_many;
+    if (saved.size > 0) {
+        mesh_fault fault;
+        memcpy(&fault, saved.data, sizeof fault);
+        edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, fault,
+                                 (const char *)saved.data + sizeof fault, sent->n_sent + 1);
+        return true;
+    }
     Client__Imported imported = CLIENT__IMPORTED__INIT;
     imported.chat = sent->n_sent > 0 ? edge_client_event_bare(sent->sent[0]->chat) : imported.chat;
     imported.messages = mesh_arena_alloc(ctx->turn->arena, sent->n_sent * sizeof *imported.messages + 1);
@@ -109,15 +129,23 @@ void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
     }
     Mesh__SendMany many = MESH__SEND_MANY__INIT;
     many.sends = mesh_arena_alloc(ctx->turn->arena, n * sizeof *many.sends);
+    mesh_fault fault = FAULT_NONE;
+    const char *error = NULL;
     for (; many.n_sends < n; many.n_sends++) {
-        mesh_fault fault;
         Mesh__Send *to = many.sends[many.n_sends] = mesh_arena_alloc(ctx->turn->arena, sizeof *to);
         mesh__send__init(to);
-        const char *error = convert(ctx, chat, import->messages[many.n_sends], to, &fault);
+        error = convert(ctx, chat, import->messages[many.n_sends], to, &fault);
         if (error != NULL) {
-            edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, fault, error, many.n_sends + 1);
+            break;
+        }
+        if ((to->n_mentions > 0 || to->mention_all || to->edited_ms != 0 || to->system) &&
+            !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_1, "mentions, edited_ms, system")) {
             return;
         }
+    }
+    if (many.n_sends == 0) {
+        edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, fault, error, 1);
+        return;
     }
     MESH_MSG(msg, SEND_MANY, send_many, &many);
     if (mesh_wire_size(&msg) > EDGE_IMPORT_BYTES) {
@@ -128,5 +156,9 @@ void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
     edge_request *r = edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_SENT_MANY);
     if (r != NULL) {
         r->on_response = on_imported;
+    }
+    if (r != NULL && error != NULL) {
+        mesh_buf_put(&r->saved, &fault, sizeof fault);
+        mesh_buf_put(&r->saved, error, strlen(error) + 1);
     }
 }

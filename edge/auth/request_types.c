@@ -31,6 +31,13 @@ static bool is_for_own_keys(const Client__Request *request)
     }
 }
 
+static bool is_imported_change(const Client__Request *request)
+{
+    return (request->body_case == CLIENT__REQUEST__BODY_MESSAGE_EDIT && request->message_edit->ts_ms != 0) ||
+           (request->body_case == CLIENT__REQUEST__BODY_MESSAGE_REACT && request->message_react->ts_ms != 0) ||
+           (request->body_case == CLIENT__REQUEST__BODY_MESSAGE_PIN && request->message_pin->ts_ms != 0);
+}
+
 edge_right edge_request_types_permissions(const Client__Request *request)
 {
     edge_right permission = edge_request_types_get(request->body_case)->permission;
@@ -38,7 +45,7 @@ edge_right edge_request_types_permissions(const Client__Request *request)
         return EDGE_RIGHT_OWN;
     }
     if (request->body_case != CLIENT__REQUEST__BODY_SEND) {
-        return permission;
+        return is_imported_change(request) ? EDGE_RIGHT_IMPORT : permission;
     }
     unsigned rights = request->send->ts_ms != 0 ? EDGE_RIGHT_IMPORT : permission;
     if (request->send->forward != NULL) {

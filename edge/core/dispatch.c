@@ -40,9 +40,10 @@ static bool authorize(const edge_ctx *ctx, const Client__Request *request)
         (void)snprintf(why, sizeof why, "This API key lacks the `%s` permission.", edge_permissions_name(missing));
     } else if (only_key) {
         (void)snprintf(why, sizeof why, "%srequires an API key with the `%s` permission",
-                       request->body_case != CLIENT__REQUEST__BODY_SEND ? ""
-                       : missing == EDGE_RIGHT_ADMIN                    ? "system: "
-                                                                        : "ts_ms: ",
+                       missing == EDGE_RIGHT_IMPORT && request->body_case != CLIENT__REQUEST__BODY_CHAT_IMPORT
+                           ? "ts_ms: "
+                       : request->body_case == CLIENT__REQUEST__BODY_SEND ? "system: "
+                                                                          : "",
                        edge_permissions_name(missing));
     }
     edge_ctx_error(ctx, FAULT_DENIED, why);

@@ -23,6 +23,15 @@
 
 /* ---- messages ---- */
 
+const char *edge_handle_check_time(const edge_ctx *ctx, uint64_t ts_ms)
+{
+    if (ts_ms > (uint64_t)ctx->turn->now.wall + EDGE_MESSAGE_TS_SKEW_MS) {
+        return "ts_ms: must be in the past, in milliseconds since 1970";
+    }
+    return ts_ms != 0 && ts_ms < EDGE_MESSAGE_TS_MIN_MS ? "ts_ms: must be in milliseconds since 1970, not seconds"
+                                                        : NULL;
+}
+
 /* Fills in the common fields of an edit, deletion, reaction or pin, and sends it. The caller has set the fields that
  * are specific to the operation. */
 static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__Change *to)
@@ -31,9 +40,12 @@ static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, M
     const char *error = to->chat == NULL                ? edge_field_check_id(ctx, "chat", chat)
                         : !mesh_id_valid(client_msg_id) ? edge_field_check_id(ctx, "client_msg_id", client_msg_id)
                         : to->seq == 0                  ? "seq: must be greater than 0"
-                                                        : NULL;
+                                                        : edge_handle_check_time(ctx, to->past_ms);
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
+        return;
+    }
+    if (to->past_ms != 0 && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_1, "ts_ms")) {
         return;
     }
     to->user = ctx->session->user;
@@ -109,6 +121,7 @@ void edge_handle_message_edit(const edge_ctx *ctx, const Client__MessageEdit *ed
     }
     to.op = MESH__CHANGE_OP__CHANGE_EDIT;
     to.seq = edit->seq;
+    to.past_ms = edit->ts_ms;
     to.body = (ProtobufCBinaryData){ strlen(edit->body), (uint8_t *)edit->body };
     to.mention_all = edit->mention_all;
     to.limit_ms = limit_ms(ctx->core, ctx->session, "edge.edit_s");
@@ -138,6 +151,7 @@ void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *
     Mesh__Change to = MESH__CHANGE__INIT;
     to.op = MESH__CHANGE_OP__CHANGE_REACT;
     to.seq = react->seq;
+    to.past_ms = react->ts_ms;
     to.reaction = react->reaction;
     to.off = react->off;
     char *nfc = edge_unicode_normalize(react->reaction, EDGE_UNICODE_NFC);
@@ -154,6 +168,7 @@ void edge_handle_message_pin(const edge_ctx *ctx, const Client__MessagePin *pin)
     Mesh__Change to = MESH__CHANGE__INIT;
     to.op = MESH__CHANGE_OP__CHANGE_PIN;
     to.seq = pin->seq;
+    to.past_ms = pin->ts_ms;
     to.off = pin->off;
     change(ctx, pin->chat, pin->client_msg_id, &to);
 }

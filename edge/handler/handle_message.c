@@ -58,8 +58,8 @@ static const char *validate_send(const edge_ctx *ctx, const Client__Send *send)
         (send->n_mentions > 0 || send->mention_all || send->stream || send->ts_ms != 0 || send->epoch != 0)) {
         return "silent: cannot be combined with mentions, stream, ts_ms or epoch";
     }
-    if (send->ts_ms != 0 && (send->n_mentions > 0 || send->mention_all || send->forward != NULL)) {
-        return "ts_ms: an imported message cannot have mentions or forward";
+    if (send->ts_ms != 0 && send->forward != NULL) {
+        return "ts_ms: an imported message cannot have forward";
     }
     for (size_t i = 0; i < send->n_attachments && error == NULL; i++) {
         error = edge_field_check_attachment(ctx, "attachments", send->attachments[i]);
@@ -84,6 +84,16 @@ static Mesh__Attachment **attachments(mesh_arena *arena, const Client__Send *sen
     return to;
 }
 
+/* The author of an imported message may be unable to upload to the chat, so the requester's files are accepted too. */
+static const char *check_files(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to)
+{
+    const char *error = edge_handle_media_validate(ctx->turn, ctx->core, to->user, to->chat, send, &to->expired);
+    bool by_requester =
+        error != NULL && to->user != ctx->session->user &&
+        edge_handle_media_validate(ctx->turn, ctx->core, ctx->session->user, to->chat, send, &to->expired) == NULL;
+    return by_requester ? NULL : error;
+}
+
 const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to, mesh_fault *fault)
 {
     static char plain[] = "text/plain";
@@ -98,15 +108,9 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
         *fault = FAULT_TEXT_TOO_LONG;
         return edge_field_check_text(ctx, "body", send->body, MESH_TEXT_MAX);
     }
-    if (error == NULL && send->ts_ms > (uint64_t)ctx->turn->now.wall + EDGE_MESSAGE_TS_SKEW_MS) {
-        error = "ts_ms: must be in the past, in milliseconds since 1970";
-    }
-    if (error == NULL && send->ts_ms != 0 && send->ts_ms < EDGE_MESSAGE_TS_MIN_MS) {
-        error = "ts_ms: must be in milliseconds since 1970, not seconds";
-    }
+    error = error == NULL ? edge_handle_check_time(ctx, send->ts_ms) : error;
     error = error == NULL ? edge_handle_send_options(ctx, send, to) : error;
-    error = error == NULL ? edge_handle_media_validate(ctx->turn, ctx->core, to->user, to->chat, send, &to->expired)
-                          : error;
+    error = error == NULL ? check_files(ctx, send, to) : error;
     error = error == NULL ? edge_metadata_convert(ctx, send->metadata, &to->metadata) : error;
     if (error == NULL) {
         to->client_msg_id = send->client_msg_id;
@@ -149,6 +153,10 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
         return;
     }
     if (send->predecessor[0] != '\0' && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_1, "predecessor")) {
+        return;
+    }
+    if (send->ts_ms != 0 && (send->n_mentions > 0 || send->mention_all) &&
+        !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_1, "mentions")) {
         return;
     }
     to.predecessor = send->predecessor;

@@ -5,11 +5,7 @@
 #include "edge/session/ctx.h"
 #include "mesh/fault.h"
 
-#define EDGE_PAGE_DEFAULT 50                /* page size for chats and messages if `limit` is 0 */
-#define EDGE_MESSAGE_TS_MIN_MS 100000000000 /* minimum ts_ms (March 1973); a smaller value is probably in seconds */
-/* How far ts_ms may be in the future, to allow for clock skew. The edge's check is only a first filter; the store makes
- * the exact check. */
-#define EDGE_MESSAGE_TS_SKEW_MS 5000
+#define EDGE_PAGE_DEFAULT 50 /* page size for chats and messages if `limit` is 0 */
 
 /* Validates `send` and copies its content to `to`. The caller sets to->user and to->chat first; to->chat is NULL if the
  * client's chat ID was invalid. Returns NULL on success. Otherwise sets *fault and returns the error message, or "" to

@@ -57,7 +57,7 @@ static const char EVENT_FIELDS[] =
     FIELD("text", "string", "For `reported`: the unverified text of an encrypted message. For `stream`: new text.") ","
     FIELD("text_from", "integer", "For the type `stream`: the number of UTF-8 bytes that precede `text`.") ","
     FIELD("reply_to", "integer", "seq of the message that this one replies to.") ","
-    FIELD("imported", "boolean", "The message is imported history and has its original timestamp.");
+    FIELD("imported", "boolean", "The entry is imported history and has its original timestamp.");
 static const char BEFORE_FIELDS[] =
     PROPERTY("kind", "The kind of content.",
              "\"enum\":[\"text\",\"edited\",\"renamed\",\"created\",\"profile\",\"status\",\"event\"]") ","

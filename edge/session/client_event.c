@@ -589,7 +589,7 @@ void edge_client_event_refuse(const mesh_turn *turn, edge_core *core, edge_sessi
     char text[MESH_QID_MAX + 256];
     if (why[0] == '\0') {
         why = place > 0 && fault == FAULT_NOT_FOUND
-                  ? "the chat does not exist, `as` is not a member, or the message `reply_to` does not exist"
+                  ? "the chat does not exist, the author has no access to it, or the message `reply_to` does not exist"
                   : mesh_fault_get((uint32_t)fault)->message;
     }
     mesh_utf8_format(text, sizeof text, "messages[%zu]: %s", place - 1, why);

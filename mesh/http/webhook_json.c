@@ -218,7 +218,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_string(event, "sender_name", entry->sender_name);
     put_string(event, "client_msg_id", entry->client_msg_id);
     put_number(event, "count", entry->count);
-    put_true(event, "imported", entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count == 0 && !entry->silent);
+    put_true(event, "imported", mesh_content_is_imported(entry));
     put_true(event, "silent", entry->silent);
     put_string(event, "content_type", entry->content_type);
     put_text(event, "body", (const char *)entry->body.data, entry->body.len);

@@ -105,4 +105,9 @@ bool mesh_content_is_ciphertext(const Mesh__Entry *message);
 /* Returns true for the entries that show clients and webhooks that the chat is encrypted. */
 bool mesh_content_announces_encryption(const Mesh__Entry *entry);
 
+static inline bool mesh_content_is_imported(const Mesh__Entry *entry)
+{
+    return entry->imported || (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count == 0 && !entry->silent);
+}
+
 #endif

@@ -140,13 +140,14 @@ static uint32_t append_level(const Mesh__Msg *msg)
 
 static bool needs_v1_1(const Mesh__Send *send)
 {
-    return send->silent || send->predecessor[0] != '\0' || strlen(send->metadata) > MESH_METADATA_MAX;
+    return send->silent || send->predecessor[0] != '\0' || strlen(send->metadata) > MESH_METADATA_MAX ||
+           (send->past_ms != 0 && (send->n_mentions > 0 || send->mention_all || send->edited_ms != 0));
 }
 
 static uint32_t send_many_level(const Mesh__Msg *msg)
 {
     for (size_t i = 0; i < msg->send_many->n_sends; i++) {
-        if (needs_v1_1(msg->send_many->sends[i])) {
+        if (needs_v1_1(msg->send_many->sends[i]) || msg->send_many->sends[i]->system) {
             return STORE_GROUP_LEVEL_V1_1;
         }
     }
@@ -173,7 +174,8 @@ static uint32_t stream_level(const Mesh__Msg *msg)
 
 static uint32_t change_level(const Mesh__Msg *msg)
 {
-    if (msg->change->metadata_patch[0] != '\0' || strlen(msg->change->metadata) > MESH_METADATA_MAX) {
+    if (msg->change->metadata_patch[0] != '\0' || strlen(msg->change->metadata) > MESH_METADATA_MAX ||
+        msg->change->past_ms != 0) {
         return STORE_GROUP_LEVEL_V1_1;
     }
     return msg->change->epoch != 0 || msg->change->metadata_only ? STORE_GROUP_LEVEL_V1 : 0;

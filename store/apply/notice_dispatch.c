@@ -11,6 +11,7 @@
 #include "store/apply/chat/delete_chat.h"
 #include "store/apply/chat/erase_chat.h"
 #include "store/apply/chat/group_presence.h"
+#include "store/apply/chat/import_author.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -30,6 +31,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
         store_fsm_charge_step(fsm, marks->to, marks->work);
     } else if (marks->restriction != NULL && fsm->level >= STORE_GROUP_LEVEL_V1) {
         store_ban_notice_apply(fsm, marks);
+    } else if (marks->authored) {
+        store_import_author_apply_notice(fsm, marks);
     } else if (marks->claim != NULL) {
         store_push_apply_claim(fsm, marks);
     } else if (marks->peers != NULL) {

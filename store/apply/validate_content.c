@@ -24,8 +24,7 @@ static bool is_plain(const Mesh__Send *m)
 
 static bool is_imported(const Mesh__Send *m)
 {
-    return m->past_ms > 0 && !m->stream && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL &&
-           !is_moderated(m);
+    return m->past_ms > 0 && !m->stream && m->forwarded == NULL && !is_moderated(m);
 }
 
 static bool is_valid_patch(const char *patch, const char *expected)

@@ -508,7 +508,7 @@ static void add_end(repairer *m, uint64_t end)
 
 /* Queues an outbox item that reports the member's read position from the chat's shard to the user's shard, as a `read`
  * request does. */
-static void queue_read_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member)
+static void queue_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member, bool authored)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__Marks *list[1] = { &marks };
@@ -519,6 +519,7 @@ static void queue_read_notice(repairer *m, const char *chat, const char *user, c
     marks.chat = (char *)(uintptr_t)chat;
     marks.read_seq = member->read_seq;
     marks.read_count = member->read_count;
+    marks.authored = authored; /* restores the row of an imported author instead of the read position */
     mesh_buf_clear(&m->value);
     mesh_wire_pack(&envelope, &m->value);
     Store__OutboxItem *item = add_item(m);
@@ -562,7 +563,7 @@ static mesh_err match_read_position(repairer *m, const char *chat, const char *u
     }
     if ((member->read_seq > seq || member->read_count > count) &&
         m->shards[m->at].level >= STORE_GROUP_LEVEL_CONVERSATION) {
-        queue_read_notice(m, chat, user, member);
+        queue_notice(m, chat, user, member, false);
     }
     bool behind = member->read_seq < seq || member->read_count < count;
     return behind ? raise_member(m, chat, user, *member, seq, count) : MESH_OK;
@@ -582,7 +583,7 @@ static mesh_err on_member(repairer *m, const char *chat, const char *user, const
         err = err == MESH_NOT_FOUND ? MESH_OK : err;
     }
     uint64_t end = err == MESH_OK ? end_of(member, m->head) : 0;
-    if (err != MESH_OK || shard == m->at || end == 0) {
+    if (err != MESH_OK || shard == m->at || (end == 0 && !member->imported)) {
         return err;
     }
     const Store__UserChatRow *row;
@@ -593,10 +594,13 @@ static mesh_err on_member(repairer *m, const char *chat, const char *user, const
         return err;
     }
     const Store__UserChatRow *position = err == MESH_OK ? row : &none;
+    if (member->imported && !position->authored) {
+        queue_notice(m, chat, user, member, true);
+    }
     if (position->last_seq < end) {
         add_end(m, end);
     }
-    return match_read_position(m, chat, user, member, position, end);
+    return end > 0 ? match_read_position(m, chat, user, member, position, end) : MESH_OK;
 }
 
 /* ---- both passes ---- */

@@ -133,8 +133,8 @@ test('imported history keeps its timestamps and senders and does not count as un
   await assertRejected(server.token('bob'), {}, 403, /requires an API key/);
   await assertRejected(keys.import, { ts_ms: undefined }, 403, /lacks the `send` permission/);
   await assertRejected(keys.import, { ts_ms: Date.now() + 3600000 }, 400, /./);
-  await assertRejected(keys.import, { mentions: ['ann'] }, 400, /cannot have mentions/);
-  await assertRejected(keys.import, { as: 'cyd' }, 404, /./);
+  await assertRejected(keys.import, { silent: true }, 400, /cannot be combined/);
+  await assertRejected(keys.import, { as: undefined }, 404, /./);
   await callOk(keys.all, 'send', { as: 'bob', chat, client_msg_id: 'new', body: 'new' });
   assert.equal(await unread(), 1);
   await assertRejected(keys.import, {}, 403, /already has new messages/);

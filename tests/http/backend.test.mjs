@@ -116,8 +116,8 @@ test('chat.import stores a batch of messages in order and stops at the first inv
     first.messages.map(({ seq }) => seq),
     Array.from({ length: 50 }, (_, i) => i + 2),
   );
-  // Message 60 is from a non-member, so the import stops there.
-  const wrong = messages.map((message, i) => (i === 60 ? { ...message, as: 'cyd' } : message));
+  // Message 60 replies to a missing message, so the import stops there.
+  const wrong = messages.map((message, i) => (i === 60 ? { ...message, reply_to: 999 } : message));
   await assertRejected(404, /^messages\[60\]: /, keys.all, 'chat.import', { chat, messages: wrong });
   const all = await callOk(keys.all, 'chat.import', { chat, messages });
   assert.equal(all.messages.filter(({ dup }) => dup).length, 60);

@@ -2822,6 +2822,35 @@ class OldMessage(json: Json) : Model(json) {
         attachments: List<Attachment>? = null,
         replyTo: Long? = null,
         metadata: Json? = null,
+        mentions: List<String>? = null,
+        mentionAll: Boolean? = null,
+        editedMs: Long? = null,
+        system: Boolean? = null,
+    ) : this(jsonOf(
+        Field("as", `as`),
+        Field("as_name", asName),
+        Field("client_msg_id", clientMsgId),
+        Field("ts_ms", tsMs),
+        Field("content_type", contentType),
+        Field("body", body),
+        Field("attachments", attachments),
+        Field("reply_to", replyTo),
+        Field("metadata", metadata),
+        Field("mentions", mentions),
+        Field("mention_all", mentionAll),
+        Field("edited_ms", editedMs),
+        Field("system", system),
+    ))
+    constructor(
+        `as`: String? = null,
+        asName: String? = null,
+        clientMsgId: String? = null,
+        tsMs: Long? = null,
+        contentType: String? = null,
+        body: String? = null,
+        attachments: List<Attachment>? = null,
+        replyTo: Long? = null,
+        metadata: Json? = null,
     ) : this(jsonOf(
         Field("as", `as`),
         Field("as_name", asName),
@@ -2850,6 +2879,14 @@ class OldMessage(json: Json) : Model(json) {
     val replyTo: Long get() = json.long("reply_to")
     /** the application's data for this message */
     val metadata: Json get() = json.child("metadata")
+    /** the mentioned users, at most 50; they are not notified */
+    val mentions: List<String> get() = json.list("mentions")
+    /** mentions every member */
+    val mentionAll: Boolean get() = json.bool("mention_all")
+    /** time of the last edit; 0 if the message was never edited */
+    val editedMs: Long get() = json.long("edited_ms")
+    /** a system message; needs the `admin` permission */
+    val system: Boolean get() = json.bool("system")
 }
 
 class Imported(json: Json) : Model(json) {
@@ -3978,6 +4015,7 @@ class MessageEditRequest(json: Json) : Request<Sent>("message.edit", json) {
         epoch: String? = null,
         metadataPatch: Json? = null,
         ifMetadata: Json? = null,
+        tsMs: Long? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
@@ -3990,6 +4028,7 @@ class MessageEditRequest(json: Json) : Request<Sent>("message.edit", json) {
         Field("epoch", epoch),
         Field("metadata_patch", metadataPatch),
         Field("if_metadata", ifMetadata),
+        Field("ts_ms", tsMs),
     ))
     constructor(
         chat: String? = null,
@@ -4034,6 +4073,8 @@ class MessageEditRequest(json: Json) : Request<Sent>("message.edit", json) {
     val metadataPatch: Json get() = json.child("metadata_patch")
     /** the patch gives `conflict` unless these keys have these values; null means absent */
     val ifMetadata: Json get() = json.child("if_metadata")
+    /** backend only: original time of an imported edit */
+    val tsMs: Long get() = json.long("ts_ms")
 }
 
 /** Deletes a message for everyone, or with for_me only for this user. */
@@ -4067,6 +4108,21 @@ class MessageReactRequest(json: Json) : Request<Sent>("message.react", json) {
         seq: Long? = null,
         reaction: String? = null,
         off: Boolean? = null,
+        tsMs: Long? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("seq", seq),
+        Field("reaction", reaction),
+        Field("off", off),
+        Field("ts_ms", tsMs),
+    ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        seq: Long? = null,
+        reaction: String? = null,
+        off: Boolean? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
@@ -4084,10 +4140,25 @@ class MessageReactRequest(json: Json) : Request<Sent>("message.react", json) {
     val reaction: String get() = json.string("reaction")
     /** removes the reaction */
     val off: Boolean get() = json.bool("off")
+    /** backend only: original time of an imported reaction */
+    val tsMs: Long get() = json.long("ts_ms")
 }
 
 /** Pins a message in its chat. */
 class MessagePinRequest(json: Json) : Request<Sent>("message.pin", json) {
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        seq: Long? = null,
+        off: Boolean? = null,
+        tsMs: Long? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("seq", seq),
+        Field("off", off),
+        Field("ts_ms", tsMs),
+    ))
     constructor(
         chat: String? = null,
         clientMsgId: String? = null,
@@ -4107,6 +4178,8 @@ class MessagePinRequest(json: Json) : Request<Sent>("message.pin", json) {
     val seq: Long get() = json.long("seq")
     /** unpins the message */
     val off: Boolean get() = json.bool("off")
+    /** backend only: original time of an imported pin */
+    val tsMs: Long get() = json.long("ts_ms")
 }
 
 /** Changes a member's role. The role `owner` transfers ownership of the group. */

@@ -303,7 +303,7 @@ static void announce(channel *c, const Mesh__Entry *post)
 
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
 {
-    if (!chat->channel || (post->count == 0 && !post->silent)) { /* an imported post has no effect on subscribers */
+    if (!chat->channel || mesh_content_is_imported(post)) { /* an imported post has no effect on subscribers */
         return;
     }
     channel c = open_channel(fsm, chat);

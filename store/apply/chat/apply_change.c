@@ -15,6 +15,7 @@
 #include "store/apply/chat/cold_select.h"
 #include "store/apply/chat/epoch.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/import_author.h"
 #include "store/apply/chat/metadata_patch.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/reply.h"
@@ -41,6 +42,7 @@ typedef struct change {
     Mesh__Entry *message; /* the target message, as stored */
     Mesh__Entry *entry;   /* the new entry that announces the change to the members */
     bool enters;          /* the requester is a viewer who joins the channel with this reaction */
+    bool by_author;       /* `by` is from store_import_author_lookup */
     bool changed;         /* false if the request had no effect */
     size_t copies;        /* number of old-format inbox rows read to update the message text that they contain */
 } change;
@@ -68,10 +70,12 @@ static bool leaves_empty(const change *c)
            c->message != NULL && c->message->n_attachments == 0;
 }
 
-/* A forwarded message cannot be edited, because it is attributed to another user. */
+/* A forwarded message cannot be edited, because it is attributed to another user. An imported system message is the
+ * backend's text, even if it names an author. */
 static mesh_fault check_edit(const store_fsm *fsm, const change *c)
 {
-    if (!is_author(c) || c->message->forwarded != NULL || mesh_stream_entry_is_open(c->message) ||
+    bool is_backend_text = c->message->system && c->message->imported && fsm->message.api_key == NULL;
+    if (!is_author(c) || is_backend_text || c->message->forwarded != NULL || mesh_stream_entry_is_open(c->message) ||
         !is_in_time(fsm, c) || !store_permissions_may(c->chat, c->by, STORE_POST) ||
         (c->request->mention_all && !store_permissions_may_mention_all(c->chat, c->by))) {
         return FAULT_DENIED;
@@ -161,7 +165,8 @@ static mesh_fault edit(store_fsm *fsm, change *c)
      * the clock was set back. */
     bool ordered =
         fsm->level >= STORE_GROUP_LEVEL_OPERATIONS || mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
-    c->entry->edited_ms = mesh_max(fsm->stamp, ordered ? c->message->edited_ms : 0);
+    c->entry->edited_ms =
+        mesh_max(fsm->message.imports ? request->past_ms : fsm->stamp, ordered ? c->message->edited_ms : 0);
     c->entry->edited_seq = c->chat->head_seq + 1; /* the seq that this entry will get */
     c->entry->off = store_reply_closed(c->chat, c->message->seq);
     store_reply_mention(fsm, c->chat, request->mentions, request->n_mentions, c->entry);
@@ -324,7 +329,11 @@ static mesh_fault find(store_fsm *fsm, change *c)
                     ? store_subscriber_lookup(fsm, fsm->arena, c->chat, c->request->user)
                     : store_subscriber_lookup_requester(fsm, fsm->arena, c->chat, c->request->user);
     }
-    if (err == MESH_OK && is_viewer_reaction(fsm, c)) {
+    const store_member *author = err == MESH_OK ? store_import_author_lookup(fsm, c->chat, c->request->user) : NULL;
+    if (author != NULL) {
+        c->by = author;
+        c->by_author = true;
+    } else if (err == MESH_OK && is_viewer_reaction(fsm, c)) {
         c->by = store_subscriber_newcomer(fsm->arena, c->request->user);
         c->enters = !c->request->off;
     }
@@ -360,6 +369,10 @@ static mesh_fault change_message(store_fsm *fsm, change *c)
         return deletes ? FAULT_NONE : FAULT_NOT_FOUND;
     }
     mesh_fault fault = check(fsm, c);
+    if (fault == FAULT_NONE && c->by_author) {
+        const Mesh__Change *full = complete_edit(fsm, c);
+        fault = store_import_author_check(fsm, c->chat, full->user, full->mentions, full->n_mentions);
+    }
     c->entry->ref_seq = c->message->seq;
     c->changed = true;
     if (fault == FAULT_NONE) {
@@ -367,6 +380,9 @@ static mesh_fault change_message(store_fsm *fsm, change *c)
     }
     if (fault == FAULT_NONE) {
         store_cold_select_touch(fsm, c->chat, c->message);
+    }
+    if (fault == FAULT_NONE && c->by_author) {
+        store_import_author_record(fsm, c->chat, c->entry);
     }
     return fault;
 }
@@ -405,6 +421,7 @@ static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
 static void apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Change *request = msg->change;
+    fsm->message.imports = request->past_ms != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_1;
     uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
     if (store_entry_dedupe_check(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
         return;
@@ -417,13 +434,18 @@ static void apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     c.entry =
         store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_NONE, request->user, request->user_name, request->client_msg_id);
     c.entry->chat = request->chat;
+    c.entry->ts_ms = fsm->message.imports ? mesh_min(request->past_ms, fsm->stamp) : 0;
     mesh_fault fault = find(fsm, &c);
+    if (fault == FAULT_NONE && fsm->message.imports && store_chat_is_live(c.chat)) {
+        store_entry_respond_detail(fsm->arena, answer, FAULT_DENIED, FAULT_DETAIL_BEGUN);
+        return;
+    }
     if (fault == FAULT_NONE && request->op == MESH__CHANGE_OP__CHANGE_EDIT &&
         !store_epoch_allow_edit(fsm, c.chat, request, c.message, answer)) {
         return;
     }
     bool writes = request->op == MESH__CHANGE_OP__CHANGE_EDIT || request->op == MESH__CHANGE_OP__CHANGE_REACT;
-    if (fault == FAULT_NONE && writes &&
+    if (fault == FAULT_NONE && writes && !c.by_author &&
         !store_bans_allow_write(fsm, fsm->arena, c.chat, request->user, fsm->stamp, answer)) {
         return;
     }

@@ -14,6 +14,7 @@
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/disappear.h"
 #include "store/apply/chat/epoch.h"
+#include "store/apply/chat/import_author.h"
 #include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/read_count.h"
 #include "store/apply/chat/receipts_chat.h"
@@ -122,6 +123,9 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
         *enters = true;
         return FAULT_NONE;
     }
+    if (store_import_author_lookup(fsm, *chat_p, send->user) != NULL) {
+        return FAULT_NONE;
+    }
     if (member == NULL) {
         return FAULT_NOT_FOUND;
     }
@@ -157,42 +161,68 @@ static void start_timer(store_fsm *fsm, const store_chat *chat, const Mesh__Send
     }
 }
 
+/* An import with admin access may attribute a system message to any user. */
+static bool may_send_system(const store_fsm *fsm, const Mesh__Send *send)
+{
+    const Mesh__ApiKey *key = fsm->message.api_key;
+    return store_admin_allows(fsm, send->chat, fsm->message.imports && key != NULL ? key->user : send->user);
+}
+
+/* Runs the checks that apply only to a new request and do not need the chat. If one fails, sets `answer`. */
+static bool allow_request(store_fsm *fsm, const Mesh__Send *send, Mesh__Msg *answer)
+{
+    if (send->expired) {
+        store_entry_respond_detail(fsm->arena, answer, FAULT_INVALID, FAULT_DETAIL_OLD_REF);
+    } else if (send->refused) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_REFUSED);
+    } else if (send->system && !may_send_system(fsm, send) && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
+    } else if (send->predecessor[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_V1_1 &&
+               !store_entry_dedupe_exists(fsm, send->chat, send->user, send->predecessor)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_OUT_OF_ORDER);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static Mesh__Entry *new_message(store_fsm *fsm, const store_chat *chat, const Mesh__Send *send, bool past)
+{
+    Mesh__Entry *entry =
+        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_TEXT, send->user, send->user_name, send->client_msg_id);
+    entry->ts_ms = past ? send->past_ms : 0;
+    entry->edited_ms = fsm->message.imports ? send->edited_ms : 0;
+    entry->content_type = send->content_type;
+    entry->body = send->body;
+    entry->metadata = mesh_content_metadata_after(entry->metadata, send->metadata);
+    entry->n_attachments = send->n_attachments;
+    entry->attachments = send->attachments;
+    entry->system = send->system && may_send_system(fsm, send);
+    /* An imported message normally has 0 in `count`, the running total of regular messages, so it counts as read and
+     * causes no notification. A recreated chat continues the old total, and there `silent` has that effect. */
+    entry->silent = send->silent || (past && chat->head_count > 0);
+    return entry;
+}
+
 static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Send *send = msg->send;
+    bool past = msg->body_case == MESH__MSG__BODY_SEND_PAST;
+    fsm->message.imports = past && fsm->level >= STORE_GROUP_LEVEL_V1_1;
     uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
-    if (store_entry_dedupe_check(fsm, send->chat, send->user, send->client_msg_id, hash, answer)) {
-        return;
-    }
-    if (send->expired) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
-        answer->fault->detail = mesh_arena_strdup(fsm->arena, FAULT_DETAIL_OLD_REF);
-        return;
-    }
-    if (send->refused) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_REFUSED);
-        return;
-    }
-    if (send->system && !store_admin_allows(fsm, send->chat, send->user) && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
-        return;
-    }
-    if (send->predecessor[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_V1_1 &&
-        !store_entry_dedupe_exists(fsm, send->chat, send->user, send->predecessor)) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_OUT_OF_ORDER);
+    if (store_entry_dedupe_check(fsm, send->chat, send->user, send->client_msg_id, hash, answer) ||
+        !allow_request(fsm, send, answer)) {
         return;
     }
     store_chat *chat;
     bool enters = false;
     /* A forward without a sender means that router/handler/forward.c did not find the original message. */
     bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0';
-    bool past = msg->body_case == MESH__MSG__BODY_SEND_PAST;
-    if (!lost && store_recreate_is_allowed(fsm, msg) && !store_apply_create_for_send(fsm, send, answer)) {
+    bool future = past && send->past_ms > fsm->stamp;
+    if (!lost && !future && store_recreate_is_allowed(fsm, msg) && !store_apply_create_for_send(fsm, send, answer)) {
         return;
     }
-    mesh_fault fault = lost                                 ? FAULT_NOT_FOUND
-                       : past && send->past_ms > fsm->stamp ? FAULT_INVALID
-                                                            : find_chat(fsm, send, &chat, &enters);
+    mesh_fault fault = lost ? FAULT_NOT_FOUND : future ? FAULT_INVALID : find_chat(fsm, send, &chat, &enters);
     if (fault != FAULT_NONE) {
         reject(fsm, send, fault, answer);
         store_bans_explain(fsm, send->chat, send->user, answer->fault);
@@ -202,38 +232,30 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     const store_member *admin = store_admin_member(fsm, fsm->arena, chat, send->user);
-    if (admin == NULL && (!store_bans_allow_write(fsm, fsm->arena, chat, send->user, fsm->stamp, answer) ||
-                          (!past && !store_post_limits_allow(fsm, chat, send, answer)))) {
+    const store_member *author = store_import_author_lookup(fsm, chat, send->user);
+    bool exempt = admin != NULL || (author != NULL && !enters);
+    if (!exempt && (!store_bans_allow_write(fsm, fsm->arena, chat, send->user, fsm->stamp, answer) ||
+                    (!past && !store_post_limits_allow(fsm, chat, send, answer)))) {
         return;
     }
-    /* Messages can be imported only until the chat has its first regular message. Every imported message therefore has
-     * 0 in `count`, the running total of regular messages. Other code relies on this: it treats a message with a count
-     * of 0 as already read, and sends no notifications for it. */
-    if (past && chat->head_count > 0) {
-        static char begun[] = FAULT_DETAIL_BEGUN;
-        store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
-        answer->fault->detail = begun;
+    if (past && (fsm->message.imports ? store_chat_is_live(chat) : chat->head_count > 0)) {
+        store_entry_respond_detail(fsm->arena, answer, FAULT_DENIED, FAULT_DETAIL_BEGUN);
         return;
     }
-    Mesh__Entry *entry =
-        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_TEXT, send->user, send->user_name, send->client_msg_id);
-    entry->ts_ms = past ? send->past_ms : 0;
-    entry->content_type = send->content_type;
-    entry->body = send->body;
-    entry->metadata = mesh_content_metadata_after(entry->metadata, send->metadata);
-    entry->n_attachments = send->n_attachments;
-    entry->attachments = send->attachments;
-    entry->system = send->system && admin != NULL;
-    entry->silent = send->silent;
+    Mesh__Entry *entry = new_message(fsm, chat, send, past);
     if (msg->body_case != MESH__MSG__BODY_SEND) {
-        const store_member *by = admin != NULL   ? admin
-                                 : enters        ? store_subscriber_newcomer(fsm->arena, send->user)
-                                 : chat->channel ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
-                                                 : store_chat_ensure_member(chat, send->user);
+        const store_member *by = admin != NULL    ? admin
+                                 : author != NULL ? author
+                                 : enters         ? store_subscriber_newcomer(fsm->arena, send->user)
+                                 : chat->channel  ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
+                                                  : store_chat_ensure_member(chat, send->user);
         fault = by != NULL ? store_reply_prepare(fsm, chat, by, send, entry) : FAULT_UNAVAILABLE;
     }
     if (fault == FAULT_NONE && chat->channel && store_notice_budget_spent(fsm)) {
         fault = FAULT_BUSY;
+    }
+    if (fault == FAULT_NONE && author != NULL) {
+        fault = store_import_author_check(fsm, chat, send->user, send->mentions, send->n_mentions);
     }
     if (fault == FAULT_NONE && enters) {
         fault = enter_open_room(fsm, chat, send, entry);
@@ -245,6 +267,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
         (admin == NULL || store_chat_member(chat, send->user) != NULL)) {
         store_direct_chat_on_write(fsm, chat, send->user);
+    }
+    if (author != NULL) {
+        store_import_author_record(fsm, chat, entry);
     }
     start_timer(fsm, chat, send, entry);
     store_entry_append(fsm, chat, entry);

@@ -22,18 +22,6 @@ static bool is_direct(const store_chat *chat)
     return chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
 }
 
-/* Like store_chat_member, but also finds a user who was never a member and has a record only because they blocked the
- * peer. Returns NULL if the user has no record in this chat. */
-static store_member *find(const store_chat *chat, const char *user)
-{
-    for (size_t i = 0; i < chat->n_members; i++) {
-        if (strcmp(chat->members[i]->user, user) == 0) {
-            return chat->members[i];
-        }
-    }
-    return NULL;
-}
-
 /* ---- leaving and returning ---- */
 
 static void go_away(store_chat *chat, store_member *member)
@@ -139,7 +127,7 @@ mesh_fault store_direct_chat_prepare(store_fsm *fsm, const char *chat, const cha
         }
         /* The row of a deleted chat's member lacks a block from the current log entry. */
         const store_chat *deleted = store_chats_cached(fsm->chats, chat);
-        const store_member *member = deleted != NULL ? find(deleted, users[i]) : NULL;
+        const store_member *member = deleted != NULL ? store_chat_record(deleted, users[i]) : NULL;
         blocks[i] = member != NULL ? member->block : row.block;
     }
     return is_odd(blocks[0]) ? FAULT_DENIED : FAULT_NONE;
@@ -167,7 +155,7 @@ void store_direct_chat_add_member(store_fsm *fsm, store_chat *chat, const char *
 
 mesh_fault store_direct_chat_may_write(const store_chat *chat, const char *user)
 {
-    const store_member *member = find(chat, user);
+    const store_member *member = store_chat_record(chat, user);
     if (member == NULL) {
         return FAULT_NOT_FOUND;
     }
@@ -188,6 +176,10 @@ static void set_request(store_fsm *fsm, store_chat *chat, store_member *member, 
 
 void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *user)
 {
+    /* A subscriber must not get a record, which only the replicas that have the chat cached would count. */
+    if (fsm->level >= STORE_GROUP_LEVEL_V1_1 && !is_direct(chat) && store_chat_member(chat, user) == NULL) {
+        return;
+    }
     store_member *member = store_chat_ensure_member(chat, user);
     if (member->left) {
         member->left = false;
@@ -206,7 +198,7 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
 
 void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user)
 {
-    store_member *member = find(chat, user);
+    store_member *member = store_chat_record(chat, user);
     Mesh__Marks marks = MESH__MARKS__INIT;
     member->left = true;
     update_membership(fsm, chat, member);
@@ -258,6 +250,7 @@ void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh
     if (member != NULL && marks->request > member->request) {
         set_request(fsm, chat, member, marks->request);
     }
+    member = member == NULL && chat != NULL ? store_chat_imported_author(chat, marks->user) : member;
     if (member != NULL && marks->named > member->name_version) {
         store_member_rename(member, marks->name);
         member->name_version = marks->named;

@@ -140,8 +140,8 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
 static bool announce(store_fsm *fsm, const store_chat *chat, char *user, budget *left)
 {
     Mesh__Entry *entry;
-    const store_member *member = store_chat_member(chat, user);
-    uint64_t end = member != NULL ? store_member_end(member, chat->head_seq) : 0;
+    const store_member *member = store_chat_record(chat, user);
+    uint64_t end = member == NULL ? 0 : member->imported ? chat->head_seq : store_member_end(member, chat->head_seq);
     if (mesh_ring_level(fsm->ring) < STORE_GROUP_LEVEL_REFERENCES || !fsm->sweep.counting || end <= chat->expired_seq) {
         return true;
     }
@@ -362,7 +362,8 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     }
     /* To erase a channel subscriber's posts, find them through the user's dedupe rows, which record the seq of each
      * request. Scanning all of the channel's entries for each erased subscriber could take far too long. */
-    bool indexed = chat->channel && store_chat_member(chat, marks->user) == NULL;
+    bool indexed = chat->channel && store_chat_member(chat, marks->user) == NULL &&
+                   store_chat_imported_author(chat, marks->user) == NULL;
     if (indexed && at.from > 0) {
         if (delete_messages(fsm, chat, marks, at, left)) {
             report_done(fsm, marks);

@@ -18,7 +18,7 @@ static bool may_be_deleted(const store_fsm *fsm, const char *id)
 
 static bool depends_on_policy(const store_fsm *fsm, const Mesh__Msg *msg, bool posts)
 {
-    if (posts) {
+    if (posts || (msg->body_case == MESH__MSG__BODY_SEND_PAST && fsm->level >= STORE_GROUP_LEVEL_V1_1)) {
         return mesh_id_is_direct(msg->key) && may_be_deleted(fsm, msg->key);
     }
     switch (msg->body_case) {

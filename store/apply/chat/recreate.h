@@ -2,7 +2,7 @@
  *
  * The new chat continues the old one's log with a `created` entry. store_chat.deleted_seq separates the two: it is the
  * seq of the latest deletion, or 0 if the policy has never applied to the chat. The IDs of the requests up to that seq
- * are kept, so that a retry cannot store old content again. */
+ * are kept, so that a retry cannot store old content again. Only an import may reuse them. */
 #ifndef STORE_RECREATE_H
 #define STORE_RECREATE_H
 

@@ -6,6 +6,7 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/cold_select.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/import_author.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
@@ -62,9 +63,10 @@ void store_reply_mention(store_fsm *fsm, const store_chat *chat, char *const *us
 {
     entry->mentions = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *entry->mentions);
     entry->n_mentions = 0;
+    bool keeps_all = store_import_author_lookup(fsm, chat, entry->sender) != NULL;
     for (size_t i = 0; i < n; i++) {
         const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, users[i]);
-        if (member != NULL && store_member_present(member)) {
+        if (keeps_all || (member != NULL && store_member_present(member))) {
             entry->mentions[entry->n_mentions++] = users[i];
         }
     }

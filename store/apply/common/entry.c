@@ -87,7 +87,7 @@ static bool dedupe_is_cold(store_fsm *fsm, const char *chat, const char *user, c
                            Mesh__Msg *answer)
 {
     store_cold_id id = store_cold_ids_find(fsm, chat, user, client_msg_id);
-    if (id.deleted_seq != 0) {
+    if (id.deleted_seq != 0 && !fsm->message.imports) {
         store_entry_respond_detail(fsm->arena, answer, FAULT_CONFLICT, FAULT_DETAIL_OLD_ID);
         return true;
     }
@@ -113,6 +113,9 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
         return true;
     }
     if (store_entry_dedupe_deleted(fsm, chat, user, client_msg_id) != 0) {
+        if (fsm->message.imports) {
+            return false; /* an import may be repeated after its chat was deleted */
+        }
         store_entry_respond_detail(fsm->arena, answer, FAULT_CONFLICT, FAULT_DETAIL_OLD_ID);
         return true;
     }
@@ -339,6 +342,7 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     entry->seq = ++chat->head_seq;
     entry->id = store_entry_next_id(fsm);
     bool past = entry->ts_ms != 0;
+    entry->imported = past && fsm->message.imports;
     entry->ts_ms = past ? entry->ts_ms : fsm->stamp;
     entry->count = chat->head_count + (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !past && !entry->silent ? 1 : 0);
     chat->head_count = entry->count;

@@ -46,7 +46,7 @@ char *store_names_member(store_fsm *fsm, mesh_arena *arena, const store_member *
 
 void store_names_fill_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
 {
-    const store_member *member = entry->sender_name[0] == '\0' ? store_chat_member(chat, entry->sender) : NULL;
+    const store_member *member = entry->sender_name[0] == '\0' ? store_chat_record(chat, entry->sender) : NULL;
     if (member != NULL && member->name != NULL && !entry->deleted) {
         entry->sender_name = mesh_arena_strdup(arena, member->name);
     }

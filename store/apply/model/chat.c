@@ -156,6 +156,11 @@ void store_chat_reset(store_chat *chat, Mesh__HistoryRule history, const char *n
     chat->notify = MESH__NOTIFY__NOTIFY_NONE;
 }
 
+bool store_chat_is_live(const store_chat *chat)
+{
+    return chat->head_count > (chat->expired_seq <= chat->deleted_seq ? chat->expired_count : 0);
+}
+
 bool store_chat_previews(const Mesh__Entry *entry)
 {
     return entry->kind < MESH__ENTRY_KIND__ENTRY_EDITED && !entry->metadata_only;

@@ -54,6 +54,7 @@ typedef struct store_member {
     bool subscriber;
     bool reader;        /* counted in store_chat.readers */
     bool admin;         /* a temporary record for admin access; see store/apply/model/admin.h */
+    bool imported;      /* imported history names the user outside of any span (store/apply/chat/import_author.h) */
     uint64_t posted_ms; /* time of the member's last message in slow mode */
     /* Number of membership periods. It is 0 for a user who blocked the other user before their direct chat was created.
      * Such a user was never a member, and the record exists to store the block. */
@@ -195,9 +196,12 @@ uint32_t store_chat_displayed_size(const store_chat *chat);
 void store_chat_set_app(store_chat *chat, store_member *member, bool app);
 /* Returns a current or former member, or NULL if the user never was one. */
 store_member *store_chat_member(const store_chat *chat, const char *user);
-/* Returns the user's member record, creating it if needed. A record alone does not make the user a member. For example,
- * a user who blocked a direct chat before it was created has only a record. This function finds such a record, but
- * store_chat_member does not. */
+/* Returns the user's member record, or NULL. A record alone does not make the user a member. For example, a user who
+ * blocked a direct chat before it was created has only a record. */
+store_member *store_chat_record(const store_chat *chat, const char *user);
+/* Returns the user's record if it has `imported` set, and otherwise NULL. */
+store_member *store_chat_imported_author(const store_chat *chat, const char *user);
+/* Like store_chat_record, but creates a missing record. The caller must save it. */
 store_member *store_chat_ensure_member(store_chat *chat, const char *user);
 void store_member_rename(store_member *member, const char *name);
 /* Returns the index of the first member whose ID sorts after `user`. */
@@ -212,6 +216,9 @@ void store_chat_part(store_chat *chat, store_member *member, uint64_t seq);
 /* Returns true if members may also read entries from times when they were not members: before they joined, or between
  * leaving and rejoining. Always false for a direct chat (store/apply/user/blocks.h). */
 bool store_chat_is_open(const store_chat *chat);
+
+/* Returns true if the chat has had a message that was neither imported nor silent, since it was last created. */
+bool store_chat_is_live(const store_chat *chat);
 
 bool store_chat_has_pin(const store_chat *chat, uint64_t seq);
 /* The message must not be pinned yet, and the chat must have fewer than STORE_PINNED_MAX pins. */

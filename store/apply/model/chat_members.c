@@ -30,11 +30,23 @@ static size_t member_place(const store_chat *chat, const char *user, bool *found
     return low;
 }
 
-store_member *store_chat_member(const store_chat *chat, const char *user)
+store_member *store_chat_record(const store_chat *chat, const char *user)
 {
     bool found;
     size_t i = member_place(chat, user, &found);
-    return found && chat->members[i]->n_spans > 0 ? chat->members[i] : NULL;
+    return found ? chat->members[i] : NULL;
+}
+
+store_member *store_chat_member(const store_chat *chat, const char *user)
+{
+    store_member *member = store_chat_record(chat, user);
+    return member != NULL && member->n_spans > 0 ? member : NULL;
+}
+
+store_member *store_chat_imported_author(const store_chat *chat, const char *user)
+{
+    store_member *member = store_chat_record(chat, user);
+    return member != NULL && member->imported ? member : NULL;
 }
 
 uint32_t store_chat_size(const store_chat *chat)
@@ -246,6 +258,7 @@ void store_chat_save_member(store_chat *chat, store_member *member, store_rows *
     row.name = member->name != NULL ? member->name : row.name;
     row.name_version = member->name_version;
     row.app = member->app;
+    row.imported = member->imported;
     row.posted_ms = member->posted_ms;
     store_key key;
     store_key_member(&key, chat->slot, chat->id, member->user);
@@ -272,6 +285,7 @@ mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice 
     member->name = row->name[0] != '\0' ? mesh_strdup(row->name) : NULL;
     member->name_version = row->name_version;
     member->app = row->app;
+    member->imported = row->imported;
     member->posted_ms = row->posted_ms;
     for (size_t i = 0; i < row->n_spans; i++) {
         span_add(member, row->spans[i]->from, row->spans[i]->to);

@@ -14,7 +14,7 @@ static mesh_err load_positions(store_kv *kv, mesh_arena *arena, store_user *user
     store_scan scan = store_scan_prefix(kv, &prefix);
     while (store_scan_next(&scan)) {
         const Store__UserChatRow *row = store_scan_unpack(&scan, &store__user_chat_row__descriptor, arena);
-        if (row != NULL) {
+        if (row != NULL && (!row->authored || row->inbox_seq > 0)) {
             user->head = row->inbox_seq > user->head ? row->inbox_seq : user->head;
             user->chats++;
             user->unanswered_chats += row->standing == STORE_STANDING_ASKED ? 1 : 0;

@@ -69,7 +69,7 @@ static mesh_err load_rows(store_fsm *fsm, mesh_arena *arena, store_user *user, u
     for (; store_scan_next(&scan) && rows < ROWS_MAX && store_recent_chats(user->recent) < STORE_RECENT_LIST_MAX;
          rows++) {
         const Store__UserChatRow *row = store_scan_unpack(&scan, &store__user_chat_row__descriptor, arena);
-        if (row != NULL && row->inbox_seq <= upto) {
+        if (row != NULL && row->inbox_seq <= upto && (!row->authored || row->inbox_seq > 0)) {
             add(user, store_key_rest(scan.key, &prefix), row);
         }
     }

@@ -477,8 +477,9 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     }
     /* An export must include the posts of a former channel subscriber, who has no member record to grant access. So if
      * the chat has ever removed a user while it was a channel, an export may read all of its entries. The entries are
-     * filtered before the user receives the export. */
-    bool exports_all = err == MESH_OK && history->limit == UINT32_MAX && chat->removals > 0;
+     * filtered before the user receives the export. The same holds for an author of imported messages. */
+    bool exports_all = err == MESH_OK && history->limit == UINT32_MAX &&
+                       (chat->removals > 0 || store_chat_imported_author(chat, history->user) != NULL);
     if (member == NULL && !exports_all) {
         store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);
         return;

@@ -145,17 +145,24 @@ static void ask(store_fsm *fsm, store_user *user, const char *chat, const char *
     }
 }
 
-/* Sends the user's name to the shard of a chat that the user has just joined. Does nothing if the current Raft log
- * entry has reached its limit on such updates. The chat then gets the name from the user's first chat entry instead. */
-static void notify_name(store_fsm *fsm, const store_user *user, const char *chat)
+void store_blocks_send_name(store_fsm *fsm, const store_user *user, const char *chat)
 {
-    if (user->name[0] != '\0' && !store_notice_budget_spent(fsm)) {
+    if (user->name[0] != '\0') {
         Mesh__Marks marks = MESH__MARKS__INIT;
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.name = user->name;
         marks.named = user->name_version > 0 ? user->name_version : 1;
         store_notice_enqueue(fsm, &marks);
+    }
+}
+
+/* Sends the user's name to the shard of a chat that the user has just joined. Does nothing if the current Raft log
+ * entry has reached its limit on such updates. The chat then gets the name from the user's first chat entry instead. */
+static void notify_name(store_fsm *fsm, const store_user *user, const char *chat)
+{
+    if (!store_notice_budget_spent(fsm)) {
+        store_blocks_send_name(fsm, user, chat);
     }
 }
 

@@ -46,6 +46,8 @@ store_keyring_caller store_blocks_classify(store_fsm *fsm, store_user *user, con
  * the inbox yet. The update must then be retried later. An entry that arrives after the user has left is taken as a
  * sign that the user has rejoined. */
 bool store_blocks_leave_is_early(store_fsm *fsm, const Mesh__Marks *marks);
+/* Sends the user's display name, if there is one, to the chat's shard. */
+void store_blocks_send_name(store_fsm *fsm, const store_user *user, const char *chat);
 /* Applies a notice that the user has left a direct chat. */
 void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
 /* Applies a channel's notice that a post by the subscriber has accepted the message request marks->request. */

@@ -136,7 +136,7 @@ export const rows = [
   ),
   row('send with forward', 'ack', forward('early'), FORWARD, PAST_MEMBERS, VIEWERS),
   row('send with forward of a late message', 'ack', forward('late'), FORWARD, AFTER_REMOVAL, VIEWERS),
-  row('send with ts_ms', 'ack', (f) => ({ chat: f.emptyChat, body: 'old', ts_ms: OLD_MS }), IMPORT, MEMBERS),
+  row('send with ts_ms', 'ack', (f) => ({ chat: f.emptyChat, body: 'old', ts_ms: OLD_MS }), IMPORT, PAST_MEMBERS),
   row('upload', 'link', inChat({ content_type: 'image/png', size: 3 }), { key: ['send'] }, MEMBERS),
   row('message.edit', 'ack', at('own', { body: 'edited' }), SEND, MEMBERS, UNMUTED),
   row('send a stream', 'ack', inChat({ stream: true }), SEND, MEMBERS, UNMUTED),
@@ -215,7 +215,7 @@ export const rows = [
     'chat.import',
     (f) => ({ chat: f.emptyChat, messages: [{ as: f.user, client_msg_id: 'old', body: 'old', ts_ms: OLD_MS }] }),
     IMPORT,
-    MEMBERS,
+    PAST_MEMBERS,
   ),
 
   // Channels

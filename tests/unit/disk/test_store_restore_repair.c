@@ -493,3 +493,31 @@ TEST_WITH(deletion_in_a_cold_block_is_recounted, restore_fixture_setup, restore_
 {
     check_lost_deletion(true);
 }
+
+TEST_WITH(imported_author_without_a_row_for_the_chat_gets_it_back, restore_fixture_setup, restore_fixture_teardown)
+{
+    const char *chat = id_of("chat", 0), *ann = id_of("ann", 1);
+    Store__MemberRow author = STORE__MEMBER_ROW__INIT;
+    ProtobufCMessage *message;
+    store_key key;
+    author.imported = true;
+    restore_fixture_open_shards();
+    put_entry(0, chat, 1);
+    store_key_member(&key, mesh_ring_slot(restore_fixture_ring, chat), chat, ann);
+    restore_fixture_pack(restore_fixture_to[0].batch, &key, &author);
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_OK);
+    mesh_arena *arena = mesh_arena_new();
+    store_kv *kv = open_made("store1");
+    store_key_outbox(&key, INDEX + 1);
+    const Store__OutboxRow *row = get(kv, &key, &store__outbox_row__descriptor, arena);
+    assert_non_null(row);
+    mesh_slice packed = { row->items[0]->marks.data, row->items[0]->marks.len };
+    assert_int_equal(mesh_wire_unpack(&mesh__entry__descriptor, packed, arena, &message), MESH_OK);
+    const Mesh__Marks *marks = ((const Mesh__Entry *)message)->marks[0];
+    assert_string_equal(marks->to, ann);
+    assert_true(marks->authored);
+    store_kv_close(&kv);
+    mesh_arena_destroy(&arena);
+}

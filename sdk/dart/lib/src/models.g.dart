@@ -2178,6 +2178,10 @@ final class OldMessage extends Model {
       List<Attachment>? attachments,
       int? replyTo,
       Json? metadata,
+      List<String>? mentions,
+      bool? mentionAll,
+      int? editedMs,
+      bool? system,
   })
     : super(writeFields({
       'as': as,
@@ -2189,6 +2193,10 @@ final class OldMessage extends Model {
       'attachments': attachments,
       'reply_to': replyTo,
       'metadata': metadata,
+      'mentions': mentions,
+      'mention_all': mentionAll,
+      'edited_ms': editedMs,
+      'system': system,
   }));
   const OldMessage.fromJson(super.json);
   /// user ID of the author
@@ -2208,6 +2216,14 @@ final class OldMessage extends Model {
   int get replyTo => json['reply_to'] as int? ?? 0;
   /// the application's data for this message
   Json get metadata => json['metadata'] as Json? ?? const {};
+  /// the mentioned users, at most 50; they are not notified
+  List<String> get mentions => readList(json['mentions']);
+  /// mentions every member
+  bool get mentionAll => json['mention_all'] as bool? ?? false;
+  /// time of the last edit; 0 if the message was never edited
+  int get editedMs => json['edited_ms'] as int? ?? 0;
+  /// a system message; needs the `admin` permission
+  bool get system => json['system'] as bool? ?? false;
 }
 
 final class Imported extends Model {
@@ -3065,6 +3081,7 @@ final class MessageEditRequest extends Request<Sent> {
       String? epoch,
       Json? metadataPatch,
       Json? ifMetadata,
+      int? tsMs,
   })
     : super(writeFields({
       'chat': chat,
@@ -3078,6 +3095,7 @@ final class MessageEditRequest extends Request<Sent> {
       'epoch': epoch,
       'metadata_patch': metadataPatch,
       'if_metadata': ifMetadata,
+      'ts_ms': tsMs,
   }));
   const MessageEditRequest.fromJson(super.json);
   @override String get type => 'message.edit';
@@ -3103,6 +3121,8 @@ final class MessageEditRequest extends Request<Sent> {
   Json get metadataPatch => json['metadata_patch'] as Json? ?? const {};
   /// the patch gives `conflict` unless these keys have these values; null means absent
   Json get ifMetadata => json['if_metadata'] as Json? ?? const {};
+  /// backend only: original time of an imported edit
+  int get tsMs => json['ts_ms'] as int? ?? 0;
 }
 
 /// Deletes a message for everyone, or with for_me only for this user.
@@ -3123,8 +3143,15 @@ final class MessageDeleteRequest extends Request<Sent> {
 
 /// Adds a reaction of 1 to 64 characters to a message.
 final class MessageReactRequest extends Request<Sent> {
-  MessageReactRequest({String? chat, String? clientMsgId, int? seq, String? reaction, bool? off})
-    : super(writeFields({'chat': chat, 'client_msg_id': clientMsgId, 'seq': seq, 'reaction': reaction, 'off': off}));
+  MessageReactRequest({String? chat, String? clientMsgId, int? seq, String? reaction, bool? off, int? tsMs})
+    : super(writeFields({
+      'chat': chat,
+      'client_msg_id': clientMsgId,
+      'seq': seq,
+      'reaction': reaction,
+      'off': off,
+      'ts_ms': tsMs,
+  }));
   const MessageReactRequest.fromJson(super.json);
   @override String get type => 'message.react';
   @override bool get hasIdempotencyKey => true;
@@ -3137,12 +3164,14 @@ final class MessageReactRequest extends Request<Sent> {
   String get reaction => json['reaction'] as String? ?? '';
   /// removes the reaction
   bool get off => json['off'] as bool? ?? false;
+  /// backend only: original time of an imported reaction
+  int get tsMs => json['ts_ms'] as int? ?? 0;
 }
 
 /// Pins a message in its chat.
 final class MessagePinRequest extends Request<Sent> {
-  MessagePinRequest({String? chat, String? clientMsgId, int? seq, bool? off})
-    : super(writeFields({'chat': chat, 'client_msg_id': clientMsgId, 'seq': seq, 'off': off}));
+  MessagePinRequest({String? chat, String? clientMsgId, int? seq, bool? off, int? tsMs})
+    : super(writeFields({'chat': chat, 'client_msg_id': clientMsgId, 'seq': seq, 'off': off, 'ts_ms': tsMs}));
   const MessagePinRequest.fromJson(super.json);
   @override String get type => 'message.pin';
   @override bool get hasIdempotencyKey => true;
@@ -3153,6 +3182,8 @@ final class MessagePinRequest extends Request<Sent> {
   int get seq => json['seq'] as int? ?? 0;
   /// unpins the message
   bool get off => json['off'] as bool? ?? false;
+  /// backend only: original time of an imported pin
+  int get tsMs => json['ts_ms'] as int? ?? 0;
 }
 
 /// Changes a member's role. The role `owner` transfers ownership of the group.

@@ -299,17 +299,17 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Replace the text of one of the user's own messages. */
   'message.edit': {
-    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: M; epoch?: string; metadataOnly?: boolean; metadataPatch?: Record<string, any>; ifMetadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: M; epoch?: string; metadataOnly?: boolean; tsMs?: number; metadataPatch?: Record<string, any>; ifMetadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Pin a message in its chat, or unpin it. */
   'message.pin': {
-    request: { chat: string; clientMsgId?: string; seq: number; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; off?: boolean; tsMs?: number; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Add a reaction to a message, or remove it. */
   'message.react': {
-    request: { chat: string; clientMsgId?: string; seq: number; reaction: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; reaction: string; off?: boolean; tsMs?: number; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Check that the server is reachable and get its current time. */
@@ -502,7 +502,7 @@ type KnownKeysFields = { user?: string; version?: string };
 type ListedChatData<M> = { chat: string; kind?: "group" | "direct"; channel?: boolean; name?: string; memberCount?: number; creator?: string; createdMs?: number; metadata?: M };
 type MailboxMessageData = { sender: string; chat?: string; body: string };
 type MessageAtFields = { chat: string; seq: number };
-type OldMessageFields<M> = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: M };
+type OldMessageFields<M> = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: M; mentions?: Array<string>; mentionAll?: boolean; editedMs?: number; system?: boolean };
 type OpenReportData<M> = { chat: string; seq: number; message: protocol.Message<M>; reporters: Array<ReporterData<M>> };
 type PongData = { inboxHead?: number; serverTimeMs: number };
 type PresenceData = { users?: Array<protocol.PersonNow> };

@@ -2535,7 +2535,11 @@ public struct OldMessage: ParleyModel {
     body: String? = nil,
     attachments: [Attachment]? = nil,
     replyTo: Int? = nil,
-    metadata: JSONObject? = nil
+    metadata: JSONObject? = nil,
+    mentions: [String]? = nil,
+    mentionAll: Bool? = nil,
+    editedMs: Int? = nil,
+    system: Bool? = nil
   ) {
     json = JSONObject()
     json.set("as", `as`)
@@ -2547,6 +2551,10 @@ public struct OldMessage: ParleyModel {
     json.set("attachments", attachments)
     json.set("reply_to", replyTo)
     json.set("metadata", metadata)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("edited_ms", editedMs)
+    json.set("system", system)
   }
   /// user ID of the author
   public var `as`: String { json.get("as", or: "") }
@@ -2565,6 +2573,14 @@ public struct OldMessage: ParleyModel {
   public var replyTo: Int { json.get("reply_to", or: 0) }
   /// the application's data for this message
   public var metadata: JSONObject { json.get("metadata", or: [:]) }
+  /// the mentioned users, at most 50; they are not notified
+  public var mentions: [String] { json.get("mentions", or: []) }
+  /// mentions every member
+  public var mentionAll: Bool { json.get("mention_all", or: false) }
+  /// time of the last edit; 0 if the message was never edited
+  public var editedMs: Int { json.get("edited_ms", or: 0) }
+  /// a system message; needs the `admin` permission
+  public var system: Bool { json.get("system", or: false) }
 }
 
 public struct Imported: ParleyModel {
@@ -3577,7 +3593,8 @@ public struct MessageEditRequest: ParleyRequest {
     metadataOnly: Bool? = nil,
     epoch: String? = nil,
     metadataPatch: JSONObject? = nil,
-    ifMetadata: JSONObject? = nil
+    ifMetadata: JSONObject? = nil,
+    tsMs: Int? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -3591,6 +3608,7 @@ public struct MessageEditRequest: ParleyRequest {
     json.set("epoch", epoch)
     json.set("metadata_patch", metadataPatch)
     json.set("if_metadata", ifMetadata)
+    json.set("ts_ms", tsMs)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -3612,6 +3630,8 @@ public struct MessageEditRequest: ParleyRequest {
   public var metadataPatch: JSONObject { json.get("metadata_patch", or: [:]) }
   /// the patch gives `conflict` unless these keys have these values; null means absent
   public var ifMetadata: JSONObject { json.get("if_metadata", or: [:]) }
+  /// backend only: original time of an imported edit
+  public var tsMs: Int { json.get("ts_ms", or: 0) }
 }
 
 /// Deletes a message for everyone, or with for_me only for this user.
@@ -3648,7 +3668,8 @@ public struct MessageReactRequest: ParleyRequest {
     clientMsgId: String? = nil,
     seq: Int? = nil,
     reaction: String? = nil,
-    off: Bool? = nil
+    off: Bool? = nil,
+    tsMs: Int? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -3656,6 +3677,7 @@ public struct MessageReactRequest: ParleyRequest {
     json.set("seq", seq)
     json.set("reaction", reaction)
     json.set("off", off)
+    json.set("ts_ms", tsMs)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -3665,6 +3687,8 @@ public struct MessageReactRequest: ParleyRequest {
   public var reaction: String { json.get("reaction", or: "") }
   /// removes the reaction
   public var off: Bool { json.get("off", or: false) }
+  /// backend only: original time of an imported reaction
+  public var tsMs: Int { json.get("ts_ms", or: 0) }
 }
 
 /// Pins a message in its chat.
@@ -3674,12 +3698,13 @@ public struct MessagePinRequest: ParleyRequest {
   public var hasIdempotencyKey: Bool { true }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(chat: String? = nil, clientMsgId: String? = nil, seq: Int? = nil, off: Bool? = nil) {
+  public init(chat: String? = nil, clientMsgId: String? = nil, seq: Int? = nil, off: Bool? = nil, tsMs: Int? = nil) {
     json = JSONObject()
     json.set("chat", chat)
     json.set("client_msg_id", clientMsgId)
     json.set("seq", seq)
     json.set("off", off)
+    json.set("ts_ms", tsMs)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -3687,6 +3712,8 @@ public struct MessagePinRequest: ParleyRequest {
   public var seq: Int { json.get("seq", or: 0) }
   /// unpins the message
   public var off: Bool { json.get("off", or: false) }
+  /// backend only: original time of an imported pin
+  public var tsMs: Int { json.get("ts_ms", or: 0) }
 }
 
 /// Changes a member's role. The role `owner` transfers ownership of the group.

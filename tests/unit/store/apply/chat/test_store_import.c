@@ -1,4 +1,5 @@
 /* Tests imported history: messages keep their original time and cause no unread count or push notification. */
+#include "store/apply/model/chat.h"
 #include "store/batch.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
@@ -149,7 +150,6 @@ TEST(import_batches_count_towards_the_log_entry_limit)
 TEST(invalid_import_changes_nothing)
 {
     harness *r = fixture_ready();
-    char *bob = fixture_qualify(r, "bob");
     ASSERT_FAULT(import(r, "ann", "bob", "m1", (uint64_t)r->now.wall + 3600000), FAULT_INVALID);
     ASSERT_FAULT(import(r, "ann", "bob", "m1", 0), FAULT_INVALID);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "m1", "text");
@@ -157,9 +157,38 @@ TEST(invalid_import_changes_nothing)
     /* past_ms, the original send time, is valid only in an import request (send_past). The store rejects it in the
      * request type send_more, because a replica of an older release would ignore the field and store the message. */
     ASSERT_FAULT(change_send_more(r, &send), FAULT_INVALID);
-    send.n_mentions = 1;
-    send.mentions = &bob;
+    send.stream = true;
     ASSERT_FAULT(ask(r, &send), FAULT_INVALID);
     assert_int_equal(fixture_rows(r, "c") + fixture_rows(r, "m"), 0);
+    fixture_destroy(r);
+}
+
+TEST(imported_authors_count_towards_the_member_rows)
+{
+    harness *r = fixture_ready();
+    char *mentions[MESH_MENTIONS_MAX];
+    Mesh__ApiKey key = MESH__API_KEY__INIT;
+    key.user = fixture_qualify(r, "app");
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, "m", "long ago");
+    MESH_MSG(msg, SEND_PAST, send_past, &send);
+    msg.key = send.chat;
+    msg.api_key = &key;
+    send.past_ms = LONG_AGO;
+    send.mentions = mentions;
+    for (unsigned rows = 2; rows < STORE_MEMBER_ROWS_MAX;) {
+        for (send.n_mentions = 0; send.n_mentions < MESH_MENTIONS_MAX && rows < STORE_MEMBER_ROWS_MAX;) {
+            char id[16];
+            snprintf(id, sizeof id, "u%05u", rows++);
+            mentions[send.n_mentions++] = fixture_qualify(r, id);
+        }
+        send.client_msg_id = fixture_id(r);
+        ASSERT_KIND(fixture_call(r, &msg), SENT);
+    }
+    send.client_msg_id = fixture_id(r);
+    send.user = fixture_qualify(r, "one-more");
+    ASSERT_FAULT(fixture_call(r, &msg), FAULT_TOO_MANY_MEMBERS);
+    send.user = mentions[0];
+    ASSERT_KIND(fixture_call(r, &msg), SENT);
     fixture_destroy(r);
 }

@@ -217,3 +217,30 @@ TEST(user_without_chats_can_be_erased)
     assert_true(erase(c.p->shards[0], pair_name_on_shard(c.p, "zoe", 0), true)->done);
     pair_destroy(c.p);
 }
+
+TEST(erasure_finds_the_imported_messages_of_a_user_who_never_was_a_member)
+{
+    cast c = cast_new();
+    const char *members[2] = { c.bob, pair_name_on_shard(c.p, "cat", 0) };
+    for (unsigned i = 0; i < 2; i++) { /* each chat has a member on the other shard, which keeps a copy */
+        harness *r = c.p->shards[i];
+        const char *group = pair_name_on_shard(c.p, "old", i);
+        ASSERT_KIND(fixture_create(r, members[0], group, "c", members[1], MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        Mesh__Send send = fixture_send_body(r, c.ann, fixture_qualify(r, group), NULL, "m", CANARY);
+        Mesh__ApiKey key = MESH__API_KEY__INIT;
+        MESH_MSG(msg, SEND_PAST, send_past, &send);
+        key.user = fixture_qualify(r, "app");
+        send.user_name = mesh_arena_strdup(r->arena, NAME);
+        send.past_ms = 1;
+        msg.key = send.chat;
+        msg.api_key = &key;
+        ASSERT_KIND(fixture_call(r, &msg), SENT);
+        pair_restart(c.p, i);
+    }
+    pair_settle(c.p);
+    assert_true(find(&c, CANARY) >= 2);
+    erase(c.p->shards[0], c.ann, false);
+    pair_settle(c.p);
+    assert_erased(&c);
+    pair_destroy(c.p);
+}
