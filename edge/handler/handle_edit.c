@@ -48,6 +48,9 @@ static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, M
     if (to->past_ms != 0 && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_1, "ts_ms")) {
         return;
     }
+    if (ctx->session->web != NULL) {
+        ctx->session->web->imports = to->past_ms != 0;
+    }
     to->user = ctx->session->user;
     to->client_msg_id = client_msg_id;
     if (ctx->session->name != NULL) {

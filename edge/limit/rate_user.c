@@ -179,10 +179,10 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
                      size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_READ_BYTES);
 }
 
-/* Returns true if s authenticated with an API key and acts as the key's own user, not on behalf of another user. */
+/* Returns true if s authenticated with an API key and either acts as the key's own user or imports history. */
 static bool is_app(const edge_session *s)
 {
-    return s->by_key && s->web != NULL && !s->web->as_other;
+    return s->by_key && s->web != NULL && (!s->web->as_other || s->web->imports);
 }
 
 /* Returns true if the user's shared bucket, or this session's guaranteed share of the rate, has enough balance for

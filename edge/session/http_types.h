@@ -76,6 +76,7 @@ typedef struct edge_http_session {
     struct edge_api_audit_record *audit; /* audit record of a request with an API key: edge/api/api_audit.h */
     struct edge_login_request *login;    /* state of an account request: edge/api/login.h */
     bool as_name;                        /* the session's name is from the field `as_name` */
+    bool imports;                        /* the request imports a change, for which its author does not pay */
     bool as_other;                       /* an API key acts for a user other than its own */
     char *erase;                         /* user to erase at erase_at, or NULL: edge/api/api_users.h */
     mesh_ms erase_at;

@@ -14,7 +14,8 @@ const events = [];
 let server;
 let requests = 0;
 const receiver = createServer(async (request, response) => {
-  events.push(...JSON.parse(await text(request)).events);
+  const payload = JSON.parse(await text(request));
+  events.push(...payload.events.map((event) => ({ ...event, chat: payload.chat })));
   response.end();
 });
 
@@ -213,3 +214,19 @@ for (const kind of ['group', 'channel', 'direct chat'])
       await ok('chat.delete', { chat });
     }
   });
+
+test("imported reactions do not use up their author's rate limit", async () => {
+  const chat = await create();
+  await ok('chat.import', { chat, messages: [row('ann', 1)] });
+  await server.restart({ EDGE_RATE: 1, EDGE_BURST: 20 });
+  const react = async (more) => {
+    const errors = new Set();
+    for (let i = 0; i < 60; i++)
+      errors.add(
+        (await call('message.react', { chat, as: 'bob', seq: 2, reaction: 'x', off: i % 2 > 0, ...more })).name,
+      );
+    return errors;
+  };
+  assert.deepEqual([...(await react({ ts_ms: OLD }))], [undefined]);
+  assert.ok((await react({})).has('rate_limited'));
+});
