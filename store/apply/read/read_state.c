@@ -43,8 +43,9 @@ static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_memb
     has->user = mesh_arena_strdup(arena, member->user);
     has->name = store_names_member(fsm, arena, member);
     uint64_t read_seq = store_member_present(member) ? member->read_seq : member->frozen_read_seq;
-    has->delivered = member->request % 2 == 0 && mesh_max(member->delivered_seq, read_seq) >= ask->seq;
-    has->read = store_member_visible_read_seq(member, ask->user) >= ask->seq;
+    bool received = store_member_entitled(member, ask->seq); /* false if it was sent during a block */
+    has->delivered = received && member->request % 2 == 0 && mesh_max(member->delivered_seq, read_seq) >= ask->seq;
+    has->read = received && store_member_visible_read_seq(member, ask->user) >= ask->seq;
     return has;
 }
 

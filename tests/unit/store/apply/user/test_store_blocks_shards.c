@@ -102,5 +102,14 @@ TEST(receipts_exclude_the_messages_of_a_block_once_it_has_ended)
     assert_int_equal(feed->others_read_seq, 4);
     assert_int_equal(feed->n_others_missed, 4);
     assert_memory_equal(feed->others_missed, ranges, sizeof ranges);
+    Mesh__Who who = MESH__WHO__INIT;
+    MESH_MSG(msg, WHO, who, &who);
+    who.user = fixture_qualify(c.bobs, c.ann);
+    msg.key = who.chat = c.chat;
+    for (who.seq = 1; who.seq <= 4; who.seq++) {
+        const Mesh__WhoHas *bob = fixture_call(c.bobs, &msg)->who_list->users[0];
+        assert_int_equal(bob->delivered, who.seq % 2 == 0);
+        assert_int_equal(bob->read, who.seq % 2 == 0);
+    }
     pair_destroy(c.p);
 }
