@@ -224,7 +224,7 @@ test("an encrypted chat loads its worker and WebAssembly from the edge's origin"
   await left.locator('#chat-menu').click();
   await pick(left, 'Turn on encryption…');
   await left.locator('#confirm-yes').click();
-  await right.locator('.event', { hasText: 'end-to-end encrypted' }).waitFor();
+  for (const side of [left, right]) await side.locator('.event', { hasText: 'end-to-end encrypted' }).waitFor();
   await sendPhoto(left, right);
   assert.equal(await right.evaluate(({ client, chat }) => client.chat(chat).last.encrypted), true);
   await right.getByText('Save your recovery key').waitFor();
