@@ -113,6 +113,16 @@ test('a removed or banned author reads nothing new, and an author can join later
   await until('eve has the chat', () => listed('eve', chat));
 });
 
+test("a non-member's export does not quote later edits", async () => {
+  const chat = await create();
+  await ok('chat.import', { chat, messages: [row('ann', 1), row('kim', 2, { reply_to: 2 })] });
+  await ok('message.edit', { chat, as: 'ann', seq: 2, body: 'secret' });
+  assert.deepEqual(
+    (await exported('kim')).map(({ body, quote }) => [body, quote.body]),
+    [['text 2', undefined]],
+  );
+});
+
 test('an import keeps mentions, edit times, system messages and the times of changes', async () => {
   const chat = await create();
   const rich = { mentions: ['bob'], mention_all: true, edited_ms: OLD + 5 };
@@ -142,6 +152,7 @@ test('an import keeps mentions, edit times, system messages and the times of cha
 
   const edit = await call('message.edit', { chat, seq: system.seq, body: 'forged' }, server.token('bob'));
   assert.equal(edit.name, 'denied');
+  assert.equal((await call('message.edit', { chat, as: 'bob', seq: system.seq, body: 'x' }, keys.send)).name, 'denied');
   await ok('send', { chat, as: 'ann', body: 'live' });
   const late = await call('message.react', { chat, as: 'gil', seq: 2, reaction: 'y', ts_ms: OLD });
   assert.match(late.message, /already has new messages/);
@@ -163,6 +174,8 @@ test('each kind of import needs its permission', async () => {
     assert.match((await call(type, { ...change, as: 'ann', ts_ms: OLD / 1000 })).message, /not seconds/);
   }
   assert.equal((await call('message.edit', { ...change, as: 'cyd' })).name, 'denied');
+  const { seq } = await ok('send', { chat, as: 'ann', body: 'not imported', silent: true });
+  assert.equal((await call('message.edit', { ...change, as: 'ann', seq }, keys.as)).name, 'denied');
 });
 
 test("a non-member's message can have a file that the key has uploaded", async () => {

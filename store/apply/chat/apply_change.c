@@ -74,7 +74,7 @@ static bool leaves_empty(const change *c)
  * backend's text, even if it names an author. */
 static mesh_fault check_edit(const store_fsm *fsm, const change *c)
 {
-    bool is_backend_text = c->message->system && c->message->imported && fsm->message.api_key == NULL;
+    bool is_backend_text = c->message->system && c->message->imported && !c->by->admin;
     if (!is_author(c) || is_backend_text || c->message->forwarded != NULL || mesh_stream_entry_is_open(c->message) ||
         !is_in_time(fsm, c) || !store_permissions_may(c->chat, c->by, STORE_POST) ||
         (c->request->mention_all && !store_permissions_may_mention_all(c->chat, c->by))) {
@@ -165,8 +165,8 @@ static mesh_fault edit(store_fsm *fsm, change *c)
      * the clock was set back. */
     bool ordered =
         fsm->level >= STORE_GROUP_LEVEL_OPERATIONS || mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
-    c->entry->edited_ms =
-        mesh_max(fsm->message.imports ? request->past_ms : fsm->stamp, ordered ? c->message->edited_ms : 0);
+    uint64_t edited_ms = fsm->message.imports ? mesh_max(request->past_ms, c->message->ts_ms) : fsm->stamp;
+    c->entry->edited_ms = mesh_max(edited_ms, ordered ? c->message->edited_ms : 0);
     c->entry->edited_seq = c->chat->head_seq + 1; /* the seq that this entry will get */
     c->entry->off = store_reply_closed(c->chat, c->message->seq);
     store_reply_mention(fsm, c->chat, request->mentions, request->n_mentions, c->entry);
@@ -436,7 +436,8 @@ static void apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     c.entry->chat = request->chat;
     c.entry->ts_ms = fsm->message.imports ? mesh_min(request->past_ms, fsm->stamp) : 0;
     mesh_fault fault = find(fsm, &c);
-    if (fault == FAULT_NONE && fsm->message.imports && store_chat_is_live(c.chat)) {
+    if (fault == FAULT_NONE && fsm->message.imports &&
+        (store_chat_is_live(c.chat) || !mesh_content_is_imported(c.message))) {
         store_entry_respond_detail(fsm->arena, answer, FAULT_DENIED, FAULT_DETAIL_BEGUN);
         return;
     }

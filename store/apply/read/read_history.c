@@ -46,6 +46,7 @@ typedef struct view { /* the part of a chat that one user may see */
      * that message's seq and author. */
     bool names;
     bool hides_subscribers;
+    bool hides_quotes; /* for the export of a non-member, who must not see later edits of other users' messages */
     bool saw_deletion; /* the user received the entry chat->deleted_seq, which lists the members of the deleted chat */
     bool skips_cold;   /* History.skip_cold */
     bool with_hidden;  /* History.with_hidden */
@@ -236,6 +237,9 @@ static mesh_err unpack(view *v, uint64_t seq, mesh_slice value, Mesh__Entry **en
     }
     if (err == MESH_OK && v->names) {
         err = name_author(v, entry);
+    }
+    if (v->hides_quotes && entry->quote != NULL && strcmp(entry->quote->sender, v->user) != 0) {
+        entry->quote->body.len = 0;
     }
     if (v->hides_subscribers) {
         store_privacy_redact(v->chat, v->user, entry);
@@ -489,6 +493,7 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     v.skips_cold = history->skip_cold;
     v.with_hidden = history->with_hidden;
     if (exports_all) {
+        v.hides_quotes = member == NULL || !store_member_present(member);
         add_range(&v, 1, chat->head_seq);
     } else {
         v.left = store_member_present(member) ? 0 : store_member_end(member, chat->head_seq);
