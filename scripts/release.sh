@@ -3,7 +3,7 @@
 # It needs the tools of `scripts/deps.sh long`. If a part fails, the artifacts of the earlier parts keep their checksums.
 #
 # usage: release.sh [PART…]
-# parts: source archive deb javascript dart kotlin chart library-sources (default: all)
+# parts: source archive deb javascript dart kotlin python chart library-sources (default: all)
 set -euo pipefail
 umask 022
 cd "$(dirname "$0")/.."
@@ -62,12 +62,19 @@ part_kotlin() {
     cp "$work"/maven/parley/parley/*/* "$out/"
 }
 
+part_python() {
+    # shellcheck source=/dev/null
+    . scripts/toolchains.sh
+    [ -x "$SDK_PYTHON" ] || die "the wheel needs the tools of \`scripts/deps.sh python\`"
+    "$SDK_PYTHON" -m flit_core.wheel --outdir "$out" sdk/python
+}
+
 part_chart() {
     PATH+=:${XDG_CACHE_HOME:-$HOME/.cache}/parley/kubernetes-helm/bin # where deps.sh installs it
     helm package --destination "$out" packaging/helm
 }
 
-[ $# -gt 0 ] || set -- source archive deb javascript dart kotlin chart library-sources
+[ $# -gt 0 ] || set -- source archive deb javascript dart kotlin python chart library-sources
 for part in "$@"; do
     declare -F -- "part_$part" >/dev/null || die "$(sed -n 's/^# \(usage:\|parts:\)/\1/p' scripts/release.sh)"
 done

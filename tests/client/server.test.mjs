@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
+import * as python from '../../scripts/generate-python-sdk.mjs';
 import { generate } from '../../scripts/generate-sdk-types.mjs';
 import { Backend, ParleyError, signToken, verifyWebhook } from '../../web/client/server/index.js';
 import { until } from '../lib/cluster.mjs';
@@ -54,6 +55,14 @@ test('the generated types match the OpenAPI document', async () => {
     const stored = readFileSync(new URL(`../../web/client/server/generated/${name}`, import.meta.url), 'utf8');
     assert.ok(stored === text, `${name} is out of date; run make generate`);
   }
+});
+
+test('the generated files of the Python SDK match the OpenAPI document', async () => {
+  for (const [name, text] of Object.entries(python.generate(await (await fetch(`${real.url}/v1/openapi.json`)).json())))
+    assert.ok(
+      readFileSync(new URL(name, python.PACKAGE), 'utf8') === text,
+      `${name} is out of date; run make generate`,
+    );
 });
 
 test('the server accepts a signed token and applies its claims', async () => {

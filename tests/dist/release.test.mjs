@@ -57,7 +57,16 @@ test('every artifact is built and has a checksum', () => {
   shell('scripts/release.sh');
   const names = verified();
   assert.deepEqual([...names, 'SHA256SUMS'].sort(), readdirSync('build/artifacts').sort());
-  for (const kind of [/-source\./, /-linux-/, /\.deb$/, /-client-/, /-dart\./, /\.jar$/, /^parley-[\d.]+tgz$/])
+  for (const kind of [
+    /-source\./,
+    /-linux-/,
+    /\.deb$/,
+    /-client-/,
+    /-dart\./,
+    /\.jar$/,
+    /\.whl$/,
+    /^parley-[\d.]+tgz$/,
+  ])
     assert.ok(
       names.some((name) => kind.test(name)),
       `${kind} is missing`,

@@ -10,6 +10,8 @@ const COPIES = {
   'sdk/dart/pubspec.yaml': /^version: (.*)/m,
   'sdk/kotlin/pom.xml': /<version>(.*)</,
   'sdk/kotlin/README.md': /"parley:parley:(.*)"/,
+  'sdk/python/pyproject.toml': /^version = "(.*)"/m,
+  'sdk/python/README.md': /parley_server-(\S+)-py3/,
   'docs/operations/installation.md': /DEB_VERSION=([\d.]+)/,
   'CHANGELOG.md': /^## (\d\S*)/m,
 };

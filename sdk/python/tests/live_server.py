@@ -35,6 +35,7 @@ class Server:
         self.log = folder / "server.log"
         self.port = free_port()
         self.url = f"http://127.0.0.1:{self.port}"
+        settings = {"MEDIA_FREE_MIN_MIB": 1} | settings
         self.env = os.environ | {f"PARLEY_{name}": str(value) for name, value in settings.items()}
 
     def __enter__(self):

@@ -1,4 +1,49 @@
-def test_an_uploaded_file_can_be_attached(backend):
-    attachment = backend.upload_file(b"hello", name="a.txt", to="bob", as_="ann")
-    sent = backend.request("send", to="bob", as_="ann", attachments=[attachment])
-    assert backend.request("history", chat=sent["chat"], as_="bob")["messages"][-1]["attachments"] == [attachment]
+import io
+import os
+
+import pytest
+from clients import Proxy, forward, lose_response, status
+
+from parley_server import ParleyError
+
+
+def test_a_path_is_uploaded_and_downloaded(connect, chat, tmp_path):
+    client, path = connect(), tmp_path / "Zoë 1.PNG"
+    path.write_bytes(os.urandom(700_000))
+    attachment = client.upload_file(path, chat=chat, as_="ann")
+    assert (attachment["name"], attachment["content_type"], attachment["size"]) == (path.name, "image/png", 700_000)
+    seq = client.send(chat=chat, as_="ann", attachments=[attachment])["seq"]
+    assert client.download_file(chat=chat, seq=seq, ref=attachment["ref"]) == path.read_bytes()
+
+
+def test_a_retry_sends_the_same_bytes_and_no_api_key(connect, chat):
+    proxy = Proxy(forward, lose_response, forward)
+    file = io.BytesIO(b"head,rest")
+    file.seek(5)
+    assert connect(proxy).upload_file(file, chat=chat)["content_type"] == "application/octet-stream"
+    assert [(put.content, put.headers.get("authorization")) for put in proxy.requests[1:]] == [(b"rest", None)] * 2
+    assert not file.closed
+
+
+def test_a_pipe_is_read_and_a_text_file_is_rejected(connect, chat):
+    client, (read, write) = connect(), os.pipe()
+    os.write(write, b"abc")
+    os.close(write)
+    with open(read, "rb") as pipe:
+        assert client.upload_file(pipe, chat=chat)["size"] == 3
+    with pytest.raises(TypeError, match="binary mode"):
+        client.upload_file(io.StringIO("abc"), chat=chat)
+
+
+def test_a_bucket_may_have_the_file_already_and_its_url_stays_out_of_errors(connect):
+    link = {"url": "http://127.0.0.1:1/bucket/a%20b?signature=secret", "ref": "r", "write_once": True}
+    assert connect(proxy := Proxy(link, status(412))).upload_file(b"a", to="bob")["ref"] == "r"
+    assert (proxy.requests[1].url, proxy.requests[1].headers["if-none-match"]) == (link["url"], "*")
+    with pytest.raises(ParleyError, match="HTTP 403") as caught:
+        connect(Proxy(link, status(403))).download_file(chat="c", seq=1, ref="r")
+    assert "secret" not in str(caught.value)
+
+
+def test_a_link_keeps_the_path_prefix_of_a_proxy(connect):
+    client = connect(Proxy({"url": "/v1/media/x?y=1"}), url="http://localhost/chat")
+    assert client.file_url(chat="c", seq=1, ref="r") == "http://localhost/chat/v1/media/x?y=1"

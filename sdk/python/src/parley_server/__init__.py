@@ -1,6 +1,10 @@
 """The server SDK of parley: tokens, the backend API, files, webhooks and streamed messages."""
 
-from ._backend import Backend
+from . import types
+from ._backend import AsyncBackend, Backend
 from ._errors import ParleyError, ParleyWarning
+from ._stream_buffer import Piece
+from ._token import sign_token
+from ._webhook import verify_webhook
 
-__all__ = ["Backend", "ParleyError", "ParleyWarning"]
+__all__ = ["AsyncBackend", "Backend", "ParleyError", "ParleyWarning", "Piece", "sign_token", "types", "verify_webhook"]

@@ -9,7 +9,7 @@ from typing import Any
 import httpx
 
 from ._errors import warn
-from ._generated.idempotent import WITH_CLIENT_MSG_ID
+from ._generated.tables import WITH_CLIENT_MSG_ID
 
 Fields = dict[str, Any]
 
@@ -35,6 +35,23 @@ def api_url_of(url: str) -> str:
     path = parsed.path.rstrip("/")
     folder = path.removesuffix("/ws") if path.endswith(("/v1", "/ws")) else f"{path}/v1"
     return f"{parsed.scheme}://{parsed.netloc.decode()}{folder}/"
+
+
+def secret_of(given: str | bytes, problem: str) -> str:
+    """Returns a secret without the byte order mark and line ending of its file."""
+    text = given.decode() if isinstance(given, bytes) else given
+    if not isinstance(text, str) or not (text := text.lstrip("\ufeff").strip()):
+        raise ValueError(problem)
+    return text
+
+
+def known(owner: str, shape: type, arguments: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Returns the arguments if the TypedDict `shape` has all of them. Python itself does not check `Unpack`."""
+    names = shape.__annotations__
+    for name in arguments:
+        if name not in names and f"{name}_" not in names:
+            raise TypeError(f"{owner}: unexpected keyword argument {name!r}; the fields are {', '.join(names)}")
+    return arguments
 
 
 def fields_of(arguments: Mapping[str, Any]) -> Fields:

@@ -1,37 +1,159 @@
-"""The client of the backend API."""
+"""The two clients of the backend API. Their methods only delegate; see _io.py."""
 
+from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
 import httpx
-from typing_extensions import Self
+from typing_extensions import Self, Unpack
 
 from . import _files
-from ._io import BlockingIO, run
+from ._generated.requests import AsyncRequests, Requests
+from ._io import AsyncIO, BlockingIO, run
+from ._pagination import Pager
+from ._stream_source import AsyncSource, Source, stream_async, stream_blocking
+from ._stream_writer import Writer
 from ._transport import RETRY_FOR_S, TIMEOUT_S, Transport
+from .types import Attachment, DownloadArguments, StreamArguments, Streamed
 
 
-class Backend:
-    """Calls the backend API with an API key. Threads can share one instance."""
+class Backend(Requests):
+    """Calls the backend API. Each request type is a method, such as `chat_create`. Threads can share one instance.
 
-    def __init__(self, url: str, key: str, *, retry_for: float = RETRY_FOR_S, timeout: float = TIMEOUT_S) -> None:
-        self._client = httpx.Client()
-        self._transport = Transport(BlockingIO(self._client), url, key, retry_for, timeout)
+    Args:
+        url: The server, such as https://chat.example, or https://example.com/chat behind a proxy.
+        key: An API key from `parley key make`.
+        retry_for: How long to retry a request after temporary errors, in seconds. 0 disables retries.
+        timeout: How long an attempt waits for a connection, or to send or receive data, in seconds.
+        http_client: A client with your own proxy, TLS or pool settings. You must close it yourself.
+    """
+
+    def __init__(
+        self,
+        url: str,
+        key: str,
+        *,
+        retry_for: float = RETRY_FOR_S,
+        timeout: float = TIMEOUT_S,
+        http_client: httpx.Client | None = None,
+    ) -> None:
+        self._io = BlockingIO(http_client)
+        self._transport = Transport(self._io, url, key, retry_for, timeout)
 
     def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
-        """Sends any request, and returns the response. Raises ParleyError if it fails."""
+        """Sends any request, and returns the response. Raises ParleyError if it fails.
+
+        Write `as_` for the field `as`. None omits a field. If the type takes a `client_msg_id` and you omit it, all
+        attempts use the same generated one. A request of another type can be executed twice.
+        """
         return run(self._transport.request(type, fields))
 
-    def upload_file(
-        self, file: _files.File, *, name: str | None = None, content_type: str | None = None, **place: Any
-    ) -> dict[str, Any]:
-        """Uploads a file for `chat` or `to`, and returns an item for `attachments`."""
-        return run(_files.upload(self._transport, file, name, content_type, place))
+    def pages(self, type: str, /, **fields: Any) -> Iterator[dict[str, Any]]:
+        """Yields the responses of a paginated request, and fetches each one when it is needed."""
+        pager = Pager(self._transport, type, fields)
+        while pager.has_more:
+            yield run(pager.next_page())
+
+    def items(self, type: str, /, **fields: Any) -> Iterator[Any]:
+        """Yields the items of all pages. `history` yields the newest first, unless you set `after` or `from_start`."""
+        pager = Pager(self._transport, type, fields)
+        while pager.has_more:
+            yield from run(pager.next_items())
+
+    def upload_file(self, file: _files.File, **options: Unpack[_files.UploadOptions]) -> Attachment:
+        """Uploads bytes, a path or the rest of a binary file for `chat` or `to`. Returns an item for `attachments`."""
+        return run(_files.upload(self._transport, file, options))
+
+    def file_url(self, **fields: Unpack[DownloadArguments]) -> str:
+        """Returns the signed URL of an attachment, which is valid for at least 15 minutes."""
+        return run(_files.url_of(self._transport, fields))
+
+    def download_file(self, **fields: Unpack[DownloadArguments]) -> bytes:
+        """Returns the content of an attachment."""
+        return run(_files.download(self._transport, fields))
+
+    def stream(self, pieces: Source, *, restart: bool = False, **message: Unpack[StreamArguments]) -> Streamed:
+        """Sends the pieces of an iterator as one streamed message, and closes the iterator.
+
+        Args:
+            pieces: It runs on the calling thread, so after a reader's stop, the call returns at the next piece. To
+                return sooner, pass a generator function. It gets a threading.Event that is set when the stream ends.
+                An exception marks the message as interrupted, and is raised again.
+            restart: Replaces an open or interrupted message with the same `client_msg_id`. If that message is finished
+                or stopped, the call returns without reading `pieces`.
+            message: The fields of `send`, except for the content.
+        """
+        return stream_blocking(Writer(self._transport, message, restart), pieces)
 
     def close(self) -> None:
-        self._client.close()
+        """Closes the connections."""
+        self._io.close()
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+
+class AsyncBackend(AsyncRequests):
+    """Backend for asyncio, with the same arguments and methods. Use an instance in only one event loop."""
+
+    def __init__(
+        self,
+        url: str,
+        key: str,
+        *,
+        retry_for: float = RETRY_FOR_S,
+        timeout: float = TIMEOUT_S,
+        http_client: httpx.AsyncClient | None = None,
+    ) -> None:
+        self._io = AsyncIO(http_client)
+        self._transport = Transport(self._io, url, key, retry_for, timeout)
+
+    async def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
+        """See Backend.request."""
+        return await self._transport.request(type, fields)
+
+    async def pages(self, type: str, /, **fields: Any) -> AsyncIterator[dict[str, Any]]:
+        """See Backend.pages."""
+        pager = Pager(self._transport, type, fields)
+        while pager.has_more:
+            yield await pager.next_page()
+
+    async def items(self, type: str, /, **fields: Any) -> AsyncIterator[Any]:
+        """See Backend.items."""
+        pager = Pager(self._transport, type, fields)
+        while pager.has_more:
+            for item in await pager.next_items():
+                yield item
+
+    async def upload_file(self, file: _files.File, **options: Unpack[_files.UploadOptions]) -> Attachment:
+        """See Backend.upload_file."""
+        return await _files.upload(self._transport, file, options)
+
+    async def file_url(self, **fields: Unpack[DownloadArguments]) -> str:
+        """See Backend.file_url."""
+        return await _files.url_of(self._transport, fields)
+
+    async def download_file(self, **fields: Unpack[DownloadArguments]) -> bytes:
+        """See Backend.download_file."""
+        return await _files.download(self._transport, fields)
+
+    async def stream(
+        self, pieces: AsyncSource, *, restart: bool = False, **message: Unpack[StreamArguments]
+    ) -> Streamed:
+        """See Backend.stream. If the stream ends early, an asynchronous iterator is cancelled at its current `await`.
+
+        Cancelling the call does that too, and marks the message as interrupted. An ordinary iterator runs in a thread.
+        """
+        return await stream_async(Writer(self._transport, message, restart), pieces)
+
+    async def aclose(self) -> None:
+        """Closes the connections."""
+        await self._io.aclose()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()

@@ -4,18 +4,31 @@ import contextlib
 import io
 import mimetypes
 import os
-from typing import IO
+from collections.abc import Mapping
+from typing import IO, Any, TypedDict
 from urllib.parse import urljoin
 
-from ._arguments import Fields
+from ._arguments import Fields, known
 from ._transport import Transport, error_of
+from .types import Attachment, DownloadArguments
 
 File = bytes | str | os.PathLike[str] | IO[bytes]
 
 _CHUNK_BYTES = 256 * 1024
 
 
-def _url_of(transport: Transport, link: Fields) -> str:
+class UploadOptions(TypedDict, total=False):
+    chat: str | None
+    to: str | None
+    as_: str | None
+    """The user who will send the message."""
+    name: str | None
+    """By default, the last part of the file's path."""
+    content_type: str | None
+    """By default, it is guessed from the name."""
+
+
+def _resolve(transport: Transport, link: Fields) -> str:
     url: str = link["url"]
     return urljoin(transport.url, url.removeprefix("/v1/"))  # keeps the path prefix of a proxy
 
@@ -38,28 +51,52 @@ def _type_of(name: str) -> str:
     return guess if guess and not compression else "application/octet-stream"
 
 
-async def upload(transport: Transport, file: File, name: str | None, content_type: str | None, place: Fields) -> Fields:
+async def upload(transport: Transport, file: File, options: UploadOptions) -> Attachment:
+    fields = dict(known("upload_file", UploadOptions, options))
     with await transport.io.call_blocking(lambda: _open(file)) as source:
         path = getattr(source, "name", None)
-        name = name or (os.path.basename(path) if isinstance(path, str) else "")
-        content_type = content_type or _type_of(name)
+        name = fields.pop("name", None) or (os.path.basename(path) if isinstance(path, str) else "")
+        content_type = fields.get("content_type") or _type_of(name)
         start = source.tell()
         size = source.seek(0, os.SEEK_END) - start
-        link = await transport.request("upload", {**place, "content_type": content_type, "size": size})
+        link = await transport.request("upload", {**fields, "content_type": content_type, "size": size})
         headers = {"Content-Type": content_type, "Content-Length": str(size)}
         if link.get("write_once"):
             headers["If-None-Match"] = "*"
 
         def read() -> bytes:
-            return source.read(min(_CHUNK_BYTES, start + size - source.tell()))  # a log file can grow meanwhile
+            left = start + size - source.tell()  # a log file can grow meanwhile
+            chunk = source.read(min(_CHUNK_BYTES, left))
+            if left and not chunk:
+                raise ValueError(f"file: became shorter than {size} bytes during the upload")
+            return chunk
 
         async def put() -> None:
             source.seek(start)
             content = transport.io.chunks(read)
-            response = await transport.send("PUT", _url_of(transport, link), headers=headers, content=content)
+            response = await transport.send("PUT", _resolve(transport, link), headers=headers, content=content)
             is_stored = link.get("write_once") and response.status_code == 412
             if not response.is_success and not is_stored:
                 raise error_of(response)
 
         await transport.retry(put)
-    return {"ref": link["ref"], "content_type": content_type, "size": size} | ({"name": name} if name else {})
+    attachment = Attachment(ref=link["ref"], content_type=content_type, size=size)
+    if name:
+        attachment["name"] = name
+    return attachment
+
+
+async def url_of(transport: Transport, fields: Mapping[str, Any]) -> str:
+    return _resolve(transport, await transport.request("download", known("download", DownloadArguments, fields)))
+
+
+async def download(transport: Transport, fields: Mapping[str, Any]) -> bytes:
+    url = await url_of(transport, fields)
+
+    async def get() -> bytes:
+        response = await transport.send("GET", url)
+        if not response.is_success:
+            raise error_of(response)
+        return response.content
+
+    return await transport.retry(get)

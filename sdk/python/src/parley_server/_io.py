@@ -23,8 +23,13 @@ def run(coroutine: Coroutine[Any, Any, T]) -> T:
 
 
 class BlockingIO:
-    def __init__(self, client: httpx.Client) -> None:
-        self.client = client
+    def __init__(self, client: httpx.Client | None) -> None:
+        self.client = client or httpx.Client()
+        self._owns_client = client is None
+
+    def close(self) -> None:
+        if self._owns_client:
+            self.client.close()
 
     async def send(self, request: httpx.Request) -> httpx.Response:
         return self.client.send(request, follow_redirects=False)
@@ -40,8 +45,13 @@ class BlockingIO:
 
 
 class AsyncIO:
-    def __init__(self, client: httpx.AsyncClient) -> None:
-        self.client = client
+    def __init__(self, client: httpx.AsyncClient | None) -> None:
+        self.client = client or httpx.AsyncClient()
+        self._owns_client = client is None
+
+    async def aclose(self) -> None:
+        if self._owns_client:
+            await self.client.aclose()
 
     async def send(self, request: httpx.Request) -> httpx.Response:
         return await self.client.send(request, follow_redirects=False)

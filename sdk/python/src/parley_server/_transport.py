@@ -10,12 +10,13 @@ from typing import Any
 
 import httpx
 
-from ._arguments import Fields, api_url_of, encode, request_of
+from ._arguments import Fields, api_url_of, encode, request_of, secret_of
 from ._errors import ParleyError, warn
 from ._io import AsyncIO, BlockingIO, T
 
 RETRY_FOR_S = 30.0
 TIMEOUT_S = 15.0
+_BAD_KEY = "key: must be an API key from `parley key make`"
 _BACKOFF_BASE_S = 0.2
 _BACKOFF_CAP_S = 5.0
 _RETRYABLE = {408, 429, 502, 503, 504}  # HTTP statuses of a proxy or a bucket
@@ -49,8 +50,9 @@ def error_of(response: httpx.Response) -> ParleyError:
 
 class Transport:
     def __init__(self, io: BlockingIO | AsyncIO, url: str, key: str, retry_for: float, timeout: float) -> None:
-        if not isinstance(key, str) or not re.fullmatch(r"[!-~]+", key := key.lstrip("\ufeff").strip()):
-            raise ValueError("key: must be an API key from `parley key make`")
+        key = secret_of(key, _BAD_KEY)
+        if not re.fullmatch(r"[!-~]+", key):
+            raise ValueError(_BAD_KEY)
         if not retry_for >= 0:
             raise ValueError(f"retry_for: must be 0 or a positive number of seconds, got {retry_for}")
         if not 0 < timeout < math.inf:

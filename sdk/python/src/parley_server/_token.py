@@ -1,0 +1,107 @@
+"""Signs the JWTs with which users connect (docs/guides/authentication.md)."""
+
+import math
+import re
+import time
+from collections.abc import Callable, Sequence
+from datetime import datetime, timedelta
+from typing import Any
+
+import jwt
+
+from ._arguments import secret_of
+from ._errors import warn
+
+_EXPIRES_IN_S = 3600
+_NAME_BYTES = 256
+
+
+def _is_time(value: Any) -> bool:
+    """A number from 1e11 on is almost certainly in milliseconds."""
+    return isinstance(value, int | float) and 0 <= value < 1e11
+
+
+def _is_rights(value: Any) -> bool:
+    words = value.split() if isinstance(value, str) else value
+    is_list = isinstance(words, list | tuple) and all(isinstance(word, str) for word in words)
+    return is_list and (not words or "read_only" in words)
+
+
+def _matches(pattern: str) -> Callable[[Any], object]:
+    return lambda value: isinstance(value, str) and re.fullmatch(pattern, value)
+
+
+# The server rejects or ignores a claim that breaks its rule. An ignored one would leave the token unrestricted.
+_RULES: dict[str, tuple[str, Callable[[Any], object]]] = {
+    **dict.fromkeys(("exp", "iat", "nbf"), ("a datetime with a time zone, or Unix seconds", _is_time)),
+    "name": ("a string", lambda value: isinstance(value, str)),
+    "device": ("1 to 64 characters from A-Za-z0-9_.:-", _matches(r"[A-Za-z0-9_.:-]{1,64}")),
+    "jti": ("a string of at most 255 bytes", lambda value: isinstance(value, str) and len(value.encode()) <= 255),
+    "rights": ("['read_only'] or empty", _is_rights),
+    "app": ("True or False", lambda value: isinstance(value, bool)),
+}
+# Arguments of other libraries and likely guesses, with the argument to use instead.
+_MISTAKES = {
+    **dict.fromkeys(("expires", "expires_delta", "expires_in_s", "expiresIn", "expiresInS", "ttl"), "expires_in"),
+    "expires_at": "exp",
+    "not_before": "nbf",
+    "read_only": "rights",
+    "sub": "user",
+}
+
+
+def _claim(name: str, value: Any) -> Any:
+    if name in _MISTAKES:
+        raise TypeError(f"{name}: would have no effect; use {_MISTAKES[name]}")
+    if isinstance(value, datetime) and value.tzinfo:
+        value = int(value.timestamp())
+    if name in _RULES and not _RULES[name][1](value):
+        raise ValueError(f"{name}: must be {_RULES[name][0]}, got {value!r}")
+    return value
+
+
+def sign_token(
+    secret: str | bytes,
+    user: str | int,
+    *,
+    expires_in: float | timedelta | None = None,
+    name: str | None = None,
+    tenant: str | None = None,
+    device: str | None = None,
+    rights: Sequence[str] | None = None,
+    app: bool | None = None,
+    **claims: Any,
+) -> str:
+    """Returns a JWT for a user. It always has `iat`, so an earlier revocation does not affect it.
+
+    Args:
+        secret: The content of token.key.
+        expires_in: The lifetime in seconds. The default is one hour.
+        name: The display name, up to 64 characters.
+        tenant: The user's tenant, if the cluster has several.
+        device: Restricts the token to this device ID.
+        rights: `["read_only"]` for a user who may not write.
+        app: Allows the token to act as the user of an API key.
+        claims: Other claims, such as `jti`, `nbf`, or `exp` instead of `expires_in`.
+    """
+    key = secret_of(secret, "secret: must be the content of token.key")
+    if not isinstance(user, str | int) or isinstance(user, bool) or not re.fullmatch(r"[!-~]{1,255}", str(user)):
+        raise ValueError(f"user: must be 1 to 255 printable ASCII characters without spaces, got {user!r}")
+    given = {"name": name, "tenant": tenant, "device": device, "rights": rights, "app": app, **claims}
+    payload = {claim: _claim(claim, value) for claim, value in given.items() if value is not None}
+    if expires_in is None:
+        expires_in = _EXPIRES_IN_S
+    elif "exp" in payload:
+        raise TypeError("exp: cannot be combined with expires_in")
+    seconds = expires_in.total_seconds() if isinstance(expires_in, timedelta) else expires_in
+    if not _is_time(seconds) or seconds == 0:
+        raise ValueError(f"expires_in: must be a positive number of seconds or a timedelta, got {expires_in!r}")
+    # Users choose their names, and an exception would prevent them from logging in.
+    if name and (len(name.encode(errors="replace")) > _NAME_BYTES or re.search(r"[\0-\x1f\x7f-\x9f]|[ -~]{65}", name)):
+        warn(f"name: the server ignores a name with control characters, or over 64 characters or {_NAME_BYTES} bytes")
+    now = int(time.time())
+    payload["sub"] = str(user)
+    payload.setdefault("iat", now)
+    if payload.setdefault("exp", now + math.ceil(seconds)) < now:
+        warn("exp: the token has already expired")
+    return jwt.encode(payload, key, algorithm="HS256")

@@ -1,0 +1,128 @@
+import asyncio
+import pickle
+import socket
+import time
+import uuid
+from datetime import date
+
+import httpx
+import pytest
+from clients import Proxy, forward, lose_response, status
+from live_server import until
+
+from parley_server import AsyncBackend, Backend, ParleyError, ParleyWarning
+
+
+def limited(after_ms):
+    return status(429, json={"type": "error", "name": "rate_limited", "retry": "same", "after_ms": after_ms})
+
+
+def test_every_request_of_the_server_has_a_method(connect, server):
+    paths = sorted(
+        httpx.get(f"{server.url}/v1/openapi.json", timeout=60).json()["paths"].keys() - {"/v1/poll", "/v1/events"}
+    )
+    client = connect(proxy := Proxy({}))
+    for path in paths:
+        getattr(client, path.removeprefix("/v1/").replace(".", "_"))()
+    assert [request.url.path for request in proxy.requests] == paths
+
+
+def test_a_send_whose_response_is_lost_is_stored_once(connect, chat):
+    client = connect(Proxy(lose_response, status(502, text="<html>"), forward))
+    assert client.send(chat=chat, body="once", as_="ann", reply_to=None)["dup"]
+    assert [(one["sender"], one["body"]) for one in client.iter_history(chat=chat, after=1)] == [("ann", "once")]
+
+
+def test_a_retry_waits_for_the_delay_unless_it_is_too_long(connect):
+    start = time.monotonic()
+    connect(Proxy(limited(300), {})).ping()
+    assert time.monotonic() - start >= 0.3
+    for step in (limited(60_000), status(503, headers={"Retry-After": "60"})):
+        with pytest.raises(ParleyError) as caught:
+            connect(Proxy(step, {})).ping()
+        assert caught.value.after_ms == 60_000
+
+
+def test_a_permanent_error_is_not_retried_and_can_be_pickled(connect):
+    proxy = Proxy(forward)
+    with pytest.raises(ParleyError) as caught:
+        connect(proxy).send(chat="missing", body="hi")
+    error = pickle.loads(pickle.dumps(caught.value))
+    assert (error.name, error.code > 0) == ("not_found", True)
+    assert [error.client_msg_id] == [body["client_msg_id"] for body in proxy.bodies]
+
+
+def test_a_response_that_is_not_from_parley_is_an_error(connect):
+    for step in (status(200, text="<html>"), status(200, json=[]), status(307, headers={"Location": "/login"})):
+        with pytest.raises(ParleyError, match=r"HTTP \d+ and no parley frame"):
+            connect(Proxy(step, {})).ping()
+
+
+def test_a_server_that_does_not_respond_times_out(connect):
+    with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(ParleyError, match=r"offline: .*Timeout"):
+        connect(url=f"http://127.0.0.1:{silent.getsockname()[1]}", timeout=0.05, retry_for=0.2).ping()
+
+
+def test_an_argument_that_cannot_be_sent_is_named(connect):
+    client = connect(proxy := Proxy({}))
+    for name, value in {"metadata": {"a": float("nan")}, "ts_ms": date.today(), "body": b"hi", "bdoy": "hi"}.items():
+        with pytest.raises((TypeError, ValueError), match=name):
+            client.send(**{name: value})
+    with pytest.raises(ValueError, match="request type"):
+        client.request("chat/create")
+    assert not proxy.requests
+
+
+@pytest.mark.parametrize(
+    "options",
+    [{"url": "localhost:1"}, {"url": "http://a:b@localhost"}, {"key": None}, {"key": "a b"}, {"timeout": 0}],
+    ids=str,
+)
+def test_an_invalid_option_is_named(options):
+    with pytest.raises(ValueError, match=f"^{next(iter(options))}: "):
+        Backend(**{"url": "http://localhost", "key": "key"} | options)
+
+
+def test_a_changed_or_ignored_argument_warns_at_the_callers_line(backend, chat):
+    with pytest.warns(ParleyWarning, match="FFFD|unknown fields colour") as caught:
+        backend.request("send", chat=chat, body="a\0 \ud83d \\u0000", colour=1)
+    assert [warning.filename for warning in caught] == [__file__] * 2
+    assert next(backend.iter_history(chat=chat))["body"] == "a\ufffd \ufffd \\u0000"
+    with pytest.raises(ParleyError, match="FFFD"):
+        backend.send(chat=chat, body="\0", strict=True)
+
+
+def test_iterators_follow_every_kind_of_cursor(connect):
+    client, user = connect(), uuid.uuid4().hex
+    chats = [client.chat_create(members=[user, "zed"])["chat"] for _ in range(3)]
+    for body in "abcd":
+        client.send(chat=chats[0], body=body, as_=user)
+    assert [one["seq"] for one in client.iter_history(chat=chats[0], limit=2)] == [5, 4, 3, 2, 1]
+    assert [one["seq"] for one in client.iter_history(chat=chats[0], limit=2, after=0)] == [1, 2, 3, 4, 5]
+    assert [len(page["messages"]) for page in client.pages("history", chat=chats[0], limit=2)] == [2, 2, 1]
+    assert [one["user"] for one in client.iter_members(chat=chats[0], limit=1)] == sorted(["app", user, "zed"])
+    until(lambda: sorted(one["chat"] for one in client.iter_chats(as_=user, limit=1)) == sorted(chats))
+    assert set(chats) <= {one["chat"] for one in client.iter_chat_list(limit=2)}
+
+
+def test_pages_are_fetched_on_demand_and_their_problems_are_reported(connect):
+    proxy = Proxy({"messages": [{"seq": 1}], "next": "x", "incomplete": True})
+    items = connect(proxy).iter_search(query="a")
+    with pytest.warns(ParleyWarning, match="incomplete"):
+        next(items)
+    assert len(proxy.requests) == 1
+    with pytest.raises(ParleyError, match="no known cursor"):
+        next(items)
+
+
+def test_a_backend_works_inside_an_event_loop_and_leaves_a_given_client_open(server):
+    async def main():
+        with httpx.Client() as blocking:
+            with Backend(server.url, server.key, http_client=blocking) as client:
+                assert client.ping()["type"] == "pong"
+            assert not blocking.is_closed
+        async with httpx.AsyncClient() as given:
+            await AsyncBackend(server.url, server.key, http_client=given).aclose()
+            assert not given.is_closed
+
+    asyncio.run(main())
