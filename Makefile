@@ -216,7 +216,7 @@ check-build:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) all libparley build-unit build-simulation build-random build-corpus build-push \
 	    build-web build-bench
 
-SDKS ?= dart kotlin swift
+SDKS ?= dart kotlin swift python
 check-sdk:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk $(addprefix driver-,$(filter dart kotlin swift,$(SDKS)))
 	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk
@@ -324,7 +324,7 @@ format:
 	git ls-files '*.c' '*.h' '*.java' | xargs clang-format -i
 	scripts/npm-install.sh scripts/lint
 	scripts/lint/node_modules/.bin/biome format --write
-	LINT_FIX=1 LINT_FILES="$$(git diff --name-only --diff-filter=d $(or $(BASE),HEAD))" scripts/lint.sh dart ktlint swift
+	LINT_FIX=1 LINT_FILES="$$(git diff --name-only --diff-filter=d $(or $(BASE),HEAD))" scripts/lint.sh dart ktlint swift python
 
 include libparley/lib.mk
 -include tests/fuzz/fuzz.mk tests/bench/bench.mk

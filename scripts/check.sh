@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the tests need, and runs them.
 #   check.sh              lints and tests the server, the JavaScript SDK and the web app, with Debian and npm packages
-#   check.sh sdk [NAME]   lints and tests the phone SDKs, or one of them; a missing toolchain is an error
+#   check.sh sdk [NAME]   lints and tests the phone and Python SDKs, or one of them; a missing toolchain is an error
 #   check.sh long         runs the slow checks
 # The first two build without sanitizers, unless SANITIZE=1 is set, as in CI.
 set -euo pipefail
@@ -13,8 +13,8 @@ case "$*" in
     scripts/deps.sh test
     exec make check MODE=$mode
     ;;
-sdk | 'sdk dart' | 'sdk kotlin' | 'sdk swift')
-    read -ra sdks <<<"${2:-dart kotlin swift}"
+sdk | 'sdk dart' | 'sdk kotlin' | 'sdk swift' | 'sdk python')
+    read -ra sdks <<<"${2:-dart kotlin swift python}"
     scripts/deps.sh "${sdks[@]}"
     exec make check-sdk MODE=$mode SDKS="${sdks[*]}"
     ;;
@@ -23,7 +23,7 @@ long)
     exec make check-long
     ;;
 *)
-    echo "usage: scripts/check.sh [sdk [dart|kotlin|swift] | long]" >&2
+    echo "usage: scripts/check.sh [sdk [dart|kotlin|swift|python] | long]" >&2
     exit 2
     ;;
 esac

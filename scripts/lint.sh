@@ -2,12 +2,12 @@
 # Runs the formatters, linters, type checks and consistency checks, and lists the steps that failed.
 #
 # usage: lint.sh [fast | STEP…]
-# steps: clang-format shellcheck layout docs biome tsc dart ktlint swift cppcheck clang-tidy clang-analyzer
-#        The default omits clang-analyzer. It includes dart, ktlint and swift only with LINT_FILES, because they need
-#        the toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
+# steps: clang-format shellcheck layout docs biome tsc dart ktlint swift python cppcheck clang-tidy clang-analyzer
+#        The default omits clang-analyzer. It includes dart, ktlint, swift and python only with LINT_FILES, because
+#        they need the toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
 #
 # LINT_JOBS (one per core)    number of cppcheck and clang-tidy processes
-# LINT_FIX                    if set, the steps dart, ktlint and swift format the files
+# LINT_FIX                    if set, the steps dart, ktlint, swift and python format the files
 # LINT_FILES                  the files to check, one per line; by default all that Git tracks. The steps layout, docs
 #                             and tsc compare files with each other, so they run in full if one of theirs is listed.
 #
@@ -95,6 +95,17 @@ step_swift() {
         xargs -r scripts/swift.sh format "${mode[@]}" --configuration sdk/swift/.swift-format
 }
 
+step_python() (
+    is_needed '^sdk/python/' || exit 0
+    files '^sdk/python/' >/dev/null && has_tool "$SDK_PYTHON" python && cd sdk/python || exit
+    [ -z "${LINT_FIX:-}" ] || exec "$SDK_PYTHON" -m ruff format --quiet
+    status=0
+    "$SDK_PYTHON" -m ruff format --quiet --diff || status=1
+    "$SDK_PYTHON" -m ruff check --quiet || status=1
+    "$SDK_PYTHON" -m mypy --no-error-summary || status=1
+    exit "$status"
+)
+
 # web/client is not checked here, because tests/client/types.test.mjs already runs tsc on it.
 step_tsc() {
     local project errors status=0
@@ -157,7 +168,7 @@ step_clang-analyzer() {
 
 steps=(clang-format shellcheck layout docs biome tsc)
 case "${1:-}" in
-'') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint swift}) ;;
+'') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint swift python}) ;;
 fast) ;;
 *) steps=("$@") ;;
 esac
@@ -175,7 +186,7 @@ done
 
 if [ ${#failed[@]} -gt 0 ]; then
     printf 'lint: %s failed\n' "${failed[@]}" >&2
-    [[ ! " ${failed[*]} " =~ \ (clang-format|biome|dart|ktlint|swift)\  ]] || echo "Run \`make format\` to fix formatting." >&2
+    [[ ! " ${failed[*]} " =~ \ (clang-format|biome|dart|ktlint|swift|python)\  ]] || echo "Run \`make format\` to fix formatting." >&2
     exit 1
 fi
 echo "lint: clean"

@@ -41,7 +41,7 @@ TEST_JOBS=${TEST_JOBS:-3}
 NODE_JOBS=${NODE_JOBS:-5}
 RERUN_MAX=${RERUN_MAX:-5}
 TEST_NAME=${TEST_NAME:-}
-native_sdks=(dart kotlin swift)
+native_sdks=(dart kotlin swift python)
 export SDKS=${SDKS-${native_sdks[*]}}
 node_dirs=(live push http web client sdk)
 # These slow test files start first. CPU-heavy browser tests alternate with tests that mostly wait.
@@ -239,6 +239,7 @@ node_files() { # DIRECTORY…
     for sdk in "${native_sdks[@]}"; do
         [[ " $SDKS " == *" $sdk "* ]] || found=$(grep -vE "^tests/sdk/(long/)?$sdk" <<<"$found")
     done
+    [ "$SDKS" != python ] || found=$(sed '\|^tests/sdk/|{/python/!d}' <<<"$found") # the others test client SDKs
     [ -n "$SDKS" ] || found=$(grep -vxE 'tests/sdk/(live|lifecycle|react_native/app).test.mjs' <<<"$found") # for phones
     slow=$(printf 'tests/%s.test.mjs\n' "${slow_node_files[@]}")
     grep -Fx "$found" <<<"$slow"

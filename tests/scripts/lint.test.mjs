@@ -277,6 +277,7 @@ test('a step that finds no files fails', () => {
     'dart',
     'ktlint',
     'swift',
+    'python',
   ];
   const { output } = lint(steps, ['LICENSE']);
   assert.deepEqual(output.match(/(?<=^lint: )\S+(?= failed$)/gm), steps);

@@ -183,13 +183,14 @@ test('slow Node files start first, and each file runs once', (t) => {
 
 test('SDKS selects the test files of the native SDKs', (t) => {
   const tree = new Tree(t);
-  for (const name of ['common', 'dart', 'kotlin']) tree.nodeFile('sdk', name, { failures: 0, spawns: false });
+  for (const name of ['common', 'dart', 'kotlin', 'python']) tree.nodeFile('sdk', name, { failures: 0, spawns: false });
   function ran(env) {
     tree.env = { NODE_JOBS: '1', ...env };
     return tree.run('sdk').stdout.match(/\w+(?=\.test\.mjs)/g);
   }
-  assert.deepEqual(ran({}), ['common', 'dart', 'kotlin']);
+  assert.deepEqual(ran({}), ['common', 'dart', 'kotlin', 'python']);
   assert.deepEqual(ran({ SDKS: 'kotlin' }), ['common', 'kotlin']);
+  assert.deepEqual(ran({ SDKS: 'python' }), ['python']);
   assert.deepEqual(ran({ SDKS: '' }), ['common']);
 });
 
