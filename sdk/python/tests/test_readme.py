@@ -48,6 +48,7 @@ def test_the_package_works_in_a_fresh_environment(server, repository, tmp_path, 
     output = run(server.data.parent, python, "-c", PROGRAM, PARLEY_URL=server.url, PARLEY_KEY=server.key)
     assert output.startswith("Thanks!\nOrder 17 is paid.\ncreated\neyJ")
     assert list(tmp_path.glob("venv/lib/*/site-packages/parley_server/py.typed"))
+    assert "slack" in run(tmp_path, python.with_name("parley-import"), "--help")
 
 
 def test_the_types_accept_the_readme_and_find_mistakes(tmp_path):

@@ -1,0 +1,133 @@
+"""Creates users and chats, and updates members, roles and rules."""
+
+from contextlib import closing
+from functools import partial
+from itertools import islice
+
+from .. import ParleyError
+from .batch import actor
+from .history import History
+from .model import Chat, Json
+from .stored import Stored
+from .target import MARKER, Target
+
+_GROUP_MAX = 999  # leaves room for the key's own user
+
+
+class _Skip(Exception):
+    """The chat must not be changed."""
+
+
+def import_all(target: Target) -> None:
+    stage = target.stage
+    target.each(partial(_import_user, target), stage.users.profiles)
+    largest_first = sorted(stage.chats.values(), key=lambda chat: -stage.size(chat).total())
+    target.each(partial(_import_chat, target), largest_first)
+
+
+def _import_user(target: Target, user: str) -> None:
+    """A user whom the mapping names may have a profile already. It is only completed."""
+    profile = target.stage.users.profiles[user]
+    if user in target.stage.users.mapped and target.attempt("user", user, "user.set", user=user):
+        card = target.attempt("profile", user, "card", user=user) or {}
+        profile = {key: value for key, value in profile.items() if key not in card}
+    if not target.attempt("profile", user, "user.set", user=user, **profile):
+        target.attempt("user", user, "user.set", user=user, name=profile.get("name"))
+    target.progress(1)
+
+
+def _import_chat(target: Target, chat: Chat) -> None:
+    try:
+        summary = _open(target, chat)
+        pages = target.pages("history", chat=summary["chat"], from_start=True, limit=200)
+        with closing(Stored(target.stage.source, pages)) as stored:
+            _check(target, chat, summary["chat"], stored)
+            was_open = summary.get("rules", {}).get("join") == "anyone"
+            is_open = chat.public and (was_open or target.open_public) if chat.described else was_open
+            if not chat.direct:
+                _update_members(target, chat, summary)
+                if chat.described:
+                    _update_settings(target, chat, summary)
+                if summary.get("channel") or not is_open:  # an open channel would subscribe former authors
+                    _set_rule(target, summary, "join", "members")
+                stored.last_seq = target.request("history", chat=summary["chat"], limit=1)["last_seq"]
+            History(target, chat, summary, stored).update()
+            if is_open and not chat.direct:
+                _set_rule(target, summary, "join", "anyone")
+    except (ParleyError, _Skip) as error:
+        count = target.stage.size(chat)["messages"]
+        target.stage.report.error(f"{chat.label} (messages: {count:,})", f"the chat is skipped: {error}")
+
+
+def _open(target: Target, chat: Chat) -> Json:
+    """Creates the chat unless it exists, and returns its summary."""
+    id = marker = target.id_of(chat)
+    members = sorted(chat.members)
+    fields: Json
+    if chat.direct:
+        fields = {"kind": "direct", "as": members[0], "members": members[-1:]}
+    else:
+        owner = chat.creator if chat.creator in chat.members else None
+        others = [user for user in members if user != owner][:_GROUP_MAX]
+        fields = {"chat": id, "as": owner, "name": chat.name, "members": others, "channel": len(members) > _GROUP_MAX}
+    if chat.described or chat.direct:
+        ack = target.request("chat.create", metadata=chat.metadata | {MARKER: marker}, **fields)
+        target.stage.report.count("chats", not ack.get("dup"))
+        id = ack["chat"]
+    try:
+        summary = target.request("chat.get", chat=id)
+    except ParleyError:
+        raise _Skip("it is neither described in the export nor on the server") from None
+    if summary.get("metadata", {}).get(MARKER) != marker:
+        if not chat.direct:
+            raise _Skip(f"{id} exists, but its metadata lacks {MARKER}")
+        target.stage.report.drop("direct chat", chat.label, "it existed before the import, so --delete will keep it")
+    return summary
+
+
+def _check(target: Target, chat: Chat, id: str, stored: Stored) -> None:
+    stage = target.stage
+    if target.is_live(id):
+        for message in stage.messages(chat):
+            if not stored.parts(message.id):
+                stage.report.drop("message", f"{chat.label} {message.id}", "the chat already has live messages")
+        raise _Skip("it has live messages, so its history can no longer change")
+    for old in islice(stored.messages(), 1000):
+        new = stage.message(chat, old.id)
+        if new and actor(chat, new.author) not in (None, old.author) and not stage.is_deleted(chat, old.id):
+            raise _Skip(f"{new.author} was imported as {old.author}; use the same --user-map as before, or --delete")
+
+
+def _update_members(target: Target, chat: Chat, summary: Json) -> None:
+    """Runs before new messages are sent, because a removed member can read everything up to the removal."""
+    id = summary["chat"]
+    current = {one["user"]: one for page in target.pages("members", chat=id) for one in page.get("members", ())}
+    unlisted = {user for user, member in current.items() if user not in chat.members and not member.get("app")}
+    left = sorted(unlisted if chat.all_members else unlisted & (chat.excluded | target.stage.users.deactivated))
+    joined = sorted(chat.members - current.keys())
+    if joined and len(current) + len(joined) > _GROUP_MAX + 1 and not summary.get("channel"):
+        target.request("chat.convert", chat=id, channel=True)
+        summary["channel"] = True
+    for type, what, users in (("chat.add", "added members", joined), ("chat.remove", "removed members", left)):
+        for start in range(0, len(users), _GROUP_MAX):
+            target.request(type, chat=id, members=users[start : start + _GROUP_MAX])
+        target.stage.report.count(what, len(users))
+    for user, role in sorted(chat.roles.items()):
+        if user in chat.members and current.get(user, {}).get("role", "member") not in (role, "owner"):
+            target.attempt("role", f"{chat.label} {user}", "chat.role", chat=id, user=user, role=role)
+
+
+def _update_settings(target: Target, chat: Chat, summary: Json) -> None:
+    id, metadata = summary["chat"], summary["metadata"] | chat.metadata | {MARKER: target.id_of(chat)}
+    if (chat.name and chat.name != summary.get("name")) or metadata != summary["metadata"]:
+        target.attempt("name and metadata", chat.label, "chat.update", chat=id, name=chat.name, metadata=metadata)
+    if chat.read_only:
+        _set_rule(target, summary, "post", "owner")
+    elif summary.get("channel") and summary["rules"]["post"] == "admin":  # an operator closes a chat with `owner`
+        _set_rule(target, summary, "post", "member")
+
+
+def _set_rule(target: Target, summary: Json, rule: str, value: str) -> None:
+    if summary["rules"].get(rule, "members") != value:
+        target.request("chat.rules", chat=summary["chat"], **{rule: value})
+        summary["rules"][rule] = value

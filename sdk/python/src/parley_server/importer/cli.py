@@ -1,0 +1,124 @@
+"""The command line of parley-import."""
+
+import argparse
+import io
+import os
+import sqlite3
+import sys
+from collections import Counter
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+import httpx
+from tqdm import tqdm
+
+from .. import Backend, ParleyError
+from .archive import Archive
+from .chats import import_all
+from .files import Downloader
+from .model import Failure
+from .report import Report
+from .slack import SlackReader
+from .stage import Stage
+from .stream import StreamReader
+from .target import RIGHTS, Target
+from .trial import delete_all
+from .users import Users, read_mapping
+
+
+def _parse(argv: list[str] | None) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        prog="parley-import",
+        description="Imports history from Slack or Stream Chat. Repeat the command to resume or to add a later export.",
+        epilog=f"Create the key with: parley key make import --rights {RIGHTS} --data DIR",
+    )
+    add = parser.add_argument
+    add("source", choices=["slack", "stream"])
+    add("export", type=Path, metavar="EXPORT", help="a zip, a folder, or Stream's JSON or JSON Lines file")
+    add("--url", default=os.environ.get("PARLEY_URL"), help="the server (default: $PARLEY_URL)")
+    add("--key", default=os.environ.get("PARLEY_KEY"), help="the API key (default: $PARLEY_KEY, which ps cannot show)")
+    mode = parser.add_mutually_exclusive_group().add_argument
+    mode("--dry-run", action="store_true", help="check the export and write the report, without a server")
+    mode("--delete", action="store_true", help="delete the chats that importing this export has created")
+    add("--force", action="store_true", help="with --delete: also delete chats that have live messages")
+    add("--user-map", type=Path, metavar="FILE", help="old and new user IDs, as CSV or a JSON object")
+    add("--files", action="store_true", help="copy files to parley instead of linking to them; uses $SLACK_TOKEN")
+    add("--file-host", action="append", default=[], metavar="HOST", help="with --files: allow this host too")
+    add("--open-public", action="store_true", help="let every user of the tenant join the public channels")
+    add("--report", type=Path, default="parley-import-report.log", metavar="FILE", help="default: %(default)s")
+    add("--jobs", type=int, default=8, metavar="N", help="chats to import in parallel (default: %(default)s)")
+    options = parser.parse_args(argv)
+    if not options.dry_run and not (options.url and options.key):
+        parser.error("set PARLEY_URL and PARLEY_KEY, or use --url and --key")
+    if not 1 <= options.jobs <= 64:
+        parser.error(f"--jobs is {options.jobs}; it must be from 1 to 64")
+    if (options.force and not options.delete) or (options.file_host and not options.files):
+        parser.error("--force needs --delete, and --file-host needs --files")
+    return options
+
+
+def _connect(url: str, key: str) -> Backend:
+    """Fails at once for a wrong URL or key, whereas the result waits for a server that restarts."""
+    try:
+        with Backend(url, key, retry_for=2) as probe:
+            probe.request("chat.list", limit=1)
+    except (ParleyError, ValueError) as error:
+        raise Failure(f"{error} (check the URL, and that the key has --rights {RIGHTS})") from None
+    return Backend(url, key, retry_for=120)
+
+
+def _listed(counts: Counter[str]) -> str:
+    return ", ".join(f"{n:,} {what[:-1] if n == 1 else what}" for what, n in counts.items() if n) or "nothing"
+
+
+def _run(options: argparse.Namespace, report: Report, stack: ExitStack) -> None:
+    users = Users(read_mapping(options.user_map) if options.user_map else {}, report)
+    archive = Archive(options.export, stack, report)
+    backend = None if options.dry_run else stack.enter_context(_connect(options.url, options.key))
+    interval = 0.2 if sys.stderr.isatty() else 10
+    with tqdm(desc="Reading", unit=" messages", mininterval=interval) as bar:
+        stage = stack.enter_context(closing(Stage(options.source, users, report, bar.update, options.files)))
+        (SlackReader if options.source == "slack" else StreamReader)(archive, stage).read()
+        stage.finish()
+    size = sum(map(stage.size, stage.chats.values()), Counter(users=len(users.profiles), chats=len(stage.chats)))
+    print(f"The export has {_listed(size)}.")
+    if not backend:
+        print("This was a dry run: nothing was sent.")
+        return
+    downloader = None
+    if options.files:
+        token = os.environ.get("SLACK_TOKEN", "") if options.source == "slack" else ""
+        downloader = Downloader(stack.enter_context(httpx.Client()), options.file_host, token)
+    title, total = ("Deleting", size["chats"]) if options.delete else ("Importing", size.total() - size["chats"])
+    with tqdm(desc=title, total=total, unit=" items", mininterval=interval, miniters=1) as bar:
+        target = Target(backend, stage, downloader, options.open_public, options.jobs, bar.update)
+        if options.delete:
+            delete_all(target, force=options.force)
+        else:
+            import_all(target)
+    print(f"{'Deleted' if options.delete else 'Imported'} {_listed(report.totals)}.")
+
+
+def main(argv: list[str] | None = None) -> int:
+    options = _parse(argv)
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")
+    errors: list[str] = []
+    try:
+        with ExitStack() as stack:
+            # Appending keeps what a killed run has reported, such as a failed download.
+            report = Report(stack.enter_context(options.report.open("a", buffering=1, encoding="utf-8")))
+            errors = report.errors
+            _run(options, report, stack)
+            if not options.delete:
+                print(report.summary())
+    except (Failure, ParleyError, OSError) as error:
+        errors.append(str(error))
+    except sqlite3.OperationalError as error:
+        errors.append(f"cannot use the temporary database: {error}; set TMPDIR to a folder with more space")
+    except KeyboardInterrupt:
+        print("parley-import: interrupted; repeat the command to continue", file=sys.stderr)
+        return 130
+    for line in errors:
+        print(f"parley-import: {line}", file=sys.stderr)
+    return 1 if errors else 0

@@ -1,0 +1,98 @@
+"""An index of the imported messages and reactions that one chat has on the server."""
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from .database import Database, Row
+from .model import Json
+from .text import digest
+
+_SCHEMA = """
+CREATE TABLE messages (id, part, seq INTEGER PRIMARY KEY, ts_ms, author, edited_ms, digest, files, deleted);
+CREATE INDEX by_id ON messages (id, part);
+CREATE TABLE reactions (seq, user, reaction, PRIMARY KEY (seq, user, reaction)) WITHOUT ROWID;
+CREATE TABLE counts (seq, reaction, count);
+"""
+
+
+class StoredMessage(NamedTuple):
+    id: str
+    part: int  # above 0 for the continuation of a message that was split
+    seq: int
+    ts_ms: int
+    author: str | None
+    edited_ms: int = 0
+    digest: str = ""
+    files: int = 0
+    deleted: bool = False
+
+
+def client_msg_id(source: str, id: str, part: int) -> str:
+    return f"{source}{part or ''}:{id}"
+
+
+class Stored:
+    def __init__(self, source: str, pages: Iterable[Json]) -> None:
+        self.last_seq = 0
+        self.had_messages = False
+        self._key = re.compile(rf"{source}(\d*):(.+)")
+        self._db = Database(_SCHEMA, cache_mib=2)
+        for page in pages:
+            self._load(page.get("messages", []))
+
+    def add(self, messages: list[StoredMessage]) -> None:
+        self._db.insert("messages", messages)
+
+    def parts(self, id: str) -> list[StoredMessage]:
+        return [StoredMessage(*row) for row in self._db.run("SELECT * FROM messages WHERE id = ? ORDER BY part", id)]
+
+    def find(self, id: str) -> StoredMessage | None:
+        """Returns a message that can be the target of a reply, reaction or pin."""
+        return next((message for message in self.parts(id) if not message.deleted), None)
+
+    def at(self, seq: int) -> StoredMessage | None:
+        rows = self._db.run("SELECT * FROM messages WHERE seq = ? AND NOT deleted", seq)
+        return StoredMessage(*rows[0]) if rows else None
+
+    def messages(self) -> Iterator[StoredMessage]:
+        return (StoredMessage(*row) for row in self._db.rows("SELECT * FROM messages WHERE NOT deleted ORDER BY seq"))
+
+    def mark_deleted(self, seq: int) -> None:
+        self._db.run("UPDATE messages SET deleted = 1 WHERE seq = ?", seq)
+
+    def reactions_to(self, seq: int) -> list[Row]:
+        """Returns users and reactions. A channel's history has only counts."""
+        return self._db.run("SELECT user, reaction FROM reactions WHERE seq = ?", seq) if self.had_messages else []
+
+    def reaction_counts(self) -> Iterator[Row]:
+        return self._db.rows("SELECT seq, reaction, count FROM counts")
+
+    def close(self) -> None:
+        self._db.close()
+
+    def _load(self, page: list[Json]) -> None:
+        messages, counts = [], []
+        for entry in page:
+            self.last_seq = seq = entry["seq"]
+            if entry.get("kind") == "text" and (key := self._key.fullmatch(entry.get("client_msg_id", ""))):
+                self.had_messages = True
+                message = StoredMessage(
+                    id=key[2],
+                    part=int(key[1] or 0),
+                    seq=seq,
+                    ts_ms=entry["ts_ms"],
+                    author=entry.get("sender"),
+                    edited_ms=entry.get("edited_ms", 0),
+                    digest=digest(entry.get("body", "")),
+                    files=len(entry.get("attachments", ())),
+                    deleted=entry.get("deleted", False),
+                )
+                messages.append(message)
+                counts += [(seq, one["reaction"], one["count"]) for one in entry.get("reactions", ())]
+            elif entry.get("kind") == "reacted" and "reaction" in entry:
+                add = "REPLACE INTO reactions VALUES (?, ?, ?)"
+                remove = "DELETE FROM reactions WHERE (seq, user, reaction) = (?, ?, ?)"
+                self._db.run(remove if entry.get("off") else add, entry["ref_seq"], entry["sender"], entry["reaction"])
+        self.add(messages)
+        self._db.insert("counts", counts)

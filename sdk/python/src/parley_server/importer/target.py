@@ -1,0 +1,98 @@
+"""The server that receives an import, and what the threads of one run share."""
+
+import threading
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import CancelledError, ThreadPoolExecutor, as_completed
+from dataclasses import dataclass, field
+from typing import Any, TypeVar
+
+from .. import Backend, ParleyError
+from .files import Downloader
+from .model import Chat, Failure, Json
+from .stage import Stage
+
+T = TypeVar("T")
+
+RIGHTS = "read,send,manage,import,as,users,admin"
+MARKER = "imported_from"  # the key in a chat's metadata that shows that the importer created it
+
+_OUTAGES = ("offline", "unavailable", "busy", "rate_limited", "disk_full", "unauthorized")
+
+
+def raise_if_fatal(error: ParleyError) -> None:
+    """Ends the run if an error is not about one record. Continuing would drop good records, or change their order."""
+    if error.name in _OUTAGES:
+        raise Failure(f"{error}. Repair this and repeat the command; it continues where it stopped.") from None
+    if error.name == "denied" and "permission" in error.message:
+        raise Failure(f"{error.message} The key needs --rights {RIGHTS}.") from None
+
+
+@dataclass
+class Target:
+    backend: Backend
+    stage: Stage
+    downloader: Downloader | None
+    open_public: bool
+    jobs: int
+    progress: Callable[[int], object]
+    _stopped: threading.Event = field(default_factory=threading.Event)
+
+    def id_of(self, chat: Chat) -> str:
+        """Returns the value of MARKER, which is also the ID of a group."""
+        return f"{self.stage.source}:{chat.id}"
+
+    def check_running(self) -> None:
+        if self._stopped.is_set():
+            raise CancelledError
+
+    def request(self, type: str, **fields: Any) -> Json:
+        """Raises ParleyError if the server rejects this request, and Failure if the run must end."""
+        self.check_running()
+        try:
+            return self.backend.request(type, **fields)
+        except ParleyError as error:
+            raise_if_fatal(error)
+            raise
+
+    def attempt(self, what: str, where: str, type: str, **fields: Any) -> Json | None:
+        """Sends a request, and reports a rejection."""
+        try:
+            return self.request(type, **fields)
+        except ParleyError as error:
+            self.stage.report.drop(what, where, error.message)
+            return None
+
+    def pages(self, type: str, **fields: Any) -> Iterator[Json]:
+        try:
+            for page in self.backend.pages(type, **fields):
+                self.check_running()
+                yield page
+        except ParleyError as error:
+            raise_if_fatal(error)
+            raise
+
+    def is_live(self, chat: str) -> bool:
+        """Only live messages raise `count`. A chat that was created again starts with its old count."""
+        first = self.request("history", chat=chat, limit=1, from_start=True).get("messages") or [{}]
+        last = self.request("chat.get", chat=chat).get("last", {})
+        return bool(last.get("count", 0) > (first[0].get("count", 0) if first[0].get("kind") == "created" else 0))
+
+    def each(self, work: Callable[[T], None], items: Iterable[T]) -> None:
+        """Works on items in parallel. An exception or Ctrl-C stops all threads at their next request."""
+        queue = list(items)[::-1]
+
+        def drain() -> None:
+            while True:
+                try:
+                    item = queue.pop()
+                except IndexError:
+                    return
+                work(item)
+
+        with ThreadPoolExecutor(self.jobs) as pool:
+            try:
+                for future in as_completed([pool.submit(drain) for _ in range(self.jobs)]):
+                    future.result()
+            except BaseException:
+                self._stopped.set()
+                raise

@@ -1,0 +1,120 @@
+"""Resuming, deltas, and deleting a trial."""
+
+import signal
+import subprocess
+import sys
+
+from importer.exports import COMMAND, generated, ms, reaction, say, ts, workspace, write_zip
+
+# Kills the process when the server has executed a request, but the importer has not seen the response.
+KILL = """
+import itertools, os, parley_server
+calls, send = itertools.count(1), parley_server.Backend.request
+def request(self, type, **fields):
+    response = send(self, type, **fields)
+    if type == {!r} and next(calls) == {}:
+        os.kill(os.getpid(), 9)
+    return response
+parley_server.Backend.request = request
+"""
+DIRECT = {"dms.json": [{"id": "D1", "members": ["UA", "UB"]}], "D1/2020-09-13.json": [say(1, "UB", "psst")]}
+
+
+def snapshot(site):
+    """Returns the members and all entries after `created`, without the IDs that come from the server's clock."""
+    chats = [item["chat"] for item in site.items("chat.list")]
+    return {chat: (site.roles(chat), [e | {"message_id": 0} for e in site.entries(chat)[1:]]) for chat in chats}
+
+
+def test_three_kills_give_the_same_history(start_site, run, tmp_path):
+    export = write_zip(tmp_path / "export.zip", generated(900, chats=3, users=12))
+    site = start_site()
+    run("slack", export)
+    expected = snapshot(site)
+    assert sum(len(site.texts(chat)) for chat in expected) == 900
+    site = start_site()
+    for point in (("chat.create", 2), ("chat.import", 3), ("message.react", 60)):
+        command = [sys.executable, "-c", KILL.format(*point) + COMMAND[-1], "slack", export]
+        assert subprocess.run(command, cwd=tmp_path).returncode == -signal.SIGKILL
+        assert snapshot(site) != expected
+    run("slack", export)
+    assert snapshot(site) == expected
+
+
+def test_a_later_export_is_a_delta(site, run):
+    old = [say(1, "UA", "root", reactions=[reaction("+1", "UB", "UC")]), say(2, "UC", "tpyo"), say(3, "UC", "oops")]
+    first = workspace([say(0, "UA", "hi"), *old], pins=[{"id": ts(1), "user": "UA"}])
+    run("slack", first)
+    new = [
+        say(0, "UA", "hi"),
+        say(1, "UA", "root", reactions=[reaction("+1", "UB"), reaction("eyes", "UA")]),
+        say(2, "UC", "typo", edited={"ts": ts(8)}),
+        say(9, "UA", "Bob has left", thread_ts=ts(1)),
+    ]
+    later = workspace(new, name="lobby", members=["UA", "UD"], pins=[{"id": ts(2), "user": "UA"}])
+    run("slack", later)
+    _, root, edited, deleted, reply = site.texts()
+    assert {one["reaction"]: one["count"] for one in root["reactions"]} == {"👍": 1, "👀": 1}
+    assert (edited["body"], edited["edited_ms"]) == ("typo", ms(8))
+    assert (deleted["deleted"], reply["thread"]) == (True, root["seq"])
+    summary = site.request("chat.get", chat="slack:C1")
+    assert (summary["name"], summary["pinned"], set(site.roles())) == ("lobby", [edited["seq"]], {"UA", "UD"})
+    assert "Bob has left" not in site.bodies(as_="UB")
+    before = snapshot(site)
+    run("slack", later)
+    assert snapshot(site) == before
+    run("slack", first)
+    assert site.bodies() == ["hi", "root", "typo", None, "Bob has left"]
+
+
+def test_a_partial_or_damaged_export_deletes_nothing(site, run):
+    one, two, three = (say(n, "UA", str(n)) for n in (1, 2, 3))
+    run("slack", workspace([one, two, three]))
+    run("slack", workspace([one, three]) | {"general/2020-09-14.json": b"[{"}, status=1)
+    run("slack", workspace([one, two | {"ts": "?"}, three]))
+    run("slack", workspace([one, say(4, "UA", "4", thread_ts=ts(1))]))
+    run("slack", workspace([say(5, "UA", "5", thread_ts=ts(2))]))
+    assert "(messages: 3)" in run("slack", workspace([one, say(5, "UA", "5")])).report
+    assert site.bodies() == ["1", "2", "3", "4", "5"]
+    assert site.texts()[-1]["quote"]["body"] == "2"
+
+
+def test_a_live_chat_is_left_alone(site, run):
+    run("slack", workspace([say(1, "UA", "old")]))
+    site.request("send", chat="slack:C1", as_="UB", body="live")
+    result = run("slack", workspace([say(2, "UA", "late")], members=["UA"]) | DIRECT, status=1)
+    assert f"{ts(2)}: the chat already has live messages" in result.report
+    assert (site.bodies(), set(site.roles()), site.bodies(site.direct())) == (["old", "live"], {"UA", "UB"}, ["psst"])
+
+
+def test_a_trial_can_be_deleted_and_imported_again(site, run):
+    messages = [say(1, "UC", "root", reactions=[reaction("+1", "UB")]), say(2, "UA", "reply", thread_ts=ts(1))]
+    export = workspace(messages) | DIRECT
+    run("slack", export)
+    site.request("send", to="UA", as_="UB", body="trying it")
+    assert "add --force" in run("slack", export, "--delete", status=1).err
+    assert site.bodies(site.direct()) == ["psst", "trying it"]
+    run("slack", export, "--delete", "--force")
+    assert not list(site.items("chat.list"))
+    run("slack", export)
+    root, reply = site.texts(as_="UB")
+    assert (root["reactions"][0]["count"], reply["thread"]) == (1, root["seq"])
+    assert site.bodies(site.direct(), as_="UA") == ["psst"]
+    assert "Imported nothing" in run("slack", export).out
+    assert "Deleted 2 chats" in run("slack", export, "--delete").out
+
+
+def test_deleting_spares_chats_that_existed_before(site, run):
+    site.request("send", to="UA", as_="UB", body="ours")
+    site.request("chat.create", chat="slack:C1", members=["eve"])
+    export = workspace([say(1, "UA", "secret")]) | DIRECT
+    run("slack", export, status=1)
+    run("slack", export, "--delete", "--force")
+    assert (site.bodies(), site.bodies(site.direct())) == ([], ["ours"])
+
+
+def test_deleting_is_refused_if_the_chats_could_not_return(start_site, run):
+    site = start_site(CLUSTER_RECREATE_CHATS="off")
+    run("slack", DIRECT)
+    assert "recreate_chats" in run("slack", DIRECT, "--delete", status=1).err
+    assert site.bodies(site.direct()) == ["psst"]
