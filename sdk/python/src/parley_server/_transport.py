@@ -59,7 +59,7 @@ class Transport:
             raise ValueError(f"timeout: must be a positive number of seconds, got {timeout}")
         self.io = io
         self.url = api_url_of(url)
-        self._headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json"}
+        self.headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json"}
         self._retry_for = retry_for
         self._timeout = timeout
 
@@ -76,7 +76,7 @@ class Transport:
         return frame
 
     async def _post(self, type: str, body: bytes) -> Fields:
-        response = await self.send("POST", self.url + type, headers=self._headers, content=body)
+        response = await self.send("POST", self.url + type, headers=self.headers, content=body)
         frame = _frame_of(response)
         if not response.is_success or frame.get("type", "error") == "error":
             raise error_of(response)

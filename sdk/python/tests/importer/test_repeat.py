@@ -6,16 +6,19 @@ import sys
 
 from importer.exports import COMMAND, generated, ms, reaction, say, ts, workspace, write_zip
 
+from parley_server.importer.target import Target
+
 # Kills the process when the server has executed a request, but the importer has not seen the response.
 KILL = """
-import itertools, os, parley_server
-calls, send = itertools.count(1), parley_server.Backend.request
+import itertools, os
+from parley_server.importer.target import Target
+calls, send = itertools.count(1), Target.request
 def request(self, type, **fields):
     response = send(self, type, **fields)
     if type == {!r} and next(calls) == {}:
         os.kill(os.getpid(), 9)
     return response
-parley_server.Backend.request = request
+Target.request = request
 """
 DIRECT = {"dms.json": [{"id": "D1", "members": ["UA", "UB"]}], "D1/2020-09-13.json": [say(1, "UB", "psst")]}
 
@@ -39,6 +42,20 @@ def test_three_kills_give_the_same_history(start_site, run, tmp_path):
         assert snapshot(site) != expected
     run("slack", export)
     assert snapshot(site) == expected
+
+
+def test_an_import_survives_a_restart_of_the_server(site, run, monkeypatch):
+    send = Target.request
+
+    def request(self, type, **fields):
+        if type == "message.react" and fields["as"] == "UB":
+            site.server.kill()
+            site.server.start()
+        return send(self, type, **fields)
+
+    monkeypatch.setattr(Target, "request", request)
+    run("slack", workspace([say(1, "UA", "hi", reactions=[reaction("+1", "UA", "UB", "UC")])]))
+    assert site.texts()[0]["reactions"] == [{"reaction": "👍", "count": 3}]
 
 
 def test_a_later_export_is_a_delta(site, run):

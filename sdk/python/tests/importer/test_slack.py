@@ -100,6 +100,16 @@ def test_a_large_room_becomes_a_channel_without_former_authors(site, run, first_
     assert site.bodies() == ["one", "two", "live"]
 
 
+def test_members_join_a_large_group_after_its_history_but_leave_before_it(site, run):
+    members = [f"U{n}" for n in range(200)]
+    messages = [say(n, "UA", str(n)) for n in range(501)]
+    run("slack", workspace(messages[:1]))
+    run("slack", workspace(messages, members=["UA", *members]))
+    assert site.entries()[-1]["users"] == sorted(members)
+    assert (len(site.bodies(as_="U7")), site.bodies(as_="UB")) == (501, ["0"])
+    assert until(lambda: list(site.items("chats", as_="U7")))[0]["unread"] == 0
+
+
 def test_bad_and_oversized_records_are_reported_and_the_rest_is_imported(site, run):
     messages = [
         None,

@@ -12,6 +12,8 @@ from .stored import Stored
 from .target import MARKER, Target
 
 _GROUP_MAX = 999  # leaves room for the key's own user
+_SMALL_GROUP = 20
+_DELIVERIES_MAX = 100_000
 
 
 class _Skip(Exception):
@@ -42,21 +44,37 @@ def _import_chat(target: Target, chat: Chat) -> None:
         pages = target.pages("history", chat=summary["chat"], from_start=True, limit=200)
         with closing(Stored(target.stage.source, pages)) as stored:
             _check(target, chat, summary["chat"], stored)
-            was_open = summary.get("rules", {}).get("join") == "anyone"
-            is_open = chat.public and (was_open or target.open_public) if chat.described else was_open
-            if not chat.direct:
-                _update_members(target, chat, summary)
-                if chat.described:
-                    _update_settings(target, chat, summary)
-                if summary.get("channel") or not is_open:  # an open channel would subscribe former authors
-                    _set_rule(target, summary, "join", "members")
-                stored.last_seq = target.request("history", chat=summary["chat"], limit=1)["last_seq"]
-            History(target, chat, summary, stored).update()
-            if is_open and not chat.direct:
-                _set_rule(target, summary, "join", "anyone")
+            if chat.direct:
+                History(target, chat, summary, stored).update()
+            else:
+                _update_group(target, chat, summary, stored)
     except (ParleyError, _Skip) as error:
         count = target.stage.size(chat)["messages"]
         target.stage.report.error(f"{chat.label} (messages: {count:,})", f"the chat is skipped: {error}")
+
+
+def _joins_last(target: Target, chat: Chat) -> bool:
+    """The server delivers every entry to every member of a group, which would take most of a large import's time."""
+    members = len(chat.members)
+    return _SMALL_GROUP < members <= _GROUP_MAX and members * target.stage.size(chat).total() > _DELIVERIES_MAX
+
+
+def _update_group(target: Target, chat: Chat, summary: Json, stored: Stored) -> None:
+    was_open = summary["rules"].get("join") == "anyone"
+    is_open = chat.public and (was_open or target.open_public) if chat.described else was_open
+    joins_last = _joins_last(target, chat)
+    # Removals come first, because a removed member can read everything up to the removal.
+    _update_members(target, chat, summary, only_remove=joins_last)
+    if chat.described:
+        _update_settings(target, chat, summary)
+    if summary.get("channel") or not is_open:  # an open channel would subscribe former authors
+        _set_rule(target, summary, "join", "members")
+    stored.last_seq = target.request("history", chat=summary["chat"], limit=1)["last_seq"]
+    History(target, chat, summary, stored).update()
+    if joins_last:
+        _update_members(target, chat, summary, only_remove=False)
+    if is_open:
+        _set_rule(target, summary, "join", "anyone")
 
 
 def _open(target: Target, chat: Chat) -> Json:
@@ -68,7 +86,7 @@ def _open(target: Target, chat: Chat) -> Json:
         fields = {"kind": "direct", "as": members[0], "members": members[-1:]}
     else:
         owner = chat.creator if chat.creator in chat.members else None
-        others = [user for user in members if user != owner][:_GROUP_MAX]
+        others = [] if _joins_last(target, chat) else [user for user in members if user != owner][:_GROUP_MAX]
         fields = {"chat": id, "as": owner, "name": chat.name, "members": others, "channel": len(members) > _GROUP_MAX}
     if chat.described or chat.direct:
         ack = target.request("chat.create", metadata=chat.metadata | {MARKER: marker}, **fields)
@@ -98,13 +116,12 @@ def _check(target: Target, chat: Chat, id: str, stored: Stored) -> None:
             raise _Skip(f"{new.author} was imported as {old.author}; use the same --user-map as before, or --delete")
 
 
-def _update_members(target: Target, chat: Chat, summary: Json) -> None:
-    """Runs before new messages are sent, because a removed member can read everything up to the removal."""
+def _update_members(target: Target, chat: Chat, summary: Json, *, only_remove: bool) -> None:
     id = summary["chat"]
     current = {one["user"]: one for page in target.pages("members", chat=id) for one in page.get("members", ())}
     unlisted = {user for user, member in current.items() if user not in chat.members and not member.get("app")}
     left = sorted(unlisted if chat.all_members else unlisted & (chat.excluded | target.stage.users.deactivated))
-    joined = sorted(chat.members - current.keys())
+    joined = [] if only_remove else sorted(chat.members - current.keys())
     if joined and len(current) + len(joined) > _GROUP_MAX + 1 and not summary.get("channel"):
         target.request("chat.convert", chat=id, channel=True)
         summary["channel"] = True
@@ -112,6 +129,8 @@ def _update_members(target: Target, chat: Chat, summary: Json) -> None:
         for start in range(0, len(users), _GROUP_MAX):
             target.request(type, chat=id, members=users[start : start + _GROUP_MAX])
         target.stage.report.count(what, len(users))
+    if only_remove:
+        return
     for user, role in sorted(chat.roles.items()):
         if user in chat.members and current.get(user, {}).get("role", "member") not in (role, "owner"):
             target.attempt("role", f"{chat.label} {user}", "chat.role", chat=id, user=user, role=role)

@@ -15,6 +15,7 @@ from tqdm import tqdm
 from .. import Backend, ParleyError
 from .archive import Archive
 from .chats import import_all
+from .fast_backend import FastBackend
 from .files import Downloader
 from .model import Failure
 from .report import Report
@@ -64,7 +65,7 @@ def _connect(url: str, key: str) -> Backend:
             probe.request("chat.list", limit=1)
     except (ParleyError, ValueError) as error:
         raise Failure(f"{error} (check the URL, and that the key has --rights {RIGHTS})") from None
-    return Backend(url, key, retry_for=120)
+    return FastBackend(url, key, retry_for=120)
 
 
 def _listed(counts: Counter[str]) -> str:
@@ -90,7 +91,7 @@ def _run(options: argparse.Namespace, report: Report, stack: ExitStack) -> None:
         token = os.environ.get("SLACK_TOKEN", "") if options.source == "slack" else ""
         downloader = Downloader(stack.enter_context(httpx.Client()), options.file_host, token)
     title, total = ("Deleting", size["chats"]) if options.delete else ("Importing", size.total() - size["chats"])
-    with tqdm(desc=title, total=total, unit=" items", mininterval=interval, miniters=1) as bar:
+    with tqdm(desc=title, total=total, unit=" items", mininterval=interval, miniters=10) as bar:
         target = Target(backend, stage, downloader, options.open_public, options.jobs, bar.update)
         if options.delete:
             delete_all(target, force=options.force)

@@ -21,6 +21,10 @@ class Database:
         with self._lock:
             return self._db.execute(sql, values).fetchall()
 
+    def changes(self, sql: str, *values: object) -> int:
+        with self._lock:
+            return self._db.execute(sql, values).rowcount
+
     def insert(self, table: str, rows: Sequence[Row]) -> None:
         """Uses one statement, because executemany would hand the interpreter to another thread after every row."""
         if rows:

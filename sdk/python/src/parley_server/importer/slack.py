@@ -16,11 +16,12 @@ from .text import emoji, safe_id
 
 _USER_LISTS = ("users.json", "org_users.json")
 _CHAT_LISTS = ("channels.json", "groups.json", "mpims.json", "dms.json")
+_SECONDS = re.compile(r"\d{1,12}(\.\d*)?")
 _SYSTEM = re.compile(r"(channel|group)_\w+|(un)?pinned_item|bot_(add|remove|enable|disable)|reminder_add")
 
 
 def _micros(ts: object) -> int:
-    if not re.fullmatch(r"\d{1,12}(\.\d*)?", str(ts)):
+    if not _SECONDS.fullmatch(str(ts)):
         raise ValueError("a time is not a number of seconds")
     return int(Decimal(str(ts)) * 1_000_000)
 

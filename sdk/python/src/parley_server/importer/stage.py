@@ -33,6 +33,14 @@ CREATE TABLE pins (chat, id, user, ts_ms, UNIQUE (chat, id));
 """
 
 
+def _pack(message: Message) -> bytes:
+    return pickle.dumps(tuple(vars(message).values()))  # smaller and faster without the field names
+
+
+def _unpack(record: bytes) -> Message:
+    return Message(*pickle.loads(record))
+
+
 def parts_of(message: Message) -> Iterator[Message]:
     """Splits a message that has too much text or too many files."""
     count = max(-(-len(message.body) // _TEXT_MAX), -(-len(message.files) // _FILES_MAX))
@@ -65,7 +73,9 @@ class Stage:
             raise ValueError("its time is in the future or before 1973")
         self._fit_message(message, where)
         self.end_ms = max(self.end_ms, message.ts_us // 1000)
-        row = (chat.id, message.id, message.ts_us, message.parent, pickle.dumps(message))
+        row = (chat.id, message.id, message.ts_us, message.parent, _pack(message))
+        if self._db.changes("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?)", *row):
+            return
         if (earlier := self.message(chat, message.id)) and earlier != message:
             self.report.drop("message version", where, "the export has this ID twice; the newer version is imported")
         if not earlier or earlier.edited_ms <= message.edited_ms:
@@ -104,11 +114,11 @@ class Stage:
 
     def message(self, chat: Chat, id: str) -> Message | None:
         rows = self._db.run("SELECT record FROM messages WHERE chat = ? AND id = ?", chat.id, id)
-        return pickle.loads(rows[0][0]) if rows else None
+        return _unpack(rows[0][0]) if rows else None
 
     def messages(self, chat: Chat) -> Iterator[Message]:
         for (record,) in self._db.rows("SELECT record FROM messages WHERE chat = ? ORDER BY ts_us, rowid", chat.id):
-            yield pickle.loads(record)
+            yield _unpack(record)
 
     def start_ms(self, chat: Chat) -> int:
         """Returns where the export's period starts. An older message can be included for its replies or edits."""

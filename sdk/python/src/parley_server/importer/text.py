@@ -8,6 +8,7 @@ from functools import cache
 from .model import Json
 
 _INVALID = re.compile("[\0\ud800-\udfff]")
+_SAFE_ID = re.compile(r"[\w.:-]{1,50}", re.ASCII)
 _CONTROLS = re.compile("[\0-\x1f\x7f-\x9f]+")
 _SLACK_PARAMETER = re.compile(r"([?&])(?:amp;)?\w+=xox[a-z][-.][\w%.-]*\w(&(?:amp;)?)?", re.ASCII)
 _SLACK_TOKEN = re.compile(r"xoxe[-.][\w.-]*\w", re.ASCII)
@@ -26,7 +27,8 @@ def without_slack_tokens(text: str) -> str:
 
 
 def clean(text: str) -> str:
-    return _STREAM_SIGNATURE.sub(r"\1", without_slack_tokens(_INVALID.sub("\ufffd", text)))
+    text = without_slack_tokens(_INVALID.sub("\ufffd", text))
+    return _STREAM_SIGNATURE.sub(r"\1", text) if "stream-io" in text else text
 
 
 def one_line(text: str) -> str:
@@ -53,7 +55,7 @@ def digest(text: str) -> str:
 
 def safe_id(id: str) -> str:
     """Returns an ID that fits into a chat ID or client_msg_id, with room for a prefix and a suffix."""
-    return id if re.fullmatch(r"[\w.:-]{1,50}", id, re.ASCII) else digest(id)
+    return id if _SAFE_ID.fullmatch(id) else digest(id)
 
 
 @cache
