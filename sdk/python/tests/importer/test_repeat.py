@@ -69,7 +69,7 @@ def test_a_later_export_is_a_delta(site, run):
         say(9, "UA", "Bob has left", thread_ts=ts(1)),
     ]
     later = workspace(new, name="lobby", members=["UA", "UD"], pins=[{"id": ts(2), "user": "UA"}])
-    run("slack", later)
+    run("slack", later | {"lobby/canvas_in_the_conversation.json": [{"id": "F1"}]})
     _, root, edited, deleted, reply = site.texts()
     assert {one["reaction"]: one["count"] for one in root["reactions"]} == {"👍": 1, "👀": 1}
     assert (edited["body"], edited["edited_ms"]) == ("typo", ms(8))

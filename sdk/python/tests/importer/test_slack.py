@@ -37,12 +37,14 @@ def test_markup_is_converted(site, run):
         "`*a* :tada:` &lt;@UA&gt; &amp;lt;": "`*a* :tada:` <@UA> &lt;",
         "<https://x.example/~a~/:b:?c&amp;d|docs>": "docs (https://x.example/~a~/:b:?c&d)",
         "<mailto:a@x.example|a@x.example> <#C1> <!subteam^S1|@ops>": "a@x.example #general @ops",
+        "<!DOCTYPE html> <https://x.example | x>": "<!DOCTYPE html> x (https://x.example)",
         ":wave::skin-tone-3: :ours: 1:100:2": "👋🏼 :ours: 1:100:2",
         "<!date^1^{date} at {time}|1 May> <@UX|zoe>": "1 May @zoe",
     }
+    preview = {"app_unfurl_url": "https://x.example", "text": "A preview"}
     blocks = [{"type": "section", "text": {"type": "mrkdwn", "text": "Deploy *done*"}}]
     messages = [say(n, "UA", text) for n, text in enumerate(cases)]
-    run("slack", workspace([*messages, say(9, "UA", "Deploy", blocks=blocks)]))
+    run("slack", workspace([*messages, say(9, "UA", "Deploy", blocks=blocks, attachments=[preview])]))
     assert site.bodies() == [*cases.values(), "Deploy **done**"]
 
 

@@ -53,7 +53,9 @@ class SlackReader:
         if not any(posixpath.basename(name) in _CHAT_LISTS for name in self._archive.names):
             raise Failure(f"{self._archive.path}: this is not a Slack export in JSON format: it has no channels.json")
         for name in self._archive.names:
-            if posixpath.basename(name) not in _USER_LISTS + _CHAT_LISTS:
+            if posixpath.basename(name).startswith("canvas"):
+                self._report.drop("export file", name, "canvases are not imported")
+            elif posixpath.basename(name) not in _USER_LISTS + _CHAT_LISTS:
                 self._folders[posixpath.dirname(name)].append(name)
         for _, where, record in self._lists(_USER_LISTS):
             with self._report.record("user", where):

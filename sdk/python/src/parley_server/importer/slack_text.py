@@ -8,7 +8,7 @@ from .model import Chat, Json, Message
 from .text import emoji, without_slack_tokens
 from .users import Users
 
-_TAG = re.compile(r"<([^<>\s|]+|![^<>|]+)(?:\|([^<>]*))?>")
+_TAG = re.compile(r"<([^<>\s|]+|!date\^[^<>|]+)(?: ?\| ?([^<>]*))?>")
 _TOKEN = re.compile(
     r"(?=[`<:*~h])(?:(?P<code>```[\s\S]*?```|`[^`\n]+`|<[^<>]+>|https?://[^\s<*~]+)"
     r"|(?<!\d):(?P<emoji>[\w+-]+(?:::skin-tone-[2-6])?):"
@@ -33,7 +33,7 @@ def markup_of(record: Json) -> str:
 
 
 def is_link_preview(attachment: Json) -> bool:
-    return bool(attachment.get("from_url") or attachment.get("original_url")) and not attachment.get("is_share")
+    return any(map(attachment.get, ("from_url", "original_url", "app_unfurl_url"))) and not attachment.get("is_share")
 
 
 def _attachment(attachment: Json) -> Iterator[str | None]:
