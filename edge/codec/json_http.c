@@ -82,9 +82,8 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
     bool number = field->type == PROTOBUF_C_TYPE_UINT64 || field->type == PROTOBUF_C_TYPE_UINT32;
     bool digits = text[0] != '\0' && text[strspn(text, "0123456789")] == '\0';
     bool truth = strcmp(text, "true") == 0 || strcmp(text, "false") == 0;
-    if (field->label == PROTOBUF_C_LABEL_REPEATED || field->type == PROTOBUF_C_TYPE_MESSAGE ||
-        edge_json_is_object_field(field)) {
-        return refuse(error, FAULT_INVALID, "use POST to send an array or an object");
+    if (field->type == PROTOBUF_C_TYPE_MESSAGE || edge_json_is_object_field(field)) {
+        return refuse(error, FAULT_INVALID, "use POST to send an object");
     }
     if ((number && !digits) || (field->type == PROTOBUF_C_TYPE_BOOL && !truth)) {
         snprintf(error->detail, error->size, "%s: must be %s", field->name, number ? "a number" : "true or false");
@@ -99,8 +98,9 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
     return MESH_OK;
 }
 
+/* Appends "name=value" to `out` as a JSON member. An item of an array goes to lists[the index of its field] instead. */
 static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice argument, mesh_arena *arena,
-                             mesh_buf *out, edge_json_ignored *ignored, edge_json_error *error)
+                             mesh_buf *lists, mesh_buf *out, edge_json_ignored *ignored, edge_json_error *error)
 {
     static const ProtobufCFieldDescriptor strict = { .name = "strict",
                                                      .label = PROTOBUF_C_LABEL_NONE,
@@ -120,16 +120,19 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
         edge_json_ignored_add(ignored, "?", name);
         return MESH_OK;
     }
+    if (field != NULL && field->label == PROTOBUF_C_LABEL_REPEATED) {
+        mesh_buf *list = &lists[field - desc->fields];
+        mesh_buf_puts(list, list->size > 0 ? "," : "");
+        return put_value(field, text, list, error);
+    }
     mesh_buf_puts(out, out->size > 1 ? "," : "");
     edge_json_print_string(name, out);
     mesh_buf_puts(out, ":");
-    mesh_err err = MESH_OK;
     if (as) {
         edge_json_print_string(text, out);
-    } else {
-        err = put_value(field, text, out, error);
+        return MESH_OK;
     }
-    return err;
+    return put_value(field, text, out, error);
 }
 
 /* Removes the first "name=value" from the query and returns it. The result may be empty. */
@@ -160,13 +163,25 @@ static mesh_err put_query(const char *type, mesh_slice query, mesh_arena *arena,
                           edge_json_ignored *ignored, edge_json_error *error)
 {
     const ProtobufCFieldDescriptor *body = edge_json_find_body(&client__request__descriptor, type);
-    mesh_err err = body != NULL ? MESH_OK : refuse(error, FAULT_UNKNOWN_TYPE, UNKNOWN);
+    if (body == NULL) {
+        return refuse(error, FAULT_UNKNOWN_TYPE, UNKNOWN);
+    }
+    const ProtobufCMessageDescriptor *desc = body->descriptor;
+    mesh_buf *lists = mesh_arena_alloc(arena, desc->n_fields * sizeof *lists);
+    mesh_err err = MESH_OK;
     mesh_buf_puts(out, "{");
     while (err == MESH_OK && query.size > 0) {
         mesh_slice argument = next_argument(&query);
         if (argument.size > 0) {
-            err = put_argument(body->descriptor, argument, arena, out, ignored, error);
+            err = put_argument(desc, argument, arena, lists, out, ignored, error);
         }
+    }
+    for (unsigned i = 0; i < desc->n_fields; i++) {
+        if (lists[i].size > 0) {
+            mesh_buf_printf(out, "%s\"%s\":[%.*s]", out->size > 1 ? "," : "", desc->fields[i].name, (int)lists[i].size,
+                            (const char *)lists[i].data);
+        }
+        mesh_buf_fini(&lists[i]);
     }
     mesh_buf_puts(out, "}");
     return err;

@@ -116,6 +116,11 @@ static unsigned route_api_request(edge_http_head *head)
     if (head->method == EDGE_OPTIONS) {
         return 204;
     }
+    bool poll = is_path(head->path, "/v1/poll");
+    if ((poll || is_path(head->path, "/v1/events")) && head->method != (poll ? EDGE_POST : EDGE_GET)) {
+        head->allow = poll ? "POST, OPTIONS" : "GET, OPTIONS";
+        return refuse(head, 405, poll ? "only POST is allowed" : "only GET is allowed");
+    }
     bool file = edge_http_head_starts(head->path, EDGE_MEDIA_PATH);
     bool may = file ? head->method == EDGE_PUT || head->method == EDGE_HEAD : head->method == EDGE_POST;
     if (!may && head->method != EDGE_GET) {

@@ -88,9 +88,10 @@ static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *fie
         break;
     case PROTOBUF_C_TYPE_UINT32:
         mesh_buf_printf(out, "\"type\":\"integer\",\"minimum\":0,\"maximum\":%u", max > 0 ? max : UINT32_MAX);
+        mesh_buf_puts(out, max > 0 ? "" : ",\"format\":\"int64\""); /* generators default to a signed 32-bit type */
         break;
     case PROTOBUF_C_TYPE_UINT64:
-        mesh_buf_puts(out, "\"type\":\"integer\",\"minimum\":0,\"maximum\":");
+        mesh_buf_puts(out, "\"type\":\"integer\",\"format\":\"int64\",\"minimum\":0,\"maximum\":");
         edge_json_print_uint(EDGE_JSON_INT_MAX, out);
         break;
     case PROTOBUF_C_TYPE_FIXED64:

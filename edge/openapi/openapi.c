@@ -6,11 +6,11 @@
 #include "edge/auth/request_types.h"
 #include "edge/openapi/json_schema.h"
 
-static void put_answer(edge_json_schemas *to, const char *name, mesh_buf *out)
+static void put_json_content(edge_json_schemas *to, const char *name, mesh_buf *out)
 {
     const ProtobufCFieldDescriptor *event =
         protobuf_c_message_descriptor_get_field_by_name(&client__event__descriptor, name);
-    mesh_buf_puts(out, "{\"application/json\":{\"schema\":{\"allOf\":[");
+    mesh_buf_puts(out, "\"application/json\":{\"schema\":{\"allOf\":[");
     edge_json_schema_refer(to, event->descriptor, out);
     mesh_buf_puts(
         out,
@@ -18,14 +18,14 @@ static void put_answer(edge_json_schemas *to, const char *name, mesh_buf *out)
         "\"id\":{\"description\":\"Has no meaning over HTTP.\",\"type\":\"integer\"},"
         "\"type\":{\"description\":\"The type of the response.\",\"const\":\"");
     edge_json_schema_put_type(name, out);
-    mesh_buf_puts(out, "\"}}}]}}}");
+    mesh_buf_puts(out, "\"}}}]}}");
 }
 
 static void put_answers(edge_json_schemas *to, const char *name, mesh_buf *out)
 {
-    mesh_buf_puts(out, "\"responses\":{\"200\":{\"description\":\"Success.\",\"content\":");
-    put_answer(to, name, out);
-    mesh_buf_puts(out, "},\"default\":{\"$ref\":\"#/components/responses/Error\"}}}");
+    mesh_buf_puts(out, "\"responses\":{\"200\":{\"description\":\"Success.\",\"content\":{");
+    put_json_content(to, name, out);
+    mesh_buf_puts(out, "}},\"default\":{\"$ref\":\"#/components/responses/Error\"}}}");
 }
 
 /* Whether the space-separated list `words` contains word. */
@@ -41,6 +41,18 @@ static bool has_word(const char *words, const char *word)
     return true;
 }
 
+/* Appends the schema of a request's field. An empty ID counts as absent, so a required ID must not be empty. */
+static void put_field(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc,
+                      const ProtobufCFieldDescriptor *field, bool required, mesh_buf *out)
+{
+    edge_json_schema_put_field(to, desc, field, out);
+    if (required && field->label != PROTOBUF_C_LABEL_REPEATED &&
+        (edge_json_schema_is_id(field->name) || edge_json_schema_is_user(field->name))) {
+        out->size--; /* reopens the schema */
+        mesh_buf_puts(out, ",\"minLength\":1}");
+    }
+}
+
 /* Appends a schema that requires the space-separated fields in `needs`. It repeats their definitions, because
  * openapi-typescript ignores `required` for a property that another member of allOf defines. */
 static void put_required(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, const char *needs,
@@ -53,7 +65,7 @@ static void put_required(edge_json_schemas *to, const ProtobufCMessageDescriptor
     for (unsigned i = 0; i < desc->n_fields; i++) {
         if (has_word(needs, desc->fields[i].name)) {
             mesh_buf_printf(out, "%s\"%s\":", comma, desc->fields[i].name);
-            edge_json_schema_put_field(to, desc, &desc->fields[i], out);
+            put_field(to, desc, &desc->fields[i], true, out);
             comma = ",";
         }
     }
@@ -90,18 +102,24 @@ static void put_parameters(edge_json_schemas *to, const ProtobufCMessageDescript
         const char *name = desc->fields[i].name;
         mesh_buf_printf(out, ",{\"name\":\"%s\",\"in\":\"query\",%s", name,
                         has_word(needs, name) ? "\"required\":true," : "");
-        edge_json_schema_put_description(desc, name, out);
+        if (desc->fields[i].type == PROTOBUF_C_TYPE_MESSAGE || edge_json_is_object_field(&desc->fields[i])) {
+            /* Still listed, because the clients generated from 1.0.0 have an argument for it. */
+            mesh_buf_puts(out, "\"deprecated\":true,\"description\":\"A query cannot hold an object. Use POST.\",");
+        } else {
+            edge_json_schema_put_description(desc, name, out);
+        }
         mesh_buf_puts(out, "\"schema\":");
-        edge_json_schema_put_field(to, desc, &desc->fields[i], out);
+        put_field(to, desc, &desc->fields[i], has_word(needs, name), out);
         mesh_buf_puts(out, "}");
     }
     mesh_buf_puts(out, "],");
 }
 
-/* Appends the tag and summary of the request, and the permission that an API key needs for it. */
+/* Appends the tag and summary of the request, and the credentials and permission that it needs. */
 static void put_about(uint32_t request, mesh_buf *out)
 {
     const edge_request_type *type = edge_request_types_get(request);
+    mesh_buf_puts(out, (type->flags & EDGE_REQUEST_PUBLIC) != 0 ? "\"security\":[]," : "");
     mesh_buf_printf(out, "\"tags\":[\"%s\"],", edge_json_schema_tag(request));
     mesh_buf_printf(out, "\"summary\":\"%s\",", type->summary);
     if (type->permission != EDGE_RIGHT_NONE) {
@@ -109,11 +127,6 @@ static void put_about(uint32_t request, mesh_buf *out)
         mesh_buf_printf(out, "\"description\":\"An API key needs the `%s` %s.\",",
                         edge_permissions_name(type->permission), also_admin ? "and `admin` permissions" : "permission");
     }
-}
-
-static void put_security(const edge_request_type *type, mesh_buf *out)
-{
-    mesh_buf_puts(out, (type->flags & EDGE_REQUEST_PUBLIC) != 0 ? "\"security\":[]," : "");
 }
 
 static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *request, mesh_buf *out)
@@ -135,12 +148,10 @@ static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *requ
     mesh_buf_puts(out, "{\"$ref\":\"#/components/schemas/As\"},{\"$ref\":\"#/components/schemas/Strict\"}");
     put_needs(to, fields, type->required, out);
     mesh_buf_puts(out, "]}}}},");
-    put_security(type, out);
     put_about(request->id, out);
     put_answers(to, type->response, out);
     if (edge_request_types_accepts_get(type)) {
         mesh_buf_printf(out, ",\"get\":{\"operationId\":\"get_%s\",", request->name);
-        put_security(type, out);
         put_about(request->id, out);
         put_parameters(to, request->descriptor, type->required, out);
         put_answers(to, type->response, out);
@@ -158,7 +169,7 @@ static const char HEAD[] =
     "`hello`.\",\"requestBody\":{\"required\":true,\"content\":"
     "{\"application/x-ndjson\":{\"schema\":{\"type\":\"string\"}}}},\"responses\":{\"200\":{\"description\":\"The "
     "queued frames, ending with `polled`.\",\"content\":{\"application/x-ndjson\":{\"schema\":{\"type\":\"string\"}}}},"
-    "\"default\":{\"$ref\":\"#/components/responses/Error\"}}}},"
+    "\"default\":{\"$ref\":\"#/components/responses/SessionError\"}}}},"
     "\"/v1/events\":{\"get\":{\"operationId\":\"events\",\"tags\":[\"Connection\"],\"description\":\"Server-sent "
     "events, for receive-only "
     "clients. Each event is one "
@@ -169,13 +180,15 @@ static const char HEAD[] =
     "received, to resume the stream.\",\"schema\":{\"type\":\"string\"}}],"
     "\"responses\":{\"200\":{\"description\":\"An event "
     "stream.\",\"content\":{\"text/event-stream\":{\"schema\":{\"type\":"
-    "\"string\"}}}},\"default\":{\"$ref\":\"#/components/responses/Error\"}}}}";
+    "\"string\"}}}},\"default\":{\"$ref\":\"#/components/responses/SessionError\"}}}}";
 
+#define RETRY_AFTER "\"headers\":{\"Retry-After\":{\"schema\":{\"type\":\"integer\"}}}"
+#define USER_ID "\"type\":\"string\",\"pattern\":\"^[!-~]{1,255}$\""
 /* JSON Schema of the fields `as` and `as_name`, with which an API key acts as another user. */
 static const char AS[] =
     "\"As\":{\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
-    "\"as\":{\"type\":\"string\",\"description\":\"The user to act as. Defaults to the key's own user.\"},"
-    "\"as_name\":{\"type\":\"string\",\"description\":\"The sender name to show on the message.\"}}}";
+    "\"as\":{" USER_ID ",\"description\":\"The user to act as. Defaults to the key's own user.\"},"
+    "\"as_name\":{\"type\":\"string\",\"minLength\":1,\"description\":\"The sender name to show on the message.\"}}}";
 #define ABOUT_STRICT                                                                                                   \
     "\"description\":\"Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields.\""
 /* JSON Schema of the request and response fields that concern unknown fields (edge/codec/json_ignored.h). */
@@ -188,7 +201,7 @@ static const char UNKNOWN_FIELDS[] =
     "ignored_fields.\"}}}";
 static const char PARAMETERS[] =
     "\"parameters\":{\"as\":{\"name\":\"as\",\"in\":\"query\",\"description\":\"The user that an API key acts as.\","
-    "\"schema\":{\"type\":\"string\"}},"
+    "\"schema\":{" USER_ID "}},"
     "\"strict\":{\"name\":\"strict\",\"in\":\"query\"," ABOUT_STRICT ",\"schema\":{\"type\":\"boolean\"}}},";
 
 /* Appends the list of tags, in the order of the request table. */
@@ -229,10 +242,12 @@ void edge_openapi(mesh_buf *out)
     mesh_buf_puts(out, "\"securitySchemes\":{\"token\":{\"type\":\"http\",\"scheme\":\"bearer\","
                        "\"bearerFormat\":\"JWT\"},\"key\":{\"type\":\"http\",\"scheme\":\"bearer\","
                        "\"description\":\"An API key, created with `parley key "
-                       "make`.\"}},\"responses\":{\"Error\":{\"description\":\"The request failed.\",\"headers\":"
-                       "{\"Retry-After\":{\"schema\":{\"type\":\"integer\"}}},\"content\":");
-    put_answer(&to, "error", out);
-    mesh_buf_puts(out, "}},\"schemas\":{");
+                       "make`.\"}},\"responses\":{\"Error\":{\"description\":\"The request failed.\"," RETRY_AFTER
+                       ",\"content\":{");
+    put_json_content(&to, "error", out);
+    mesh_buf_puts(out, "}},\"SessionError\":{\"description\":\"An `error` frame.\"," RETRY_AFTER ",\"content\":{");
+    put_json_content(&to, "error", out);
+    mesh_buf_puts(out, ",\"application/x-ndjson\":{},\"text/event-stream\":{}}}},\"schemas\":{");
     mesh_buf_puts(out, AS);
     mesh_buf_puts(out, UNKNOWN_FIELDS);
     mesh_buf_puts(out, ",");

@@ -211,7 +211,7 @@ test('CORS allows only the configured origins', async () => {
 
 // Returns a function that asserts that a value matches a schema, which may refer to `document`.
 function schemaAsserter(document) {
-  const ajv = new Ajv({ strict: false });
+  const ajv = new Ajv({ strict: false, formats: { int64: true } });
   ajv.addSchema(document, 'api');
   const compiled = new Map();
   return (schema, value, what) => {
@@ -453,9 +453,7 @@ test('every request type has an HTTP path or can be sent in a poll', async () =>
 
 test('WebSocket frames match /v1/asyncapi.json', async () => {
   const document = JSON.parse((await request(port, '/v1/asyncapi.json')).text);
-  const rules = new Draft7({ strict: false, validateFormats: false, meta: false, validateSchema: false }).compile(
-    asyncapi.schemas['3.0.0'],
-  );
+  const rules = new Draft7({ strict: false, meta: false, validateSchema: false }).compile(asyncapi.schemas['3.0.0']);
   assert.ok(rules(document), JSON.stringify(rules.errors?.slice(0, 5)));
   assert.ok(!rules({ ...document, channels: { socket: 1 } }));
   const assertMatches = schemaAsserter(document);

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import Ajv from 'ajv/dist/2020.js';
 import generateTypes, { astToString } from 'openapi-typescript';
 import ts from 'typescript';
 import { startServer } from '../lib/server.mjs';
@@ -83,6 +84,69 @@ test('the schemas state the defaults of omitted enums', () => {
     assert.equal(components.schemas.Error.properties.retry.default, 'no');
     assert.equal(components.schemas.ListedChat.properties.kind.default, 'group');
   }
+});
+
+test('integers that can exceed 31 bits have the format int64', () => {
+  const { Message, Attachment, History } = openapi.components.schemas;
+  assert.equal(Message.properties.ts_ms.format, 'int64');
+  assert.equal(Attachment.properties.width.format, 'int64');
+  assert.equal(History.properties.limit.format, undefined);
+});
+
+const get = (path) => fetch(`${server.url}${path}`, { headers: { Authorization: `Bearer ${server.token('ann')}` } });
+
+test('the schemas reject an empty ID where the server does', () => {
+  const { components, paths } = openapi;
+  const ajv = new Ajv({ strict: false, formats: { int64: true } });
+  const isValid = ajv.compile({ ...paths['/v1/send'].post.requestBody.content['application/json'].schema, components });
+  const send = { chat: 'c', to: '', client_msg_id: 'm', as: 'ann' };
+  assert.ok(isValid(send));
+  for (const field of ['chat', 'client_msg_id', 'as', 'as_name']) assert.ok(!isValid({ ...send, [field]: '' }), field);
+  const chat = paths['/v1/history'].get.parameters.find(({ name }) => name === 'chat');
+  for (const { schema } of [chat, components.parameters.as]) assert.ok(!ajv.validate(schema, ''));
+});
+
+test('a query holds an array as a repeated parameter', async () => {
+  const headers = { Authorization: `Bearer ${server.token('ann')}` };
+  const ids = [];
+  for (const client_msg_id of ['first', 'second']) {
+    const body = JSON.stringify({ client_msg_id, members: ['bob'] });
+    ids.push((await (await fetch(`${server.url}/v1/chat.create`, { method: 'POST', headers, body })).json()).chat);
+  }
+  const heads = async (query) => (await (await get(`/v1/heads?${query}`)).json()).chats.map(({ chat }) => chat).sort();
+  assert.deepEqual(await heads(`chats=${ids[0]}`), [ids[0]]);
+  assert.deepEqual(await heads(`chats=${ids[0]}&strict=true&chats=${ids[1]}`), ids.sort());
+});
+
+test('the query parameters that need POST are deprecated', async () => {
+  for (const [path, operations] of Object.entries(openapi.paths)) {
+    for (const { name, schema, deprecated = false } of operations.get?.parameters ?? []) {
+      if (!['array', 'object'].includes(schema?.type)) continue;
+      assert.equal(/use POST/.test(await (await get(`${path}?${name}=x`)).text()), deprecated, `${path} ${name}`);
+    }
+  }
+});
+
+test('the errors of long polls and event streams have a documented content type', async () => {
+  for (const [method, path] of Object.entries({ post: '/v1/poll', get: '/v1/events' })) {
+    const { status, headers } = await fetch(`${server.url}${path}?device=`, { method });
+    const { content } = openapi.components.responses[openapi.paths[path][method].responses.default.$ref.split('/')[3]];
+    assert.ok(status >= 400 && headers.get('Content-Type') in content, path);
+  }
+});
+
+test('a long poll or an event stream with the wrong method gets 405', async () => {
+  const allowed = async (method, path) => {
+    const { status, headers } = await fetch(server.url + path, { method });
+    return [status, headers.get('Allow')];
+  };
+  assert.deepEqual(await allowed('GET', '/v1/poll'), [405, 'POST, OPTIONS']);
+  assert.deepEqual(await allowed('POST', '/v1/events'), [405, 'GET, OPTIONS']);
+});
+
+test('every page size states its maximum', () => {
+  for (const [name, { properties }] of Object.entries(openapi.components.schemas))
+    if (properties.limit) assert.ok(properties.limit.maximum <= 200, name);
 });
 
 test('the validation of recorded traffic finds missing and undeclared fields', () => {

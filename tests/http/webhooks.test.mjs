@@ -468,7 +468,7 @@ test('the backend receives an undelivered event for an offline recipient', async
 
 test('all webhook requests match /v1/openapi.json', async () => {
   const document = await (await fetch(`http://127.0.0.1:${cluster.port}/v1/openapi.json`)).json();
-  const ajv = new Ajv({ strict: false });
+  const ajv = new Ajv({ strict: false, formats: { int64: true } });
   ajv.addSchema(document, 'api');
   const fits = (name, calls) => {
     const { schema } = document.webhooks[name].post.requestBody.content['application/json'];

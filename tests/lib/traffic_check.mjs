@@ -23,7 +23,7 @@ function closed(schema, named, isPart = false) {
 
 // Returns a function that lists the violations of one recorded exchange.
 export function validatorOf({ paths, webhooks, components }) {
-  const ajv = new Ajv({ strict: false, allErrors: true, validateSchema: false });
+  const ajv = new Ajv({ strict: false, formats: { int64: true }, allErrors: true, validateSchema: false });
   const compiled = new Map();
   function definitionOf({ webhook, path, status, body }) {
     if (webhook) return webhooks['before' in JSON.parse(body) ? 'before' : 'events'].post.requestBody;

@@ -79,7 +79,7 @@ TEST(query_string_is_converted_to_a_frame)
     expect_frame("history", "chat=%0", NULL, "malformed the query has an invalid percent escape");
     expect_frame("history", "chat=%00", NULL, "malformed the query has an invalid percent escape");
     expect_frame("history", "chat=a&chat=b", NULL, "malformed duplicate field near byte 18");
-    expect_frame("watch", "users=ann", NULL, "invalid use POST to send an array or an object");
+    expect_frame("keys.query", "users=ann&known=x", NULL, "invalid use POST to send an object");
     expect_frame("nothing", "", NULL, "unknown_type unknown request type; see /v1/openapi.json");
 }
 
