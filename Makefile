@@ -228,7 +228,7 @@ driver-%: always
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, bare Debian, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
 LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-web long-random long-fuzz long-bench \
-    long-upgrade long-dist long-docs long-helm long-debian12 long-debian13
+    long-upgrade long-dist long-docs long-helm long-openapi long-debian12 long-debian13
 check-long:
 	$(MAKE) -j1 -k $(LONG)
 
@@ -281,6 +281,11 @@ long-helm:
 	$(MAKE) -s -j$(JOBS) MODE=release all
 	node tests/helm/long/api_server.test.mjs
 	PARLEY=build/release/parley node tests/helm/long/pods.test.mjs
+
+long-openapi:
+	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) $(TEST_B)/parley
+	PARLEY=$(TEST_B)/parley node tests/openapi/long/clients.test.mjs
+	PARLEY=$(TEST_B)/parley node tests/openapi/long/schemathesis.test.mjs
 
 # The upgrade from 0.1.0. long-random covers the previous release.
 long-upgrade:

@@ -9,6 +9,7 @@
 #   python         the libraries and tools of the Python SDK, from PyPI, in ~/.cache/parley/python
 #   s3             SeaweedFS, without which the tests against a real S3 server are skipped
 #   helm           Helm and a Kubernetes API server, for `make long-helm`
+#   openapi        Go, a JDK, Maven and Schemathesis, for `make long-openapi`
 #   docs           MkDocs, for `make docs`
 #   long           all of the above, and the tools of `make check-long`
 #   peers          for `make bench-peers`
@@ -195,6 +196,14 @@ print(f"# {sys.version_info[:2]}", *project["dependencies"], *project["optional-
     echo "$wanted" >"$dir/installed.txt"
 }
 
+# Hypothesis is pinned too, because its version determines which requests a seed generates.
+install_schemathesis() {
+    local dir=$programs/schemathesis
+    [ -x "$dir/bin/pip" ] || /usr/bin/python3 -m venv "$dir"
+    "$dir/bin/pip" install -q --disable-pip-version-check schemathesis==4.32.5 hypothesis==6.179.0 ||
+        die "pip could not install Schemathesis"
+}
+
 add_swift() {
     want+=("${runner_packages[@]}")
     if command -v swift >/dev/null; then
@@ -238,9 +247,15 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             install_from_conda kubernetes-server kube-apiserver
             install_from_conda etcd etcd
             ;;
+        openapi)
+            add_groups kotlin # for the JDK and Maven, which downloads the generator
+            want+=(iproute2 python3-venv)
+            command -v go >/dev/null || want+=(golang-go)
+            with_schemathesis=1
+            ;;
         docs) want+=(mkdocs mkdocs-material python3-pymdownx) ;;
         long)
-            add_groups test dart kotlin swift python s3 helm docs
+            add_groups test dart kotlin swift python s3 helm openapi docs
             want+=("${long_packages[@]}")
             install_from_conda geckodriver geckodriver                    # drives Firefox
             install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
@@ -251,7 +266,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
             ;;
         *)
-            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|s3|helm|docs|long|peers]…" >&2
+            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|s3|helm|openapi|docs|long|peers]…" >&2
             exit 2
             ;;
         esac
@@ -282,9 +297,10 @@ install_packages() { # those in `want` that are missing
     [ -z "${others[*]}" ] || apt_get install --no-remove "${others[@]}"
 }
 
-want=("${run_packages[@]}") with_python=''
+want=("${run_packages[@]}") with_python='' with_schemathesis=''
 # npm installs the libraries of the web app, the lint tools and the test dependencies.
 command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
 add_groups "$@"
 install_packages
 [ -z "$with_python" ] || install_python
+[ -z "$with_schemathesis" ] || install_schemathesis

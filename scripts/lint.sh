@@ -96,12 +96,13 @@ step_swift() {
 }
 
 step_python() (
-    is_needed '^sdk/python/' || exit 0
-    files '^sdk/python/' >/dev/null && has_tool "$SDK_PYTHON" python && cd sdk/python || exit
-    [ -z "${LINT_FIX:-}" ] || exec "$SDK_PYTHON" -m ruff format --quiet
+    is_needed '^(sdk/python|tests/openapi)/' || exit 0
+    files '^(sdk/python|tests/openapi)/' >/dev/null && has_tool "$SDK_PYTHON" python && cd sdk/python || exit
+    paths=(. ../../tests/openapi)
+    [ -z "${LINT_FIX:-}" ] || exec "$SDK_PYTHON" -m ruff format --quiet "${paths[@]}"
     status=0
-    "$SDK_PYTHON" -m ruff format --quiet --diff || status=1
-    "$SDK_PYTHON" -m ruff check --quiet || status=1
+    "$SDK_PYTHON" -m ruff format --quiet --diff "${paths[@]}" || status=1
+    "$SDK_PYTHON" -m ruff check --quiet "${paths[@]}" || status=1
     "$SDK_PYTHON" -m mypy --no-error-summary || status=1
     exit "$status"
 )

@@ -1,28 +1,10 @@
-// Renders the chart, and moves a test file into namespaces of its own, from which it can reach no real cluster.
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
+// Renders the chart, and runs the Kubernetes tools.
+import { execFile } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { tempDir } from '../lib/cluster.mjs';
 
 export const chart = resolve('packaging/helm');
-
-/** Runs the calling file again with a new network and process tree. Returns only there. Needs root. */
-export function isolate() {
-  if (process.argv[2] !== 'isolated') {
-    const unshare = ['unshare', '--net', '--pid', '--mount-proc', '--kill-child'];
-    const words = [
-      '--pdeathsig',
-      'KILL',
-      ...unshare,
-      process.execPath,
-      ...process.execArgv,
-      process.argv[1],
-      'isolated',
-    ];
-    process.exit(spawnSync('setpriv', words, { stdio: 'inherit' }).status ?? 1);
-  }
-  execFileSync('ip', ['link', 'set', 'lo', 'up']);
-}
 
 const programs = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'parley');
 const packages = ['kubernetes-helm', 'kubernetes-client', 'kubernetes-server', 'etcd'];

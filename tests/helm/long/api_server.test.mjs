@@ -4,7 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { run, sleep, until } from '../../lib/cluster.mjs';
-import { chart, env, isolate, template, tool } from '../chart.mjs';
+import { isolate } from '../../lib/isolate.mjs';
+import { chart, env, template, tool } from '../chart.mjs';
 
 isolate();
 
