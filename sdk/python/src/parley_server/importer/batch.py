@@ -90,6 +90,8 @@ class Batch:
 
     def _fields(self, message: Message, part: int) -> Json:
         stage, author = self._target.stage, actor(self._chat, message.author)
+        if not author:
+            self._drop("author", message, "not one of the direct chat's users, so the key's user sends under that name")
         fields = {
             "as": author,
             "as_name": message.alias or (None if author and not self._is_channel else stage.users.name(message.author)),

@@ -1,6 +1,6 @@
 """Creates users and chats, and updates members, roles and rules."""
 
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import partial
 from itertools import islice
 
@@ -22,9 +22,13 @@ class _Skip(Exception):
 
 def import_all(target: Target) -> None:
     stage = target.stage
+    earlier = dict(target.imported_chats())
+    for chat in stage.deleted_chats:
+        if id := earlier.get(target.id_of(chat)):
+            stage.report.error(id, "it was deleted or disabled after an earlier import; remove it with chat.delete")
     target.each(partial(_import_user, target), stage.users.profiles)
     largest_first = sorted(stage.chats.values(), key=lambda chat: -stage.size(chat).total())
-    target.each(partial(_import_chat, target), largest_first)
+    target.each(partial(_import_chat, target, earlier), largest_first)
 
 
 def _import_user(target: Target, user: str) -> None:
@@ -33,13 +37,20 @@ def _import_user(target: Target, user: str) -> None:
     if user in target.stage.users.mapped and target.attempt("user", user, "user.set", user=user):
         card = target.attempt("profile", user, "card", user=user) or {}
         profile = {key: value for key, value in profile.items() if key not in card}
+    elif "name" in profile:
+        with suppress(ParleyError):  # the user is new
+            if (name := target.request("card", user=user).get("name")) not in (None, user, profile["name"]):
+                reason = "this ID existed with another name; if that is another person, use --delete and --user-map"
+                target.stage.report.drop("name", f"{user} was {name}", reason)
     if not target.attempt("profile", user, "user.set", user=user, **profile):
         target.attempt("user", user, "user.set", user=user, name=profile.get("name"))
     target.progress(1)
 
 
-def _import_chat(target: Target, chat: Chat) -> None:
+def _import_chat(target: Target, earlier: dict[str, str], chat: Chat) -> None:
     try:
+        if id := earlier.get(target.id_of(chat)):
+            _match_earlier(target, chat, id)
         summary = _open(target, chat)
         pages = target.pages("history", chat=summary["chat"], from_start=True, limit=200)
         with closing(Stored(target.stage.source, pages)) as stored:
@@ -53,6 +64,21 @@ def _import_chat(target: Target, chat: Chat) -> None:
         target.stage.report.error(f"{chat.label} (messages: {count:,})", f"the chat is skipped: {error}")
 
 
+def _members(target: Target, id: str) -> dict[str, Json]:
+    return {one["user"]: one for page in target.pages("members", chat=id) for one in page.get("members", ())}
+
+
+def _match_earlier(target: Target, chat: Chat, id: str) -> None:
+    """A direct chat's ID depends on its users, so a change of members would create a second copy of the history."""
+    if id != target.id_of(chat):
+        if (users := set(_members(target, id))) != chat.members:
+            pair = " and ".join(sorted(users))
+            raise _Skip(f"it was imported as the direct chat of {pair}; use the same --user-map as before, or --delete")
+        chat.direct = True
+    elif chat.direct:
+        target.stage.make_group(chat)
+
+
 def _joins_last(target: Target, chat: Chat) -> bool:
     """The server delivers every entry to every member of a group, which would take most of a large import's time."""
     members = len(chat.members)
@@ -61,7 +87,13 @@ def _joins_last(target: Target, chat: Chat) -> bool:
 
 def _update_group(target: Target, chat: Chat, summary: Json, stored: Stored) -> None:
     was_open = summary["rules"].get("join") == "anyone"
-    is_open = chat.public and (was_open or target.open_public) if chat.described else was_open
+    is_older = target.stage.end_ms > 0 and stored.has_message_after(target.stage.end_ms)
+    if is_older:
+        for user in sorted(chat.members - _members(target, summary["chat"]).keys()):
+            reason = "not added, because the chat has later messages than this export"
+            target.stage.report.drop("member", f"{chat.label} {user}", reason)
+            chat.members.remove(user)
+    is_open = chat.public and (was_open or (target.open_public and not is_older)) if chat.described else was_open
     joins_last = _joins_last(target, chat)
     # Removals come first, because a removed member can read everything up to the removal.
     _update_members(target, chat, summary, only_remove=joins_last)
@@ -118,9 +150,16 @@ def _check(target: Target, chat: Chat, id: str, stored: Stored) -> None:
 
 def _update_members(target: Target, chat: Chat, summary: Json, *, only_remove: bool) -> None:
     id = summary["chat"]
-    current = {one["user"]: one for page in target.pages("members", chat=id) for one in page.get("members", ())}
+    current = _members(target, id)
     unlisted = {user for user, member in current.items() if user not in chat.members and not member.get("app")}
     left = sorted(unlisted if chat.all_members else unlisted & (chat.excluded | target.stage.users.deactivated))
+    if chat.described:
+        if unlisted and chat.damaged:
+            raise _Skip(f"the export is damaged, so it does not show whether {min(unlisted)} has left")
+        for user in sorted(unlisted.difference(left)):
+            target.stage.report.drop("member", f"{chat.label} {user}", "kept, although the export lists no members")
+    for user in left:
+        target.stage.report.drop("member", f"{chat.label} {user}", "removed, because the export no longer lists them")
     joined = [] if only_remove else sorted(chat.members - current.keys())
     if joined and len(current) + len(joined) > _GROUP_MAX + 1 and not summary.get("channel"):
         target.request("chat.convert", chat=id, channel=True)

@@ -78,6 +78,8 @@ class History:
         part = parts[stored.part]
         if len(part.files) != stored.files:
             self._drop("file", stored.id, "the files of an imported message cannot change")
+        elif self._target.downloader and stored.links > sum(file.external for file in part.files):
+            self._drop("file", stored.id, "an earlier run imported it as a link; to copy it, use --delete first")
         # Without a new edit time, a text with mentions differs because a user has a new name.
         if digest(part.body) != stored.digest and (part.edited_ms > stored.edited_ms or not part.mentions):
             fields = {"body": part.body, "mentions": part.mentions, "mention_all": part.mention_all}

@@ -16,6 +16,7 @@ class Chat:
     name: str = ""
     creator: str = ""
     members: set[str] = field(default_factory=set)
+    other_lists: list[set[str]] = field(default_factory=list)  # of members, if the input has the chat several times
     roles: dict[str, str] = field(default_factory=dict)
     excluded: set[str] = field(default_factory=set)  # have left, or are banned
     metadata: Json = field(default_factory=dict)
@@ -23,6 +24,7 @@ class Chat:
     public: bool = False
     read_only: bool = False
     described: bool = True  # False if the export only refers to the chat
+    damaged: bool = False  # an unreadable part of the export may list members
     all_members: bool = True  # a user who is not listed has left
     all_messages: bool = True  # a message that is missing within the export's period was deleted
 

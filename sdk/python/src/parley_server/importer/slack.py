@@ -112,7 +112,10 @@ class SlackReader:
         )
         if kind == "mpims.json":
             chat.name = ", ".join(sorted(map(self._users.name, chat.members)))
-        chat = self._stage.chats.setdefault(chat.id, chat)
+        if (first := self._stage.chats.setdefault(chat.id, chat)) is not chat:
+            first.other_lists.append(chat.members)
+            first.public &= chat.public
+            chat = first
         for pin in record.get("pins") or ():
             with self._report.record("pin", where):
                 user = self._users.id(pin["user"]) if pin.get("user") else ""

@@ -61,6 +61,7 @@ class Stage:
         self.users = users
         self.report = report
         self.chats: dict[str, Chat] = {}
+        self.deleted_chats: list[Chat] = []
         self.end_ms = 0  # the time of the export's last message
         self._progress = progress
         self._copy_files = copy_files
@@ -100,6 +101,7 @@ class Stage:
         self._place_reactions()
         pairs: set[frozenset[str]] = set()
         for _, chat in sorted(self.chats.items()):
+            self._reconcile_members(chat)
             self._fit_chat(chat, pairs)
             self._fit_reactions(chat)
             for id, *_ in self.pins(chat)[:-_PINS_MAX]:
@@ -107,6 +109,16 @@ class Stage:
                 self._db.run("DELETE FROM pins WHERE chat = ? AND id = ?", chat.id, id)
             for id in self.deletions(chat):
                 self._empty(chat, id)
+
+    def make_group(self, chat: Chat) -> None:
+        drop = self.report.drop
+        chat.direct = False
+        chat.excluded |= chat.members & self.users.deactivated
+        for user in sorted(chat.members & chat.excluded):
+            drop("member", f"{chat.label} {user}", "the user is deactivated, banned or only invited")
+        chat.members -= chat.excluded
+        if chat.described and not chat.members:
+            drop("members", chat.label, "the export lists none; add users who should read this chat")
 
     def size(self, chat: Chat) -> Counter[str]:
         sql = "SELECT count(*) FROM {} WHERE chat = ?"
@@ -182,6 +194,15 @@ class Stage:
             self.report.drop("file", f"{where}: {file.name}", f"imported as a link: {reason}")
         return bool(url)
 
+    def _reconcile_members(self, chat: Chat) -> None:
+        """Exports have no date, so a user who is missing from one of several lists may have left."""
+        lists = [members for members in (chat.members, *chat.other_lists) if members] or [set()]
+        chat.members = set.intersection(*lists)
+        for user in sorted(set.union(*lists) - chat.members):
+            chat.direct = False
+            reason = "the input has several member lists, and one lacks this user; import the newest export on its own"
+            self.report.error(f"{chat.label} {user}", reason)
+
     def _fit_chat(self, chat: Chat, pairs: set[frozenset[str]]) -> None:
         drop = self.report.drop
         if len(name := one_line(chat.name)) > _CHAT_NAME_MAX:
@@ -191,18 +212,16 @@ class Stage:
             drop("custom fields", chat.label, f"they exceed {_CHAT_METADATA_MAX:,} bytes")
         chat.metadata = metadata or {}
         chat.direct = chat.direct and len(chat.members) in (1, 2)
+        if chat.direct and (chat.read_only or chat.members & chat.excluded):
+            drop("direct chat", chat.label, "imported as a group, because it is frozen or a user has no access")
+            chat.direct = False
         if chat.direct and frozenset(chat.members) in pairs:
             drop("direct chat", chat.label, "imported as a group, because its users have another direct chat")
             chat.direct = False
         if chat.direct:
             pairs.add(frozenset(chat.members))
-            return
-        chat.excluded |= chat.members & self.users.deactivated
-        for user in sorted(chat.members & chat.excluded):
-            drop("member", f"{chat.label} {user}", "the user is deactivated, banned or only invited")
-        chat.members -= chat.excluded
-        if chat.described and not chat.members:
-            drop("members", chat.label, "the export lists none; add users who should read this chat")
+        else:
+            self.make_group(chat)
 
     def _place_reactions(self) -> None:
         if not self._db.run("SELECT 1 FROM reactions WHERE chat IS NULL LIMIT 1"):

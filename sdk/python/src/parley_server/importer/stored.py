@@ -9,7 +9,7 @@ from .model import Json
 from .text import digest
 
 _SCHEMA = """
-CREATE TABLE messages (id, part, seq INTEGER PRIMARY KEY, ts_ms, author, edited_ms, digest, files, deleted);
+CREATE TABLE messages (id, part, seq INTEGER PRIMARY KEY, ts_ms, author, edited_ms, digest, files, links, deleted);
 CREATE INDEX by_id ON messages (id, part);
 CREATE TABLE reactions (seq, user, reaction, PRIMARY KEY (seq, user, reaction)) WITHOUT ROWID;
 CREATE TABLE counts (seq, reaction, count);
@@ -25,6 +25,7 @@ class StoredMessage(NamedTuple):
     edited_ms: int = 0
     digest: str = ""
     files: int = 0
+    links: int = 0  # the files that were not copied
     deleted: bool = False
 
 
@@ -58,6 +59,9 @@ class Stored:
     def messages(self) -> Iterator[StoredMessage]:
         return (StoredMessage(*row) for row in self._db.rows("SELECT * FROM messages WHERE NOT deleted ORDER BY seq"))
 
+    def has_message_after(self, ts_ms: int) -> bool:
+        return bool(self._db.run("SELECT 1 FROM messages WHERE ts_ms > ? AND NOT deleted LIMIT 1", ts_ms))
+
     def mark_deleted(self, seq: int) -> None:
         self._db.run("UPDATE messages SET deleted = 1 WHERE seq = ?", seq)
 
@@ -86,6 +90,7 @@ class Stored:
                     edited_ms=entry.get("edited_ms", 0),
                     digest=digest(entry.get("body", "")),
                     files=len(entry.get("attachments", ())),
+                    links=sum("://" in file.get("ref", "") for file in entry.get("attachments", ())),
                     deleted=entry.get("deleted", False),
                 )
                 messages.append(message)

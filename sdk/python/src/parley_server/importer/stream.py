@@ -83,7 +83,8 @@ class StreamReader:
         self._current: Chat | None = None  # the channel of export records that name none
         self._latest_us: dict[str, int] = {}
         self._deleted: set[str] = set()
-        self._has_gaps = False
+        self._truncated_us: dict[str, int] = {}
+        self._has_gaps = self._is_damaged = False
         self._handlers: dict[str, Callable[[Json, str], None]] = {
             "user": self._user_record,
             "channel": self._channel,
@@ -102,13 +103,24 @@ class StreamReader:
         if not self._stage.chats and not self._users.profiles:
             raise Failure(f"{self._archive.path}: found no users or channels in Stream's import or export format")
         for id in sorted(self._deleted):
-            self._report.drop("chat", self._stage.chats.pop(id).label, "it is deleted or disabled, with its messages")
+            self._stage.deleted_chats.append(chat := self._stage.chats.pop(id))
+            self._report.drop("chat", chat.label, "it is deleted or disabled, with its messages")
         for chat in self._stage.chats.values():
-            chat.all_members = chat.described and bool(chat.members)
-            chat.all_messages &= not self._has_gaps
+            self._finish(chat)
+
+    def _finish(self, chat: Chat) -> None:
+        if truncated_us := self._truncated_us.get(chat.id):
+            for message in self._stage.messages(chat):
+                if message.ts_us < truncated_us:
+                    self._stage.add_deletion(chat, message.id)
+        if chat.direct and chat.all_messages:  # an export keeps the ID `!members-…` after a member has left
+            chat.direct = all(one.system or one.author in chat.members for one in self._stage.messages(chat))
+        chat.damaged = self._is_damaged
+        chat.all_members = chat.described and bool(chat.members)
+        chat.all_messages &= not self._has_gaps
 
     def _damaged(self, error: Damaged, effect: str) -> None:
-        self._current, self._has_gaps = None, True
+        self._current, self._has_gaps, self._is_damaged = None, True, True
         self._report.error(error.where, f"{error.reason}; {effect}")
 
     def _file(self, reader: JsonReader) -> None:
@@ -210,7 +222,11 @@ class StreamReader:
         chat.excluded.update(map(self._user, item.get("banned_users") or ()))
         chat.described = True
         if "cid" in item or isinstance(creator, dict):  # an export; the import format only adds and updates
+            if chat.all_messages:
+                chat.other_lists.append(chat.members)
+                chat.members = set()
             self._current, chat.all_messages = chat, True
+        self._truncated_us[chat.id] = max(self._truncated_us.get(chat.id, 0), _micros(item.get("truncated_at")))
         if _micros(item.get("deleted_at")) or item.get("disabled"):
             self._deleted.add(chat.id)
         self._latest_us.setdefault(chat.id, _micros(item.get("created_at")))

@@ -71,6 +71,14 @@ class Target:
             raise_if_fatal(error)
             raise
 
+    def imported_chats(self) -> Iterator[tuple[str, str]]:
+        """Yields the marker and the ID of each chat that an import has created."""
+        for page in self.pages("chat.list", limit=100):
+            for item in page.get("chats", ()):
+                marker = item.get("metadata", {}).get(MARKER)
+                if marker and (item["chat"] == marker or item.get("kind") == "direct"):
+                    yield str(marker), item["chat"]
+
     def is_live(self, chat: str) -> bool:
         """Only live messages raise `count`. A chat that was created again starts with its old count."""
         first = self.request("history", chat=chat, limit=1, from_start=True).get("messages") or [{}]

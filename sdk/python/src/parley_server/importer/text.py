@@ -11,7 +11,7 @@ _INVALID = re.compile("[\0\ud800-\udfff]")
 _SAFE_ID = re.compile(r"[\w.:-]{1,50}", re.ASCII)
 _CONTROLS = re.compile("[\0-\x1f\x7f-\x9f]+")
 _SLACK_PARAMETER = re.compile(r"([?&])(?:amp;)?\w+=xox[a-z][-.][\w%.-]*\w(&(?:amp;)?)?", re.ASCII)
-_SLACK_TOKEN = re.compile(r"xoxe[-.][\w.-]*\w", re.ASCII)
+_SLACK_TOKEN = re.compile(r"xox(?:e[-.]|[abcprs]-\d)[\w.-]*\w", re.ASCII)
 _STREAM_SIGNATURE = re.compile(r"(stream-io-cdn\.com/[^\s?\"]{0,1024})\?[\w%&=~*.+;-]*", re.ASCII)
 _SIGNED_QUERY = re.compile(r"[?&][\w-]*(?:signature|token|secret|\bsig)=", re.IGNORECASE)
 

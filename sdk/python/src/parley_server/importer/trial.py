@@ -1,11 +1,10 @@
 """Deletes the chats that an import has created."""
 
 import uuid
-from collections.abc import Iterator
 
 from .. import ParleyError
 from .model import Chat, Failure
-from .target import MARKER, Target
+from .target import Target
 
 
 def delete_all(target: Target, *, force: bool) -> None:
@@ -18,18 +17,10 @@ def delete_all(target: Target, *, force: bool) -> None:
             target.stage.report.count("chats")
         target.progress(1)
 
-    if chats := list(_imported_chats(target)):
+    listed = {target.id_of(chat): chat for chat in (*target.stage.chats.values(), *target.stage.deleted_chats)}
+    if chats := [(id, listed[marker]) for marker, id in target.imported_chats() if marker in listed]:
         _require_recreation(target)
         target.each(delete, chats)
-
-
-def _imported_chats(target: Target) -> Iterator[tuple[str, Chat]]:
-    chats = {target.id_of(chat): chat for chat in target.stage.chats.values()}
-    for page in target.pages("chat.list", limit=100):
-        for item in page.get("chats", ()):
-            marker = str(item.get("metadata", {}).get(MARKER))
-            if marker in chats and (item["chat"] == marker or item.get("kind") == "direct"):
-                yield item["chat"], chats[marker]
 
 
 def _require_recreation(target: Target) -> None:

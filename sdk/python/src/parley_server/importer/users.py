@@ -51,6 +51,7 @@ class Users:
         self._emails = {key.lower(): key for key in mapping if "@" in key}
         self._unused = set(mapping)
         self._ids: dict[str, str] = {}
+        self._unmapped: set[str] = set()
         self._report = report
 
     def id(self, old: object, email: str = "", handle: str = "") -> str:
@@ -80,12 +81,21 @@ class Users:
         self.deactivated -= self.active  # the mapping can merge an old account with a current one
         for key in sorted(self._unused):
             self._report.drop("mapping", key, "it matches no user in the export")
+        owners: dict[str, str] = {}
+        for old, new in self._ids.items():
+            if (other := owners.setdefault(new, old)) == old:
+                continue
+            pair = one_line(f"{other} and {old}")
+            if self._unmapped & {old, other}:
+                raise Failure(f"the users {pair} would share the ID {new} and their chats; list both in --user-map")
+            self._report.drop("user ID", f"{pair} are now {new}", "the mapping merges these users")
 
     def _choose(self, old: str, email: str, handle: str) -> str:
         for key in (old, self._emails.get(email.lower()), handle):
             if key and key in self._mapping:
                 self._unused.discard(key)
                 return self._mapping[key]
+        self._unmapped.add(old)
         if _USER_ID.fullmatch(old):
             return old
         new = quote(old, safe=string.punctuation.replace("%", ""), errors="surrogatepass")
