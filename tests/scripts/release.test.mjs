@@ -12,6 +12,7 @@ const COPIES = {
   'sdk/kotlin/README.md': /"parley:parley:(.*)"/,
   'sdk/python/pyproject.toml': /^version = "(.*)"/m,
   'sdk/python/README.md': /parley_server-(\S+)-py3/,
+  'packaging/helm/Chart.yaml': /^version: (.*)/m,
   'docs/operations/installation.md': /DEB_VERSION=([\d.]+)/,
   'CHANGELOG.md': /^## (\d\S*)/m,
 };
