@@ -46,7 +46,7 @@ test('the report replaces the measured values and keeps all others', () => {
   const results = { leader_kill_p50: 0.123, full_store_of_empty: 0.9, full_store_messages: 5000 };
   const ranges = {
     main_many_serve: { base: [1, 1, 1], new: [9000, 1000, 2000] },
-    connect_storm: { new: [3, 1, 2] },
+    router_kill_max: { new: [3, 1, 2] },
   };
   write(
     '1.json',
@@ -56,10 +56,10 @@ test('the report replaces the measured values and keeps all others', () => {
   for (let i = 0; i < 2; i++) assert.equal(run('report.mjs', '1.json', '2.json').status, 0);
   assert.equal(row('main_many_serve'), '2,000 (1,000–9,000) messages/s');
   assert.equal(row('leader_kill_p50'), '0.123 s');
-  assert.equal(row('connect_storm'), '2 (1–3) s');
-  write('3.json', JSON.stringify({ connect_storm: { value: 4 } }));
+  assert.equal(row('router_kill_max'), '2 (1–3) s');
+  write('3.json', JSON.stringify({ router_kill_max: { value: 4 } }));
   assert.equal(run('report.mjs', '3.json').status, 0);
-  assert.equal(row('connect_storm'), '4 s');
+  assert.equal(row('router_kill_max'), '4 s');
   assert.equal(row('full_store_of_empty'), '0.9 with 5,000 messages');
   assert.equal(row('router_kill_p50'), before);
   assert.equal(read(PAGE).match(/performance\.svg/g).length, 1);
