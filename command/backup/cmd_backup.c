@@ -1,5 +1,6 @@
 /* `parley backup`: online backup. Copies the shards, then this host's files, and writes the manifest last. The files
  * are copied after the shards, so that the backup has the attachments of all its messages. */
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -75,6 +76,7 @@ static bool finish(backup_job *c)
 /* Checks a backup, or several partial backups together. */
 static int check(const char *const *dirs, int n)
 {
+    assert(n > 0);
     const char *dir = dirs[0]; /* the part that has the files */
     char why[WHY_SIZE] = "";
     store_backup *backup = NULL;
