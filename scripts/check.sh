@@ -3,7 +3,8 @@
 #   check.sh              lints and tests the server, the JavaScript SDK and the web app, with Debian and npm packages
 #   check.sh sdk [NAME]   lints and tests the phone and Python SDKs, or one of them; a missing toolchain is an error
 #   check.sh long         runs the slow checks
-# The first two build without sanitizers, unless SANITIZE=1 is set, as in CI.
+# The first two build without sanitizers, unless SANITIZE=1 is set. The first leaves out the slowest tests and linters,
+# unless SLOW=1 is set. CI sets both.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mode=plain
@@ -11,7 +12,7 @@ mode=plain
 case "$*" in
 '')
     scripts/deps.sh test
-    exec make check MODE=$mode
+    SLOW=${SLOW:-0} exec make check MODE=$mode
     ;;
 sdk | 'sdk dart' | 'sdk kotlin' | 'sdk swift' | 'sdk python')
     read -ra sdks <<<"${2:-dart kotlin swift python}"

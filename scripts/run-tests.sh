@@ -20,6 +20,7 @@
 # TEST_NAME             regular expression; only the C and Node tests with a matching name run
 # RERUN_MAX (5)         if more files fail in one stage, machine load is an unlikely cause, so none is rerun
 # SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
+# SLOW (1)              0 leaves out the files in slow-node-tests.txt, cppcheck and clang-tidy
 # LINT_STEPS            arguments of lint.sh
 # UNIT_SKIP             names of unit test programs to skip
 # VALGRIND_TESTS        names of the unit test programs for the valgrind stage
@@ -44,12 +45,8 @@ TEST_NAME=${TEST_NAME:-}
 native_sdks=(dart kotlin swift python)
 export SDKS=${SDKS-${native_sdks[*]}}
 node_dirs=(live push http web client sdk)
-# These slow test files start first. CPU-heavy browser tests alternate with tests that mostly wait.
-slow_node_files=(client/encryption_faults
-    web/page live/presence client/tabs web/navigation live/library web/people live/websocket_invalid web/panel
-    live/versions web/presence live/websocket_blocked web/web http/webhooks web/login live/push web/push live/bad_disk
-    web/degraded_browser http/media web/edits live/poll_any_edge web/onboarding live/library_shard_down web/avatars
-    web/text web/screenshots web/reading_position web/local_notifications web/name_lookup web/files web/devices web/mobile web/long_chat)
+SLOW=${SLOW:-1}
+export -n SLOW # the tests of this script must not inherit it
 FILE_SECONDS=${FILE_SECONDS:-480}
 KILL_SECONDS=${KILL_SECONDS:-10}
 # The default quarantine of 256 MB makes each process spend much of its time on page faults.
@@ -241,8 +238,8 @@ node_files() { # DIRECTORY…
     done
     [ "$SDKS" != python ] || found=$(sed '\|^tests/sdk/|{/python/!d}' <<<"$found") # the others test client SDKs
     [ -n "$SDKS" ] || found=$(grep -vxE 'tests/sdk/(live|lifecycle|react_native/app).test.mjs' <<<"$found") # for phones
-    slow=$(printf 'tests/%s.test.mjs\n' "${slow_node_files[@]}")
-    grep -Fx "$found" <<<"$slow"
+    slow=$(sed '/^#/d; s|.*|tests/&.test.mjs|' scripts/slow-node-tests.txt)
+    [ "$SLOW" = 0 ] || grep -Fx "$found" <<<"$slow"
     grep -Fxv "$slow" <<<"$found"
 }
 
@@ -330,6 +327,7 @@ for stage in "$@"; do
     echo "== $stage"
     case "$stage" in
     lint)
+        [ "$SLOW" != 0 ] || : "${LINT_STEPS:=fast}"
         read -ra steps <<<"${LINT_STEPS:-}"
         start_in_background lint_done lint scripts/lint.sh "${steps[@]}"
         ;;
@@ -376,6 +374,7 @@ while [ ${#running[@]} -gt 0 ]; do
 done
 echo "total: $SECONDS s"
 
+[ "$SLOW" != 0 ] || echo "left out: the files in scripts/slow-node-tests.txt, cppcheck and clang-tidy; SLOW=1 runs them too"
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
 [ ${#reruns[@]} -eq 0 ] || printf 'rerun after failure: %s\n' "${reruns[@]}"
 [ ${#failures[@]} -eq 0 ] || printf 'failed: %s\n' "${failures[@]}"

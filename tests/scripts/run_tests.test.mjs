@@ -1,7 +1,7 @@
 // Tests scripts/run-tests.sh in a temporary tree, with fake tests that fail on their first runs and then pass.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -15,6 +15,7 @@ class Tree {
     t.after(() => rmSync(this.dir, { recursive: true, force: true }));
     for (const file of [
       'scripts/run-tests.sh',
+      'scripts/slow-node-tests.txt',
       'scripts/toolchains.sh',
       'scripts/npm-install.sh',
       'tests/lib/progress.cjs',
@@ -179,6 +180,24 @@ test('slow Node files start first, and each file runs once', (t) => {
   for (const name of ['avatars', 'fast', 'page']) tree.nodeFile('web', name, { failures: 0, spawns: false });
   const { stdout } = tree.run('web');
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['page', 'avatars', 'fast']);
+});
+
+test('SLOW=0 leaves out the slow files and linters, and says so', (t) => {
+  const tree = new Tree(t);
+  tree.env = { SLOW: '0' };
+  writeFileSync(tree.path('scripts/lint.sh'), '#!/bin/sh\necho "steps: $*"\n', { mode: 0o755 });
+  for (const name of ['fast', 'page']) tree.nodeFile('web', name, { failures: 0, spawns: false });
+  const { stdout, summary } = tree.run('lint', 'web');
+  assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['fast']);
+  assert.match(stdout, /^steps: fast$.*^left out: /ms);
+  assert.equal(summary, '3 passed, 0 failed');
+});
+
+test('every file in slow-node-tests.txt exists, and CI runs them', () => {
+  const read = (path) => readFileSync(join(root, path), 'utf8');
+  for (const name of read('scripts/slow-node-tests.txt').match(/^\w.*/gm))
+    assert.ok(existsSync(join(root, `tests/${name}.test.mjs`)), name);
+  assert.match(read('.ci/run'), /^export .*\bSLOW=1\b/m);
 });
 
 test('SDKS selects the test files of the native SDKs', (t) => {
