@@ -18,13 +18,11 @@ test('the Swift SDK passes its own checks', async (t) => {
     await t.test(name, () => assert.ifError(error));
 });
 
-test('the Swift package, installed from a git URL, runs its README and compiles its guide', async (t) => {
+test('the Swift package, installed from a folder, runs its README and compiles its guide', async (t) => {
   const { server, folder, run } = await setUp(t);
-  const [clone, app] = [join(folder, 'parley'), join(folder, 'app')];
+  const [clone, app] = [join(folder, 'parley-1.1'), join(folder, 'app')];
   for (const path of ['Package.swift', 'sdk/swift'])
     cpSync(join(REPOSITORY, path), join(clone, path), { recursive: true });
-  for (const command of ['init -b main', 'add .', '-c user.name=test -c user.email=test@example.com commit -m SDK'])
-    await run(['git', ...command.split(' ')], clone);
 
   const [manifest, main, more] = examplesOf('sdk/swift/README.md');
   // The compiler checks the syntax of an inactive block.
