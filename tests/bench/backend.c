@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "mesh/alloc.h"
 #include "mesh/buf.h"
@@ -62,37 +60,21 @@ static void on_end(void *arg, struct MHD_Connection *connection, void **state, e
     }
 }
 
-static void die(const char *what)
+void backend_start(backend *b)
 {
-    fprintf(stderr, "bench: %s\n", what);
-    exit(1);
-}
-
-void backend_start(backend *b, bool dead)
-{
-    struct sockaddr_in a = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-    socklen_t size = sizeof a;
-    *b = (backend){ .fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0) };
-    if (b->fd < 0 || bind(b->fd, (struct sockaddr *)&a, sizeof a) != 0 || listen(b->fd, 128) != 0 ||
-        getsockname(b->fd, (struct sockaddr *)&a, &size) != 0) {
-        die("cannot open a port for the webhook backend");
+    struct sockaddr_in any_port = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    *b = (backend){ 0 };
+    b->daemon =
+        MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_AUTO, 0, NULL, NULL, on_request, b,
+                         MHD_OPTION_SOCK_ADDR, &any_port, MHD_OPTION_NOTIFY_COMPLETED, on_end, NULL, MHD_OPTION_END);
+    if (b->daemon == NULL) {
+        fprintf(stderr, "bench: cannot start the webhook backend\n");
+        exit(1);
     }
-    b->port = ntohs(a.sin_port);
-    if (!dead) {
-        b->daemon = MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_AUTO, 0, NULL, NULL, on_request, b,
-                                     MHD_OPTION_LISTEN_SOCKET, b->fd, MHD_OPTION_NOTIFY_COMPLETED, on_end, NULL,
-                                     MHD_OPTION_END);
-        if (b->daemon == NULL) {
-            die("cannot start the webhook backend");
-        }
-    }
+    b->port = MHD_get_daemon_info(b->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
 }
 
 void backend_stop(backend *b)
 {
-    if (b->daemon != NULL) {
-        MHD_stop_daemon(b->daemon); /* also closes the socket */
-    } else {
-        close(b->fd);
-    }
+    MHD_stop_daemon(b->daemon);
 }

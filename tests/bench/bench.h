@@ -30,8 +30,6 @@ typedef struct bench_options {
 typedef struct cluster_plan {
     unsigned edges, routers, shards, replicas, push;
     uint16_t hook_port;   /* port of the event webhook on 127.0.0.1; 0 for none */
-    uint16_t before_port; /* moderation webhook port; 0 for none. Do not combine with hook_port */
-    bool api_key;         /* create api.key in the cluster directory, with the permissions `send` and `as` */
     const char *kept_dir; /* if set, the cluster is created or reopened there, and cluster_stop does not remove it */
 } cluster_plan;
 
@@ -124,7 +122,6 @@ void figure_one_to_one(const bench_options *options); /* run_pairs.c */
 void figure_fsyncs(const bench_options *options);
 void figure_idle(const bench_options *options);     /* run_many.c */
 void figure_receipts(const bench_options *options); /* run_receipts.c */
-void figure_group_receipts(const bench_options *options);
 void figure_storm(const bench_options *options);
 void figure_group(const bench_options *options);
 void figure_replicas(const bench_options *options); /* run_replicas.c */
@@ -133,12 +130,10 @@ void figure_store_alone(const bench_options *options); /* run_store.c */
 void figure_store_users(const bench_options *options);
 void figure_leader_kill(const bench_options *options); /* run_kills.c */
 void figure_router_kill(const bench_options *options);
-void figure_overload(const bench_options *options); /* run_overload.c */
-void figure_typing(const bench_options *options);   /* run_typing.c */
-void figure_search(const bench_options *options);   /* run_search.c */
-void figure_presence(const bench_options *options); /* run_presence.c */
-void figure_push_p99(const bench_options *options); /* run_push.c */
-void figure_push_asleep(const bench_options *options);
+void figure_overload(const bench_options *options);    /* run_overload.c */
+void figure_typing(const bench_options *options);      /* run_typing.c */
+void figure_search(const bench_options *options);      /* run_search.c */
+void figure_presence(const bench_options *options);    /* run_presence.c */
 void figure_expensive(const bench_options *options);   /* run_expensive.c */
 void figure_push_sent(const bench_options *options);   /* run_push_node.c */
 void figure_push_outage(const bench_options *options); /* run_outage.c */
@@ -150,7 +145,6 @@ void figure_poll(const bench_options *options);    /* run_poll.c */
 void figure_tls(const bench_options *options);     /* run_tls.c */
 void figure_logins(const bench_options *options);  /* run_logins.c */
 void figure_hooks(const bench_options *options);   /* run_webhooks.c */
-void figure_before(const bench_options *options);  /* run_moderation.c */
 void figure_channel(const bench_options *options); /* run_channel.c */
 void channel_cost(const bench_options *options);   /* run_channel_cost.c */
 
@@ -161,6 +155,6 @@ void store_alone_fill(const cluster *c, uint64_t messages);
 void store_alone_fill_slot(const cluster *c, mesh_slot slot, uint64_t messages);
 
 /* Returns the deliveries per second in a group of 100, on a new cluster (run_many.c). */
-double group_delivery_rate(const bench_options *options, bool reads, double seconds);
+double group_delivery_rate(const bench_options *options, double seconds);
 
 #endif

@@ -145,27 +145,17 @@ static void wait_until_whole(const cluster *c)
     }
 }
 
-/* Adds a webhook to the config. `job` is the config line that selects the kind of webhook: "events = message" for an
- * event webhook, or "before_default = allow" for a moderation webhook. */
-static void add_hook(const cluster *c, uint16_t port, const char *job)
+/* Adds a webhook for message events to the config. */
+static void add_hook(const cluster *c, uint16_t port)
 {
     char command[512];
     (void)snprintf(command, sizeof command,
                    "cd %s && openssl rand -base64 32 >hook.key && printf 'hook\\n    app\\n        "
-                   "url = \"http://127.0.0.1:%u/\"\\n        secret_file = hook.key\\n        %s\\n' "
+                   "url = \"http://127.0.0.1:%u/\"\\n        secret_file = hook.key\\n        events = message\\n' "
                    ">>cluster.conf",
-                   c->dir, port, job);
+                   c->dir, port);
     shell(command);
     setenv("PARLEY_PUSH_ALLOW", "127.0.0.0/8", 1);
-}
-
-static void add_key(const cluster *c)
-{
-    char command[512];
-    (void)snprintf(command, sizeof command,
-                   "%s/parley key make bench --rights send,as --data %s >%s/api.key 2>/dev/null", c->options->build,
-                   c->dir, c->dir);
-    shell(command);
 }
 
 uint64_t cluster_note_read(const char *kept_dir, const char *name)
@@ -230,13 +220,7 @@ static void init(cluster *c)
     }
     (void)snprintf(c->dir + strlen(c->dir), 3, "/d");
     if (c->plan.hook_port != 0) {
-        add_hook(c, c->plan.hook_port, "events = message");
-    }
-    if (c->plan.before_port != 0) {
-        add_hook(c, c->plan.before_port, "before_default = allow");
-    }
-    if (c->plan.api_key) {
-        add_key(c);
+        add_hook(c, c->plan.hook_port);
     }
     list_nodes(c);
 }

@@ -117,11 +117,6 @@ void gateway_start(gateway *g, unsigned streams)
     setenv("PARLEY_PUSH_APNS_APPS", "com.example.chat", 1);
 }
 
-void gateway_stall(const gateway *g, int stalled)
-{
-    kill(g->pid, stalled ? SIGSTOP : SIGCONT);
-}
-
 void gateway_stop(gateway *g)
 {
     char command[64];

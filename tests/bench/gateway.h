@@ -15,7 +15,6 @@ typedef struct gateway {
 /* Generates keys, starts the service and sets PARLEY_PUSH_... for this process and its children. `streams` is the
  * maximum number of concurrent requests per connection. Exits on failure. */
 void gateway_start(gateway *g, unsigned streams);
-void gateway_stall(const gateway *g, int stalled); /* while stalled, it accepts connections but never responds */
 void gateway_stop(gateway *g);
 
 #endif

@@ -144,7 +144,8 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
     l->refused++;
 }
 
-void load_read(driver *d, driver_conn *c, const Client__Message *message, uint64_t now)
+/* Sends a read receipt for the message, at most every 50 ms, as an app does while the chat is open. */
+static void send_read(driver *d, driver_conn *c, const Client__Message *message, uint64_t now)
 {
     if (now < c->read_us + READ_US) {
         return;
@@ -164,7 +165,7 @@ static void on_message(void *arg, driver_conn *c, const Client__Message *message
     load *l = arg;
     pair *p = &l->pairs[c->index / 2];
     if (l->reads) {
-        load_read(l->d, c, message, now);
+        send_read(l->d, c, message, now);
     }
     if (c->index % 2 == 0) {
         return; /* ignores the copy that is delivered to the sender */

@@ -59,8 +59,6 @@ void load_init_retrying(load *l, driver *d, unsigned pairs, unsigned pause_ms);
 void load_fini(load *l);
 /* returns a driver with all clients connected */
 driver *load_driver(const cluster *c, const char *prefix, unsigned pairs);
-/* Sends a read receipt for the message, at most every 50 ms, as an app does while the chat is open. */
-void load_read(driver *d, driver_conn *c, const Client__Message *message, uint64_t now);
 void load_run(load *l, double seconds);
 double load_rate(load *l, double seconds); /* runs the load and returns deliveries per second */
 void load_settle(load *l);                 /* waits for all acks and deliveries; exits on timeout */

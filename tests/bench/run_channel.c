@@ -124,7 +124,7 @@ static void measure_deliveries(audience *a, double seconds)
 {
     double channel = audience_flood(a, FLOOD_WINDOW, seconds);
     audience_settle(a);
-    double group = group_delivery_rate(a->c->options, false, seconds);
+    double group = group_delivery_rate(a->c->options, seconds);
     result_put("channel_deliveries", channel, "deliveries/s");
     result_put("channel_deliveries_group", group, "deliveries/s in a group of 100");
     result_put("channel_deliveries_ratio", channel / group, "times the rate of a group of 100");

@@ -58,7 +58,7 @@ void figure_main_cluster(const bench_options *options)
 
 void figure_main_group(const bench_options *options)
 {
-    result_put("main_group", group_delivery_rate(options, false, options->main_seconds), "deliveries/s");
+    result_put("main_group", group_delivery_rate(options, options->main_seconds), "deliveries/s");
 }
 
 void figure_main_paced(const bench_options *options)

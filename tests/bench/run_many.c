@@ -70,7 +70,6 @@ typedef struct group {
     uint64_t sent, deliveries;
     uint64_t *seq; /* per member: the last seq of the chat */
     bool made;
-    bool reads; /* clients send read receipts */
 } group;
 
 static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *sent)
@@ -86,6 +85,7 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
 
 static void on_message(void *arg, driver_conn *c, const Client__Message *message, uint64_t now)
 {
+    (void)now;
     group *g = arg;
     if (message->seq != g->seq[c->index] + 1) {
         fprintf(stderr, "bench: %s: seq %llu after %llu\n", c->user, (unsigned long long)message->seq,
@@ -93,9 +93,6 @@ static void on_message(void *arg, driver_conn *c, const Client__Message *message
         exit(1);
     }
     g->seq[c->index] = message->seq;
-    if (g->reads) {
-        load_read(g->d, c, message, now);
-    }
     g->deliveries++;
     if (c->index == 0 && message->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
         g->outstanding--;
@@ -131,15 +128,12 @@ static void make_group(group *g)
     driver_request(g->d, driver_get(g->d, 0), &request);
 }
 
-double group_delivery_rate(const bench_options *options, bool reads, double seconds)
+double group_delivery_rate(const bench_options *options, double seconds)
 {
     static const driver_handler handler = { .sent = on_sent, .message = on_message, .turn = on_turn };
     cluster c;
     cluster_start(&c, options, 2);
-    group g = { .d = cluster_driver(&c, "g", GROUP_MEMBERS), .window = 64, .reads = reads };
-    if (reads) {
-        driver_want_state(g.d);
-    }
+    group g = { .d = cluster_driver(&c, "g", GROUP_MEMBERS), .window = 64 };
     g.seq = mesh_alloc(GROUP_MEMBERS * sizeof *g.seq);
     driver_connect(g.d, 0, GROUP_MEMBERS);
     make_group(&g);
@@ -165,18 +159,6 @@ double group_delivery_rate(const bench_options *options, bool reads, double seco
 
 void figure_group(const bench_options *options)
 {
-    double rate = group_delivery_rate(options, false, options->quick ? 4 : 20);
+    double rate = group_delivery_rate(options, options->quick ? 4 : 20);
     result_put("group_deliveries", rate, "deliveries/s in a group of 100");
-}
-
-void figure_group_receipts(const bench_options *options)
-{
-    double rates[2] = { 0, 0 };
-    for (int i = 0; i < 4; i++) {
-        setenv("PARLEY_EDGE_RECEIPTS", i % 2 == 0 ? "0" : "1", 1);
-        rates[i % 2] += group_delivery_rate(options, true, options->quick ? 4 : 15) / 2;
-    }
-    unsetenv("PARLEY_EDGE_RECEIPTS");
-    result_put("receipts_group", rates[1], "deliveries/s in a group of 100 with read receipts");
-    result_put("receipts_group_of_none", rates[1] / rates[0], "of the rate without receipts");
 }
