@@ -4,6 +4,11 @@ import { formatNumber } from '../lib/svg_plot.mjs';
 
 /** @typedef {{ base: number[], new: number[] }} Rounds The values of one result, with one item per round. */
 
+const RATIO_ROUNDS = 3;
+
+/** Matches the name of a result that is the quotient of two timings. `presence_of_plain` compares counts. */
+export const RATIO = /^(?!presence_of_plain).*(_of_|_ratio$|_in_time$)/;
+
 /** The benchmarks, without their prefix `main_`. */
 export const BENCHMARKS = ['many_serve', 'many', 'many_replicas', 'mix', 'direct', 'group', 'cluster', 'paced', 'idle'];
 
@@ -44,6 +49,15 @@ export function median(values) {
 export function withRange(values) {
   const range = ` (${formatNumber(Math.min(...values))}–${formatNumber(Math.max(...values))})`;
   return formatNumber(median(values)) + (values.length > 1 ? range : '');
+}
+
+/**
+ * Formats a ratio that was measured once per round. A range that includes 1 shows only noise.
+ * @param {number[]} values
+ */
+export function formatRatio(values) {
+  if (values.length < RATIO_ROUNDS) throw new Error(`a ratio needs ${RATIO_ROUNDS} rounds, but has ${values.length}`);
+  return Math.min(...values) <= 1 && Math.max(...values) >= 1 ? 'No measurable cost' : withRange(values);
 }
 
 /**

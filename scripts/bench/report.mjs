@@ -6,7 +6,7 @@
 // usage: report.mjs [FILE...]        (default: build/bench.json and build/bench-compare.json, if they exist)
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { barChart, formatNumber, svg } from '../lib/svg_plot.mjs';
-import { FIGURES, median, withRange } from './figures.mjs';
+import { FIGURES, formatRatio, median, RATIO, withRange } from './figures.mjs';
 
 const PAGE = 'docs/operations/performance.md';
 const PLOT = 'docs/images/performance.svg';
@@ -55,7 +55,7 @@ function load(files) {
   if (files.length === 0) throw new Error('there are no results: run `make bench` or `make bench-compare` first');
   const entries = files.flatMap((file) => {
     const json = JSON.parse(readFileSync(file, 'utf8'));
-    return Object.entries(json.results ?? json).map(([name, result]) => [name, result.new ?? [result.value]]);
+    return Object.entries(json.results ?? json).map(([name, of]) => [name, of.new ?? of.rounds ?? [of.value]]);
   });
   const invalid = entries.find(([, values]) => values.length === 0 || !values.every(Number.isFinite));
   if (invalid) throw new Error(`${invalid[0]} is not a benchmark result`);
@@ -72,6 +72,7 @@ function format(results, name, cell) {
   const value = withRange(results[name]);
   if (FIGURES[name]) return `${value} ${FIGURES[name][1]}`;
   if (name === 'full_store_of_empty') return `${value} with ${formatNumber(results.full_store_messages[0])} messages`;
+  if (RATIO.test(name)) return formatRatio(results[name]);
   const plain = cell.replace(RANGE, '');
   if (plain.match(new RegExp(NUMBER, 'g'))?.length === 1) return plain.replace(NUMBER, value);
   console.error(`${name} is now ${value}: update its row by hand, because the row does not have exactly one number`);

@@ -1,5 +1,5 @@
-/* The benchmark runner. Starts real clusters, measures them and writes build/bench.json as {name: {value, unit,
- * command}}. */
+/* The benchmark runner. Starts real clusters, measures them and writes build/bench.json as {name: {value,
+ * rounds, unit, command}}. */
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +20,7 @@ static const struct {
     { "main_idle", figure_main_idle },
     { "one_to_one_throughput", figure_one_to_one },
     { "messages_per_fsync", figure_fsyncs },
+    { "pipelining", figure_pipelining },
     { "group_deliveries", figure_group },
     { "channel", figure_channel },
     { "receipts_one_to_one", figure_receipts },
@@ -28,7 +29,6 @@ static const struct {
     { "replicas_throughput", figure_replicas },
     { "store_alone", figure_store_alone },
     { "store_users", figure_store_users },
-    { "cross_shard", figure_cross_shard },
     { "leader_kill", figure_leader_kill },
     { "router_kill", figure_router_kill },
     { "copy_while_serving", figure_copy },
@@ -55,6 +55,7 @@ static const struct {
 static const struct {
     const char *name, *figure;
 } aliases[] = {
+    { "cross_shard", "replicas_throughput" },
     { "one_to_one_of_bare", "one_to_one_throughput" },
     { "one_to_one_latency", "main_paced" },
     { "paced", "main_paced" },

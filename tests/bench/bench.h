@@ -9,6 +9,8 @@
 #include "mesh/id.h"
 
 #define BENCH_NODES 16
+#define BENCH_ROUNDS                                                                                                   \
+    3 /* of a comparison. Each round measures both sides, so that changes in the host's speed affect both. */
 
 typedef struct bench_options {
     const char *build;   /* directory with the binaries */
@@ -104,6 +106,7 @@ double cluster_cpu_exact(const cluster *c, const char *role); /* like cluster_cp
 
 /* Loads the results of earlier runs, so that running only some benchmarks keeps the results of the others. */
 void result_load(const char *path);
+/* Records one round of a result. Call it at most 16 times per name; the result's value is the median. */
 void result_put(const char *name, double value, const char *unit);
 void result_save(const char *path);
 double result_median(const double *values, size_t n); /* n is at most 16 */
@@ -119,13 +122,13 @@ void figure_main_idle(const bench_options *options);
 void figure_fill_store(const bench_options *options); /* run_full_store.c */
 void figure_full_store(const bench_options *options);
 void figure_one_to_one(const bench_options *options); /* run_pairs.c */
+void figure_pipelining(const bench_options *options);
 void figure_fsyncs(const bench_options *options);
 void figure_idle(const bench_options *options);     /* run_many.c */
 void figure_receipts(const bench_options *options); /* run_receipts.c */
 void figure_storm(const bench_options *options);
 void figure_group(const bench_options *options);
-void figure_replicas(const bench_options *options); /* run_replicas.c */
-void figure_cross_shard(const bench_options *options);
+void figure_replicas(const bench_options *options);    /* run_replicas.c */
 void figure_store_alone(const bench_options *options); /* run_store.c */
 void figure_store_users(const bench_options *options);
 void figure_leader_kill(const bench_options *options); /* run_kills.c */

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { formatRatio } from '../../scripts/bench/figures.mjs';
 import { Client } from '../lib/client.mjs';
 import { now, sleep, tempDir } from '../lib/cluster.mjs';
 import { Api, command, figure, ircLines, offload, UNLIMITED } from '../lib/cold.mjs';
@@ -14,6 +15,7 @@ const MEMBERS = Array.from({ length: 5 }, (_, i) => `user${i}`);
 const SENDERS = 16;
 const IN_FLIGHT = 16; // per sender
 const BASELINE_MS = 4000;
+const ROUNDS = 3;
 // LevelDB's buffers would otherwise hide the memory that the pass itself needs.
 const SMALL_BUFFERS = { STORE_WRITE_BUFFER_MIB: 1, STORE_BLOCK_CACHE_MIB: 1 };
 
@@ -85,7 +87,7 @@ async function measurePages(server, chats) {
   return `${reads.toFixed(2)} reads; median ${times.sort((a, b) => a - b)[times.length >> 1].toFixed(1)} ms`;
 }
 
-// Compares the rate during a pass with the mean of the rates before and after it.
+// Returns the rate during a pass, divided by the mean of the rates before and after it.
 async function measureSends(server) {
   const began = now();
   await sleep(1500); // separates the age of the history from that of the new messages
@@ -110,15 +112,16 @@ async function measureSends(server) {
   await Promise.all(loops);
   for (const client of clients) client.stop();
   assert.ok((await pass) > 0.9 * CHATS * lines.length);
-  return `${((2 * during) / (before + after)).toFixed(2)} (${before} per second before, ${during} during, ${after} after)`;
+  return (2 * during) / (before + after);
 }
 
 const row = (name, value) => console.log(`| ${name} | ${value} |`);
 const small = await withHistory(CHATS);
 // A pass slows down while clients send, so the small history is enough for measuring throughput.
 await small.server.kill('SIGTERM');
-const copy = tempDir('cold');
-cpSync(small.server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
+const copies = Array.from({ length: ROUNDS }, () => tempDir('cold'));
+for (const copy of copies)
+  cpSync(small.server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
 const smallPass = await measurePass(small.server);
 await small.server.stop();
 
@@ -134,6 +137,10 @@ row('Cold bytes per message', `${perMessage(await figure(server, 'live bytes'))}
 row('An uncached page of 50 messages', await measurePages(server, chats));
 row('Time and added memory of a pass', `${smallPass}; ${largePass}`);
 await server.stop();
-const busy = await serve(copy);
-row('Send throughput while offloading, against not offloading', await measureSends(busy));
-await busy.stop();
+const ratios = [];
+for (const copy of copies) {
+  const busy = await serve(copy);
+  ratios.push(await measureSends(busy));
+  await busy.stop();
+}
+row('Send throughput while offloading, against not offloading', formatRatio(ratios));

@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { formatRatio, median } from '../../scripts/bench/figures.mjs';
 import { createUserKeys, encryption, newRecoveryKey } from '../../web/client/encryption/node.js';
 import { Client } from '../../web/client/node.js';
 import { Client as RawClient } from '../lib/client.mjs';
@@ -26,7 +27,6 @@ const server = await startServer({ settings: UNLIMITED });
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium' });
 
 const loginOf = (user) => ({ url: server.wsUrl, user, token: () => server.token(user) });
-const median = (numbers) => [...numbers].sort((a, b) => a - b)[numbers.length >> 1];
 const row = (...cells) => console.log(`| ${cells.join(' | ')} |`);
 const seconds = (ms) => `${(ms / 1000).toFixed(2)} s`;
 const call = (page, method, ...args) => page.evaluate(([name, all]) => window.client[name](...all), [method, args]);
@@ -104,13 +104,9 @@ async function deliveryRate(sender, reader, message) {
 }
 
 async function compareRates(measureEncrypted, measurePlain) {
-  const rates = [[], []];
-  for (let i = 0; i < ROUNDS; i++) {
-    rates[0].push(await measureEncrypted());
-    rates[1].push(await measurePlain());
-  }
-  const [encrypted, plain] = rates.map(median).map(Math.round);
-  return `${(encrypted / plain).toFixed(2)} (${encrypted} and ${plain} per second)`;
+  const ratios = [];
+  for (let i = 0; i < ROUNDS; i++) ratios.push((await measureEncrypted()) / (await measurePlain()));
+  return formatRatio(ratios);
 }
 
 async function measureThroughput(ann) {

@@ -1,4 +1,4 @@
-/* Collects benchmark results and writes them to build/bench.json as {name: {value, unit, command}}. */
+/* Collects benchmark results and writes them to build/bench.json as {name: {value, rounds, unit, command}}. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -7,7 +7,9 @@
 
 #include "tests/bench/bench.h"
 
-static json_t *results;
+#define ROUNDS_MAX 16
+
+static json_t *earlier, *results;
 static const char *given = "";
 
 void result_command(const char *command)
@@ -17,11 +19,19 @@ void result_command(const char *command)
 
 void result_load(const char *path)
 {
-    results = json_load_file(path, 0, NULL);
-    if (!json_is_object(results)) {
-        json_decref(results);
-        results = json_object();
+    results = json_object();
+    earlier = json_load_file(path, 0, NULL);
+}
+
+static double median_of(const json_t *rounds)
+{
+    double values[ROUNDS_MAX];
+    size_t n = json_array_size(rounds);
+    assert(n <= ROUNDS_MAX);
+    for (size_t i = 0; i < n; i++) {
+        values[i] = json_real_value(json_array_get(rounds, i));
     }
+    return result_median(values, n);
 }
 
 void result_put(const char *name, double value, const char *unit)
@@ -30,8 +40,12 @@ void result_put(const char *name, double value, const char *unit)
     (void)snprintf(rounded, sizeof rounded, value >= 1000 ? "%.0f" : "%.3g", value);
     printf("%-34s %10s %s\n", name, rounded, unit);
     (void)fflush(stdout);
-    json_t *one = json_pack("{s:f, s:s, s:s}", "value", value, "unit", unit, "command", given);
-    json_object_set_new(results, name, one);
+    if (json_object_get(results, name) == NULL) {
+        json_object_set_new(results, name, json_pack("{s:[], s:s, s:s}", "rounds", "unit", unit, "command", given));
+    }
+    json_t *result = json_object_get(results, name), *rounds = json_object_get(result, "rounds");
+    json_array_append_new(rounds, json_real(value));
+    json_object_set_new(result, "value", json_real(median_of(rounds)));
 }
 
 static int by_value(const void *a, const void *b)
@@ -42,7 +56,7 @@ static int by_value(const void *a, const void *b)
 
 double result_median(const double *values, size_t n)
 {
-    double sorted[16];
+    double sorted[ROUNDS_MAX];
     assert(n > 0 && n <= sizeof sorted / sizeof *sorted);
     memcpy(sorted, values, n * sizeof *values);
     qsort(sorted, n, sizeof *sorted, by_value);
@@ -51,8 +65,10 @@ double result_median(const double *values, size_t n)
 
 void result_save(const char *path)
 {
+    json_object_update_missing(results, earlier);
     if (json_dump_file(results, path, JSON_INDENT(2) | JSON_REAL_PRECISION(6) | JSON_SORT_KEYS) != 0) {
         perror(path);
     }
     json_decref(results);
+    json_decref(earlier);
 }

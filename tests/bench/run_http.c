@@ -8,8 +8,6 @@
 #include "tests/bench/bench.h"
 #include "tests/bench/web.h"
 
-#define ROUNDS 3
-
 typedef struct writers {
     driver *d; /* client 2i sends to client 2i + 1 */
     web *w;    /* one connection per sender */
@@ -97,22 +95,25 @@ void figure_http(const bench_options *options)
 {
     static const driver_handler rest = { .turn = not_all_arrived };
     cluster c;
-    double rates[2][ROUNDS], cpu[2] = { 0, 0 }, n[2] = { 0, 0 }, of[ROUNDS], seconds = options->quick ? 4 : 15;
+    double seconds = options->quick ? 4 : 15;
     cluster_start(&c, options, 2);
     writers w = { .d = cluster_driver(&c, "h", 2 * options->pairs), .pairs = options->pairs };
     w.w = web_new(c.port, w.pairs, on_http, &w);
     driver_connect(w.d, 0, 2 * w.pairs);
     driver_also(w.d, web_fd(w.w));
     (void)measure(&w, false, 1); /* warm-up: creates the chats */
-    for (int i = 0; i < ROUNDS; i++) {
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        double rate[2], cpu_us[2];
         for (int by_http = 0; by_http < 2; by_http++) {
             uint64_t answered = w.answered;
             double before = cluster_cpu(&c, "edge");
-            rates[by_http][i] = measure(&w, by_http != 0, seconds);
-            cpu[by_http] += cluster_cpu(&c, "edge") - before;
-            n[by_http] += (double)(w.answered - answered);
+            rate[by_http] = measure(&w, by_http != 0, seconds);
+            cpu_us[by_http] = (cluster_cpu(&c, "edge") - before) * 1e6 / (double)(w.answered - answered);
         }
-        of[i] = rates[1][i] / rates[0][i];
+        result_put("http_sends", rate[1], "messages/s by POST /v1/send");
+        result_put("http_sends_of_frames", rate[1] / rate[0], "of the WebSocket rate");
+        result_put("http_edge_cpu", cpu_us[1], "us of edge CPU per message");
+        result_put("http_edge_cpu_of_frames", cpu_us[1] / cpu_us[0], "of the edge CPU over WebSocket");
     }
     driver_run(w.d, &rest, &w, mesh_clock_us() + 10u * 1000000, 1000);
     if (driver_counted(w.d)->messages != 2 * w.answered) {
@@ -120,10 +121,6 @@ void figure_http(const bench_options *options)
                 (unsigned long long)driver_counted(w.d)->messages, (unsigned long long)(2 * w.answered));
         exit(1);
     }
-    result_put("http_sends", result_median(rates[1], ROUNDS), "messages/s by POST /v1/send");
-    result_put("http_sends_of_frames", result_median(of, ROUNDS), "of the WebSocket rate");
-    result_put("http_edge_cpu", cpu[1] / n[1] * 1e6, "us of edge CPU per message");
-    result_put("http_edge_cpu_frames", cpu[0] / n[0] * 1e6, "us, over WebSocket");
     web_destroy(&w.w);
     driver_destroy(&w.d);
     cluster_stop(&c);

@@ -8,7 +8,6 @@
 #include "tests/bench/load.h"
 #include "tests/bench/web.h"
 
-#define ROUNDS 3
 #define PAIRS 100
 #define PER_S 300       /* messages per second while latency is measured */
 #define PER_S_QUICK 100 /* PER_S for quick runs; low enough for a busy machine */
@@ -101,13 +100,13 @@ void figure_logins(const bench_options *options)
 {
     cluster c;
     load l;
-    double seconds = options->quick ? 8 : 30, alone[ROUNDS], busy[ROUNDS], ratio[ROUNDS], rate[ROUNDS];
+    double seconds = options->quick ? 8 : 30;
     setenv("PARLEY_CLUSTER_ACCOUNTS", "on", 1);
     cluster_start(&c, options, 2);
     unsetenv("PARLEY_CLUSTER_ACCOUNTS");
     driver *d = cluster_driver(&c, "p", 2 * PAIRS);
     driver_connect(d, 0, 2 * PAIRS);
-    logins at = { .people = (unsigned)(ROUNDS * seconds * PEOPLE_PER_S) };
+    logins at = { .people = (unsigned)(BENCH_ROUNDS * seconds * PEOPLE_PER_S) };
     at.w = web_new(c.port, AT_ONCE, on_answer, &at);
     driver_also(d, web_fd(at.w));
     start_logins(&at);
@@ -118,23 +117,20 @@ void figure_logins(const bench_options *options)
     l.per_s = options->quick ? PER_S_QUICK : PER_S;
     l.done = serve_logins;
     l.done_arg = &at;
-    /* alternates runs with and without logins, so that background noise affects both */
-    for (int i = 0; i < ROUNDS; i++) {
-        alone[i] = measure(&l, seconds);
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        double alone = measure(&l, seconds);
         load_settle(&l);
         uint64_t entered = at.entered, begin = mesh_clock_us();
         start_logins(&at);
-        busy[i] = measure(&l, seconds);
-        rate[i] = (double)(at.entered - entered) / ((double)(mesh_clock_us() - begin) / 1e6);
+        double busy = measure(&l, seconds);
+        double rate = (double)(at.entered - entered) / ((double)(mesh_clock_us() - begin) / 1e6);
         at.open = false;
         load_settle(&l);
         wait_for_answers(&at, d, 30);
-        ratio[i] = busy[i] / alone[i];
+        result_put("logins", rate, "password logins/s");
+        result_put("logins_p99", busy, "ms delivery latency during logins");
+        result_put("logins_p99_of_without", busy / alone, "of the p99 without logins");
     }
-    result_put("logins", result_median(rate, ROUNDS), "password logins/s");
-    result_put("logins_p99_without", result_median(alone, ROUNDS), "ms delivery latency");
-    result_put("logins_p99", result_median(busy, ROUNDS), "ms, during logins");
-    result_put("logins_p99_of_without", result_median(ratio, ROUNDS), "of the p99 without logins");
     load_fini(&l);
     web_destroy(&at.w);
     driver_destroy(&d);

@@ -160,7 +160,7 @@ void figure_overload(const bench_options *options)
     cluster c;
     load l;
     const cluster_plan plan = { .edges = 2, .routers = 2, .shards = 1, .replicas = 3 };
-    double seconds = options->quick ? 5 : 15, in_time[ROUNDS], recovery[ROUNDS];
+    double seconds = options->quick ? 5 : 15;
     unsigned quick = 0;
     cluster_start_as(&c, options, &plan);
     driver *d = load_driver(&c, "o", SENDERS);
@@ -172,17 +172,16 @@ void figure_overload(const bench_options *options)
     double rate = find_sustainable(&c, d, seconds);
     uint64_t leaders = cluster_elections(&c);
     for (unsigned i = 0; i < ROUNDS; i++) {
-        in_time[i] = (double)offer(d, TIMES * rate, seconds).in_time / seconds / rate;
-        recovery[i] = recover(d, rate / 2);
-        quick += recovery[i] < 2;
-        printf("      %.2f of the sustainable rate in time; recovered in %.2f s\n", in_time[i], recovery[i]);
+        double in_time = (double)offer(d, TIMES * rate, seconds).in_time / seconds / rate;
+        double recovery = recover(d, rate / 2);
+        quick += recovery < 2;
+        result_put("overload_in_time", in_time, "of the sustainable rate");
+        result_put("overload_recovery", recovery, "s");
         (void)recover(d, 0); /* reading the metrics blocks the clients, so nothing may be in flight */
         print_batches(&c);
     }
     result_put("overload_peak", rate, "messages/s");
-    result_put("overload_in_time", result_median(in_time, ROUNDS), "of the sustainable rate");
     result_put("overload_leader_changes", (double)(cluster_elections(&c) - leaders), "changes");
-    result_put("overload_recovery", result_median(recovery, ROUNDS), "s");
     result_put("overload_recovered_in_2s", quick, "of 10 rounds");
     load_fini(&l);
     driver_destroy(&d);

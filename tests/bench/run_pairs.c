@@ -1,4 +1,4 @@
-/* 1:1 benchmarks: throughput at saturation, and messages per fsync. */
+/* 1:1 benchmarks: throughput at saturation, the effect of pipelining, and messages per fsync. */
 #include <stdio.h>
 #include <time.h>
 
@@ -61,6 +61,33 @@ void figure_one_to_one(const bench_options *options)
     printf("    %.0f messages, per 100: %.1f client acks, %.1f cursor moves, %.2f log entries, %.2f redeliveries\n", n,
            (double)(driver_counted(d)->acks - acks) * 100 / n, (double)(after.acks - before.acks) * 100 / n,
            (double)(after.entries - before.entries) * 100 / n, (double)(after.resent - before.resent) * 100 / n);
+    load_fini(&l);
+    driver_destroy(&d);
+    cluster_stop(&c);
+}
+
+/* Returns the throughput with `window` messages in flight per sender. */
+static double rate_with_window(load *l, unsigned window, double seconds)
+{
+    l->window = window;
+    load_warm_up(l, 0.5);
+    double rate = load_rate(l, seconds);
+    load_settle(l);
+    return rate;
+}
+
+void figure_pipelining(const bench_options *options)
+{
+    cluster c;
+    load l;
+    double seconds = options->quick ? 2 : 10;
+    cluster_start(&c, options, 2);
+    driver *d = load_driver(&c, "p", options->pairs);
+    load_init(&l, d, options->pairs, 1);
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        double one = rate_with_window(&l, 1, seconds);
+        result_put("pipelining_16_of_1", rate_with_window(&l, 16, seconds) / one, "ratio");
+    }
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);

@@ -9,7 +9,6 @@
 #include "mesh/fault.h"
 #include "tests/bench/polls.h"
 
-#define ROUNDS 3
 #define READERS 1000
 #define IN_FLIGHT 200   /* messages in flight at saturation */
 #define WRITERS 100     /* senders (the driver's first clients); each has READERS / WRITERS recipients per transport */
@@ -153,7 +152,6 @@ static measured measure(stage *s, const cluster *c, int way, double per_s, doubl
 void figure_poll(const bench_options *options)
 {
     cluster c;
-    double rate[WAYS][ROUNDS], p99[WAYS][ROUNDS], cpu[WAYS][ROUNDS], of[ROUNDS];
     double per_s = options->quick ? PER_S_QUICK : PER_S, seconds = options->quick ? 3 : 15;
     cluster_start(&c, options, 2);
     stage *s = mesh_alloc(sizeof *s);
@@ -164,21 +162,20 @@ void figure_poll(const bench_options *options)
     for (int way = 0; way < WAYS; way++) {
         (void)measure(s, &c, way, 0, 2); /* warm-up: creates the chats */
     }
-    for (int i = 0; i < ROUNDS; i++) {
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        double rate[WAYS];
+        measured paced[WAYS];
         for (int way = 0; way < WAYS; way++) {
-            rate[way][i] = measure(s, &c, way, 0, seconds).rate;
-            measured m = measure(s, &c, way, per_s, seconds);
-            p99[way][i] = m.p99;
-            cpu[way][i] = m.cpu;
+            rate[way] = measure(s, &c, way, 0, seconds).rate;
+            paced[way] = measure(s, &c, way, per_s, seconds);
         }
-        of[i] = rate[BY_POLL][i] / rate[BY_WEBSOCKET][i];
+        result_put("poll_messages", rate[BY_POLL], "messages/s to 1,000 long polling clients");
+        result_put("poll_messages_of_websocket", rate[BY_POLL] / rate[BY_WEBSOCKET], "of the WebSocket rate");
+        result_put("poll_p99", paced[BY_POLL].p99, "ms delivery latency");
+        result_put("poll_p99_websocket", paced[BY_WEBSOCKET].p99, "ms, by WebSocket");
+        result_put("poll_edge_cpu", paced[BY_POLL].cpu, "us of edge CPU per message");
+        result_put("poll_edge_cpu_of_websocket", paced[BY_POLL].cpu / paced[BY_WEBSOCKET].cpu, "ratio");
     }
-    result_put("poll_messages", result_median(rate[BY_POLL], ROUNDS), "messages/s to 1,000 long polling clients");
-    result_put("poll_messages_of_websocket", result_median(of, ROUNDS), "of the rate to 1,000 WebSocket clients");
-    result_put("poll_p99", result_median(p99[BY_POLL], ROUNDS), "ms delivery latency");
-    result_put("poll_p99_websocket", result_median(p99[BY_WEBSOCKET], ROUNDS), "ms, by WebSocket");
-    result_put("poll_edge_cpu", result_median(cpu[BY_POLL], ROUNDS), "us of edge CPU per message");
-    result_put("poll_edge_cpu_websocket", result_median(cpu[BY_WEBSOCKET], ROUNDS), "us, by WebSocket");
     printf("    %" PRIu64 " polls, %" PRIu64 " messages\n", polls_answered(s->p), s->arrived);
     polls_destroy(&s->p);
     driver_destroy(&s->d);

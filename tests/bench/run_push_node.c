@@ -11,7 +11,6 @@
 #include "tests/bench/bench.h"
 #include "tests/bench/gateway.h"
 
-#define ROUNDS 3
 #define WARM_MS 2000
 #define FILES 200 /* upper bound of this process's file descriptors */
 
@@ -144,12 +143,9 @@ static double measure(const char *connections, unsigned streams, mesh_ms ms)
 
 void figure_push_sent(const bench_options *options)
 {
-    double one[ROUNDS], ten[ROUNDS];
     mesh_ms ms = options->quick ? 3000 : 15000;
-    for (int i = 0; i < ROUNDS; i++) {
-        one[i] = measure("1", PUSH_WINDOW_MAX, ms);
-        ten[i] = measure("10", PUSH_WINDOW_MAX / 10, ms);
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        result_put("push_sent_one_connection", measure("1", PUSH_WINDOW_MAX, ms), "notifications/s");
+        result_put("push_sent_ten_connections", measure("10", PUSH_WINDOW_MAX / 10, ms), "notifications/s");
     }
-    result_put("push_sent_one_connection", result_median(one, ROUNDS), "notifications/s");
-    result_put("push_sent_ten_connections", result_median(ten, ROUNDS), "notifications/s");
 }

@@ -1,5 +1,5 @@
-/* Measures two costs: that of replication, by alternating between one replica and three, and that of delivery when a
- * chat and an inbox are on different shards. */
+/* Measures two costs against one unreplicated shard: that of three replicas, and that of delivery when a chat and an
+ * inbox are on different shards. */
 #include <stdio.h>
 
 #include "tests/bench/bench.h"
@@ -8,17 +8,23 @@
 #define PACED_PER_S 500
 
 typedef struct measured {
-    double rate, p50, p99;
+    double rate, p50;
 } measured;
 
-/* Starts a cluster with this plan, measures it while no other cluster runs, and adds the results to `sum`, weighted by
- * `share`. */
-static void measure(const bench_options *options, const cluster_plan *plan, double share, measured *sum)
+static void put(const char *cluster_name, const char *suffix, double value, const char *unit)
+{
+    char name[64];
+    (void)snprintf(name, sizeof name, "%s_%s", cluster_name, suffix);
+    result_put(name, value, unit);
+}
+
+/* Starts a cluster, and measures it while no other cluster runs. `name` is the prefix of its results. */
+static measured measure(const bench_options *options, const char *name, unsigned shards, unsigned replicas)
 {
     cluster c;
     load l;
     double seconds = options->quick ? 4 : 15;
-    cluster_start_as(&c, options, plan);
+    cluster_start_as(&c, options, &(cluster_plan){ .edges = 2, .routers = 1, .shards = shards, .replicas = replicas });
     driver *d = load_driver(&c, "p", options->pairs);
     load_init(&l, d, options->pairs, options->window);
     load_warm_up(&l, 2);
@@ -37,46 +43,32 @@ static void measure(const bench_options *options, const cluster_plan *plan, doub
     load_take_latency(&l, (size_t)(seconds * PACED_PER_S * 2));
     load_run(&l, seconds);
     load_settle(&l);
-    double p50 = load_latency(&l, 50), p99 = load_latency(&l, 99);
-    printf("    %u shards x %u replicas: %.0f messages/s, %.1f messages per log entry; p50 %.2f ms, p99 %.2f ms; cores "
-           "used: edges %.2f router %.2f stores %.2f\n",
-           plan->shards, plan->replicas, rate,
-           (double)(after.messages - before.messages) / (double)(after.entries - before.entries), p50, p99,
-           cpu[0] / seconds, cpu[1] / seconds, cpu[2] / seconds);
-    sum->rate += share * rate;
-    sum->p50 += share * p50;
-    sum->p99 += share * p99;
+    measured m = { rate, load_latency(&l, 50) };
+    put(name, "throughput", m.rate, "messages/s");
+    put(name, "latency_p50", m.p50, "ms");
+    put(name, "latency_p99", load_latency(&l, 99), "ms");
+    printf("    %.1f messages per log entry; cores used: edges %.2f router %.2f stores %.2f\n",
+           (double)(after.messages - before.messages) / (double)(after.entries - before.entries), cpu[0] / seconds,
+           cpu[1] / seconds, cpu[2] / seconds);
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);
+    return m;
+}
+
+static void compare(const bench_options *options, const char *name, unsigned shards, unsigned replicas, measured one)
+{
+    measured m = measure(options, name, shards, replicas);
+    put(name, "of_one", m.rate / one.rate, "ratio");
+    put(name, "latency_of_one", m.p50 / one.p50, "ratio");
 }
 
 void figure_replicas(const bench_options *options)
 {
-    static const cluster_plan one = { .edges = 2, .routers = 1, .shards = 1, .replicas = 1 };
-    static const cluster_plan three = { .edges = 2, .routers = 1, .shards = 1, .replicas = 3 };
-    measured of_one = { 0 }, of_three = { 0 };
-    for (int half = 0; half < 2; half++) {
-        measure(options, &one, 0.5, &of_one);
-        measure(options, &three, 0.5, &of_three);
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        measured one = measure(options, "one_replica", 1, 1);
+        compare(options, "three_replicas", 1, 3, one);
+        /* Chats and users are placed by hash, so only a quarter of the chats are on the same shard as both inboxes. */
+        compare(options, "cross_shard", 2, 1, one);
     }
-    result_put("one_replica_throughput", of_one.rate, "messages/s");
-    result_put("three_replicas_throughput", of_three.rate, "messages/s");
-    result_put("three_replicas_of_one", of_three.rate / of_one.rate, "ratio");
-    result_put("one_replica_latency_p50", of_one.p50, "ms");
-    result_put("one_replica_latency_p99", of_one.p99, "ms");
-    result_put("three_replicas_latency_p50", of_three.p50, "ms");
-    result_put("three_replicas_latency_p99", of_three.p99, "ms");
-}
-
-/* Measures delivery with two shards. Chats and users are placed by hash, so only a quarter of the chats are on the same
- * shard as both of their members' inboxes. */
-void figure_cross_shard(const bench_options *options)
-{
-    static const cluster_plan plan = { .edges = 2, .routers = 1, .shards = 2, .replicas = 1 };
-    measured m = { 0 };
-    measure(options, &plan, 1, &m);
-    result_put("cross_shard_throughput", m.rate, "messages/s");
-    result_put("cross_shard_latency_p50", m.p50, "ms");
-    result_put("cross_shard_latency_p99", m.p99, "ms");
 }

@@ -116,18 +116,15 @@ void figure_search(const bench_options *options)
     load_init(&l, d, PAIRS, 0);
     load_warm_up(&l, 1);
     l.per_s = PER_S;
-    double without[ROUNDS], with[ROUNDS], ratio[ROUNDS], reads[ROUNDS];
     for (int i = 0; i < ROUNDS; i++) {
-        without[i] = measure(&l, &s, false, seconds);
-        uint64_t before = cluster_counted(&c, "parley_store_reads_total");
-        with[i] = measure(&l, &s, true, seconds);
-        reads[i] = (double)(cluster_counted(&c, "parley_store_reads_total") - before) / seconds;
-        ratio[i] = with[i] / without[i];
+        double without = measure(&l, &s, false, seconds);
+        uint64_t reads = cluster_counted(&c, "parley_store_reads_total");
+        double with = measure(&l, &s, true, seconds);
+        reads = cluster_counted(&c, "parley_store_reads_total") - reads;
+        result_put("search_reads", (double)reads / seconds, "store reads/s");
+        result_put("search_latency_p99", with, "ms");
+        result_put("search_latency_of_none", with / without, "of the p99 without searches");
     }
-    result_put("search_reads", result_median(reads, ROUNDS), "store reads/s");
-    result_put("search_latency_p99", result_median(with, ROUNDS), "ms");
-    result_put("search_latency_p99_without", result_median(without, ROUNDS), "ms");
-    result_put("search_latency_of_none", result_median(ratio, ROUNDS), "of the p99 without searches");
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);

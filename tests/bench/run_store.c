@@ -402,20 +402,24 @@ static void print_counts(const cluster *c)
     printf("    %.2f s of CPU\n", cluster_cpu(c, "store"));
 }
 
+static double measure_replicas(const bench_options *options, unsigned replicas)
+{
+    cluster c;
+    cluster_start_stores(&c, options, &(cluster_plan){ .edges = 1, .routers = 1, .shards = 1, .replicas = replicas });
+    double rate = measure(&c, options->quick ? 4000 : 15000);
+    print_counts(&c);
+    cluster_stop(&c);
+    return rate;
+}
+
 void figure_store_alone(const bench_options *options)
 {
-    double rate[2] = { 0 };
-    for (int i = 0; i < 4; i++) {
-        const cluster_plan plan = { .edges = 1, .routers = 1, .shards = 1, .replicas = i % 2 == 0 ? 1 : 3 };
-        cluster c;
-        cluster_start_stores(&c, options, &plan);
-        rate[i % 2] += measure(&c, options->quick ? 4000 : 15000) / 2;
-        print_counts(&c);
-        cluster_stop(&c);
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        double one = measure_replicas(options, 1), three = measure_replicas(options, 3);
+        result_put("store_alone_one_throughput", one, "messages/s");
+        result_put("store_alone_three_throughput", three, "messages/s");
+        result_put("store_alone_three_of_one", three / one, "ratio");
     }
-    result_put("store_alone_one_throughput", rate[0], "messages/s");
-    result_put("store_alone_three_throughput", rate[1], "messages/s");
-    result_put("store_alone_three_of_one", rate[1] / rate[0], "ratio");
 }
 
 /* Records and returns the store's CPU time for a message with its read receipt and ack, in microseconds. */
@@ -436,6 +440,8 @@ static double measure_users(const bench_options *options, unsigned users)
 
 void figure_store_users(const bench_options *options)
 {
-    double few = measure_users(options, 10000);
-    result_put("store_users_ratio", measure_users(options, 100000) / few, "ratio");
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        double few = measure_users(options, 10000);
+        result_put("store_users_ratio", measure_users(options, 100000) / few, "ratio");
+    }
 }

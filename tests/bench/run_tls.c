@@ -6,15 +6,12 @@
 
 #include "tests/bench/load.h"
 
-#define ROUNDS 3
 #define CLIENTS 5000
 #define CLIENTS_QUICK 1000
 /* Number of clients that send messages. They connect before the first memory sample, to exclude one-time
  * allocations. */
 #define WARM 200
 #define HEARTBEAT_MS 30000
-
-enum { PLAIN, TLS, WAYS };
 
 typedef struct measured {
     double logins, login_cpu, rss, rate, message_cpu;
@@ -87,38 +84,26 @@ static void set(const char *dir, bool tls)
 void figure_tls(const bench_options *options)
 {
     char dir[] = "/tmp/parley-tls-XXXXXX", command[64];
-    measured m[WAYS][ROUNDS], middle[WAYS];
-    double values[ROUNDS];
     if (mkdtemp(dir) == NULL) {
         fprintf(stderr, "bench: cannot create a directory in /tmp\n");
         exit(1);
     }
     make_certificate(dir);
-    for (int i = 0; i < ROUNDS; i++) {
-        for (int way = 0; way < WAYS; way++) {
-            set(dir, way == TLS);
-            m[way][i] = measure(options, way == TLS);
-        }
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        set(dir, true);
+        measured tls = measure(options, true);
+        set(dir, false);
+        measured plain = measure(options, false);
+        result_put("tls_logins", tls.logins, "clients/s connected, authenticated, attached");
+        result_put("tls_logins_plain", plain.logins, "clients/s, without TLS");
+        result_put("tls_login_cpu", tls.login_cpu, "us of edge CPU per login");
+        result_put("tls_login_cpu_plain", plain.login_cpu, "us, without TLS");
+        result_put("tls_connection_rss_added", tls.rss - plain.rss, "bytes of edge RSS per idle connection");
+        result_put("tls_messages", tls.rate, "messages/s");
+        result_put("tls_messages_of_plain", tls.rate / plain.rate, "of the rate without TLS");
+        result_put("tls_message_cpu", tls.message_cpu, "us of edge CPU per message");
+        result_put("tls_message_cpu_plain", plain.message_cpu, "us, without TLS");
     }
-    set(dir, false);
-    for (int way = 0; way < WAYS; way++) {
-        for (size_t f = 0; f < sizeof(measured) / sizeof(double); f++) {
-            for (int i = 0; i < ROUNDS; i++) {
-                values[i] = ((const double *)&m[way][i])[f];
-            }
-            ((double *)&middle[way])[f] = result_median(values, ROUNDS);
-        }
-    }
-    result_put("tls_logins", middle[TLS].logins, "clients/s connected, authenticated, attached");
-    result_put("tls_logins_plain", middle[PLAIN].logins, "clients/s, without TLS");
-    result_put("tls_login_cpu", middle[TLS].login_cpu, "us of edge CPU per login");
-    result_put("tls_login_cpu_plain", middle[PLAIN].login_cpu, "us, without TLS");
-    result_put("tls_connection_rss", middle[TLS].rss, "bytes of edge RSS per idle connection");
-    result_put("tls_connection_rss_plain", middle[PLAIN].rss, "bytes, without TLS");
-    result_put("tls_messages", middle[TLS].rate, "messages/s");
-    result_put("tls_messages_of_plain", middle[TLS].rate / middle[PLAIN].rate, "of the rate without TLS");
-    result_put("tls_message_cpu", middle[TLS].message_cpu, "us of edge CPU per message");
-    result_put("tls_message_cpu_plain", middle[PLAIN].message_cpu, "us, without TLS");
     (void)snprintf(command, sizeof command, "rm -r %s", dir);
     if (system(command) != 0) {
         fprintf(stderr, "bench: %s\n", command);

@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
+import { RATIO } from '../../scripts/bench/figures.mjs';
 import { tempDir } from '../lib/cluster.mjs';
 
 const PAGE = 'docs/operations/performance.md';
@@ -65,6 +66,23 @@ test('the report replaces the measured values and keeps all others', () => {
   assert.equal(read(PAGE).match(/performance\.svg/g).length, 1);
   assert.match(read('README.md'), /10,000 users, one process \| 2,000 per second \|/);
   assert.match(read('docs/images/performance.svg'), />2,000</);
+});
+
+test('the report publishes a ratio only with a range of three rounds that excludes 1', () => {
+  const report = (rounds) => {
+    write('ratio.json', JSON.stringify({ tls_messages_of_plain: { value: rounds[0], rounds } }));
+    return run('report.mjs', 'ratio.json').stderr || read(PAGE).match(/`tls_messages_of_plain` \| ([^|]+) \|/)[1];
+  };
+  assert.equal(report([0.9, 1.1, 1.2]), 'No measurable cost');
+  assert.equal(report([0.7, 0.9, 0.8]), '0.8 (0.7–0.9)');
+  assert.match(report([0.7]), /a ratio needs 3 rounds, but has 1/);
+});
+
+test('each ratio on the performance page has a range', () => {
+  const rows = [...readFileSync(PAGE, 'utf8').matchAll(/^\| [^|]+ \| `(\w+)` \| ([^|]+) \|/gm)];
+  const ratios = rows.filter(([, name]) => RATIO.test(name) && name !== 'full_store_of_empty'); // a mean over bursts
+  assert.ok(ratios.length > 0);
+  for (const [row, , cell] of ratios) assert.match(cell, /^([\d.]+ \([\d.]+–[\d.]+\)|No measurable cost)$/, row);
 });
 
 test('each result appears once on the performance page', () => {
