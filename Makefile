@@ -272,9 +272,11 @@ long-random: check-build
 long-fuzz:
 	FUZZ_SECONDS=$${FUZZ_SECONDS:-20} $(MAKE) fuzz
 
-# The presence benchmark replaces the stores with a stub, which a protocol change can break. No result is checked.
+# Checks that the benchmarks still run, not their results. That of presence has a stub, which a protocol change can break.
 long-bench:
 	$(MAKE) -s -j$(JOBS) MODE=release bench BENCH_ARGS="--quick --only presence --out build/long-bench.json"
+	$(MAKE) -s MODE=release bench-compare BASE=build/release \
+	    COMPARE_ARGS="--quick --only many_serve,group,paced,idle --rounds 1 --seconds 1 --out build/long-compare.json"
 
 # The pods use the release build, because the test limits the length of pauses.
 long-helm:

@@ -1,17 +1,19 @@
 #!/usr/bin/env node
 // Compares the throughput, latency and memory use of two builds by running them alternately, and prints the ratios. Run
-// it in the repository root. The same load generator, with JSON clients, drives both builds.
+// it in the repository root. The same `parley load` drives both builds.
 // docs/internals/benchmarks.md describes the options.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { BENCHMARKS, FIGURES, ratios, withRange } from './figures.mjs';
-import { measureManyUsers, WORKLOADS } from './many_users.mjs';
+import { FIGURES, ratios, withRange } from './figures.mjs';
+import { measure, WORKLOADS } from './workloads.mjs';
 
+const BENCHMARKS = Object.keys(WORKLOADS);
 const USAGE = `usage: compare.mjs --base COMMIT|DIR [--new COMMIT|DIR] [--rounds N] [--seconds N] [--only NAME,...]
-                   [--quick] [--bench PROGRAM] [--load PROGRAM] [--dir DIR] [--out FILE]
+                   [--quick] [--load PROGRAM] [--dir DIR] [--out FILE]
 names: ${BENCHMARKS.join(', ')}`;
 
 const OPTIONS = /** @type {const} */ ({
@@ -21,7 +23,6 @@ const OPTIONS = /** @type {const} */ ({
   seconds: { type: 'string', default: '4' },
   only: { type: 'string', default: BENCHMARKS.join(',') },
   quick: { type: 'boolean', default: false },
-  bench: { type: 'string', default: 'build/release/tests/bench/bench' },
   load: { type: 'string', default: 'build/release/parley' },
   dir: { type: 'string', default: '/tmp' },
   out: { type: 'string', default: 'build/bench-compare.json' },
@@ -49,32 +50,6 @@ function build(name) {
   return `${tree}/build/release`;
 }
 
-/**
- * Runs one benchmark on a new cluster and returns its results by name.
- * @param {Record<string, any>} options
- * @param {string} directory
- * @param {string} benchmark
- * @returns {Promise<Record<string, { value: number }>>}
- */
-async function measure({ bench, load, seconds, quick, dir, out }, directory, benchmark) {
-  if (benchmark in WORKLOADS) {
-    // These run longer, because they must include the stores' periodic writes.
-    const options = { server: `${directory}/parley`, generator: load, seconds: Math.ceil(2.5 * seconds), quick, dir };
-    return await measureManyUsers(benchmark, options);
-  }
-  const file = `${out}.run`;
-  const args = ['--build', directory, '--only', `main_${benchmark}`, '--json-clients', '--seconds', seconds];
-  try {
-    rmSync(file, { force: true });
-    execFileSync(bench, [...args, '--dir', dir, '--out', file, ...(quick ? ['--quick'] : [])], {
-      stdio: ['ignore', 'ignore', 'inherit'],
-    });
-    return JSON.parse(readFileSync(file, 'utf8'));
-  } finally {
-    rmSync(file, { force: true });
-  }
-}
-
 /** @param {Record<string, import('./figures.mjs').Rounds>} results */
 function print(results) {
   const rows = [['median (range)', 'base', 'new', 'new / base']];
@@ -86,8 +61,13 @@ function print(results) {
   for (const row of rows) console.log(row.map((cell, i) => cell.padEnd(i < 3 ? widths[i] : 0)).join('  '));
 }
 
-/** @param {Record<string, any>} options */
-async function compare(options) {
+/**
+ * @param {string[]} args the command line
+ * @param {typeof measure} run
+ */
+export async function compare(args, run) {
+  const { values: options } = parseArgs({ args, options: OPTIONS });
+  const { load: generator, quick, dir } = options;
   const benchmarks = options.only.split(',');
   const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];
   const known = benchmarks.every((name) => BENCHMARKS.includes(name));
@@ -104,7 +84,8 @@ async function compare(options) {
     for (const benchmark of benchmarks) {
       for (const side of round % 2 === 0 ? ['base', 'new'] : ['new', 'base']) {
         console.error(`round ${round + 1} of ${rounds}: ${benchmark}, ${side}`);
-        for (const [name, { value }] of Object.entries(await measure(options, builds[side], benchmark))) {
+        const values = await run(benchmark, { server: `${builds[side]}/parley`, generator, seconds, quick, dir });
+        for (const [name, value] of Object.entries(values)) {
           results[name] ??= { seconds, base: [], new: [] };
           results[name][side].push(value);
         }
@@ -117,7 +98,7 @@ async function compare(options) {
 }
 
 try {
-  await compare(parseArgs({ options: OPTIONS }).values);
+  if (process.argv[1] === fileURLToPath(import.meta.url)) await compare(process.argv.slice(2), measure);
 } catch (error) {
   console.error(`compare.mjs: ${error.message}`);
   process.exitCode = 1;

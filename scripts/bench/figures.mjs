@@ -1,5 +1,4 @@
-// The headline benchmark results (many_users.mjs and tests/bench/run_main.c), and the statistics that compare.mjs and
-// report.mjs print for them.
+// The headline benchmark results (workloads.mjs), and the statistics that compare.mjs and report.mjs print for them.
 import { formatNumber } from '../lib/svg_plot.mjs';
 
 /** @typedef {{ base: number[], new: number[] }} Rounds The values of one result, with one item per round. */
@@ -8,9 +7,6 @@ const RATIO_ROUNDS = 3;
 
 /** Matches the name of a result that is the quotient of two timings. `presence_of_plain` compares counts. */
 export const RATIO = /^(?!presence_of_plain).*(_of_|_ratio$|_in_time$)/;
-
-/** The benchmarks, without their prefix `main_`. */
-export const BENCHMARKS = ['many_serve', 'many', 'many_replicas', 'mix', 'direct', 'group', 'cluster', 'paced', 'idle'];
 
 /** The label and the unit of each result. */
 export const FIGURES = {
@@ -25,7 +21,7 @@ export const FIGURES = {
   main_mix: ['Mixed activity, 4,000 users with 2 devices', 'messages/s'],
   main_mix_cpu: ['CPU of all nodes per message in the mix', 'µs'],
   main_mix_store_cpu: ['CPU of the store per message in the mix', 'µs'],
-  main_direct: ['1:1 messages, 200 users with 4 in flight per sender', 'messages/s'],
+  main_direct: ['1:1 messages, 200 users with 400 in flight', 'messages/s'],
   main_direct_cpu: ['CPU of all nodes per 1:1 message at that load', 'µs'],
   main_group: ['Group of 100, all online', 'deliveries/s'],
   main_cluster: ['1:1 messages with 2 shards of 3 replicas and 2 routers', 'messages/s'],
@@ -33,7 +29,7 @@ export const FIGURES = {
   main_paced_cpu: ['CPU of all nodes at 1,000 messages/s', 'cores'],
   main_paced_p50: ['Delivery latency at 1,000 messages/s, p50', 'ms'],
   main_paced_p99: ['Delivery latency at 1,000 messages/s, p99', 'ms'],
-  main_idle: ['Memory (RSS) of all nodes per idle connection', 'bytes'],
+  main_idle: ['Memory of all nodes per idle connection', 'bytes'],
 };
 
 /** @type {(values: number[]) => number} */

@@ -13,11 +13,6 @@ static const struct {
     const char *name;
     void (*run)(const bench_options *options);
 } figures[] = {
-    { "main_direct", figure_main_direct },
-    { "main_group", figure_main_group },
-    { "main_cluster", figure_main_cluster },
-    { "main_paced", figure_main_paced },
-    { "main_idle", figure_main_idle },
     { "one_to_one_throughput", figure_one_to_one },
     { "messages_per_fsync", figure_fsyncs },
     { "pipelining", figure_pipelining },
@@ -55,10 +50,11 @@ static const struct {
 static const struct {
     const char *name, *figure;
 } aliases[] = {
-    { "cross_shard", "replicas_throughput" },
-    { "one_to_one_of_bare", "one_to_one_throughput" },
-    { "one_to_one_latency", "main_paced" },
-    { "paced", "main_paced" },
+    { "cross_shard", "replicas_throughput" },        { "one_to_one_of_bare", "one_to_one_throughput" },
+    { "one_to_one_latency", "replicas_throughput" }, { "paced", "replicas_throughput" },
+    { "main_paced", "replicas_throughput" },         { "main_cluster", "replicas_throughput" },
+    { "main_direct", "one_to_one_throughput" },      { "main_group", "group_deliveries" },
+    { "main_idle", "idle_connection_rss" },
 };
 
 /* Returns true if an item of the comma-separated list starts with `name`. The name of a result therefore also selects

@@ -16,7 +16,7 @@ typedef struct bench_options {
     const char *build;   /* directory with the binaries */
     const char *dir;     /* parent directory for cluster data */
     double seconds;      /* duration of the sustained 1:1 throughput run */
-    double main_seconds; /* duration of each run of the main_* and full_store benchmarks */
+    double main_seconds; /* duration of each round of the full_store benchmark */
     bool quick;
     bool json_clients;      /* WebSocket clients use JSON instead of protobuf */
     unsigned pairs, window; /* for the 1:1 saturation load */
@@ -114,11 +114,6 @@ void result_command(const char *command);
 
 /* ---- benchmarks ---- */
 
-void figure_main_direct(const bench_options *options); /* run_main.c */
-void figure_main_group(const bench_options *options);
-void figure_main_cluster(const bench_options *options);
-void figure_main_paced(const bench_options *options);
-void figure_main_idle(const bench_options *options);
 void figure_fill_store(const bench_options *options); /* run_full_store.c */
 void figure_full_store(const bench_options *options);
 void figure_one_to_one(const bench_options *options); /* run_pairs.c */

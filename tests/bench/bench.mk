@@ -12,9 +12,8 @@ bench: $(B)/parley $(B)/tests/bench/bench
 
 # Compares the main figures of this tree with those of the commit or build directory BASE. COMPARE_ARGS passes options
 # to the script.
-bench-compare: $(B)/parley $(B)/tests/bench/bench
-	+node scripts/bench/compare.mjs --base '$(BASE)' --new $(B) --bench $(B)/tests/bench/bench --load $(B)/parley \
-	    $(COMPARE_ARGS)
+bench-compare: $(B)/parley
+	+node scripts/bench/compare.mjs --base '$(BASE)' --new $(B) --load $(B)/parley $(COMPARE_ARGS)
 
 # Compares parley with ejabberd (docs/internals/benchmarks.md). PEERS_ARGS passes options to the script.
 bench-peers: $(B)/parley

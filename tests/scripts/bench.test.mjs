@@ -17,14 +17,21 @@ const write = (path, text) => writeFileSync(join(dir, path), text, { mode: 0o755
 const run = (script, ...args) =>
   spawnSync('node', [resolve('scripts/bench', script), ...args], { cwd: dir, encoding: 'utf8' });
 
+// The stub reports 100 times the number of runs so far.
+write(
+  'stub.mjs',
+  `import { appendFileSync, readFileSync } from 'node:fs';
+  import { dirname } from 'node:path';
+  import { compare } from '${resolve('scripts/bench/compare.mjs')}';
+  await compare([...process.argv.slice(2), '--only', 'direct'], async (_, { server }) => {
+    appendFileSync('order', dirname(server) + '\\n');
+    return { main_direct: 100 * readFileSync('order', 'utf8').match(/\\n/g).length };
+  });`,
+);
+
 test('the comparison alternates the order of the builds and prints the ratio of each round', () => {
-  // The stub reports 100 times the number of runs so far.
-  write(
-    'stub',
-    `#!/bin/sh\necho "$2" >>order\nfor out; do :; done\necho '{"main_direct": {"value": '$(wc -l <order)'00}}' >"$out"\n`,
-  );
   for (const build of ['a', 'b']) write(`${build}/parley`, '');
-  const { stdout } = run('compare.mjs', '--base', 'a', '--new', 'b', '--bench', './stub', '--only', 'direct');
+  const { stdout } = run(join(dir, 'stub.mjs'), '--base', 'a', '--new', 'b');
   assert.equal(read('order').replaceAll('\n', ''), 'abbaab');
   assert.match(stdout, /400 \(100–500\) +300 \(200–600\) +1\.2 \(0\.75–2\)/);
   assert.deepEqual(JSON.parse(read('build/bench-compare.json')).results.main_direct.new, [200, 300, 600]);
@@ -35,7 +42,7 @@ test('the comparison builds a commit once and then reuses the build', () => {
   write('Makefile', 'build/release/parley:\n\tmkdir -p build/release && touch $@\n');
   const git = (...args) => spawnSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', ...args], { cwd: dir });
   for (const args of [['init'], ['add', 'Makefile'], ['commit', '-m', 'base']]) assert.equal(git(...args).status, 0);
-  const compare = () => run('compare.mjs', '--base', 'HEAD', '--new', 'b', '--bench', './stub', '--only', 'direct');
+  const compare = () => run(join(dir, 'stub.mjs'), '--base', 'HEAD', '--new', 'b');
   assert.match(compare().stderr, /building HEAD/);
   assert.match(read('order'), /^build\/compare\/[0-9a-f]+\/build\/release$/m);
   assert.doesNotMatch(compare().stderr, /building|compare\.mjs/);

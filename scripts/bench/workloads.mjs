@@ -1,0 +1,125 @@
+// The workloads of the main figures. Each runs `parley load` against a new cluster, and measures the nodes meanwhile.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { environment, freePort, run, until } from '../../tests/lib/cluster.mjs';
+import { cpuSeconds, create, flags, kill, memoryBytes, SETTINGS, start, sum } from '../size/cluster.mjs';
+
+const WARM_UP_S = 2;
+const SAMPLE_MS = 50;
+const NO_RATE_LIMIT = { EDGE_RATE: 1000000, EDGE_BURST: 1000000 }; // a few users generate the load of many
+const ONE_SHARD = { edges: 1, routers: 1, shards: 1, replicas: 1 };
+const TWO_SHARDS = { edges: 2, routers: 2, shards: 2, replicas: 3 };
+const MANY = 'direct --receipts --rate 20000 --in-flight 500';
+const BUSY = 'direct --rate 100000 --in-flight 400';
+
+/**
+ * @typedef {{ at: number, cpu: number[], memory: number }} Sample CPU seconds per node, and the bytes of all nodes.
+ * @typedef {{ rate: number, deliveries: number, cores: number, storeCores: number, bytes: number,
+ *   latency: Record<string, number> }} Measured Rates are per second, and `bytes` is the memory added per user.
+ */
+
+/** @type {(m: Measured) => Record<string, number>} */
+const throughput = (m) => ({ '': m.rate, _cpu: (1e6 * m.cores) / m.rate });
+/** @type {(m: Measured) => Record<string, number>} */
+const withStores = (m) => ({ ...throughput(m), _store_cpu: (1e6 * m.storeCores) / m.rate });
+
+/**
+ * A workload without `shape` runs `parley serve`. A `long` one must include the stores' periodic writes. `results`
+ * returns the values by the suffix of their names.
+ * @type {Record<string, { load: string, users: number, shape?: import('../size/cluster.mjs').Shape, long?: boolean,
+ *   results: (m: Measured) => Record<string, number> }>}
+ */
+export const WORKLOADS = {
+  many_serve: { load: MANY, users: 10000, long: true, results: throughput },
+  many: { load: MANY, users: 10000, shape: ONE_SHARD, long: true, results: withStores },
+  many_replicas: { load: MANY, users: 10000, shape: { ...ONE_SHARD, replicas: 3 }, long: true, results: withStores },
+  mix: { load: 'mix --rate 20000 --in-flight 500', users: 4000, shape: ONE_SHARD, long: true, results: withStores },
+  direct: { load: BUSY, users: 200, shape: ONE_SHARD, results: throughput },
+  group: {
+    load: 'group --group-size 100 --rate 20000 --in-flight 64',
+    users: 100,
+    shape: ONE_SHARD,
+    results: (m) => ({ '': m.deliveries }),
+  },
+  cluster: { load: BUSY, users: 200, shape: TWO_SHARDS, results: throughput },
+  paced: {
+    load: 'direct --rate 1000',
+    users: 200,
+    shape: ONE_SHARD,
+    results: (m) => ({ _cpu: m.cores, _p50: m.latency.p50_ms, _p99: m.latency.p99_ms }),
+  },
+  idle: { load: 'idle', users: 10000, shape: ONE_SHARD, results: (m) => ({ '': m.bytes }) },
+};
+
+/** @param {string} server @param {string} dir @param {import('../size/cluster.mjs').Shape} shape */
+async function startCluster(server, dir, shape) {
+  const cluster = await create(shape, server, dir);
+  start(cluster.data, cluster.nodes, NO_RATE_LIMIT, server);
+  return cluster;
+}
+
+/** @param {string} server @param {string} dir */
+async function startServe(server, dir) {
+  const [data, port] = [join(dir, 'data'), await freePort(0)];
+  const child = run(server, ['serve', ...flags({ data, port })], { env: environment(SETTINGS), stdio: 'ignore' });
+  await until('the server', async () => (await fetch(`http://127.0.0.1:${port}/healthz`).catch(() => null))?.ok);
+  return { data, nodes: [{ name: 'serve', role: 'serve', shard: '', child }] };
+}
+
+/**
+ * Runs `parley load`, and records the CPU time and memory of the nodes meanwhile.
+ * @param {string} generator the binary
+ * @param {string[]} words
+ * @param {import('../size/cluster.mjs').ClusterNode[]} nodes
+ */
+async function load(generator, words, nodes) {
+  /** @type {Sample[]} */
+  const samples = [];
+  const pids = nodes.map(({ child }) => child.pid);
+  const sample = () => samples.push({ at: Date.now(), cpu: pids.map(cpuSeconds), memory: sum(pids.map(memoryBytes)) });
+  sample();
+  const timer = setInterval(sample, SAMPLE_MS);
+  const child = run(generator, ['load', ...words, '--json', '--quiet'], { stdio: 'pipe' });
+  const [json, errors] = await Promise.all([text(child.stdout), text(child.stderr)]);
+  clearInterval(timer);
+  sample();
+  const result = json && JSON.parse(json);
+  if (!result.passed) throw new Error(`parley load failed: ${result.failures?.join('; ') ?? errors}`);
+  return { result, samples };
+}
+
+/**
+ * @param {string} name a key of WORKLOADS
+ * @param {{ server: string, generator: string, seconds: number, quick: boolean, dir: string }} options
+ * @returns {Promise<Record<string, number>>} the results by name
+ */
+export async function measure(name, { server, generator, seconds, quick, dir }) {
+  const workload = WORKLOADS[name];
+  const users = quick && workload.users > 1000 ? workload.users / 10 : workload.users;
+  const end = WARM_UP_S + Math.ceil(workload.long ? 2.5 * seconds : seconds);
+  const parent = mkdtempSync(join(dir, 'parley-bench-'));
+  const { shape } = workload;
+  const { data, nodes } = await (shape ? startCluster(server, parent, shape) : startServe(server, parent));
+  try {
+    execFileSync(server, ['wait', '--data', data]);
+    const words = [...workload.load.split(' '), ...flags({ data, users, duration: `${end}s` })];
+    const { result, samples } = await load(generator, words, nodes);
+    const perSecond = (counts) => sum(counts.slice(WARM_UP_S, end)) / (end - WARM_UP_S);
+    const [first, last] = [WARM_UP_S, end].map((s) => samples.findLast(({ at }) => at <= result.started_ms + 1000 * s));
+    const cores = nodes.map((_, i) => (1000 * (last.cpu[i] - first.cpu[i])) / (last.at - first.at));
+    const results = workload.results({
+      rate: perSecond(result.timeline.acknowledged),
+      deliveries: perSecond(result.timeline.delivered),
+      cores: sum(cores),
+      storeCores: sum(cores.filter((_, i) => nodes[i].role === 'store')),
+      bytes: (last.memory - samples[0].memory) / users,
+      latency: result.latency.delivery,
+    });
+    return Object.fromEntries(Object.entries(results).map(([suffix, value]) => [`main_${name}${suffix}`, value]));
+  } finally {
+    await kill(nodes);
+    rmSync(parent, { recursive: true });
+  }
+}
