@@ -4,6 +4,7 @@
 //
 // usage: report.mjs [FILE]        (default: build/bench-peers.json)
 import { readFileSync, writeFileSync } from 'node:fs';
+import { median, withRange } from '../bench/figures.mjs';
 import { barChart, formatNumber, svg } from '../lib/svg_plot.mjs';
 
 const PRODUCTS = ['parley', 'ejabberd'];
@@ -23,12 +24,6 @@ const ROWS = [
   { workload: 'memory', field: 'kib', label: 'Memory per connection, {connections} idle for {idle} s', unit: 'KiB' },
 ];
 
-/** @type {(values: number[]) => number} */
-function median(values) {
-  const sorted = [...values].sort((a, b) => a - b);
-  return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
-}
-
 /** @type {(text: string) => string} */
 const wrap = (text) => text.replace(/(.{1,120})(?: |$)/g, '$1\n');
 
@@ -42,18 +37,13 @@ function summarize(results, { workload, field, label, unit, higher }) {
     throw new Error(`${workload}: ${field} is not positive; use a larger run`);
   const values = rounds.map(median);
   const title = label.replace(/\{(\w+)\}/g, (_, name) => entry.options[name].toLocaleString('en-US'));
-  const ratio = (higher ? values[0] / values[1] : values[1] / values[0]).toLocaleString('en-US', {
-    maximumSignificantDigits: 2,
-  });
-  const figures = rounds.map((all, i) => {
-    const range = ` (${formatNumber(Math.min(...all))}–${formatNumber(Math.max(...all))})`;
-    return formatNumber(values[i]) + (all.length > 1 ? range : '');
-  });
+  const ratios = rounds[0].map((value, i) => (higher ? value / rounds[1][i] : rounds[1][i] / value));
+  const figures = [...rounds, ratios].map(withRange);
   const generator = column('generator_cores').map((cores) => `${Math.round(100 * median(cores))}%`);
   const series = PRODUCTS.map((name, i) => ({ name, values: [values[i]] }));
   return {
-    ratio,
-    line: `| ${title} (${unit}) | ${figures.join(' | ')} | ${ratio} | ${generator.join('; ')} |`,
+    ratio: median(ratios).toLocaleString('en-US', { maximumSignificantDigits: 2 }),
+    line: `| ${title} (${unit}) | ${figures.join(' | ')} | ${generator.join('; ')} |`,
     chart: barChart({ title, unit, labels: [`${higher ? 'higher' : 'lower'} is better`], series }),
   };
 }

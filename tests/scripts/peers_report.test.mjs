@@ -31,9 +31,9 @@ function report(input) {
 test('the report shows medians, and its ratios follow the direction of each measurement', () => {
   for (let run = 0; run < 2; run++) assert.equal(report(results).status, 0);
   assert.equal(read(PAGE).match(/^## Comparison with ejabberd$/gm).length, 1);
-  assert.match(read(PAGE), /2 pairs \(messages\/s\) \| 2,000 \(1,000–9,000\) \| 500 \(400–600\) \| 4 \| 20%; 5% \|/);
-  assert.match(read(PAGE), /p50 \(ms\) \| 20 \(10–90\) \| 5 \(4–6\) \| 0\.25 \|/);
-  assert.match(read('README.md'), /\*\*4 times\*\*/);
+  assert.match(read(PAGE), /s\) \| 2,000 \(1,000–9,000\) \| 500 \(400–600\) \| 3\.33 \(2\.5–18\) \| 20%; 5% \|/);
+  assert.match(read(PAGE), /p50 \(ms\) \| 20 \(10–90\) \| 5 \(4–6\) \| 0\.3 \(0\.0556–0\.4\) \|/);
+  assert.match(read('README.md'), /\*\*3\.3 times\*\*/);
   assert.match(read('docs/images/comparison.svg'), /Group of 4/);
 });
 
