@@ -300,10 +300,10 @@ long-dist:
 	node --test tests/dist/archive.test.mjs
 	node --test tests/dist/release.test.mjs
 
-# Runs the two commands of the README in a new, minimal Debian tree. They must enable no service.
+# Runs the two commands of the README, with the slow tests, in a new, minimal Debian tree. They must enable no service.
 long-debian12 long-debian13: long-debian%:
 	rm -rf build/debian$*
-	scripts/debian.sh $* sh -c 'scripts/deps.sh && make -s && node tests/live/first_run.mjs && scripts/check.sh'
+	scripts/debian.sh $* sh -c 'scripts/deps.sh && make -s && node tests/live/first_run.mjs && SLOW=1 scripts/check.sh'
 	! ls build/debian$*/etc/systemd/system/multi-user.target.wants | grep -vxE 'e2scrub_reap.service|remote-fs.target'
 
 lint:
