@@ -3,7 +3,7 @@ import { formatNumber } from '../lib/svg_plot.mjs';
 
 /** @typedef {{ base: number[], new: number[] }} Rounds The values of one result, with one item per round. */
 
-const RATIO_ROUNDS = 3;
+export const RATIO_ROUNDS = 3;
 
 /** Matches the name of a result that is the quotient of two timings. `presence_of_plain` compares counts. */
 export const RATIO = /^(?!presence_of_plain).*(_of_|_ratio$|_in_time$)/;

@@ -4,7 +4,7 @@
 //
 // usage: report.mjs [FILE]        (default: build/bench-peers.json)
 import { readFileSync, writeFileSync } from 'node:fs';
-import { median, withRange } from '../bench/figures.mjs';
+import { median, RATIO_ROUNDS, withRange } from '../bench/figures.mjs';
 import { barChart, formatNumber, svg } from '../lib/svg_plot.mjs';
 
 const PRODUCTS = ['parley', 'ejabberd'];
@@ -31,6 +31,7 @@ const wrap = (text) => text.replace(/(.{1,120})(?: |$)/g, '$1\n');
 function summarize(results, { workload, field, label, unit, higher }) {
   const entry = results[workload];
   if (!entry) throw new Error(`there is no result for ${workload}: run the benchmark with --only ${workload}`);
+  if (entry.parley.length < RATIO_ROUNDS) throw new Error(`${workload}: a ratio needs ${RATIO_ROUNDS} rounds`);
   const column = (/** @type {string} */ name) => PRODUCTS.map((product) => entry[product].map((turn) => turn[name]));
   const rounds = column(field);
   if (!rounds.flat().every((value) => value > 0))
@@ -69,7 +70,7 @@ function publish(results) {
   const [rounds, seconds] = ['rounds', 'seconds'].map((name) => distinct(({ options }) => options[name]).join(' or '));
   const introduction =
     `\`make bench-peers\` measured ${setups[0]}. Both servers write each message to disk before they deliver it. ` +
-    `Rounds: ${rounds}, with ${seconds} s per message workload. Several rounds are shown as the median and the range. ` +
+    `Rounds: ${rounds}, with ${seconds} s per message workload. Each cell has their median and range. ` +
     'A ratio above 1 favors parley. ' +
     '[Benchmarks](../internals/benchmarks.md#comparison-with-ejabberd) has the method and both configurations.';
   const table = [

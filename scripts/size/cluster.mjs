@@ -41,7 +41,8 @@ export function cpuSeconds(pid) {
 }
 
 /** @type {(pid: number) => number} Excludes the program's code and the page cache, which nodes share. */
-export const memoryBytes = (pid) => 1024 * Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]);
+export const memoryBytes = (pid) =>
+  1024 * Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]);
 
 /** @type {(nodes: ClusterNode[]) => {at: number, bytes: number[]}} TCP payload that each node sent and received. */
 function traffic(nodes) {

@@ -9,8 +9,8 @@
 #include "mesh/id.h"
 
 #define BENCH_NODES 16
-#define BENCH_ROUNDS                                                                                                   \
-    3 /* of a comparison. Each round measures both sides, so that changes in the host's speed affect both. */
+/* Each round of a comparison measures both sides, so that changes in the host's speed affect both. */
+#define BENCH_ROUNDS 3
 
 typedef struct bench_options {
     const char *build;   /* directory with the binaries */
@@ -151,8 +151,5 @@ void store_alone_fill(const cluster *c, uint64_t messages);
 /* Like store_alone_fill, but stores the messages in one slot of shard 0. The cluster must have two shards, and its
  * router must be stopped. */
 void store_alone_fill_slot(const cluster *c, mesh_slot slot, uint64_t messages);
-
-/* Returns the deliveries per second in a group of 100, on a new cluster (run_many.c). */
-double group_delivery_rate(const bench_options *options, double seconds);
 
 #endif

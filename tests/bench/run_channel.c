@@ -101,7 +101,6 @@ static void measure_pass(audience *a, double baseline_s)
     printf("    1:1 p50: %.2f ms without a pass, %.2f ms during it\n", p50, load_latency(&l, 50));
     result_put("channel_pass_p99_without", p99, "ms for 1:1 messages without a pass");
     result_put("channel_pass_p99", load_latency(&l, 99), "ms for 1:1 messages during a pass");
-    result_put("channel_pass_p99_ratio", load_latency(&l, 99) / p99, "times the p99 without a pass");
     result_put("channel_pass_duration", with.seconds, "s");
     result_put("channel_pass_cpu",
                (with.store_cpu - without.store_cpu * with.seconds / without.seconds) / a->size * 1e6,
@@ -122,12 +121,8 @@ static void measure_latency(audience *a, unsigned posts)
 
 static void measure_deliveries(audience *a, double seconds)
 {
-    double channel = audience_flood(a, FLOOD_WINDOW, seconds);
+    result_put("channel_deliveries", audience_flood(a, FLOOD_WINDOW, seconds), "deliveries/s");
     audience_settle(a);
-    double group = group_delivery_rate(a->c->options, seconds);
-    result_put("channel_deliveries", channel, "deliveries/s");
-    result_put("channel_deliveries_group", group, "deliveries/s in a group of 100");
-    result_put("channel_deliveries_ratio", channel / group, "times the rate of a group of 100");
 }
 
 /* ---- store CPU per post ---- */
@@ -164,7 +159,6 @@ static void measure_cpu(audience *large, unsigned rounds)
     double small_us = (result_median(of_small, rounds) - result_median(idle, rounds)) / CPU_POSTS_PER_S * 1e6;
     result_put("channel_cpu", large_us, "us of store CPU per post");
     result_put("channel_cpu_small", small_us, "us of store CPU per post with 1,000 subscribers");
-    result_put("channel_cpu_ratio", large_us / small_us, "times the CPU with 1,000 subscribers");
     audience_close(&small);
 }
 

@@ -106,9 +106,9 @@ void figure_http(const bench_options *options)
         double rate[2], cpu_us[2];
         for (int by_http = 0; by_http < 2; by_http++) {
             uint64_t answered = w.answered;
-            double before = cluster_cpu(&c, "edge");
+            double before = cluster_cpu_exact(&c, "edge");
             rate[by_http] = measure(&w, by_http != 0, seconds);
-            cpu_us[by_http] = (cluster_cpu(&c, "edge") - before) * 1e6 / (double)(w.answered - answered);
+            cpu_us[by_http] = (cluster_cpu_exact(&c, "edge") - before) * 1e6 / (double)(w.answered - answered);
         }
         result_put("http_sends", rate[1], "messages/s by POST /v1/send");
         result_put("http_sends_of_frames", rate[1] / rate[0], "of the WebSocket rate");

@@ -128,8 +128,9 @@ static void make_group(group *g)
     driver_request(g->d, driver_get(g->d, 0), &request);
 }
 
-double group_delivery_rate(const bench_options *options, double seconds)
+void figure_group(const bench_options *options)
 {
+    double seconds = options->quick ? 4 : 20;
     static const driver_handler handler = { .sent = on_sent, .message = on_message, .turn = on_turn };
     cluster c;
     cluster_start(&c, options, 2);
@@ -154,11 +155,5 @@ double group_delivery_rate(const bench_options *options, double seconds)
     free(g.seq);
     driver_destroy(&g.d);
     cluster_stop(&c);
-    return rate;
-}
-
-void figure_group(const bench_options *options)
-{
-    double rate = group_delivery_rate(options, options->quick ? 4 : 20);
     result_put("group_deliveries", rate, "deliveries/s in a group of 100");
 }

@@ -138,11 +138,11 @@ static measured measure(stage *s, const cluster *c, int way, double per_s, doubl
     run(s, 1);
     s->n = 0;
     uint64_t arrived = s->arrived, begin = mesh_clock_us();
-    double cpu = cluster_cpu(c, "edge");
+    double cpu = cluster_cpu_exact(c, "edge");
     run(s, seconds);
     double n = (double)(s->arrived - arrived);
     measured m = { .rate = n / ((double)(mesh_clock_us() - begin) / 1e6),
-                   .cpu = (cluster_cpu(c, "edge") - cpu) / n * 1e6 };
+                   .cpu = (cluster_cpu_exact(c, "edge") - cpu) / n * 1e6 };
     settle(s);
     qsort(s->us, s->n, sizeof *s->us, by_size);
     m.p99 = s->us[s->n * 99 / 100] / 1e3;

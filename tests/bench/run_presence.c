@@ -152,13 +152,12 @@ static interval measure_interval(crowd *c, unsigned seconds)
  * alternately, so that background noise affects both. */
 static void compare(crowd *on, crowd *off, unsigned seconds)
 {
-    double with[ROUNDS], without[ROUNDS], ratio[ROUNDS];
+    double with[ROUNDS], without[ROUNDS];
     interval sum = { 0 };
     for (int i = 0; i < ROUNDS; i++) {
         without[i] = measure_interval(off, seconds).p99;
         interval d = measure_interval(on, seconds);
         with[i] = d.p99;
-        ratio[i] = with[i] / without[i];
         sum.told.messages += d.told.messages;
         sum.told.bytes += d.told.bytes;
         sum.frames += d.frames;
@@ -176,7 +175,6 @@ static void compare(crowd *on, crowd *off, unsigned seconds)
                "frames of hints per tick, edge and router");
     result_put("presence_p99", result_median(with, ROUNDS), "ms");
     result_put("presence_p99_without", result_median(without, ROUNDS), "ms");
-    result_put("presence_p99_of_none", result_median(ratio, ROUNDS), "of the p99 without presence");
 }
 
 /* ---- edge crash and mass disconnect ---- */

@@ -418,7 +418,6 @@ void figure_store_alone(const bench_options *options)
         double one = measure_replicas(options, 1), three = measure_replicas(options, 3);
         result_put("store_alone_one_throughput", one, "messages/s");
         result_put("store_alone_three_throughput", three, "messages/s");
-        result_put("store_alone_three_of_one", three / one, "ratio");
     }
 }
 

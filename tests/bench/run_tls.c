@@ -7,7 +7,6 @@
 #include "tests/bench/load.h"
 
 #define CLIENTS 5000
-#define CLIENTS_QUICK 1000
 /* Number of clients that send messages. They connect before the first memory sample, to exclude one-time
  * allocations. */
 #define WARM 200
@@ -25,10 +24,10 @@ static void take_messages(const bench_options *options, const cluster *c, driver
     load_init(&l, d, WARM / 2, 1);
     l.by_answer = true;
     load_warm_up(&l, 1);
-    double cpu = cluster_cpu(c, "edge");
+    double cpu = cluster_cpu_exact(c, "edge");
     uint64_t arrived = l.arrived;
     m->rate = load_rate(&l, seconds);
-    m->message_cpu = (cluster_cpu(c, "edge") - cpu) / (double)(l.arrived - arrived) * 1e6;
+    m->message_cpu = (cluster_cpu_exact(c, "edge") - cpu) / (double)(l.arrived - arrived) * 1e6;
     load_settle(&l);
     load_fini(&l);
 }
@@ -36,7 +35,7 @@ static void take_messages(const bench_options *options, const cluster *c, driver
 static measured measure(const bench_options *options, bool tls)
 {
     cluster c;
-    unsigned n = options->quick ? CLIENTS_QUICK : CLIENTS;
+    unsigned n = CLIENTS;
     cluster_start(&c, options, 2);
     driver *d = cluster_driver(&c, "t", WARM + n);
     if (tls) {
@@ -44,9 +43,9 @@ static measured measure(const bench_options *options, bool tls)
     }
     driver_connect(d, 0, WARM);
     uint64_t rss = cluster_rss(&c, "edge");
-    double cpu = cluster_cpu(&c, "edge");
+    double cpu = cluster_cpu_exact(&c, "edge");
     measured m = { .logins = n / driver_connect(d, WARM, WARM + n) };
-    m.login_cpu = (cluster_cpu(&c, "edge") - cpu) / n * 1e6;
+    m.login_cpu = (cluster_cpu_exact(&c, "edge") - cpu) / n * 1e6;
     driver_rest(d, 2, HEARTBEAT_MS);
     m.rss = (double)(cluster_rss(&c, "edge") - rss) / n;
     if (tls && cluster_counted(&c, "parley_edge_tls_handshakes_total") < WARM + n) {

@@ -39,5 +39,6 @@ test('the report shows medians, and its ratios follow the direction of each meas
 
 test('incomplete or mixed results are rejected', () => {
   assert.match(report({ ...results, group: undefined }).stderr, /no result for group/);
+  assert.match(report({ ...results, group: { ...entry, parley: [turn(1)] } }).stderr, /needs 3 rounds/);
   assert.match(report({ ...results, group: { ...entry, machine: '8 cores' } }).stderr, /different setups/);
 });
