@@ -3,7 +3,7 @@
 #   check.sh              lints and tests the server, the JavaScript SDK and the web app, with Debian and npm packages
 #   check.sh sdk [NAME]   lints and tests the phone and Python SDKs, or one of them; a missing toolchain is an error
 #   check.sh long         runs the slow checks
-# The first two build without sanitizers, unless SANITIZE=1 is set. The first leaves out the slowest tests and linters,
+# The first two build without sanitizers, unless SANITIZE=1 is set. The first leaves out the slowest tests,
 # unless SLOW=1 is set. CI sets both.
 set -euo pipefail
 cd "$(dirname "$0")/.."

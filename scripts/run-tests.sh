@@ -20,7 +20,7 @@
 # TEST_NAME             regular expression; only the C and Node tests with a matching name run
 # RERUN_MAX (5)         if more files fail in one stage, machine load is an unlikely cause, so none is rerun
 # SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
-# SLOW (1)              0 leaves out the files in slow-node-tests.txt, cppcheck and clang-tidy
+# SLOW (1)              0 leaves out the files in slow-node-tests.txt
 # LINT_STEPS            arguments of lint.sh
 # UNIT_SKIP             names of unit test programs to skip
 # VALGRIND_TESTS        names of the unit test programs for the valgrind stage
@@ -327,7 +327,6 @@ for stage in "$@"; do
     echo "== $stage"
     case "$stage" in
     lint)
-        [ "$SLOW" != 0 ] || : "${LINT_STEPS:=fast}"
         read -ra steps <<<"${LINT_STEPS:-}"
         start_in_background lint_done lint scripts/lint.sh "${steps[@]}"
         ;;
@@ -374,7 +373,7 @@ while [ ${#running[@]} -gt 0 ]; do
 done
 echo "total: $SECONDS s"
 
-[ "$SLOW" != 0 ] || echo "left out: the files in scripts/slow-node-tests.txt, cppcheck and clang-tidy; SLOW=1 runs them too"
+[ "$SLOW" != 0 ] || echo "left out: the files in scripts/slow-node-tests.txt; SLOW=1 runs them too"
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
 [ ${#reruns[@]} -eq 0 ] || printf 'rerun after failure: %s\n' "${reruns[@]}"
 [ ${#failures[@]} -eq 0 ] || printf 'failed: %s\n' "${failures[@]}"

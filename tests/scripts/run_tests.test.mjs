@@ -182,15 +182,14 @@ test('slow Node files start first, and each file runs once', (t) => {
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['page', 'avatars', 'fast']);
 });
 
-test('SLOW=0 leaves out the slow files and linters, and says so', (t) => {
+test('SLOW=0 leaves out the slow files, and says so', (t) => {
   const tree = new Tree(t);
   tree.env = { SLOW: '0' };
-  writeFileSync(tree.path('scripts/lint.sh'), '#!/bin/sh\necho "steps: $*"\n', { mode: 0o755 });
   for (const name of ['fast', 'page']) tree.nodeFile('web', name, { failures: 0, spawns: false });
-  const { stdout, summary } = tree.run('lint', 'web');
+  const { stdout, summary } = tree.run('web');
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['fast']);
-  assert.match(stdout, /^steps: fast$.*^left out: /ms);
-  assert.equal(summary, '3 passed, 0 failed');
+  assert.match(stdout, /^left out: /m);
+  assert.equal(summary, '2 passed, 0 failed');
 });
 
 test('every file in slow-node-tests.txt exists, and CI runs them', () => {
