@@ -66,7 +66,8 @@ function print(results) {
  * @param {typeof measure} run
  */
 export async function compare(args, run) {
-  const { values: options } = parseArgs({ args, options: OPTIONS });
+  /** @type {Record<string, any>} */
+  const options = parseArgs({ args, options: OPTIONS }).values;
   const { load: generator, quick, dir } = options;
   const benchmarks = options.only.split(',');
   const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];

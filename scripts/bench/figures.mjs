@@ -38,13 +38,15 @@ export function median(values) {
   return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
 }
 
+/** @type {(values: number[]) => string} */
+const range = (values) => `(${formatNumber(Math.min(...values))}–${formatNumber(Math.max(...values))})`;
+
 /**
  * Formats the median, followed by the range if there are several values.
  * @param {number[]} values
  */
 export function withRange(values) {
-  const range = ` (${formatNumber(Math.min(...values))}–${formatNumber(Math.max(...values))})`;
-  return formatNumber(median(values)) + (values.length > 1 ? range : '');
+  return formatNumber(median(values)) + (values.length > 1 ? ` ${range(values)}` : '');
 }
 
 /**
@@ -53,7 +55,8 @@ export function withRange(values) {
  */
 export function formatRatio(values) {
   if (values.length < RATIO_ROUNDS) throw new Error(`a ratio needs ${RATIO_ROUNDS} rounds, but has ${values.length}`);
-  return Math.min(...values) <= 1 && Math.max(...values) >= 1 ? 'No measurable cost' : withRange(values);
+  const isNoise = Math.min(...values) <= 1 && Math.max(...values) >= 1;
+  return isNoise ? `No measurable cost ${range(values)}` : withRange(values);
 }
 
 /**

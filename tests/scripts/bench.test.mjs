@@ -80,7 +80,7 @@ test('the report publishes a ratio only with a range of three rounds that exclud
     write('ratio.json', JSON.stringify({ tls_messages_of_plain: { value: rounds[0], rounds } }));
     return run('report.mjs', 'ratio.json').stderr || read(PAGE).match(/`tls_messages_of_plain` \| ([^|]+) \|/)[1];
   };
-  assert.equal(report([0.9, 1.1, 1.2]), 'No measurable cost');
+  assert.equal(report([0.9, 1.1, 1.2]), 'No measurable cost (0.9–1.2)');
   assert.equal(report([0.7, 0.9, 0.8]), '0.8 (0.7–0.9)');
   assert.match(report([0.7]), /a ratio needs 3 rounds, but has 1/);
 });
@@ -89,7 +89,7 @@ test('each ratio on the performance page has a range', () => {
   const rows = [...readFileSync(PAGE, 'utf8').matchAll(/^\| [^|]+ \| `(\w+)` \| ([^|]+) \|/gm)];
   const ratios = rows.filter(([, name]) => RATIO.test(name) && name !== 'full_store_of_empty'); // a mean over bursts
   assert.ok(ratios.length > 0);
-  for (const [row, , cell] of ratios) assert.match(cell, /^([\d.]+ \([\d.]+–[\d.]+\)|No measurable cost)$/, row);
+  for (const [row, , cell] of ratios) assert.match(cell, /^([\d.]+|No measurable cost) \([\d.]+–[\d.]+\)$/, row);
 });
 
 test('each result appears once on the performance page', () => {
