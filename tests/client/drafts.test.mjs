@@ -171,3 +171,23 @@ test('a confirmed draft survives a restart that comes before its state update', 
   page.crash();
   assert.equal((await page.start()).snapshot().chats[0].draft, 'half a thought');
 });
+
+test('a draft that another device has reverted is dropped, although no state update reported it', async () => {
+  const world = new World(1);
+  const server = new StateServer(world);
+  const page = new Page(world, server, 'ann', 'laptop');
+  await page.start();
+  page.engine.write('send', { to: 'bob', body: 'hi' }, 'first');
+  await world.run(5000);
+  server.tell = () => {};
+  page.type('half a thought');
+  await world.run(1000);
+  delete server.tell;
+  server.answer('ann', { type: 'draft', chat: CHAT, body: '' });
+  await world.run(5000);
+  assert.equal(page.chat.draft, 'half a thought', 'the update may be older than the draft');
+  await world.run(10000);
+  assert.equal(page.chat.draft, '');
+  page.crash();
+  assert.equal((await page.start()).snapshot().chats[0].draft, '');
+});

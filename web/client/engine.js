@@ -9,6 +9,7 @@ import { Channels } from './channels/channels.js';
 import { readsLog } from './channels/records.js';
 import { ChatCache, newMe } from './chat_cache.js';
 import { Delivery } from './delivery.js';
+import { Drafts } from './drafts.js';
 import { decryptResponse, hasPlaintext, NoCipher, removeOwnDevice, WITHHELD } from './encrypted.js';
 import { ParleyError } from './errors.js';
 import { OptimisticUpdates } from './optimistic.js';
@@ -66,6 +67,7 @@ export class Engine {
   #isDraining = false;
   #calls;
   #delivery;
+  #drafts;
   #isClosed = false;
   #isBroken = false;
   #isErased = false;
@@ -85,6 +87,7 @@ export class Engine {
     this.#calls = new Calls(context);
     this.#channels = new Channels(context);
     this.#delivery = new Delivery(context);
+    this.#drafts = new Drafts(context);
     this.#hints = new Hints(context);
     this.#history = new History(context);
     this.#listing = new Listing(context);
@@ -281,6 +284,7 @@ export class Engine {
     this.context.cipher.close?.();
     this.#streams.clear();
     this.#delivery.close();
+    this.#drafts.close();
     this.#calls.close();
     await this.#options.rows.close();
   }
@@ -375,6 +379,7 @@ export class Engine {
   #emitConnection() {
     if (this.#connection.state === 'online' && !this.#delivery.cursor) return;
     this.connection = this.#connection;
+    this.#drafts.setLive(this.connection.live);
     if (!this.#isErased && !this.#isClosed) this.#options.emit('connection', this.connection);
   }
 
@@ -555,6 +560,7 @@ export class Engine {
     for (const chat of chats) this.#expiry.schedule(Math.min(deadlineOf(chat.last), restrictionEnd(chat)));
     this.#mutations.releaseSlowed();
     if (chats.length > 0) this.#streams.chatsChanged();
+    for (const { id } of chats) this.#drafts.chatChanged(id);
     if (me) this.#options.emit('me', me);
     if (chats.length > 0) this.#options.emit('chats', chats);
   }

@@ -44,7 +44,7 @@ const ENGINES = {
       ['changes', 'offline/engine.js', 'this.#gate.isOpen(fields)', 'true'],
       ['changes', 'offline/gate.js', 'session.hold(key)', 'null'],
       ['changes', 'offline/gate.js', 'leaksText(cache, frame)', 'false'],
-      ['changes', 'offline/drafts.js', 'this.#giveUp(id)', 'null'],
+      ['changes', 'drafts.js', 'this.#giveUp(id)', 'null'],
       ['pending', 'offline/engine.js', '!one.tried', 'true'],
       ['pending', 'offline/engine.js', '[rowOf(item)]', '[]'],
       ['files', 'offline/engine.js', 'this.#uploads.expire(refs)', 'false'],

@@ -1,6 +1,7 @@
 // Keeps changes that have left the outbox, in the rows `r/`: rejected ones until the user deals with them, and confirmed
 // ones until the cache has their result. Applies all changes to pins, quotes and each chat's last message.
 import { applyToMessage } from '../chats.js';
+import { CONFIRMED_MS } from '../drafts.js';
 import { padded } from '../messages.js';
 import { isChange } from '../optimistic.js';
 
@@ -11,8 +12,6 @@ import { isChange } from '../optimistic.js';
  */
 
 const REJECTED_MAX = 100;
-// The time online after which an entry counts as lost, as after a restore from backup.
-export const CONFIRMED_MS = 10000;
 
 /** @param {OutboxItem} item */
 const keyOf = ({ n }) => `r/${padded(n)}`;

@@ -8,7 +8,6 @@ import { rowOf } from '../mutations.js';
 import { Changes } from './changes.js';
 import { deleteCopies, extractCopies, filesOf, readChunks, readCopies, withoutCopies } from './copies.js';
 import { Damaged } from './damage.js';
-import { Drafts } from './drafts.js';
 import { Gate } from './gate.js';
 import { Prefetch } from './prefetch.js';
 import { OfflineSession } from './session.js';
@@ -27,7 +26,6 @@ export class OfflineEngine extends Engine {
   #options;
   #gate;
   #changes;
-  #drafts;
   #uploads;
   #prefetch;
   /** @type {WeakSet<OutboxItem>} The items that an earlier connection may have sent. */
@@ -52,7 +50,6 @@ export class OfflineEngine extends Engine {
     this.#options = options;
     this.#gate = new Gate(context);
     this.#changes = new Changes(context);
-    this.#drafts = new Drafts(context);
     this.#uploads = new Uploads(context, options, this.#gate);
     this.#prefetch = new Prefetch(this, options.prefetchChats, options.keep);
     context.offline = {
@@ -79,7 +76,6 @@ export class OfflineEngine extends Engine {
     this.#gate.isLive = false;
     this.#uploads.close();
     this.#changes.stopTimers();
-    this.#drafts.stopTimers();
     return super.close();
   }
 
@@ -170,7 +166,6 @@ export class OfflineEngine extends Engine {
     this.#gate.update();
     this.#uploads.update();
     this.#changes.update(this.#gate.isLive);
-    this.#drafts.update(chats, this.#gate.isLive);
     if (this.#gate.isLive && this.#isWaiting) {
       this.#isWaiting = false;
       this.#context.mutations.resume();

@@ -1,34 +1,41 @@
 // Returns to the server's draft if no state update reports a confirmed one. Another device may have restored the
 // previous draft, and the cache cannot tell that update from a stale one.
-import { CONFIRMED_MS } from './changes.js';
+
+// The time online after which a confirmed change that the server has not reported counts as lost, as after a restore.
+export const CONFIRMED_MS = 10000;
 
 export class Drafts {
   #context;
   /** @type {Map<string, {drafts: unknown, timer: unknown}>} By chat ID. */
   #awaited = new Map();
+  #isLive = false;
+  #isClosed = false;
 
-  /** @param {import('../internal.js').OfflineContext} context */
+  /** @param {import('./internal.js').Context} context */
   constructor(context) {
     this.#context = context;
   }
 
-  /** @param {string[]} chats The chats that may have changed. @param {boolean} isLive */
-  update(chats, isLive) {
-    const { cache, clock } = this.#context;
-    if (!isLive) return this.stopTimers();
-    for (const id of chats) {
-      const drafts = cache.get(id)?.drafts;
-      const old = this.#awaited.get(id);
-      if (drafts === old?.drafts) continue;
-      clock.clear(old?.timer);
-      this.#awaited.delete(id);
-      if (drafts?.own.length) this.#awaited.set(id, { drafts, timer: clock.set(() => this.#giveUp(id), CONFIRMED_MS) });
-    }
+  /** @param {boolean} isLive Whether the client has caught up. Timers run only then. */
+  setLive(isLive) {
+    this.#isLive = isLive && !this.#isClosed;
+    for (const id of [...this.#awaited.keys(), ...this.#context.cache.ids]) this.chatChanged(id);
   }
 
-  stopTimers() {
-    for (const { timer } of this.#awaited.values()) this.#context.clock.clear(timer);
-    this.#awaited.clear();
+  /** @param {string} id */
+  chatChanged(id) {
+    const { cache, clock } = this.#context;
+    const drafts = this.#isLive ? cache.get(id)?.drafts : undefined;
+    const old = this.#awaited.get(id);
+    if (drafts === old?.drafts) return;
+    clock.clear(old?.timer);
+    this.#awaited.delete(id);
+    if (drafts?.own.length) this.#awaited.set(id, { drafts, timer: clock.set(() => this.#giveUp(id), CONFIRMED_MS) });
+  }
+
+  close() {
+    this.#isClosed = true;
+    this.setLive(false);
   }
 
   /** @param {string} id */
