@@ -85,7 +85,8 @@ void sim_check_copies(sim *s)
     mesh_arena *arena = mesh_arena_new();
     for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
         const char *leader = sim_leader(s, shard);
-        if (leader) {
+        /* A scan ends at a corrupt row that the store has not read yet, and the counts would be incomplete. */
+        if (leader && !sim_disk_is_flipped(sim_node_find(s, leader)->disk)) {
             check_store(s, leader, arena);
         }
     }
