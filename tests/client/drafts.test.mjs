@@ -157,13 +157,27 @@ test(`the input box always holds what was typed: ${seeds} random seeds from ${fi
   }
 });
 
-test('a confirmed draft survives a restart that comes before its state update', async () => {
+async function openChat() {
   const world = new World(1);
   const server = new StateServer(world);
   const page = new Page(world, server, 'ann', 'laptop');
   await page.start();
   page.engine.write('send', { to: 'bob', body: 'hi' }, 'first');
   await world.run(5000);
+  return { world, server, page };
+}
+
+// Saves a draft whose state update never comes, and then sends an update with the previous, empty draft.
+async function saveAndRevert({ world, server, page }) {
+  server.tell = () => {};
+  page.type('half a thought');
+  await world.run(5000);
+  delete server.tell;
+  server.answer('ann', { type: 'draft', chat: CHAT, body: '' });
+}
+
+test('a confirmed draft survives a restart that comes before its state update', async () => {
+  const { world, server, page } = await openChat();
   server.tell = () => {};
   page.type('half a thought');
   await world.run(5000);
@@ -172,22 +186,36 @@ test('a confirmed draft survives a restart that comes before its state update', 
   assert.equal((await page.start()).snapshot().chats[0].draft, 'half a thought');
 });
 
-test('a draft that another device has reverted is dropped, although no state update reported it', async () => {
-  const world = new World(1);
-  const server = new StateServer(world);
-  const page = new Page(world, server, 'ann', 'laptop');
-  await page.start();
-  page.engine.write('send', { to: 'bob', body: 'hi' }, 'first');
-  await world.run(5000);
-  server.tell = () => {};
+test('a confirmed draft stays while its state update is minutes late', async () => {
+  const { world, server, page } = await openChat();
+  server.toldAt = world.time + 300000;
   page.type('half a thought');
-  await world.run(1000);
-  delete server.tell;
-  server.answer('ann', { type: 'draft', chat: CHAT, body: '' });
-  await world.run(5000);
-  assert.equal(page.chat.draft, 'half a thought', 'the update may be older than the draft');
-  await world.run(10000);
-  assert.equal(page.chat.draft, '');
+  await world.run(200000);
+  assert.equal(page.box, 'half a thought');
+});
+
+test('a draft that another device has reverted is dropped, although no state update reported it', async () => {
+  const { world, server, page } = await openChat();
+  await saveAndRevert({ world, server, page });
+  await world.run(50000);
+  assert.equal(page.box, 'half a thought', 'the update may be older than the draft');
+  await world.run(20000);
+  assert.equal(page.box, '');
   page.crash();
   assert.equal((await page.start()).snapshot().chats[0].draft, '');
+});
+
+test('a draft stays while its state update waits behind a slow listener', async () => {
+  const { world, server, page } = await openChat();
+  await saveAndRevert({ world, server, page });
+  const bob = new Device(world, server, 'bob', 'bob1');
+  await bob.start();
+  const hear = page.hear.bind(page);
+  page.hear = (event, detail) =>
+    event === 'message' ? new Promise((done) => world.clock.set(() => done([]), 300000)) : hear(event, detail);
+  bob.engine.write('send', { to: 'ann', body: 'and?' }, 'second');
+  await world.run(5000);
+  server.answer('ann', { type: 'draft', chat: CHAT, body: 'half a thought' });
+  await world.run(200000);
+  assert.equal(page.box, 'half a thought');
 });

@@ -80,13 +80,25 @@ static void check_store(sim *s, const char *store, mesh_arena *arena)
     free(refs.keys);
 }
 
+/* Returns false if the table has an injected corrupt row that the store has not read yet. A scan would end there. */
+static bool is_readable(sim *s, const char *store, const char *table)
+{
+    store_kv_iter *it = store_kv_iter_new(sim_store_at(s, store)->fsm->kv, (mesh_slice){ (const uint8_t *)table, 1 });
+    store_kv_iter_first(it);
+    while (store_kv_iter_valid(it)) {
+        store_kv_iter_next(it);
+    }
+    bool complete = store_kv_iter_status(it) == MESH_OK;
+    store_kv_iter_destroy(&it);
+    return complete || !sim_disk_is_flipped(sim_node_find(s, store)->disk);
+}
+
 void sim_check_copies(sim *s)
 {
     mesh_arena *arena = mesh_arena_new();
     for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
         const char *leader = sim_leader(s, shard);
-        /* A scan ends at a corrupt row that the store has not read yet, and the counts would be incomplete. */
-        if (leader && !sim_disk_is_flipped(sim_node_find(s, leader)->disk)) {
+        if (leader && is_readable(s, leader, "i") && is_readable(s, leader, "X")) {
             check_store(s, leader, arena);
         }
     }

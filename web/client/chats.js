@@ -364,7 +364,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
 // back into the input box while the user is typing.
 
 // How long after the response to a `draft` request a state update may still be ignored as stale.
-const STALE_DRAFT_MS = 60000;
+export const STALE_DRAFT_MS = 60000;
 
 /** @param {{draft?: string, draftReplyTo?: number}} own */
 const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} ${draft}` : '');
@@ -397,7 +397,7 @@ function isStaleDraft(chat, draft, now) {
   const at = draft === told ? -1 : own.indexOf(draft);
   const isOwn = draft === told || at >= 0; // false if another device wrote the draft
   const left = own.slice(at + 1);
-  chat.drafts = left.length > 0 && now < untilMs ? { told: draft, own: left, untilMs } : undefined;
+  chat.drafts = left.length > 0 && now < untilMs ? { told: draft, own: left, untilMs, ignored: isOwn } : undefined;
   return isOwn && chat.drafts !== undefined;
 }
 

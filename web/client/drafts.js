@@ -1,5 +1,6 @@
 // Returns to the server's draft if no state update reports a confirmed one. Another device may have restored the
 // previous draft, and the cache cannot tell that update from a stale one.
+import { STALE_DRAFT_MS } from './chats.js';
 
 // The time online after which a confirmed change that the server has not reported counts as lost, as after a restore.
 export const CONFIRMED_MS = 10000;
@@ -24,13 +25,16 @@ export class Drafts {
 
   /** @param {string} id */
   chatChanged(id) {
-    const { cache, clock } = this.#context;
+    const { cache, clock, offline } = this.#context;
     const drafts = this.#isLive ? cache.get(id)?.drafts : undefined;
     const old = this.#awaited.get(id);
     if (drafts === old?.drafts) return;
     clock.clear(old?.timer);
     this.#awaited.delete(id);
-    if (drafts?.own.length) this.#awaited.set(id, { drafts, timer: clock.set(() => this.#giveUp(id), CONFIRMED_MS) });
+    // The plain client only postpones an update that it has ignored, until it would no longer count as stale.
+    if (!(offline ? drafts?.own.length : drafts?.ignored)) return;
+    const timer = clock.set(() => this.#giveUp(id), offline ? CONFIRMED_MS : STALE_DRAFT_MS);
+    this.#awaited.set(id, { drafts, timer });
   }
 
   close() {
@@ -40,7 +44,9 @@ export class Drafts {
 
   /** @param {string} id */
   #giveUp(id) {
-    const { cache, messages, persist, show } = this.#context;
+    const { cache, isCurrent, messages, persist, show } = this.#context;
+    this.#awaited.delete(id);
+    if (!isCurrent()) return this.chatChanged(id); // the update may be waiting behind a slow listener
     const { drafts, encrypted, own } = cache.get(id) ?? {};
     if (!drafts || encrypted) return; // the draft of an encrypted chat exists only on this device
     const [replyTo, ...words] = drafts.told.split(' ');

@@ -158,8 +158,9 @@ export interface ChatRecord {
   own: ChatState;
   /**
    * The draft that the server last reported (`told`), and the drafts that this device saved since, in order (`own`).
+   * `ignored` is set if that report was taken for a stale one.
    */
-  drafts?: { told: string; own: string[]; untilMs: number };
+  drafts?: { told: string; own: string[]; untilMs: number; ignored?: boolean };
 }
 
 /** A mutation that is waiting for the server's response or for its inbox entry. */
