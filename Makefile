@@ -69,9 +69,10 @@ SIMULATION := $(patsubst tests/simulation/%.c,$(B)/tests/simulation/%,$(wildcard
 RANDOM_T := $(B)/tests/random/random
 RANDOM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/random/*.c))
 
-# The binary is built before the web app, so that it exists even if npm is missing.
-all: $(B)/parley
-	@$(MAKE) -s --no-print-directory page
+# The binary is built before the web app, so that it exists even if npm is missing. A sub-make cannot set that order,
+# because it would build the web app at the same time as any other goal that needs it.
+all: $(B)/parley page
+build/web/index.html: | $(if $(filter all,$(or $(MAKECMDGOALS),all)),$(B)/parley)
 
 $(B)/proto/%.pb-c.c $(B)/proto/%.pb-c.h &: proto/%.proto
 	@mkdir -p $(B)/proto
