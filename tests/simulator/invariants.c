@@ -154,6 +154,7 @@ static void check_entry(sim_node *n, uint64_t index)
 static void check_rows(sim_node *n, uint64_t index)
 {
     uint64_t digest = sim_disk_digest(n->disk);
+    sim_mix(n->s, index, digest); /* so that equal hashes of two builds show that they write the same rows */
     seen *was = seen_at(&n->s->invariants->shards[n->shard], index);
     if (was->digest && was->digest != digest && !n->s->invariants->complained) {
         n->s->invariants->complained = true;
