@@ -17,7 +17,7 @@
 #define STORE_FORMAT 3
 #define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
 /* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A new installation
- * starts at this level. An upgraded one reaches it with `parley cluster finalize` (store/leases.h). */
+ * starts at this level. An upgraded one reaches it with `parley cluster finalize` (store/leader/leases.h). */
 #define STORE_GROUP_LEVEL 11
 /* Lowest level at which a cluster can run: that of release 0.1.0. Links reject nodes below it, and a leader raises
  * older data to it before serving requests. Lower levels matter only for applying the log entries that older builds

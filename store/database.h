@@ -1,5 +1,5 @@
-/* Manages the lifecycle of a store's database and of the replica logic that runs on it (store/core.h): opening, disk
- * space monitoring, quarantine and reopening.
+/* Manages the lifecycle of a store's database and of the replica logic that runs on it (store/core/core.h): opening,
+ * disk space monitoring, quarantine and reopening.
  *
  * Failure handling:
  *   - The disk is full: close the database, release the reserve (store/reserve.h), reject all requests, and try to
@@ -15,7 +15,7 @@
 #define STORE_DATABASE_H
 
 #include "mesh/loop.h"
-#include "store/core.h"
+#include "store/core/core.h"
 
 #define STORE_WRITE_BUFFER_MIB 64 /* initial size of the write buffer if store.write_buffer_mib is 0 */
 

@@ -1,7 +1,7 @@
 /* Decides whether missing links keep this edge from serving its clients, and sends the clients to other edges.
  *
  * The edge is cut off in two cases:
- * - It cannot reach a router that shard 0 keeps in the ring. Other edges then reach that router (store/reach.h).
+ * - It cannot reach a router that shard 0 keeps in the ring. Other edges then reach that router (store/leader/reach.h).
  * - No router that it reaches has a lease, and it appears to be on the wrong side of a partition.
  *
  * An edge that reaches every router is never cut off. A failed shard affects all edges alike, so moving clients would

@@ -76,7 +76,7 @@ bool edge_rate_user_charge(const mesh_turn *turn, edge_core *core, edge_session 
 void edge_rate_user_charge_response(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                     size_t size);
 /* Returns the value of Msg.payer for a request of s, allocated from the turn's arena. Stores charge that user for the
- * work of the request (store/allowance.h). Returns NULL if the request is exempt. */
+ * work of the request (store/core/allowance.h). Returns NULL if the request is exempt. */
 Mesh__Payer *edge_rate_user_payer(const mesh_turn *turn, const edge_core *core, const edge_session *s,
                                   const Mesh__Msg *msg);
 void edge_rate_user_leave(edge_core *core, edge_session *s); /* called when the session is freed */

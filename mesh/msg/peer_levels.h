@@ -1,6 +1,6 @@
-/* The feature levels (mesh/version.h) that a node's peers have reported in their hellos. store/leases.h uses them to
- * compute the cluster level, which is the feature level that all nodes support. A peer's level is remembered while its
- * link is down. Otherwise the cluster level could rise while a node with an old release is restarting. */
+/* The feature levels (mesh/version.h) that a node's peers have reported in their hellos. store/leader/leases.h uses
+ * them to compute the cluster level, which is the feature level that all nodes support. A peer's level is remembered
+ * while its link is down. Otherwise the cluster level could rise while a node with an old release is restarting. */
 #ifndef MESH_PEER_LEVELS_H
 #define MESH_PEER_LEVELS_H
 

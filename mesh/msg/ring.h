@@ -28,7 +28,7 @@ bool mesh_ring_nodes_added(mesh_ring *ring);
 bool mesh_ring_has_unlisted(const mesh_ring *ring); /* the ring names a router that is not in the config */
 uint64_t mesh_ring_epoch(const mesh_ring *ring);
 /* Returns the cluster level: a feature level (mesh/version.h) that every node supports. It never decreases, and is 0
- * until all nodes have reached level 6. store/leases.h describes how it is determined. */
+ * until all nodes have reached level 6. store/leader/leases.h describes how it is determined. */
 uint32_t mesh_ring_level(const mesh_ring *ring);
 /* Returns true if `epoch`, the version of a received ring, is so far ahead of this ring's epoch that it must come
  * from a faulty node. A node that adopted such an epoch would reject all genuine rings as outdated. While this

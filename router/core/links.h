@@ -1,5 +1,5 @@
-/* Reports the router's connectivity: to shard 0, which routes around missing links (store/reach.h), and to the edges,
- * which decide whether they can serve clients (edge/core/health.h). */
+/* Reports the router's connectivity: to shard 0, which routes around missing links (store/leader/reach.h), and to the
+ * edges, which decide whether they can serve clients (edge/core/health.h). */
 #ifndef ROUTER_LINKS_H
 #define ROUTER_LINKS_H
 

@@ -5,7 +5,7 @@
  * - A cold entry never changes. A write that needs one fails with FAULT_COLD (store/apply/cold/cold_miss.h), the leader
  *   recalls the block, and the retry finds the entry local.
  * - A block's key is stored only in the log and in the index. A recall removes it from both through the purge
- *   (store/purge.h), so text that is deleted afterwards cannot be recovered from the cold store.
+ *   (store/core/purge.h), so text that is deleted afterwards cannot be recovered from the cold store.
  *
  * The key of a ColdOffload or ColdRecall is its chat. None of these messages has a response. */
 #ifndef STORE_APPLY_COLD_H

@@ -1,5 +1,5 @@
 /* Handlers for the steps that move a slot to another shard (store/apply/model/slot_move_state.h). Responses go through
- * a router to store/slot_move.c on the source shard. */
+ * a router to store/leader/slot_move.c on the source shard. */
 #include "store/apply/apply_slot_move.h"
 
 #include <string.h>

@@ -10,8 +10,8 @@ typedef enum store_kind {
     STORE_KIND_UNKNOWN, /* routers may not send it */
     STORE_KIND_WRITE,   /* replicated through the log */
     STORE_KIND_READ,    /* served from the rows, once this replica has confirmed that it is the leader */
-    STORE_KIND_OTHER,   /* control message, handled in store/core_message.c */
-    STORE_KIND_RESPONSE /* response to a request that this store sent to another shard (store/slot_move.h) */
+    STORE_KIND_OTHER,   /* control message, handled in store/core/core_message.c */
+    STORE_KIND_RESPONSE /* response to a request that this store sent to another shard (store/leader/slot_move.h) */
 } store_kind;
 
 typedef struct store_message_type {
@@ -27,7 +27,7 @@ typedef struct store_message_type {
     bool keyed;         /* applied only if this shard owns the slot of the message's key */
     bool essential;     /* accepted even when disk space is low, because users need it to keep reading messages */
     bool from_operator; /* also accepted directly from operator commands, such as `parley user export` */
-    /* Charged to the payer's balance for messages, instead of the one for other writes (store/allowance.h). */
+    /* Charged to the payer's balance for messages, instead of the one for other writes (store/core/allowance.h). */
     bool message_allowance;
     /* The body is a Send of a new message, as opposed to an imported one. The channel post rate applies to it, and it
      * can recreate a deleted direct chat. */

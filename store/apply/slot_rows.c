@@ -1,6 +1,6 @@
 /* Tracks the slots that move between shards, and saves the state of each move. Some steps of a move must wait until the
  * whole Raft log entry is applied; store_slot_settle runs those steps. This file also splits a slot's rows into parts,
- * which store/slot_move.c sends to the new shard. */
+ * which store/leader/slot_move.c sends to the new shard. */
 #include "store/apply/slot_rows.h"
 
 #include <stdlib.h>

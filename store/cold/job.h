@@ -1,8 +1,8 @@
 /* The boundary between the store's core and the object store that holds cold history (a directory or an S3 bucket).
  *
  * The core does no I/O. After each turn, its owner collects jobs with store_core_cold_take, runs them on other threads,
- * and returns each one with store_core_cold_done (store/core.h). A job owns all of its memory, so it may outlive the
- * core. Every job must be returned, in any order, unless the core has been destroyed. */
+ * and returns each one with store_core_cold_done (store/core/core.h). A job owns all of its memory, so it may outlive
+ * the core. Every job must be returned, in any order, unless the core has been destroyed. */
 #ifndef STORE_COLD_JOB_H
 #define STORE_COLD_JOB_H
 

@@ -1,5 +1,5 @@
 /* Drives the Raft core (libraft's raft_step): submits new entries, reports completed disk writes, compacts the log
- * and exposes the replica's status. store/core.c calls this module in every turn.
+ * and exposes the replica's status. store/core/core.c calls this module in every turn.
  *
  * This module stops passing events to libraft in two cases. After a database error, stopping ensures that an entry
  * that is not durable never commits here. While this replica waits for a snapshot, events are of no use, because
@@ -219,7 +219,7 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
      * grows. libraft requires a higher snapshot index each time, so leave the last index unused.
      *
      * If the last entry is a membership change, the snapshot must include it, so `applied` is used unchanged. The
-     * next compaction then has to wait for a new entry, which the leader appends (store/purge.c). */
+     * next compaction then has to wait for a new entry, which the leader appends (store/core/purge.c). */
     uint64_t spared = first < cons->log.last ? spare(cons, 1, applied) : applied;
     applied = may_cut(cons, spared) ? spared : applied;
     if (first > applied || !may_cut(cons, applied)) {

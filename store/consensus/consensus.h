@@ -127,10 +127,10 @@ mesh_ms store_consensus_deadline(const store_consensus *cons);
  * call. */
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now);
 
-/* First of two steps that purge deleted text from the log (store/purge.h). Writes the last entry again at the start of
- * a new log file, and returns its index. The log can then begin in that file, so store_consensus_cut can delete all
- * earlier files. Returns 0 and changes nothing if that is not possible yet, for example if the last index is not
- * greater than both `above` and the snapshot index. */
+/* First of two steps that purge deleted text from the log (store/core/purge.h). Writes the last entry again at the
+ * start of a new log file, and returns its index. The log can then begin in that file, so store_consensus_cut can
+ * delete all earlier files. Returns 0 and changes nothing if that is not possible yet, for example if the last index is
+ * not greater than both `above` and the snapshot index. */
 uint64_t store_consensus_rewrite_last(store_consensus *cons, uint64_t above);
 /* Second of two steps that purge deleted text from the log, after store_consensus_rewrite_last. Deletes all entries
  * before index `first`, even those that are normally kept for lagging replicas. All changes made by entries up to index

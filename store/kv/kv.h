@@ -57,7 +57,7 @@ typedef struct store_kv_log_damage {
 
 /* The key of an empty marker row, which means that entries may be missing from the end of the Raft log. store_kv_open
  * writes the row if it has truncated a torn write, or if the newest log file is missing. The row stays until the caller
- * deletes it (store/lost_tail.h). */
+ * deletes it (store/core/lost_tail.h). */
 #define STORE_KV_LOST_TAIL_KEY ((mesh_slice){ (const uint8_t *)"\0T", 2 })
 
 typedef struct store_kv_options {

@@ -1,5 +1,5 @@
-/* Counts the work of a store, so that users can be charged for it (store/allowance.h). One unit is the work of stepping
- * to the next small row of a scan.
+/* Counts the work of a store, so that users can be charged for it (store/core/allowance.h). One unit is the work of
+ * stepping to the next small row of a scan.
  *
  * Danger: the counts depend on the caches, so they must never affect how a log entry is applied. The weights
  * below do affect it, through Marks.work. To change one, follow rule 6 in proto/README.md. */

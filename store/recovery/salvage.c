@@ -15,10 +15,10 @@
 
 #include "mesh/file.h"
 #include "mesh/rand.h"
+#include "store/core/lost_tail.h"
 #include "store/kv/kv.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_log.h"
-#include "store/lost_tail.h"
 #include "store/recovery/salvage_check.h"
 
 #define PATH_MAX_HERE 4096

@@ -29,7 +29,7 @@ typedef struct store_salvage_replica {
  *      of them. Any later entries are applied too, unless the `cut` field is set.
  *   2. Turns the copy into a new single-voter group with a new Raft ID and no log. The shard's other stores must
  *      start empty; they then join the group and fetch a snapshot.
- *   3. Runs the store's logic (store/core.h) on the copy until it becomes the leader.
+ *   3. Runs the store's logic (store/core/core.h) on the copy until it becomes the leader.
  *   4. Makes the shard reject routers that have an outdated ring (store_salvage_raise_epoch).
  * Errors: as store_core_new; MESH_MALFORMED if the store is not in the config or cannot be identified; MESH_CONFLICT if
  * node belongs to a different shard than the copy; MESH_CORRUPT if the log has a gap, an entry cannot be applied or the

@@ -16,7 +16,7 @@
 #include "mesh/rand.h"
 #include "store/apply/model/metrics.h"
 #include "store/consensus/consensus.h"
-#include "store/core.h"
+#include "store/core/core.h"
 #include "store/recovery/salvage.h"
 #include "store/recovery/salvage_single.h"
 #include "store/refound.h"
@@ -97,7 +97,7 @@ static mesh_err find_self(const store_salvage_replica *r, const store_raft_summa
     return MESH_OK;
 }
 
-/* ---- running the store's logic (store/core.h) on the copied database ---- */
+/* ---- running the store's logic (store/core/core.h) on the copied database ---- */
 
 static void drop_frames(mesh_out *out)
 {

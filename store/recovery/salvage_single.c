@@ -1,5 +1,5 @@
 /* Turns a copy of one replica into a new single-voter Raft group, and writes the outcome to the salvage report. Runs
- * before salvage starts the store's logic (store/core.h) on the copy. */
+ * before salvage starts the store's logic (store/core/core.h) on the copy. */
 #include "store/recovery/salvage_single.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* Fetches a snapshot chunk by chunk, verifies each chunk and writes it to disk. Used by a replica that has fallen too
- * far behind (store/snapshot.c) and by `parley backup`.
+ * far behind (store/core/snapshot.c) and by `parley backup`.
  *
  * So that an interrupted fetch can resume, a progress record (the "note") is written in the same batch as each
  * chunk's rows. The note contains everything needed to request and verify the next chunk:

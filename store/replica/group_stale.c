@@ -343,7 +343,7 @@ static bool is_silent(const store_group *group, const store_consensus *cons)
 {
     bool nothing =
         cons == NULL || (store_consensus_last_index(cons) == 0 && store_consensus_role(cons) != STORE_NEEDS_SNAPSHOT);
-    /* Return false if all replicas have lost their data, because store/core.c already logs an error for that. */
+    /* Return false if all replicas have lost their data, because store/core/core.c already logs an error for that. */
     return nothing && !store_group_all_lost(group, cons);
 }
 

@@ -1,5 +1,5 @@
 /* A lagging replica asks the other stores to keep their log entries after some index. Such a request is called a
- * hold. This module sends this replica's hold and tracks those of the other stores. store/snapshot.c uses them to
+ * hold. This module sends this replica's hold and tracks those of the other stores. store/core/snapshot.c uses them to
  * limit log compaction. */
 #include "store/replica/log_retention.h"
 

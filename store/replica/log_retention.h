@@ -10,7 +10,7 @@
  * because any of them may be the leader when the transfer completes.
  *
  * A hold expires after STORE_TRANSFER_GRACE_MS. A hold below the start of this store's log is ignored, because those
- * entries are already gone. store/snapshot.c drops a hold if the retained log exceeds store.log_hold_mib or
+ * entries are already gone. store/core/snapshot.c drops a hold if the retained log exceeds store.log_hold_mib or
  * STORE_LOG_RETENTION_ENTRIES, or if disk space is low. The log is then compacted.
  *
  * A replica that fetches a snapshot also saves the newer entries itself (store/replica/tail.h). Its hold has a

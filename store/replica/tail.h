@@ -3,7 +3,7 @@
  * A large snapshot takes hours to fetch, and the other replicas cannot retain their logs for that long. The receiver
  * therefore fetches the new entries at the same time and stores them with the snapshot's rows. After it has switched to
  * the snapshot's database, the receiver applies those entries. It keeps fetching and applying until the next entry that
- * it needs is still in the leader's log. Only the receiver's disk limits the length of the tail. store/snapshot.c
+ * it needs is still in the leader's log. Only the receiver's disk limits the length of the tail. store/core/snapshot.c
  * drives these steps.
  *
  * The tail is outside Raft. It contains only committed commands, so any replica can serve it, and storing it

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "mesh/version.h"
-#include "store/core.h"
-#include "store/core_state.h"
+#include "store/core/core.h"
+#include "store/core/core_state.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/simulator/kv_mem.h"
 

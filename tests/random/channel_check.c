@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
-#include "store/retention_scan.h"
+#include "store/leader/retention_scan.h"
 #include "tests/simulator/cold.h"
 #include "tests/simulator/impl.h"
 

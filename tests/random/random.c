@@ -70,7 +70,7 @@
 #include "mesh/clock.h"
 #include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
-#include "store/core.h"
+#include "store/core/core.h"
 #include "tests/random/backend.h"
 #include "tests/random/plan.h"
 #include "tests/random/streams.h"

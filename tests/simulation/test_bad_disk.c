@@ -2,7 +2,7 @@
  * rebuilt from the others, and clients notice nothing. */
 #include "scenario.h"
 #include "store/apply/model/metrics.h"
-#include "store/core.h"
+#include "store/core/core.h"
 
 static sim *replicas_new(uint64_t seed)
 {

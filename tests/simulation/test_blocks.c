@@ -4,7 +4,7 @@
 #include "scenario.h"
 
 #include "store/apply/chat/reports.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 static sim *three_shards(uint64_t seed)
 {

@@ -5,7 +5,7 @@
 #include "edge/session/core_state.h"
 #include "mesh/fault.h"
 #include "mesh/version.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 #define LONG_ENOUGH_MS (2 * MESH_PEER_LEVELS_SETTLE_MS)
 

@@ -1,5 +1,5 @@
 /* Two processes with one node name. */
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/simulation/scenario.h"
 #include "tests/simulator/impl.h"
 

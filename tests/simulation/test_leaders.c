@@ -1,7 +1,7 @@
 /* A shard with three replicas: leader election, reads on a deposed leader, and replica recovery. */
 #include "scenario.h"
 
-#include "store/core.h"
+#include "store/core/core.h"
 
 #define FAILOVER_MS 3000
 

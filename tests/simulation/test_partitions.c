@@ -1,7 +1,7 @@
 /* Full, partial and one-way network cuts. Host n runs edge n, router n and replica n of each shard. */
 #include "scenario.h"
 
-#include "store/reach.h"
+#include "store/leader/reach.h"
 
 #define RECOVERY_MS 10000
 

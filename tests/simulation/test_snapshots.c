@@ -3,7 +3,7 @@
 
 #include <limits.h>
 
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/kv/kv.h"
 #include "store/replica/fetch.h"
 #include "store/replica/log_retention.h"

@@ -8,8 +8,8 @@
 #include "store/apply/common/copy.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
-#include "store/core_state.h"
-#include "store/retention_scan.h"
+#include "store/core/core_state.h"
+#include "store/leader/retention_scan.h"
 #include "tests/simulator/impl.h"
 
 #define DAY_MS (24LL * 3600 * 1000)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "store/apply/model/fsm_state.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 /* A list of the keys of message copies. A key appears once for each reference to its copy. */
 typedef struct references {

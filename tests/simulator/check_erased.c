@@ -8,7 +8,7 @@
 #include "mesh/alloc.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/model/fsm_state.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 #define TEXT_MIN 8 /* minimum length of a text to search for; shorter texts could match by accident */
 #define TEXT_KEPT 64

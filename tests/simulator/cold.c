@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "mesh/num.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 
 #define COMMAND_MS 300000

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "store/apply/user/erase.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 
 bool sim_erase(sim *s, const char *qid)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 
 #define TAG_MAX 16 /* maximum length of the tag that identifies a test message, such as "[text 123]" */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "store/apply/model/fsm_state.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/kv/key.h"
 
 /* After a visibility change is acked, an outdated presence update may still arrive for LATE_MS. */

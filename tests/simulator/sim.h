@@ -32,7 +32,7 @@
 #include "edge/core/core.h"
 #include "mesh/clock.h"
 #include "router/core/core.h"
-#include "store/core.h"
+#include "store/core/core.h"
 
 typedef struct sim sim;
 typedef struct sim_client sim_client;

@@ -1,6 +1,6 @@
 /* Restarts a store from an old disk image, which lacks log entries that the store had confirmed. The store must detect
  * this as soon as a replica that knows of those confirmations contacts it (store/replica/group.h). */
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 
 #define FOUND_MS 10000

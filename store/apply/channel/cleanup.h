@@ -3,9 +3,9 @@
  * - the dedupe rows of requests that created no chat entry, once the seq that the request's ack reported has expired;
  * - the slow mode rows of former subscribers, once the slow mode delay has ended.
  *
- * A cleanup pass visits these three tables of one channel in steps. The retention scan (store/retention_scan.h) logs
- * one Expire message for each step. The position of the pass is stored in the chat's row, so the pass continues after a
- * failover or a slot move. */
+ * A cleanup pass visits these three tables of one channel in steps. The retention scan (store/leader/retention_scan.h)
+ * logs one Expire message for each step. The position of the pass is stored in the chat's row, so the pass continues
+ * after a failover or a slot move. */
 #ifndef STORE_CLEANUP_H
 #define STORE_CLEANUP_H
 

@@ -1,4 +1,4 @@
-/* Keeps responses from revealing later chat activity to former members. store/core_message.c calls
+/* Keeps responses from revealing later chat activity to former members. store/core/core_message.c calls
  * store_former_member_rejects before a write is logged, and store/apply/fsm.c calls store_former_member_limit_ack after
  * it is applied. */
 #include "store/apply/chat/former_member.h"

@@ -1,5 +1,5 @@
 /* Applies the Expire message, which deletes data that is past its retention period: chat entries, this shard's copies
- * of chat entries, and inbox rows. store/retention_scan.c finds that data on the leader. */
+ * of chat entries, and inbox rows. store/leader/retention_scan.c finds that data on the leader. */
 #include "store/apply/chat/message_retention.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Message retention: deletes messages from disk once they are older than `store.keep_days`, or than their chat's own
  * shorter retention period.
  *
- * The leader finds expired data (store/retention_scan.h) and writes Expire to the log. The time also comes from the log
- * (store/apply/common/retention_clock.h), so all replicas delete the same rows. Each log entry deletes one batch, and
- * the leader repeats until nothing is left.
+ * The leader finds expired data (store/leader/retention_scan.h) and writes Expire to the log. The time also comes from
+ * the log (store/apply/common/retention_clock.h), so all replicas delete the same rows. Each log entry deletes one
+ * batch, and the leader repeats until nothing is left.
  *
  * Danger: an owner may mistype a period, and deleted messages cannot be restored. A shorter period therefore takes
  * effect only after STORE_RETENTION_RULES_GRACE_MS, while a longer one applies immediately. A chat entry announces the

@@ -1,8 +1,8 @@
 /* An index of the chat entries that need work at a given time, ordered by slot and then by time.
  *
- * When a row's time has come, the leader logs a Due message (store/due_schedule.h), and repeats it until the handler
- * removes the row. A row says only when to look at an entry; the entry itself says what to do. A row may outlive its
- * entry or its chat. */
+ * When a row's time has come, the leader logs a Due message (store/leader/due_schedule.h), and repeats it until the
+ * handler removes the row. A row says only when to look at an entry; the entry itself says what to do. A row may
+ * outlive its entry or its chat. */
 #ifndef STORE_DUE_INDEX_H
 #define STORE_DUE_INDEX_H
 

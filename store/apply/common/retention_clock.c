@@ -1,5 +1,5 @@
 /* Handles tick entries: advances the retention clock and decides whether to trust the leader's clock.
- * store/retention_scan.c writes the ticks. */
+ * store/leader/retention_scan.c writes the ticks. */
 #include "store/apply/common/retention_clock.h"
 
 #include <inttypes.h>

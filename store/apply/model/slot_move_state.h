@@ -1,8 +1,8 @@
 /* Online resharding: slots move between shards one at a time, under load.
  *
  * An operator sends SlotMove to the leader of the shard that owns the slot. That leader, or its successor, drives the
- * remaining steps (store/slot_move.h). Each step is an entry in the log of the shard that it changes. Every step is
- * idempotent, and no other node has to keep state.
+ * remaining steps (store/leader/slot_move.h). Each step is an entry in the log of the shard that it changes. Every step
+ * is idempotent, and no other node has to keep state.
  *   1. SlotMove, on the old shard. The shard keeps serving the slot, and records the keys that it changes in a
  *      journal (store/apply/slot_journal.h).
  *   2. SlotRows, on the new shard. The slot's rows are sent through a router in key order, one part at a time,

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/rand.h"
-#include "store/retention_scan.h"
+#include "store/leader/retention_scan.h"
 
 #define MESSAGES 10000
 #define AT_ONCE 200

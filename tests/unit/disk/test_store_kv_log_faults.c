@@ -8,7 +8,7 @@
 
 #include "mesh/file.h"
 #include "mesh/num.h"
-#include "store/lost_tail.h"
+#include "store/core/lost_tail.h"
 #include "tests/fixtures/disk/kv_log_steps.h"
 #include "tests/fixtures/shell.h"
 

@@ -11,10 +11,10 @@
 
 #include "mesh/clock.h"
 #include "store/apply/model/fsm_state.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
+#include "store/core/purge.h"
 #include "store/kv/kv_log.h"
-#include "store/purge.h"
-#include "store/retention_scan.h"
+#include "store/leader/retention_scan.h"
 #include "tests/fixtures/store/cold_blocks.h"
 
 #define LONG_TEXT 60000

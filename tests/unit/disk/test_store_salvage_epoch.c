@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "store.pb-c.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/kv/key.h"
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/replica/three_replicas.h"

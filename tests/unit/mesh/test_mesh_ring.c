@@ -1,5 +1,5 @@
 /* Tests the hash ring: all nodes compute the same ring, few slots move on a change, and old epochs are rejected. Also
- * tests the shard map, which store/leases.c creates and store/outbox/split.c uses. */
+ * tests the shard map, which store/leader/leases.c creates and store/outbox/split.c uses. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "mesh/msg/ring.h"
-#include "store/leases.h"
+#include "store/leader/leases.h"
 #include "store/outbox/split.h"
 #include "tests/fixtures/test.h"
 

@@ -1,7 +1,7 @@
 /* Tests the balances and the held writes with which a leader limits the work of each user. */
 #include <stdio.h>
 
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 #define RATE 10

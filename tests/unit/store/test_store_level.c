@@ -1,5 +1,5 @@
 /* Tests when a shard's feature level rises, and that the fixtures notice a write below the current level. */
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/two_shards.h"
 
 static void assert_level(const harness *r, uint32_t level)

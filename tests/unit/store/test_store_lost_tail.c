@@ -1,8 +1,8 @@
 /* Tests a shard whose only voting replica may have lost the end of its Raft log. The replica must start a new history
  * ID (era), which invalidates the inbox cursors of all devices. */
 #include "mesh/version.h"
-#include "store/core_state.h"
-#include "store/lost_tail.h"
+#include "store/core/core_state.h"
+#include "store/core/lost_tail.h"
 #include "tests/fixtures/store/two_shards.h"
 
 static void note_lost_tail(harness *r)

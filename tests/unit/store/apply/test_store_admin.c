@@ -2,7 +2,7 @@
  * Also covers assigned chats, which are chats that a user was added to with an API key. */
 #include "tests/fixtures/store/blocks.h"
 
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 static Mesh__Msg *call_with_key(harness *r, Mesh__Msg *msg, const char *key_user, bool admin)
 {

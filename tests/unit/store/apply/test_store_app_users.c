@@ -2,7 +2,7 @@
  * not grow with that number. */
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/recent_chats.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 #include "mesh/version.h"

@@ -4,7 +4,7 @@
 #include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/slot_rows.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer.h"
 #include "tests/fixtures/store/store.h"

@@ -2,7 +2,7 @@
  * a different history of the inbox (another era). */
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/store/edits.h"
 

@@ -2,7 +2,7 @@
  * unreadable row is different: it means that this replica's data is corrupt. */
 #include "store/apply/model/slot_move_state.h"
 #include "store/apply/slot_rows.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 static char long_text[3 * STORE_INBOX_INLINE];

@@ -2,8 +2,8 @@
  * and the write queue. */
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
-#include "store/batch.h"
 #include "store/consensus/consensus.h"
+#include "store/core/batch.h"
 #include "store/recovery/salvage_check.h"
 #include "tests/fixtures/store/store.h"
 

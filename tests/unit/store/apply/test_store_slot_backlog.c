@@ -4,7 +4,7 @@
 
 #include "store/apply/model/slot_move_state.h"
 #include "store/apply/slot_rows.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 typedef struct backlog {

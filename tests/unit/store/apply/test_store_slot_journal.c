@@ -1,7 +1,7 @@
 /* Tests slots that are copied to another shard while they are served. */
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/kv/kv_rows.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/presence.h"

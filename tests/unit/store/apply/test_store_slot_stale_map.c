@@ -2,10 +2,10 @@
  * shard 2. Then shard 0 is recovered from older data. It publishes a ring that has a higher version number (epoch) but
  * assigns the slot to shard 0. */
 #include "store/apply/model/slot_move_state.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/kv/kv_rows.h"
+#include "store/leader/slot_move.h"
 #include "store/recovery/salvage.h"
-#include "store/slot_move.h"
 #include "tests/fixtures/store/store.h"
 
 static void store_node(harness *r, const char *name, uint32_t shard)

@@ -2,9 +2,9 @@
  * nothing. For complete moves, see tests/simulation/test_slot_move.c. */
 #include "mesh/version.h"
 #include "store/apply/model/slot_move_state.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/kv/kv_rows.h"
-#include "store/slot_move.h"
+#include "store/leader/slot_move.h"
 #include "tests/fixtures/store/store.h"
 
 #define ERA UINT64_C(0x1234)

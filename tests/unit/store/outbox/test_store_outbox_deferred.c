@@ -1,7 +1,7 @@
 /* Tests deferred deliveries. If a router or shard confirms nothing, its deliveries are deferred while all others
  * continue. When the router or shard recovers, the deferred deliveries arrive in order, once each and at full speed. A
  * route is a pair of one router and one destination shard. */
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/outbox/outbox_state.h"
 #include "tests/fixtures/store/outbox.h"
 

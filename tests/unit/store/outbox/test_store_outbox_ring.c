@@ -2,7 +2,7 @@
  * recipients move to another router or another shard. The outbox keeps one queue per route, which is a pair of a router
  * and a destination shard. */
 #include "mesh/version.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/outbox/outbox_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/outbox.h"

@@ -1,7 +1,7 @@
 /* Tests log retention for lagging replicas: how a replica requests it and how its peers handle the request. */
 #include "mesh/alloc.h"
 #include "store/apply/model/metrics.h"
-#include "store/core.h"
+#include "store/core/core.h"
 #include "store/replica/log_retention.h"
 #include "store/replica/transfer.h"
 #include "tests/fixtures/fixture.h"

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/webhooks/webhooks.h"
 #include "tests/fixtures/store/webhooks.h"
 

@@ -1,6 +1,6 @@
 /* Tests channels at the store: subscribers, posts, roles, the member list, channel_read, and the cost of a post. */
 #include "store/apply/channel/roster.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/state.h"
 #include "tests/fixtures/store/subscribers.h"

@@ -3,7 +3,7 @@
 #include "store/apply/admission/invites.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/user/erase.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/state.h"
 #include "tests/fixtures/store/store.h"

@@ -1,7 +1,7 @@
 /* Tests chat_delete and the removal of message metadata, both on the chat's shard and in another shard's copies of the
  * messages. */
 #include "store/apply/chat/delete_chat.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/recovery/restore_copies.h"
 #include "tests/fixtures/store/cold_blocks.h"
 #include "tests/fixtures/store/copies.h"

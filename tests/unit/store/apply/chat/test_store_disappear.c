@@ -1,6 +1,6 @@
 /* Tests disappearing messages: the timer rule, the due index and the leader's schedule. */
 #include "store/apply/chat/disappear.h"
-#include "store/due_schedule.h"
+#include "store/leader/due_schedule.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"
 #include "tests/fixtures/store/two_shards.h"

@@ -1,6 +1,6 @@
 /* Tests imported history: messages keep their original time and cause no unread count or push notification. */
 #include "store/apply/model/chat.h"
-#include "store/batch.h"
+#include "store/core/batch.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
 

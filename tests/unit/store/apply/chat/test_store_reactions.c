@@ -2,7 +2,7 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
 #include "store/apply/chat/reactions.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 
 #define PIN MESH__CHANGE_OP__CHANGE_PIN

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "store/apply/chat/reports.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/webhooks.h"
 

@@ -4,7 +4,7 @@
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/user/erase.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"
 #include "tests/fixtures/store/subscribers.h"

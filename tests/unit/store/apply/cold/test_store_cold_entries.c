@@ -1,7 +1,7 @@
 /* Tests the state machine's operations on cold entries. There is no cold store: each test fetches and recalls by hand.
  */
 #include "store/apply/common/entry.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/cold_blocks.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/retention.h"

@@ -2,7 +2,7 @@
  * generation. A retry after a lost or late response must get the same generation. */
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 static Mesh__Msg *hello(harness *r, uint64_t session, uint64_t attempt)

@@ -1,6 +1,6 @@
 /* Tests inboxes and the devices that read them: appends, cursors, trimming, and which session wins an attach. */
 #include "mesh/version.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/push_store.h"
 
 static Mesh__History before(uint64_t seq, uint32_t limit)

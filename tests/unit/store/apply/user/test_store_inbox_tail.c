@@ -4,7 +4,7 @@
 
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_tail.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 #define STEPS 600
 

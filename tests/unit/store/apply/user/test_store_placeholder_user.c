@@ -1,7 +1,7 @@
 /* Tests placeholder users, who have never connected. The store keeps only one small row per chat for such a user. After
  * registering, the user must still see all of those chats. */
 #include "store/apply/model/placeholder_user.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 #include "mesh/rand.h"

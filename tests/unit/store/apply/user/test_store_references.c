@@ -1,6 +1,6 @@
 /* Tests inbox rows that reference a message instead of containing it. A shard keeps one copy of the message, and late
  * deliveries do not change that copy. */
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/copies.h"
 
 /* ---- late and repeated deliveries ---- */

@@ -1,6 +1,6 @@
 /* Tests that an erased user is removed from the copies of messages that other shards keep. */
 #include "store/apply/slot_rows.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/presence.h"
 

@@ -1,8 +1,8 @@
 /* Tests that outdated message text is also removed from shards other than the chat's. Covers expiry, upgrades, and
  * recovery from older data (salvage). */
 #include "store/apply/model/metrics.h"
-#include "store/core_state.h"
-#include "store/retention_scan.h"
+#include "store/core/core_state.h"
+#include "store/leader/retention_scan.h"
 #include "tests/fixtures/store/copies.h"
 
 #define HOUR_MS (3600LL * 1000)

@@ -1,6 +1,6 @@
 /* Tests that changes to messages reach former members. */
 #include "store/apply/user/hidden_messages.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/copies.h"
 
 TEST(changes_reach_the_copy_of_a_former_member_without_an_inbox_row)

@@ -2,7 +2,7 @@
  * restored. */
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/recovery/restore_copies.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/presence.h"

@@ -1,7 +1,7 @@
 /* Tests token revocation: which tokens the store rejects when a device attaches, also after a restart, and how many
  * revocations it keeps. */
 #include "store/apply/model/revoked_tokens.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
 
 static Mesh__Msg *hello(harness *r, const char *device, uint64_t issued_ms, const char *jti)

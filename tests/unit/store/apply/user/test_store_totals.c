@@ -1,6 +1,6 @@
 /* Tests the stored unread totals: what a request reads, what a message writes, and how existing chats are loaded. */
 #include "mesh/version.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/store/store.h"
 

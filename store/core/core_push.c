@@ -3,7 +3,7 @@
  * to notify and when. */
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 static void log_fates(store_core *core, Mesh__PushFates *fates)
 {

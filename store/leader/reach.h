@@ -1,5 +1,5 @@
 /* Routes around broken links: decides which routers stay out of the ring although they hold a lease. Runs on the
- * leader of shard 0, as a part of store/leases.h. docs/internals/partitions.md explains the rules.
+ * leader of shard 0, as a part of store/leader/leases.h. docs/internals/partitions.md explains the rules.
  *
  * A link counts as cut if one router lacks it while another router reaches the same node. A node that is down
  * therefore causes no cut. A router without a usable report counts as having no cut. */

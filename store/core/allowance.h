@@ -12,7 +12,7 @@
 #define STORE_ALLOWANCE_H
 
 #include "mesh/stats.h"
-#include "store/batch.h"
+#include "store/core/batch.h"
 
 #define STORE_ALLOWANCE_USERS 65536                  /* beyond this, the least recently active user is forgotten */
 #define STORE_ALLOWANCE_HELD_MAX (16u * 1024 * 1024) /* bytes of held writes; one user may fill a quarter */

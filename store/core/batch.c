@@ -1,6 +1,6 @@
-/* Collects write requests into log entries, which store/leader.c submits. An entry may span several event loop
+/* Collects write requests into log entries, which store/core/leader.c submits. An entry may span several event loop
  * iterations. */
-#include "store/batch.h"
+#include "store/core/batch.h"
 
 #include <assert.h>
 #include <czmq.h>
@@ -11,7 +11,7 @@
 #include "mesh/array.h"
 #include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
-#include "store/core.h"
+#include "store/core/core.h"
 
 #define HEAD_SIZE (STORE_STAMP_SIZE + 1) /* bytes before an entry's first message: timestamp and frame version */
 #define SPARE_ENTRIES 8

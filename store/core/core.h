@@ -11,7 +11,7 @@
  * on the entry and the rows, so a replay after a crash produces the same rows.
  *
  * Reads (STORE_KIND_READ) are served once this replica has confirmed that it is still the leader; see
- * store/leader_reads.h.
+ * store/core/leader_reads.h.
  *
  * Failure handling:
  *   - Not the leader: FAULT_NOT_LEADER.

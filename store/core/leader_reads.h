@@ -10,7 +10,7 @@
 #ifndef STORE_LEADER_READS_H
 #define STORE_LEADER_READS_H
 
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 /* Queues a read until this replica has confirmed that it is still the leader. Errors: MESH_FULL if the queue would
  * exceed STORE_READS_MAX bytes. */

@@ -1,7 +1,7 @@
 /* Writes two kinds of webhook data to the Raft log: the list of configured webhooks, and each delivery that the backend
  * has accepted. store/webhooks/webhooks.c decides what to send and when. */
 #include "store/apply/model/metrics.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 /* Appends the list of configured webhooks to the Raft log if it differs from the list recorded there. */
 static void log_hooks(store_core *core)

@@ -1,5 +1,5 @@
 /* Connects cold storage (store/cold/cold.h) to the Raft log, to operators and to the owner of the core. */
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 static void log_message(void *core, const Mesh__Msg *msg)
 {

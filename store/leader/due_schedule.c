@@ -1,5 +1,5 @@
 /* Tracks the earliest due time of each slot, and collects the due rows in steps. */
-#include "store/due_schedule.h"
+#include "store/leader/due_schedule.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
-/* Dispatches incoming messages after checking the sender. Writes go to the batch (store/batch.c), reads to
- * store/leader.c or store/apply/read/read.c, Raft messages to store/consensus/, operator commands to store/command.c,
- * and snapshot messages to store/snapshot.c. */
+/* Dispatches incoming messages after checking the sender. Writes go to the batch (store/core/batch.c), reads to
+ * store/core/leader.c or store/apply/read/read.c, Raft messages to store/consensus/, operator commands to
+ * store/core/command.c, and snapshot messages to store/core/snapshot.c. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,8 +17,8 @@
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/totals.h"
-#include "store/core_state.h"
-#include "store/leader_reads.h"
+#include "store/core/core_state.h"
+#include "store/core/leader_reads.h"
 
 /* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
 #define REANNOUNCE_MS 100

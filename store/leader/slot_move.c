@@ -1,6 +1,6 @@
 /* Chooses the next step of a slot migration. Steps for this shard are appended to its log, and requests for other
  * shards are sent through a router. */
-#include "store/slot_move.h"
+#include "store/leader/slot_move.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * Every router periodically renews its lease. The leader changes the ring, through the Raft log, when a lease expires,
  * when a router leaves, and when a router restarts, which changes its boot ID. If this store itself stalls (a suspended
  * process, a slow disk), no router can renew, so all leases are extended by the length of the stall.
- * A router with a lease can still be left out of the ring, because it lacks links (store/reach.h).
+ * A router with a lease can still be left out of the ring, because it lacks links (store/leader/reach.h).
  *
  * The ring also holds the cluster level (mesh_ring_level), which determines the features in use. Each shard takes that
  * level when it applies the ring. With each renewal, a router reports the lowest level that it, the stores and the

@@ -1,9 +1,9 @@
-/* Purges deleted text by compacting the Raft log and LevelDB's files, following the steps in store/purge.h. Each
+/* Purges deleted text by compacting the Raft log and LevelDB's files, following the steps in store/core/purge.h. Each
  * replica runs it locally, without sending messages. */
-#include "store/purge.h"
+#include "store/core/purge.h"
 
 #include "mesh/num.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 #define RETRY_MS 1000 /* retry delay for a step that is not possible yet */
 
@@ -12,9 +12,10 @@ static bool log_has_deleted_text(const store_core *core)
     return core->fsm->purge_index >= store_consensus_first(core->cons);
 }
 
-/* Step 2 in store/purge.h. Starts the LevelDB compaction, and copies the last Raft log entry into a new file so that
- * all older log files can be deleted later. The copied entry stays in the log, so it must be newer than the deletion.
- * The leader first appends a no-op to give every replica such an entry. Returns the delay until the next step. */
+/* Step 2 in store/core/purge.h. Starts the LevelDB compaction, and copies the last Raft log entry into a new file so
+ * that all older log files can be deleted later. The copied entry stays in the log, so it must be newer than the
+ * deletion. The leader first appends a no-op to give every replica such an entry. Returns the delay until the next
+ * step. */
 static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;
@@ -37,8 +38,8 @@ static mesh_ms renew(store_core *core, mesh_ms step)
     return RETRY_MS;
 }
 
-/* Step 3 in store/purge.h. Deletes the old Raft log files, which contain the deleted text. The log then starts at the
- * entry that renew() copied into a new file. Returns the delay until the next step. */
+/* Step 3 in store/core/purge.h. Deletes the old Raft log files, which contain the deleted text. The log then starts at
+ * the entry that renew() copied into a new file. Returns the delay until the next step. */
 static mesh_ms cut(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;

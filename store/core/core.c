@@ -14,7 +14,7 @@
  *   - A new leader rejects all requests with FAULT_UNAVAILABLE until its first entry is applied. Until then its rows
  *     may be missing acknowledged writes, and a read could return stale data.
  *   - A router that goes down gets no response. Its request stays in the log, and a retry is deduplicated. */
-#include "store/core.h"
+#include "store/core/core.h"
 
 #include <stdlib.h>
 
@@ -25,7 +25,7 @@
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/slot_rows.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 /* Try to compact the log each time this many additional entries have become removable. */
 #define TRIM_EVERY 64

@@ -5,14 +5,14 @@
  *   - The leader still has the entries that follow the snapshot. Raft sends them, and the tail is deleted unused.
  *   - The leader has compacted those entries. It offers a newer snapshot, and Raft pauses on this replica. Instead of
  *     fetching that snapshot, the store applies the tail and keeps fetching entries until it has applied everything
- *     that the newer snapshot contains. store/snapshot.c then restarts the Raft log at that snapshot's index. This case
- *     may repeat, with fewer entries to catch up.
+ *     that the newer snapshot contains. store/core/snapshot.c then restarts the Raft log at that snapshot's index. This
+ * case may repeat, with fewer entries to catch up.
  *
  * A replica applies entries outside Raft only after it has installed a snapshot, and only until its Raft log has
  * reached its applied index (store_consensus_is_ahead). */
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 #define FULL_RETRY_MS 10 /* retry interval while the write queue is full */
 

@@ -8,13 +8,13 @@
  *   STORE_SWITCH        the snapshot is complete: shut down this replica and reopen it on the new database
  *   STORE_REOPEN_LATER  the disk cannot store the snapshot: reopen the old database, and the fetch starts over
  *
- * store/snapshot_tail.c handles the entries that are committed during the fetch. */
+ * store/core/snapshot_tail.c handles the entries that are committed during the fetch. */
 #include <string.h>
 
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 /* Lists the snapshot sources: the connected stores first, and the leader last because it is the busiest. */
 static size_t sources(const store_core *core, const char *leader_address, mesh_peer *peers)

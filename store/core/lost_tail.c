@@ -1,5 +1,5 @@
 /* Reads and deletes the marker row that says that the end of the Raft log may have been lost. */
-#include "store/lost_tail.h"
+#include "store/core/lost_tail.h"
 
 bool store_lost_tail_noted(store_kv *kv)
 {

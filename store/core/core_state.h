@@ -1,21 +1,22 @@
-/* The state and internal functions of the store's core. Private to store/core*.c, store/leader*.c, store/command.c,
- * store/purge.c and store/snapshot*.c. */
+/* The state and internal functions of the store's core. Private to store/core/. */
 #ifndef STORE_CORE_STATE_H
 #define STORE_CORE_STATE_H
 
 #include "mesh/fault.h"
 #include "mesh/rand.h"
-#include "store/allowance.h"
 #include "store/apply/model/fsm_state.h"
-#include "store/batch.h"
-#include "store/channel_passes.h"
 #include "store/cold/cold.h"
 #include "store/consensus/consensus.h"
-#include "store/core.h"
-#include "store/due_schedule.h"
-#include "store/leases.h"
+#include "store/core/allowance.h"
+#include "store/core/batch.h"
+#include "store/core/core.h"
+#include "store/core/purge.h"
+#include "store/leader/channel_passes.h"
+#include "store/leader/due_schedule.h"
+#include "store/leader/leases.h"
+#include "store/leader/retention_scan.h"
+#include "store/leader/slot_move.h"
 #include "store/outbox/outbox.h"
-#include "store/purge.h"
 #include "store/push/pusher.h"
 #include "store/replica/balance.h"
 #include "store/replica/fetch.h"
@@ -23,8 +24,6 @@
 #include "store/replica/log_retention.h"
 #include "store/replica/tail.h"
 #include "store/replica/transfer.h"
-#include "store/retention_scan.h"
-#include "store/slot_move.h"
 #include "store/webhooks/webhooks.h"
 
 typedef struct store_read_waiting { /* a read waiting for confirmation that this replica is still the leader */
@@ -82,7 +81,7 @@ struct store_core {
     uint64_t sample_applied, sample_ticket;
     uint64_t trimmed; /* the index passed to the last store_consensus_trim */
     /* If the end of the Raft log may have been lost, the leader appends a Genesis entry that makes all devices resync
-     * (store/lost_tail.h). This flag is set briefly after that entry is applied. */
+     * (store/core/lost_tail.h). This flag is set briefly after that entry is applied. */
     bool new_era_applied;
     mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;

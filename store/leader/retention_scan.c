@@ -1,6 +1,6 @@
-/* The retention scan. It finds expired entries in a shard and returns the Expire messages that store/leader.c appends
- * to the log. */
-#include "store/retention_scan.h"
+/* The retention scan. It finds expired entries in a shard and returns the Expire messages that store/core/leader.c
+ * appends to the log. */
+#include "store/leader/retention_scan.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Tracks which routers are alive, by the leases that they renew periodically, and detects when the ring must change.
- * store/leader.c appends those changes to the Raft log. */
-#include "store/leases.h"
+ * store/core/leader.c appends those changes to the Raft log. */
+#include "store/leader/leases.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/reach.h"
+#include "store/leader/reach.h"
 
 #define STALL_MS 500 /* a gap this long between calls of store_leases_tick means that this store stalled */
 

@@ -1,6 +1,6 @@
 /* Schedules notification passes. A pass notifies a channel's subscribers of new posts. The work is done in small steps,
  * each limited to STORE_PASS_STEP_USERS subscribers across all channels that are due. */
-#include "store/channel_passes.h"
+#include "store/leader/channel_passes.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* The leader role: submits batched requests to Raft, applies committed entries and sends responses. Reads wait in
- * store/leader_reads.c.
+ * store/core/leader_reads.c.
  *
  * A new leader first appends an entry of its own. This is a no-op, or a Genesis entry if the database is new or needs a
  * new history ID (era). When that entry has been applied, every write that was ever acknowledged has been applied too.
@@ -15,9 +15,9 @@
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
-#include "store/core_state.h"
-#include "store/leader_reads.h"
-#include "store/lost_tail.h"
+#include "store/core/core_state.h"
+#include "store/core/leader_reads.h"
+#include "store/core/lost_tail.h"
 
 /* How long the deletion of a delivered outbox row waits for other writes with which it can share a log entry. If none
  * arrive in time, the pending deletions get an entry of their own. */
@@ -139,7 +139,7 @@ static void log_genesis(store_core *core, bool renew)
 
 /* Appends the new leader's first Raft log entry. It raises the data of an older release to the level that every node
  * supports. It also sets the history ID (era) of a new database, or of one whose log may have lost its end
- * (store/lost_tail.h). A new era makes the shard's devices resync. */
+ * (store/core/lost_tail.h). A new era makes the shard's devices resync. */
 static void log_opening(store_core *core)
 {
     core->opening_sent = true;

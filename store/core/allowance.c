@@ -1,5 +1,5 @@
 /* Keeps the balances of the recently active users, and their held writes. */
-#include "store/allowance.h"
+#include "store/core/allowance.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>

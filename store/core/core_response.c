@@ -8,7 +8,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/presence.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 void store_core_response(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer)
 {

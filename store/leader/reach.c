@@ -1,5 +1,5 @@
 /* Compares the routers' link reports, and narrows the live routers down to those that the ring can use. */
-#include "store/reach.h"
+#include "store/leader/reach.h"
 
 #include <stdlib.h>
 #include <string.h>

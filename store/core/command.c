@@ -6,7 +6,7 @@
 
 #include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
-#include "store/core_state.h"
+#include "store/core/core_state.h"
 
 static void refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code, const char *detail)
 {

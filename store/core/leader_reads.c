@@ -1,5 +1,5 @@
 /* The queue of reads that wait for the leader to confirm its leadership. */
-#include "store/leader_reads.h"
+#include "store/core/leader_reads.h"
 
 #include <stdlib.h>
 #include <string.h>
