@@ -158,8 +158,8 @@ $(RANDOM_T): $(RANDOM_O) $(SIM_O) $(B)/libparley.a
 page: build/web/index.html
 
 build/web/index.html: $(shell find web -name node_modules -prune -o -name build -prune -o -type f -print) \
-    $(wildcard scripts/page*) scripts/lib/web-modules.mjs
-	@scripts/page.sh
+    $(wildcard scripts/web/*)
+	@scripts/web/page.sh
 
 build/web-bundled/index.html: tests/web/bundle.mjs build/web/index.html
 	$(call show,GEN) node $< $(@D) || { rm -f $@; exit 1; }
@@ -321,7 +321,7 @@ test-scripts:
 # Rewrites the files that .gitattributes marks as generated.
 generate:
 	$(MAKE) -s -j$(JOBS) $(B)/parley
-	set -e; for script in scripts/generate-*.mjs; do PARLEY=$(B)/parley node $$script; done
+	set -e; for script in scripts/generate/*.mjs; do PARLEY=$(B)/parley node $$script; done
 
 # Builds the manual and the JavaScript reference as a static site in build/docs. Needs `scripts/deps.sh docs`.
 docs:

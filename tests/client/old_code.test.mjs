@@ -41,7 +41,7 @@ for (const [release, commit] of Object.entries(RELEASES)) {
 
   test(`the examples of ${release} find all their imports, and the encrypted one runs`, needs(commit), async (t) => {
     const root = project(commit, ['examples']);
-    await node(root, 'scripts/package-ui.mjs');
+    await node(root, 'scripts/web/package-ui.mjs');
     const files = readdirSync(join(root, 'examples'), { recursive: true });
     for (const [platform, extension] of Object.entries({ node: '.mjs', browser: '.jsx' })) {
       const entryPoints = files.filter((file) => file.endsWith(extension)).map((file) => join(root, 'examples', file));

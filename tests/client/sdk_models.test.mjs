@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { generateSdkModels } from '../../scripts/generate-sdk-models.mjs';
+import { generateSdkModels } from '../../scripts/generate/sdk-models.mjs';
 
 test('the models of the native SDKs match the schema', () => {
   for (const [path, text] of Object.entries(generateSdkModels()))

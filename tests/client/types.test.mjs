@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { generateProtocolTypes } from '../../scripts/generate-protocol-types.mjs';
+import { generateProtocolTypes } from '../../scripts/generate/protocol-types.mjs';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const read = (path) => readFileSync(join(here, '../..', path), 'utf8');

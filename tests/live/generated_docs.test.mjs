@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { generateDocs } from '../../scripts/generate-docs.mjs';
+import { generateDocs } from '../../scripts/generate/docs.mjs';
 import { parley } from '../lib/cluster.mjs';
 
 const pages = generateDocs(parley);

@@ -14,7 +14,9 @@ function steps(...goals) {
   const options = { cwd: root, encoding: 'utf8', maxBuffer: 1 << 26, env: { ...process.env, MAKEFLAGS: '' } };
   return execFileSync('make', args, options)
     .split('\n')
-    .flatMap((line) => (line === 'scripts/page.sh' ? 'web app' : line.includes(`-o ${build}/parley `) ? 'binary' : []));
+    .flatMap((line) =>
+      line === 'scripts/web/page.sh' ? 'web app' : line.includes(`-o ${build}/parley `) ? 'binary' : [],
+    );
 }
 
 test('goals that share the web app build it once, because concurrent builds break each other', () => {

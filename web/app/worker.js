@@ -11,8 +11,8 @@ const PAGE_MS = 5000; // network timeout before the app is served from the cache
 
 // ---- offline cache ----
 
-// scripts/page.sh prepends the `release` object. It holds a version that changes with every release, and the SHA-256
-// hash of each file.
+// scripts/web/page.sh prepends the `release` object. It holds a version that changes with every release, and the
+// SHA-256 hash of each file.
 const { version, files } = worker.release ?? { version: '', files: {} };
 // prefix of this app's cache names; other applications on this origin may have caches too
 const PREFIX = 'parley ';

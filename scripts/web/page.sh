@@ -2,7 +2,7 @@
 # Builds the web app into build/web, from where edges serve it. It copies web/app/ and web/client/ without bundling, and adds
 # the libraries pinned in web/app/package-lock.json. `make` runs this script. Only the first run needs the network.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 packages=build/page
 out=build/web
 lock=web/app/package-lock.json
@@ -36,8 +36,8 @@ for file in lit-html directive directive-helpers directives/{guard,live,repeat};
 done
 cp "$packages/node_modules/lit-html/LICENSE" "$new/lit/LICENSE.txt"
 
-node scripts/page-libraries.mjs "$packages" "$new"
-node scripts/page-elements.mjs "$packages" "$new"
+node scripts/web/page-libraries.mjs "$packages" "$new"
+node scripts/web/page-elements.mjs "$packages" "$new"
 
 # After a rollback, release 0.1.0 may load this directory. It accepts 256 files, and skips the precompressed ones. It has
 # neither the elements' script nor encrypted chats.

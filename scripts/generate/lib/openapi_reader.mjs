@@ -1,5 +1,5 @@
 // Reads the server's OpenAPI document for the generators of the server SDKs.
-import { startServer } from '../../tests/lib/server.mjs';
+import { startServer } from '../../../tests/lib/server.mjs';
 
 export const nameOf = (schema) => schema.$ref.split('/').at(-1);
 export const jsonOf = (body) => body?.content?.['application/json']?.schema;

@@ -4,7 +4,7 @@ import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } f
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { libraries } from './lib/web-modules.mjs';
+import { libraries } from './modules.mjs';
 
 const [packages, out] = process.argv.slice(2).map((path) => resolve(path));
 const esbuild = createRequire(`${packages}/`)('esbuild');

@@ -30,7 +30,7 @@ const RENAMED = {
 };
 
 /** @param {string} path */
-const source = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const source = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 /** @param {string} name @returns {string} */
 const renamed = (name) => RENAMED[name] ?? name;
 

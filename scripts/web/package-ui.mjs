@@ -2,7 +2,7 @@
 // when it packs the SDK or installs it from git. It needs only Node, so that installing the SDK downloads no build tools.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
-import { APP, libraries } from './lib/web-modules.mjs';
+import { APP, libraries } from './modules.mjs';
 
 const OUT = join(APP, '../client/ui/build');
 const JSDOC = /(?:^ *\/\*\*|\/\*\* @).*?\*\//gms; // removed, because its imports of types must not be followed

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Generates the models of the native SDKs from proto/client.proto and the edge's table of request types.
 //
-// usage: generate-sdk-models.mjs
+// usage: node scripts/generate/sdk-models.mjs
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { dartModels } from './lib/dart_models.mjs';
@@ -21,4 +21,4 @@ export function generateSdkModels() {
 
 if (process.argv[1] === fileURLToPath(import.meta.url))
   for (const [path, text] of Object.entries(generateSdkModels()))
-    writeFileSync(new URL(`../${path}`, import.meta.url), text);
+    writeFileSync(new URL(`../../${path}`, import.meta.url), text);
