@@ -5,26 +5,43 @@
 
 #include "mesh/version.h"
 
-/* Name i corresponds to bit i. The last name has no bit, because only the server announces it. */
-static char *const words[] = { "state",   "edits",    "requests", "channels", "events",
-                               "streams", "previews", "backlog",  "deflate",  "pipelining" };
-#define WORDS (sizeof words / sizeof *words)
+/* In the order in which `welcome` lists them. */
+static const struct feature {
+    char *name;
+    unsigned bits;  /* what a client enables by listing the name; 0 if only the server announces it */
+    uint32_t level; /* the cluster level from which `welcome` lists the name */
+} table[] = {
+    { "state", EDGE_FEATURE_STATE, 0 },
+    { "edits", EDGE_FEATURE_EDITS, 0 },
+    { "requests", EDGE_FEATURE_REQUESTS, 0 },
+    { "channels", EDGE_FEATURE_CHANNELS | EDGE_FEATURE_EDITS, 0 },
+    { "events", EDGE_FEATURE_EVENTS, 0 },
+    { "streams", EDGE_FEATURE_STREAMS | EDGE_FEATURE_EDITS, 0 },
+    { "previews", EDGE_FEATURE_PREVIEWS, 0 },
+    { "backlog", EDGE_FEATURE_BACKLOG, 0 },
+    { "deflate", EDGE_FEATURE_DEFLATE, 0 },
+    { "pipelining", 0, STORE_GROUP_LEVEL_V1_1 },
+};
+#define FEATURES (sizeof table / sizeof *table)
 
 unsigned edge_features_read(const Client__Hello *hello)
 {
     unsigned features = hello->n_features > 0 ? EDGE_FEATURE_NAMED : 0;
     for (size_t i = 0; i < hello->n_features; i++) {
-        for (size_t word = 0; word < WORDS - 1; word++) {
-            features |= strcmp(hello->features[i], words[word]) == 0 ? 1u << word : 0;
+        for (const struct feature *f = table; f < table + FEATURES; f++) {
+            features |= strcmp(hello->features[i], f->name) == 0 ? f->bits : 0;
         }
     }
-    return (features & (EDGE_FEATURE_CHANNELS | EDGE_FEATURE_STREAMS)) != 0 ? features | EDGE_FEATURE_EDITS : features;
+    return features;
 }
 
-void edge_features_put(unsigned features, uint32_t level, Client__Welcome *welcome)
+void edge_features_put(mesh_arena *arena, uint32_t level, Client__Welcome *welcome)
 {
-    if ((features & EDGE_FEATURE_NAMED) != 0) {
-        welcome->features = (char **)(uintptr_t)words;
-        welcome->n_features = level >= STORE_GROUP_LEVEL_V1_1 ? WORDS : WORDS - 1;
+    welcome->features = mesh_arena_alloc(arena, FEATURES * sizeof *welcome->features);
+    welcome->n_features = 0;
+    for (const struct feature *f = table; f < table + FEATURES; f++) {
+        if (level >= f->level) {
+            welcome->features[welcome->n_features++] = f->name;
+        }
     }
 }

@@ -4,6 +4,7 @@
 #define EDGE_FEATURES_H
 
 #include "client.pb-c.h"
+#include "mesh/arena.h"
 
 typedef enum edge_feature {                         /* bits of edge_session.features */
                             EDGE_FEATURE_STATE = 1, /* "state": StateChanges frames */
@@ -22,7 +23,7 @@ typedef enum edge_feature {                         /* bits of edge_session.feat
 } edge_feature;
 
 unsigned edge_features_read(const Client__Hello *hello);
-/* Lists the features of this cluster level in `welcome`, but only if the client listed at least one in `hello`. */
-void edge_features_put(unsigned features, uint32_t level, Client__Welcome *welcome);
+/* Lists the features of this cluster level in `welcome`. The list is allocated in `arena`. */
+void edge_features_put(mesh_arena *arena, uint32_t level, Client__Welcome *welcome);
 
 #endif

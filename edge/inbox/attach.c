@@ -177,8 +177,8 @@ static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
     welcome.heartbeat_ms = (uint32_t)core->heartbeat_ms;
     welcome.limits = &limits;
     welcome.node = (char *)(uintptr_t)mesh_conf_node(core->conf, core->self)->name;
-    edge_features_put(s->features, mesh_ring_level(core->ring), &welcome);
     if ((s->features & EDGE_FEATURE_NAMED) != 0) {
+        edge_features_put(turn->arena, mesh_ring_level(core->ring), &welcome);
         welcome.push_key = (char *)(uintptr_t)mesh_conf_str(core->conf, "push.web_public_key");
         welcome.default_previews = mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1 &&
                                    mesh_conf_tenant_of(core->conf, s->user, MESH_TENANT_PUSH_PREVIEWS) == 1;
