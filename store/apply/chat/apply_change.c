@@ -421,7 +421,7 @@ static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
 static void apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Change *request = msg->change;
-    fsm->message.imports = request->past_ms != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_1;
+    fsm->message.imports = request->past_ms != 0;
     uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
     if (store_entry_dedupe_check(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
         return;

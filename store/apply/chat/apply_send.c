@@ -177,7 +177,7 @@ static bool allow_request(store_fsm *fsm, const Mesh__Send *send, Mesh__Msg *ans
         store_entry_respond_fault(fsm->arena, answer, FAULT_REFUSED);
     } else if (send->system && !may_send_system(fsm, send) && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
-    } else if (send->predecessor[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_V1_1 &&
+    } else if (send->predecessor[0] != '\0' &&
                !store_entry_dedupe_exists(fsm, send->chat, send->user, send->predecessor)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_OUT_OF_ORDER);
     } else {

@@ -123,7 +123,7 @@ static mesh_fault next_text(store_fsm *fsm, const stream *s, ProtobufCBinaryData
     Mesh__Entry kept = *s->message;
     bool rewrites = s->request->verdict == MESH__PIECE_VERDICT__PIECE_REWRITTEN;
     if (rewrites) {
-        kept.body.len = fsm->level >= STORE_GROUP_LEVEL_V1_1 ? s->request->body_from : 0;
+        kept.body.len = s->request->body_from;
         if (!mesh_stream_entry_can_split(s->message, kept.body.len)) {
             return FAULT_CONFLICT;
         }
