@@ -3,15 +3,19 @@
 
 #include "mesh/version.h"
 
-#define RELEASES_AT_9 "0.1.0 or 1.0.0"
-#define RELEASES_AT_10 "1.0.0"
+#define RELEASES_AT_9 "0.1.0, 1.0.0 or 1.1.0"
+#define RELEASES_AT_10 "1.0.0 or 1.1.0"
+#define RELEASES_AT_11 "1.1.0"
 #define PENDING(releases, features)                                                                                    \
     "upgraded, not finalized: a downgrade to " releases " is still possible. "                                         \
     "Waiting for `parley cluster finalize`: " features " and fixes that change stored data (see the changelog)."
 
 const char *cmd_upgrade_releases(uint64_t level)
 {
-    return level < STORE_GROUP_LEVEL_V1 ? RELEASES_AT_9 : RELEASES_AT_10;
+    if (level < STORE_GROUP_LEVEL_V1) {
+        return RELEASES_AT_9;
+    }
+    return level < STORE_GROUP_LEVEL_V1_1 ? RELEASES_AT_10 : RELEASES_AT_11;
 }
 
 const char *cmd_upgrade_pending(uint64_t level)
@@ -20,5 +24,8 @@ const char *cmd_upgrade_pending(uint64_t level)
         return PENDING(RELEASES_AT_9, "cold storage, disappearing messages, end-to-end encryption, streamed messages, "
                                       "and the other features");
     }
-    return PENDING(RELEASES_AT_10, "the deletion of unused files and cold segments, and the other features");
+    if (level < STORE_GROUP_LEVEL_V1_1) {
+        return PENDING(RELEASES_AT_10, "the deletion of unused files and cold segments, and the other features");
+    }
+    return PENDING(RELEASES_AT_11, "the features");
 }
