@@ -2,10 +2,11 @@
 //
 //   const server = await startServer({ settings: { EDGE_RATE: 10 } });
 //   after(() => server.stop());
-//   await fetch(`${server.url}/v1/chats`, { headers: { Authorization: `Bearer ${server.token('ann')}` } });
+//   const { status, frame } = await server.call(server.token('ann'), 'chats', { limit: 10 });
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { callApi } from './api.mjs';
 import { environment, freePort, parley, run, signToken, tempDir, until, within } from './cluster.mjs';
 
 /**
@@ -126,6 +127,11 @@ export class Server {
   // Returns a JWT for `user` without starting a process. See signToken() for the options.
   token(user, options) {
     return signToken(this.data, user, options);
+  }
+
+  // Sends a request to the HTTP API, and retries it after a temporary failure. See callApi().
+  call(token, type, fields, options) {
+    return callApi(this, token, type, fields, options);
   }
 
   tails() {
