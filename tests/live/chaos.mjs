@@ -17,7 +17,7 @@ import { pathToFileURL } from 'node:url';
 import { Client } from '../lib/client.mjs';
 import { now, sleep, until } from '../lib/cluster.mjs';
 import { Faults, canTrace } from '../lib/faults.mjs';
-import { Hosts, whyNoHosts } from '../lib/hosts.mjs';
+import { Hosts, isolateHosts } from '../lib/hosts.mjs';
 import { Load, random } from '../lib/load.mjs';
 import { Recorder, compareChat, compareDevice } from '../lib/recorder.mjs';
 
@@ -395,7 +395,7 @@ export async function chaos({
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const { env } = process;
-  const why = whyNoHosts();
+  const why = isolateHosts();
   if (why) {
     console.log(`chaos: cannot run: ${why}`);
     process.exit(1);

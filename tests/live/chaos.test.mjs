@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chaos, compareRun } from './chaos.mjs';
-import { whyNoHosts } from '../lib/hosts.mjs';
+import { isolateHosts } from '../lib/hosts.mjs';
 import { sized } from '../lib/size.mjs';
 
 const seconds = Number(process.env.CHAOS_SECONDS || sized(15, 120));
 const seed = Number(process.env.CHAOS_SEED || Date.now() % 1000000);
-const skip = whyNoHosts() ?? false;
+const skip = isolateHosts() ?? false;
 if (skip) console.log(`# chaos is skipped: ${skip}`);
 
 test(`no message is lost, duplicated or reordered under random faults (CHAOS_SEED=${seed})`, {

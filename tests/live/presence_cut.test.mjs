@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { sleep, until } from '../lib/cluster.mjs';
-import { Hosts, whyNoHosts } from '../lib/hosts.mjs';
+import { Hosts, isolateHosts } from '../lib/hosts.mjs';
 
-const skip = whyNoHosts() ?? false;
+const skip = isolateHosts() ?? false;
 if (skip) console.log(`# the presence partition test is skipped: ${skip}`);
 
 test('users of a partitioned edge go offline, and come back online when the partition heals', { skip }, async () => {

@@ -55,29 +55,15 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   page.on('pageerror', (e) => page.problems.push(String(e)));
   const seen = []; // console output, for the timeout message
   const open = new Set();
-  // Chromium aborts its requests when a network interface appears or disappears, which happens when tests that use
-  // tests/lib/hosts.mjs run at the same time. `isCut` records such an abort, so that the page can be reloaded.
-  let isCut = false;
   page.on('console', (message) => seen.push(message.text()));
   page.on('request', (request) => open.add(request.url()));
   page.on('requestfinished', (request) => open.delete(request.url()));
-  page.on('requestfailed', (request) => {
-    open.delete(request.url());
-    isCut ||= request.failure()?.errorText === 'net::ERR_NETWORK_CHANGED';
-  });
+  page.on('requestfailed', (request) => open.delete(request.url()));
   const state = page.locator('#state:not(.off)'); // matches the online state in any language
   await page.goto(`${base}/#token=${token(user, name)}`);
   await until(
     `${name} is online`,
-    async () => {
-      if ((await state.count()) > 0) return true;
-      if (isCut) {
-        isCut = false;
-        // If the network changes again during the reload, the next poll reloads once more.
-        await page.reload().catch((error) => seen.push(error.message));
-      }
-      return false;
-    },
+    () => state.count(),
     60000,
     () => [...page.problems, ...seen, 'pending requests:', ...open].join('\n'),
   );
