@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests that `make check` built. The last line of output is "N passed, N failed". Skipped, rerun and failed tests
+# Runs the tests that `make check` built. The last line of output is "N passed, N failed". Skipped and failed tests
 # are listed above it. The output of each test is in BUILD_DIR/log. Each test also appends its elapsed, user and system
 # time to BUILD_DIR/log/times.tsv.
 #
@@ -9,8 +9,6 @@
 #         `lint` runs in the background during the stages that follow it. So does `background:STAGE`, which suits only
 #         tests that do not depend on real time.
 #
-# A failure is final, with one exception: a Node test file that started real processes is rerun once, alone.
-#
 # TEST_JOBS (3)         number of C test programs that run in parallel
 # NODE_JOBS (5)         number of Node test files that run in parallel
 # TEST_SECONDS (300)    time limit for one C test program
@@ -18,7 +16,6 @@
 # KILL_SECONDS (10)     time for cleaning up after a time limit
 # TEST_FILES            paths of the C and Node test sources for the `files` stage
 # TEST_NAME             regular expression; only the C and Node tests with a matching name run
-# RERUN_MAX (5)         if more files fail in one stage, machine load is an unlikely cause, so none is rerun
 # SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
 # SLOW (1)              0 leaves out the files in slow-node-tests.txt
 # LINT_STEPS            arguments of lint.sh
@@ -40,7 +37,6 @@ logs=$(realpath "$build/log")
 
 TEST_JOBS=${TEST_JOBS:-3}
 NODE_JOBS=${NODE_JOBS:-5}
-RERUN_MAX=${RERUN_MAX:-5}
 TEST_NAME=${TEST_NAME:-}
 native_sdks=(dart kotlin swift python)
 export SDKS=${SDKS-${native_sdks[*]}}
@@ -57,8 +53,7 @@ export PARLEY
 # Batch scheduling halves the context switches between the many processes of a test.
 [[ $(chrt --pid $$) == *IDLE* ]] || chrt --batch --pid 0 $$ 2>/dev/null
 
-passed=0 failed=0 skipped=() reruns=() failures=()
-rerun_candidates=()   # failed Node test files that started real processes
+passed=0 failed=0 skipped=() failures=()
 declare -A running=() # "HANDLER NAME START_TIME TIME_LIMIT" by process ID
 background=0          # number of background jobs, which do not count against the job limits
 
@@ -201,14 +196,6 @@ node_done() { # FILE STATUS SECONDS
     fi
 }
 
-node_first_run_done() { # FILE STATUS SECONDS
-    if [ "$2" -ne 0 ] && [ -e "$(log_of "$1").spawned" ]; then
-        rerun_candidates+=("$1")
-    else
-        node_done "$@"
-    fi
-}
-
 # A successful validation does not count as a test, so a TEST_NAME that matches nothing remains an error.
 openapi_done() { # NAME STATUS SECONDS
     if [ "$2" -eq 0 ]; then
@@ -244,14 +231,12 @@ node_files() { # DIRECTORY…
 }
 
 # The file runs without `--test`, which would only add a parent process.
-start_node_file() { # JOBS HANDLER FILE
-    local marker namespace=(unshare --map-root-user --mount)
-    [ "$EUID" -ne 0 ] && grep -q lib/mounts.mjs "$3" && "${namespace[@]}" true 2>/dev/null || namespace=()
-    marker=$(log_of "$3").spawned
-    rm -f "$marker"
-    start_job "$1" "$2" "$3" "$FILE_SECONDS" env SPAWN_MARKER="$marker" TRAFFIC_DIR="$logs/traffic" \
-        "${namespace[@]}" node --require="$PWD"/tests/lib/{progress,spawned,traffic}.cjs --test-reporter=tap \
-        ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$3"
+start_node_file() { # JOBS FILE
+    local namespace=(unshare --map-root-user --mount)
+    [ "$EUID" -ne 0 ] && grep -q lib/mounts.mjs "$2" && "${namespace[@]}" true 2>/dev/null || namespace=()
+    start_job "$1" node_done "$2" "$FILE_SECONDS" env TRAFFIC_DIR="$logs/traffic" \
+        "${namespace[@]}" node --require="$PWD"/tests/lib/{progress,traffic}.cjs --test-reporter=tap \
+        ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$2"
 }
 
 run_node() { # JOBS DIRECTORY…
@@ -263,27 +248,12 @@ run_node() { # JOBS DIRECTORY…
 }
 
 run_node_files() { # JOBS FILE…
-    local jobs=$1 file log line
+    local jobs=$1 file
     shift
-    rerun_candidates=()
     rm -rf "$logs/traffic"
     mkdir "$logs/traffic"
     for file in "$@"; do
-        start_node_file "$jobs" node_first_run_done "$file"
-    done
-    wait_for_jobs 0
-    for file in "${rerun_candidates[@]}"; do
-        if [ ${#rerun_candidates[@]} -gt "$RERUN_MAX" ]; then
-            node_done "$file" 1 0
-            continue
-        fi
-        log=$(log_of "$file.first")
-        mv "$(log_of "$file")" "$log"
-        while IFS= read -r line; do
-            reruns+=("$file: $line")
-        done < <(failed_tests "$log")
-        echo "  $file: failed, rerunning once; the first run is in $log"
-        start_node_file 1 node_done "$file"
+        start_node_file "$jobs" "$file"
     done
     wait_for_jobs 0
     if [ -n "$(ls "$logs/traffic")" ]; then
@@ -375,7 +345,6 @@ echo "total: $SECONDS s"
 
 [ "$SLOW" != 0 ] || echo "left out: the files in scripts/slow-node-tests.txt; SLOW=1 runs them too"
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
-[ ${#reruns[@]} -eq 0 ] || printf 'rerun after failure: %s\n' "${reruns[@]}"
 [ ${#failures[@]} -eq 0 ] || printf 'failed: %s\n' "${failures[@]}"
 [[ -z $TEST_NAME || $((passed + failed + ${#skipped[@]})) -gt 0 ]] || echo "no test name matches \"$TEST_NAME\""
 echo "$passed passed, $failed failed"

@@ -37,4 +37,4 @@ for file in "${files[@]}"; do
     esac
 done
 [ ${#targets[@]} -eq 0 ] || make -s -j"$(nproc)" MODE="$mode" B="$build" "${targets[@]}"
-RERUN_MAX=0 TEST_FILES="${files[*]}" exec scripts/run-tests.sh "$build" files
+TEST_FILES="${files[*]}" exec scripts/run-tests.sh "$build" files

@@ -9,7 +9,7 @@ import { tempDir } from '../lib/cluster.mjs';
 
 const COPIED = [
   ...['quick', 'test', 'run-tests', 'lint', 'npm-install'].map((name) => `scripts/${name}.sh`),
-  ...['progress', 'spawned', 'traffic'].map((name) => `tests/lib/${name}.cjs`),
+  ...['progress', 'traffic'].map((name) => `tests/lib/${name}.cjs`),
 ];
 const PROGRAMS = ['store/apply/test_edits', 'store/test_slow', 'disk/test_kv', 'edge/test_codec', 'mesh/test_ring'];
 const NODE_FILE = "import { test } from 'node:test'; test('first one', () => {}); test('second one', () => {});";

@@ -19,7 +19,6 @@ class Tree {
       'scripts/toolchains.sh',
       'scripts/npm-install.sh',
       'tests/lib/progress.cjs',
-      'tests/lib/spawned.cjs',
       'tests/lib/traffic.cjs',
     ]) {
       copyFileSync(join(root, file), this.path(file));
@@ -39,15 +38,13 @@ class Tree {
   }
 
   // A Node test file with one test that always passes and one that fails on the first `failures` runs.
-  nodeFile(folder, name, { failures, spawns }) {
+  nodeFile(folder, name, failures = 0) {
     writeFileSync(
       this.path(`tests/${folder}/${name}.test.mjs`),
       `
-      import { spawn } from 'node:child_process';
       import { appendFileSync, readFileSync } from 'node:fs';
       import { test } from 'node:test';
       appendFileSync('${name}.runs', 'x');
-      if (${spawns}) spawn('true');
       test('stable', () => {});
       test('flaky', () => { if (readFileSync('${name}.runs').length <= ${failures}) throw new Error('planted'); });`,
     );
@@ -99,37 +96,13 @@ test('a program that is killed or runs no test counts as a failure', (t) => {
   assert.deepEqual([status, summary], [1, '1 passed, 9 failed']);
 });
 
-test('a Node test without real processes is not rerun, even if another file of its stage is', (t) => {
+test('a failed Node test is not rerun, and is named in the summary', (t) => {
   const tree = new Tree(t);
-  tree.nodeFile('client', 'pure', { failures: 1, spawns: false });
-  tree.nodeFile('client', 'real', { failures: 1, spawns: true });
-  const { status, stdout, summary } = tree.run('client');
-  assert.deepEqual([status, summary, tree.runs('pure'), tree.runs('real')], [1, '3 passed, 1 failed', 1, 2]);
-  assert.match(stdout, /^failed: .*pure\.test\.mjs: flaky/m);
-});
-
-test('a test with real processes may pass on its second run and is named in the summary', (t) => {
-  const tree = new Tree(t);
-  tree.nodeFile('live/subfolder', 'real', { failures: 1, spawns: true });
-  tree.nodeFile('live/long', 'other_stage', { failures: 9, spawns: false });
+  tree.nodeFile('live/subfolder', 'once', 1);
+  tree.nodeFile('live/long', 'other_stage', 1);
   const { status, stdout, summary } = tree.run('live');
-  assert.deepEqual([status, summary, tree.runs('real')], [0, '2 passed, 0 failed', 2]);
-  assert.match(stdout, /^rerun after failure: .*real\.test\.mjs: flaky/m);
-  assert.match(readFileSync(stdout.match(/the first run is in (.*)/)[1], 'utf8'), /planted/);
-});
-
-test('a test with real processes gets no third run', (t) => {
-  const tree = new Tree(t);
-  tree.nodeFile('live', 'real', { failures: 2, spawns: true });
-  const { status, summary } = tree.run('live');
-  assert.deepEqual([status, summary, tree.runs('real')], [1, '1 passed, 1 failed', 2]);
-});
-
-test('no file is rerun if more than five fail', (t) => {
-  const tree = new Tree(t);
-  for (let i = 0; i < 6; i++) tree.nodeFile('live', `real${i}`, { failures: 1, spawns: true });
-  const { status, summary } = tree.run('live');
-  assert.deepEqual([status, summary, tree.runs('real0')], [1, '6 passed, 6 failed', 1]);
+  assert.deepEqual([status, summary, tree.runs('once')], [1, '1 passed, 1 failed', 1]);
+  assert.match(stdout, /^failed: .*once\.test\.mjs: flaky: .*planted/m);
 });
 
 const HANGS = [
@@ -177,7 +150,7 @@ test('the summary waits for lint', (t) => {
 test('slow Node files start first, and each file runs once', (t) => {
   const tree = new Tree(t);
   tree.env = { NODE_JOBS: '1' };
-  for (const name of ['avatars', 'fast', 'page']) tree.nodeFile('web', name, { failures: 0, spawns: false });
+  for (const name of ['avatars', 'fast', 'page']) tree.nodeFile('web', name);
   const { stdout } = tree.run('web');
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['page', 'avatars', 'fast']);
 });
@@ -185,7 +158,7 @@ test('slow Node files start first, and each file runs once', (t) => {
 test('SLOW=0 leaves out the slow files, and says so', (t) => {
   const tree = new Tree(t);
   tree.env = { SLOW: '0' };
-  for (const name of ['fast', 'page']) tree.nodeFile('web', name, { failures: 0, spawns: false });
+  for (const name of ['fast', 'page']) tree.nodeFile('web', name);
   const { stdout, summary } = tree.run('web');
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['fast']);
   assert.match(stdout, /^left out: /m);
@@ -201,7 +174,7 @@ test('every file in slow-node-tests.txt exists, and CI runs them', () => {
 
 test('SDKS selects the test files of the native SDKs', (t) => {
   const tree = new Tree(t);
-  for (const name of ['common', 'dart', 'kotlin', 'python']) tree.nodeFile('sdk', name, { failures: 0, spawns: false });
+  for (const name of ['common', 'dart', 'kotlin', 'python']) tree.nodeFile('sdk', name);
   function ran(env) {
     tree.env = { NODE_JOBS: '1', ...env };
     return tree.run('sdk').stdout.match(/\w+(?=\.test\.mjs)/g);
