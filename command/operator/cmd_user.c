@@ -17,7 +17,9 @@
 
 static void on_progress(void *arg, const Mesh__Msg *answer)
 {
-    *(Mesh__EraseTold *)arg = *answer->erase_told;
+    if (answer->body_case == MESH__MSG__BODY_ERASE_TOLD) {
+        *(Mesh__EraseTold *)arg = *answer->erase_told;
+    }
 }
 
 static mesh_fault ask_erase(cmd_user *u, char *user, bool look, Mesh__EraseTold *progress)

@@ -15,13 +15,13 @@ typedef struct cmd_user {
 
 /* Response callback. The response is valid only during the call. */
 typedef void cmd_user_callback(void *arg, const Mesh__Msg *answer);
-/* Sends msg to the shard that owns msg->key and retries until the shard responds. On success, calls `take` once and
- * returns FAULT_NONE. If the shard responds with an error, returns its code without calling `take`. On a timeout,
- * prints an error and returns FAULT_UNAVAILABLE. */
+/* Sends msg to the shard that owns msg->key, and retries until the shard responds with a result or a permanent error.
+ * Calls `take` once with that response, and returns its error code or FAULT_NONE. On a timeout, prints an error and
+ * returns FAULT_UNAVAILABLE. */
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg);
 
 /* Exports the data of a user, given as a qualified ID. Returns the exit status: 0 on success, 1 on failure. */
-int cmd_user_export(cmd_user *u, char *user, const char *file);
+int cmd_user_export(cmd_user *u, const char *user, const char *file);
 
 /* ---- cmd_revoke.c ---- */
 int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke);

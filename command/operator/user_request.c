@@ -22,6 +22,13 @@ typedef struct shard_request {
     mesh_fault fault;
 } shard_request;
 
+/* Returns true if a retry, at any node, would have the same result. */
+static bool is_final(mesh_fault fault)
+{
+    return fault == FAULT_NONE || fault == FAULT_NOT_FOUND || fault == FAULT_DENIED || fault == FAULT_MALFORMED ||
+           fault == FAULT_INVALID;
+}
+
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
     shard_request *q = arg;
@@ -32,7 +39,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
     }
     q->answered = true;
     q->fault = msg->body_case == MESH__MSG__BODY_FAULT ? (mesh_fault)msg->fault->code : FAULT_NONE;
-    if (q->fault == FAULT_NONE) {
+    if (is_final(q->fault)) {
         q->take(q->arg, msg);
     }
 }
@@ -52,13 +59,6 @@ static mesh_peer leader_of(const cmd_user *u, const char *id)
     const cmd_view *view = u->cluster.view;
     uint32_t shard = cmd_view_shard_of(view, mesh_id_slot(mesh_conf_hash_key(u->cluster.conf), id));
     return shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(view, shard)->leader : MESH_NO_PEER;
-}
-
-/* Returns true if a retry, at any node, would have the same result. */
-static bool is_final(mesh_fault fault)
-{
-    return fault == FAULT_NONE || fault == FAULT_NOT_FOUND || fault == FAULT_DENIED || fault == FAULT_MALFORMED ||
-           fault == FAULT_INVALID;
 }
 
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg)

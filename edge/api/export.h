@@ -1,12 +1,7 @@
 /* `user.export`: a paginated export of a user's state, the user's messages, and other users' entries that refer to the
- * user. edge/api/export_entry.h defines which parts of each entry are exported.
+ * user. edge/api/export_walk.h defines the store reads and the cursor `after`.
  *
- * The export reads one store response at a time, so it blocks no store. The edge keeps no state between pages. The
- * cursor `after` holds the position at which the export resumes:
- *
- *   s.ERA.SEQ.    in the user's state feed, after change SEQ
- *   c.0.0.CHAT    in the user's chat list, ordered by ID, after CHAT; at the start if CHAT is empty
- *   m.0.SEQ.CHAT  in CHAT, after entry SEQ
+ * The export reads one store response at a time, so it blocks no store. The edge keeps no state between pages.
  *
  * Most chats are short, and most entries of a group do not involve the user. A page therefore continues across chats
  * until it reaches EDGE_EXPORT_MESSAGES or EDGE_EXPORT_BYTES, or has taken EDGE_EXPORT_MS. */

@@ -1,5 +1,4 @@
-/* Decides which parts of a chat entry belong in a user's data export. Used by `user.export` (edge/api/export.c) and by
- * `parley user export` (command/operator/user_export.c).
+/* Decides which parts of a chat entry belong in a user's data export.
  *
  * Entries that the user wrote are exported in full, including copies that others forwarded. An entry by another user is
  * that author's data. It is exported only if it refers to the user, for example in a mention, and is then reduced to

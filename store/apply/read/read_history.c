@@ -4,9 +4,9 @@
  * - `from_join`, and direct chats: members see the entries from their periods of membership (spans; see
  *   store/apply/model/chat.h).
  *
- * A limit of UINT32_MAX marks an export (edge/api/export.h). An export page has as many entries as fit. In an export,
- * another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only the seq
- * and author of the changed message.
+ * A limit of UINT32_MAX marks an export (edge/api/export_walk.h). An export page has as many entries as fit. In an
+ * export, another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only
+ * the seq and author of the changed message.
  *
  * A page ends before the first entry that needs an uncached cold block. If the page would be empty, the request fails
  * with FAULT_COLD instead, because clients take an empty page for the end of the history. */

@@ -1,0 +1,182 @@
+/* The order of the store reads of a user's data export, and their conversion to client frames. */
+#include "edge/api/export_walk.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "edge/api/export_entry.h"
+#include "edge/session/client_event.h"
+#include "edge/session/user_ban.h"
+#include "mesh/fault.h"
+
+#define ALL_FEATURES UINT_MAX
+#define CURSOR_SIZE (2 + 21 + 21 + MESH_ID_MAX + 1)
+
+/* ---- cursors ---- */
+
+bool edge_export_walk_parse(const char *text, edge_export_cursor *at)
+{
+    char stage, era[21], seq[21], more;
+    *at = EDGE_EXPORT_START;
+    if (text[0] == '\0') {
+        return true;
+    }
+    int n = sscanf(text, "%c.%20[0-9].%20[0-9].%64s%c", &stage, era, seq, at->chat, &more);
+    if ((n != 3 && n != 4) || strchr("scm", stage) == NULL) {
+        return false;
+    }
+    at->stage = (edge_export_stage)stage;
+    at->era = strtoull(era, NULL, 10);
+    at->seq = strtoull(seq, NULL, 10);
+    return at->chat[0] == '\0' ? at->stage != EDGE_EXPORT_HISTORY : mesh_id_valid(at->chat);
+}
+
+char *edge_export_walk_format(mesh_arena *arena, const edge_export_cursor *at)
+{
+    char *text = mesh_arena_alloc(arena, CURSOR_SIZE);
+    if (at->stage != EDGE_EXPORT_END) {
+        (void)snprintf(text, CURSOR_SIZE, "%c.%" PRIu64 ".%" PRIu64 ".%s", (char)at->stage, at->era, at->seq, at->chat);
+    }
+    return text;
+}
+
+/* ---- requests ---- */
+
+/* Returns the cursor's chat with the tenant of `user`, or empty text if the cursor has no chat. */
+static char *qualified_chat(mesh_arena *arena, const char *user, const edge_export_cursor *at)
+{
+    char *chat = mesh_arena_alloc(arena, MESH_QID_MAX + 1);
+    if (at->chat[0] != '\0') {
+        (void)snprintf(chat, MESH_QID_MAX + 1, "%.*s%s", (int)(mesh_qid_bare(user) - user), user, at->chat);
+    }
+    return chat;
+}
+
+static Mesh__Msg state_request(mesh_arena *arena, const char *user, const edge_export_cursor *at)
+{
+    Mesh__StateRead *read = mesh_arena_alloc(arena, sizeof *read);
+    mesh__state_read__init(read);
+    MESH_MSG(msg, STATE_READ, state_read, read);
+    msg.key = read->user = mesh_arena_strdup(arena, user);
+    read->era = at->era;
+    read->after = at->seq;
+    read->for_export = true;
+    return msg;
+}
+
+static Mesh__Msg next_chat_request(mesh_arena *arena, const char *user, const edge_export_cursor *at)
+{
+    Mesh__UserChats *chats = mesh_arena_alloc(arena, sizeof *chats);
+    mesh__user_chats__init(chats);
+    MESH_MSG(msg, USER_CHATS, user_chats, chats);
+    msg.key = chats->user = mesh_arena_strdup(arena, user);
+    chats->by_id = true;
+    chats->after = qualified_chat(arena, user, at);
+    return msg;
+}
+
+static Mesh__Msg history_request(mesh_arena *arena, const char *user, const edge_export_cursor *at)
+{
+    Mesh__History *history = mesh_arena_alloc(arena, sizeof *history);
+    mesh__history__init(history);
+    MESH_MSG(msg, HISTORY, history, history);
+    msg.key = history->chat = qualified_chat(arena, user, at);
+    history->user = mesh_arena_strdup(arena, user);
+    history->after = at->seq;
+    history->from_start = true;
+    /* The store recognizes an export by this special limit; see store/apply/read/read_history.c. */
+    history->limit = UINT32_MAX;
+    return msg;
+}
+
+static Mesh__Msg__BodyCase response_type(edge_export_stage stage)
+{
+    return stage == EDGE_EXPORT_STATE       ? MESH__MSG__BODY_STATE_PAGE
+           : stage == EDGE_EXPORT_NEXT_CHAT ? MESH__MSG__BODY_USER_CHAT_PAGE
+                                            : MESH__MSG__BODY_PAGE;
+}
+
+Mesh__Msg__BodyCase edge_export_walk_request(mesh_arena *arena, const char *user, const edge_export_cursor *at,
+                                             Mesh__Msg *msg)
+{
+    *msg = at->stage == EDGE_EXPORT_STATE       ? state_request(arena, user, at)
+           : at->stage == EDGE_EXPORT_NEXT_CHAT ? next_chat_request(arena, user, at)
+                                                : history_request(arena, user, at);
+    return response_type(at->stage);
+}
+
+/* ---- responses ---- */
+
+static void take_state(mesh_arena *arena, const Mesh__StatePage *page, edge_export_cursor *at, Client__Exported *part)
+{
+    Client__StateChanges *state = mesh_arena_alloc(arena, sizeof *state);
+    client__state_changes__init(state);
+    edge_client_event_state(arena, ALL_FEATURES, page->items, page->n_items, 0, state);
+    state->era = page->era;
+    state->state_seq = page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
+    part->state = state;
+    part->ban = edge_user_ban_event(arena, page->ban);
+    if (page->profile != NULL) {
+        part->profile = mesh_arena_alloc(arena, sizeof *part->profile);
+        *part->profile = edge_client_event_card(page->profile);
+    }
+    *at = page->has_more ? (edge_export_cursor){ EDGE_EXPORT_STATE, state->era, state->state_seq, "" }
+                         : (edge_export_cursor){ .stage = EDGE_EXPORT_NEXT_CHAT };
+}
+
+static void take_next_chat(const Mesh__UserChatPage *page, edge_export_cursor *at)
+{
+    *at = (edge_export_cursor){ .stage = EDGE_EXPORT_END };
+    if (page->n_chats > 0) {
+        at->stage = EDGE_EXPORT_HISTORY;
+        (void)snprintf(at->chat, sizeof at->chat, "%s", edge_client_event_bare(page->chats[0]->chat));
+    }
+}
+
+static void end_chat(edge_export_cursor *at)
+{
+    at->stage = EDGE_EXPORT_NEXT_CHAT;
+    at->seq = 0;
+}
+
+static void take_history(mesh_arena *arena, const char *user, const Mesh__Page *page, edge_export_cursor *at,
+                         Client__Exported *part)
+{
+    part->messages = mesh_arena_alloc(arena, page->n_entries * sizeof *part->messages + 1);
+    for (size_t i = 0; i < page->n_entries; i++) {
+        Mesh__Entry *entry = page->entries[i];
+        at->seq = entry->seq;
+        if (edge_export_entry(mesh_qid_bare(user), entry)) {
+            Client__Message *message = mesh_arena_alloc(arena, sizeof *message);
+            entry->chat = page->chat;
+            edge_client_event_message(arena, entry, EDGE_FORM_FULL, message);
+            part->messages[part->n_messages++] = message;
+        }
+    }
+    if (!page->has_more || page->n_entries == 0) {
+        end_chat(at);
+    }
+}
+
+bool edge_export_walk_advance(mesh_arena *arena, const char *user, const Mesh__Msg *response, edge_export_cursor *at,
+                              Client__Exported *part)
+{
+    client__exported__init(part);
+    /* A chat of the user can be missing after its shard was restored from an older backup. */
+    if (at->stage == EDGE_EXPORT_HISTORY && response->body_case == MESH__MSG__BODY_FAULT &&
+        response->fault->code == FAULT_NOT_FOUND) {
+        end_chat(at);
+    } else if (response->body_case != response_type(at->stage)) {
+        return false;
+    } else if (at->stage == EDGE_EXPORT_STATE) {
+        take_state(arena, response->state_page, at, part);
+    } else if (at->stage == EDGE_EXPORT_NEXT_CHAT) {
+        take_next_chat(response->user_chat_page, at);
+    } else {
+        take_history(arena, user, response->page, at, part);
+    }
+    return true;
+}
