@@ -9,9 +9,10 @@ import { Api } from './cold.mjs';
 const TIMER_S = 86400;
 const ENCRYPTED = 'application/vnd.parley.encrypted';
 
-// Returns a function that sends a request as `user`. It also retries if an edge closes the connection to restart.
-function caller(site, user, claims) {
-  const api = new Api(site, site.token(user, claims));
+// Returns a function that sends a request with a token or an API key. It also retries if an edge closes the connection
+// to restart.
+export function caller(site, credential) {
+  const api = new Api(site, credential);
   return (type, fields) => {
     const request = { client_msg_id: randomUUID(), ...fields };
     return until(`an edge responds to ${type}`, () =>
@@ -23,9 +24,12 @@ function caller(site, user, claims) {
 }
 
 // Each record has its own two users, named after its tag.
-const users = (site, tag) => ({ writer: caller(site, `writer-${tag}`), reader: caller(site, `reader-${tag}`) });
-const position = ({ chat, seq }) => ({ chat, seq });
-const fetchMessage = async (call, { chat, seq }) =>
+const users = (site, tag) => ({
+  writer: caller(site, site.token(`writer-${tag}`)),
+  reader: caller(site, site.token(`reader-${tag}`)),
+});
+export const position = ({ chat, seq }) => ({ chat, seq });
+export const fetchMessage = async (call, { chat, seq }) =>
   (await call('history', { chat, around: seq, limit: 1 })).messages.find((message) => message.seq === seq);
 
 // Writes a chat for the caller to offload.
@@ -64,7 +68,8 @@ export async function beginFeatures(site, tag) {
   const { version } = (await reader('keys.query')).members[0];
   await reader('keys.set', { previous: version, identity: 'identity', sealed: 'sealed', put: [phone] });
   // The claim `app` exempts the user from encrypt_chats.
-  const secret = await caller(site, `writer-${tag}`, { app: true })('chat.create', { ...group, encrypted: true });
+  const app = caller(site, site.token(`writer-${tag}`, { app: true }));
+  const secret = await app('chat.create', { ...group, encrypted: true });
 
   const timed = await writer('chat.create', group);
   await writer('chat.rules', { chat: timed.chat, disappear_s: TIMER_S });

@@ -10,6 +10,7 @@ import { until } from './cluster.mjs';
 import { Api, command, figure, offload } from './cold.mjs';
 import { Connection } from './connection.mjs';
 import { assertFeatures, assertHistory, laterTexts, writeFeatures, writeHistory } from './level10.mjs';
+import * as v11 from './level11.mjs';
 import { appliedIndex, readRows, storeMetric } from './rows.mjs';
 import { numbers } from './versions.mjs';
 
@@ -109,14 +110,30 @@ async function assertLevel(site, expected) {
   assert.deepEqual(levels, [expected, expected]);
 }
 
-// Checks a set's level, and its records of level10.mjs if it has any, before and after finalize. Data from before
-// level 9 rises to that level when it is opened.
-export async function checkFinalize(t, site, level10) {
+async function checkLevel11(t, site, { key, features }, when) {
+  await t.test(`patches, silent and imported messages, files and claims are intact ${when} finalize`, async () => {
+    for (const written of features) await v11.assertFeatures(site, written);
+    await v11.assertOwnsStores(site);
+  });
+  await t.test(`the features of level 11 accept writes ${when} finalize`, async () => {
+    await v11.assertFeatures(site, await v11.writeFeatures(site, key, `new${when}`));
+  });
+}
+
+// The releases that can open data of each level.
+const DOWNGRADES = { 9: '0.1.0, 1.0.0 or 1.1.0', 10: '1.0.0 or 1.1.0', 11: '1.1.0' };
+
+// Checks a set's level, and its records of level10.mjs and level11.mjs if it has any, before and after finalize. Data
+// from before level 9 rises to that level when it is opened.
+export async function checkFinalize(t, site, { level10, level11 }) {
+  const level = level11 ? 11 : level10 ? 10 : 9;
   async function checkFeatures(when) {
+    if (level11) await checkLevel11(t, site, level11, when);
     await t.test(`cold history, streams, timers and keys are intact ${when} finalize`, async () => {
       assert.ok((await figure(site, 'entries')) > 0);
       await command(site, 'cold', 'check');
-      assert.match(await command(site, 'cold', 'status'), when === 'before' ? /owner +unknown/ : /owner +this cluster/);
+      const owner = when === 'before' && !level11 ? /owner +unknown/ : /owner +this cluster/;
+      assert.match(await command(site, 'cold', 'status'), owner);
       for (const history of level10.histories) await assertHistory(site, history);
       for (const features of level10.features) await assertFeatures(site, features, { overdue: true });
     });
@@ -132,12 +149,11 @@ export async function checkFinalize(t, site, level10) {
       await assertFeatures(site, await writeFeatures(site, `new${when}`));
     });
   }
-  const level = level10 ? 10 : 9;
   if (level10) await checkFeatures('before');
   await t.test(`the store level and the cluster level are ${level} until finalize`, async () => {
     await assertLevel(site, level);
     const output = await command(site, 'cluster', 'finalize');
-    assert.ok(output.includes(`go back to ${level10 ? '1.0.0' : '0.1.0 or 1.0.0'}.`), output);
+    assert.ok(output.includes(`go back to ${DOWNGRADES[level]}.`), output);
     await assertLevel(site, numbers().level);
   });
   if (level10) await checkFeatures('after');
@@ -151,16 +167,26 @@ function readLog(directory, rows) {
   ]);
 }
 
-// Asserts that the last writes to each feature of level 10 are in the Raft log of a killed store, but not in its rows.
-export function assertFeaturesUnapplied(data, level10) {
-  for (const features of level10.features) {
-    const directory = join(data, features.killed);
-    const rows = readRows(directory);
-    const [log, values] = [readLog(directory, rows), Buffer.concat([...rows.values()])];
+// Asserts that each text or Buffer is in the Raft log of a killed store, but not in its rows. Returns the rows' values.
+function assertUnapplied(directory, contents) {
+  const rows = readRows(directory);
+  const [log, values] = [readLog(directory, rows), Buffer.concat([...rows.values()])];
+  for (const content of contents)
+    assert.deepEqual([log.includes(content), values.includes(content)], [true, false], `"${content}" is not unapplied`);
+  return values;
+}
+
+// Asserts that the last writes to each feature of levels 10 and 11 are unapplied, if the set has these features.
+export function assertFeaturesUnapplied(data, { level10, level11 }) {
+  for (const features of level10?.features ?? []) {
     const recalled = level10.histories.find(({ tag }) => tag === `cold${features.tag}`).messages;
-    for (const text of [...Object.values(laterTexts(features)), recalled[1].body])
-      assert.deepEqual([log.includes(text), values.includes(text)], [true, false], `"${text}" is not unapplied`);
+    const texts = [...Object.values(laterTexts(features)), recalled[1].body];
+    const values = assertUnapplied(join(data, features.killed), texts);
     assert.ok(!values.includes(recalled[2].body), 'the recall is applied');
+  }
+  for (const features of level11?.features ?? []) {
+    const claim = Buffer.from(features.claim, 'hex').reverse(); // a fixed64 is little-endian
+    assertUnapplied(join(data, features.killed), [...Object.values(v11.laterTexts(features)), claim]);
   }
 }
 

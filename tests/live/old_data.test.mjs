@@ -9,7 +9,8 @@ import { Api, attempt, command } from '../lib/cold.mjs';
 import { ACCOUNT, checkFinalize, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
 import { startServer } from '../lib/server.mjs';
 
-const SETS = ['format-2', 'format-3', 'format-3-35c4deb3', 'format-3-ffee437c'];
+const WITHOUT_CLAIMS = 'format-3-ffee437c'; // has cold segments, but no owner objects
+const SETS = ['format-2', 'format-3', 'format-3-35c4deb3', WITHOUT_CLAIMS, 'format-3-42396cbe'];
 
 // An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
 // of `role` and `kind`.
@@ -39,7 +40,7 @@ function assertRecorded(actual, recorded) {
 for (const set of SETS) {
   test(`the server opens the data set ${set}`, async (t) => {
     const data = tempDir('old-data');
-    const { extended, settings, chats, sent, offline, users, level10 } = unpack(set, data);
+    const { extended, settings, chats, sent, offline, users, ...features } = unpack(set, data);
     // The old servers counted unread messages in chats that the user had left. The correct count is 0.
     for (const chat of Object.values(users).flatMap((user) => user.chats)) {
       if ((chat.role ?? 'none') === 'none') chat.unread = 0;
@@ -111,7 +112,7 @@ for (const set of SETS) {
     const bob = new Api(server, server.token('bob'));
     const readHistories = () => Promise.all(Object.values(chats).map((chat) => bob.history(chat)));
     const histories = await readHistories();
-    await checkFinalize(t, server, level10);
+    await checkFinalize(t, server, features);
     await t.test('finalize changes no history', async () => assert.deepEqual(await readHistories(), histories));
 
     assert.deepEqual(await server.stop(), { code: 0, signal: null }, server.log);
@@ -120,7 +121,7 @@ for (const set of SETS) {
 
 test('an upgraded server claims its cold store only after it has found its segments there', async (t) => {
   const data = tempDir('old-data');
-  const { settings } = unpack(SETS.at(-1), data);
+  const { settings } = unpack(WITHOUT_CLAIMS, data);
   const cold = join(data, 'cold');
   renameSync(cold, `${cold}.away`);
   const server = await startServer({ data, settings });
@@ -136,8 +137,8 @@ test('an upgraded server claims its cold store only after it has found its segme
 
 test('a clone that is finalized first cannot keep the stores of an original that is not', async (t) => {
   const [data, copy] = [tempDir('old-data'), tempDir('old-data')];
-  const { settings } = unpack(SETS.at(-1), data);
-  unpack(SETS.at(-1), copy);
+  const { settings } = unpack(WITHOUT_CLAIMS, data);
+  unpack(WITHOUT_CLAIMS, copy);
   const shared = { ...settings, COLD_DIR: join(data, 'cold'), MEDIA_DIR: join(data, 'media') };
   const clone = await startServer({ data: copy, settings: shared });
   t.after(() => clone.stop());

@@ -8,7 +8,7 @@ import { Cluster } from '../lib/cluster.mjs';
 import { assertCrashed, assertFeaturesUnapplied, checkFinalize, Session, unpack } from '../lib/old_data.mjs';
 import { assertSameRows, stopAndCompareReplicas, storeMetric } from '../lib/rows.mjs';
 
-const COMMITS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c'];
+const COMMITS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c', '42396cbe'];
 
 // Replaces the files of a new cluster with those of the data set, and moves the old config to the new cluster's ports.
 function install(cluster, name) {
@@ -36,13 +36,14 @@ async function checkSet(t, commit, replicas) {
     for (const session of sessions) session.close();
     return cluster.stop({ quiet: true });
   });
-  const { positions, cursor, bobsChats, acknowledged, level10 } = install(cluster, `crashed-${commit}-${replicas}`);
+  const set = install(cluster, `crashed-${commit}-${replicas}`);
+  const { positions, cursor, bobsChats, acknowledged } = set;
   const stores = cluster.names('store');
   const chats = new Set(acknowledged.map(({ chat }) => chat));
 
   await t.test('the set has acknowledged messages that are not applied', () => {
     assert.deepEqual(assertCrashed(cluster.data, stores, acknowledged), positions);
-    if (level10) assertFeaturesUnapplied(cluster.data, level10);
+    assertFeaturesUnapplied(cluster.data, set);
     if (replicas > 1) assert.throws(() => assertSameRows(stores.map((store) => join(cluster.data, store))), /indexes/);
   });
 
@@ -80,7 +81,7 @@ async function checkSet(t, commit, replicas) {
   });
 
   for (const session of sessions) session.close();
-  await checkFinalize(t, cluster, level10);
+  await checkFinalize(t, cluster, set);
 
   if (replicas > 1) {
     await t.test('the replicas derive identical rows from the log', async () => {

@@ -6,11 +6,13 @@ import { hostname, tmpdir, userInfo } from 'node:os';
 import { basename, join } from 'node:path';
 import { parley, tempDir } from '../../lib/cluster.mjs';
 
-// Releases from 1.0.0 on have the features of level10.mjs.
-export const hasLevel10 = !execFileSync(parley, ['version'], { encoding: 'utf8' }).startsWith('parley 0.');
+// Releases from 1.0.0 on have the features of level10.mjs, and those from 1.1.0 on have the features of level11.mjs.
+const version = execFileSync(parley, ['version'], { encoding: 'utf8' });
+export const hasLevel10 = !version.startsWith('parley 0.');
+export const hasLevel11 = hasLevel10 && !version.startsWith('parley 1.0.');
 
-// The nodes' logs, LevelDB's diagnostics, and the file that only reserves disk space.
-const OMITTED = /^(log|LOG|LOG\.old|reserve)$/i;
+// The nodes' logs, the audit log, LevelDB's diagnostics, and the file that only reserves disk space.
+const OMITTED = /^(log|audit\.log|LOG|LOG\.old|reserve)$/i;
 
 // Archives a copy of the data directory, with all host-specific information removed.
 export function archive(data, file) {

@@ -7,15 +7,16 @@ import { fileURLToPath } from 'node:url';
 import { sleep, tempDir } from '../../lib/cluster.mjs';
 import { offload } from '../../lib/cold.mjs';
 import { writeFeatures, writeHistory } from '../../lib/level10.mjs';
+import * as v11 from '../../lib/level11.mjs';
 import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
 import { startServer } from '../../lib/server.mjs';
-import { archive, hasLevel10 } from './archive.mjs';
+import { archive, hasLevel10, hasLevel11 } from './archive.mjs';
 
 const format = Number(process.argv[2]);
 assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]');
 const extended = format >= 3; // format 3 adds edits, reactions, per-user state, accounts and revocation
 const output = fileURLToPath(new URL(['format', ...process.argv.slice(2)].join('-'), import.meta.url));
-const settings = extended ? { CLUSTER_ACCOUNTS: 'on' } : {};
+const settings = { ...(extended && { CLUSTER_ACCOUNTS: 'on' }), ...(hasLevel11 && { MEDIA_FREE_MIN_MIB: 1 }) };
 
 // A relative data path keeps the temporary directory's name out of the files.
 const cwd = tempDir('old-data');
@@ -109,6 +110,7 @@ if (level10) {
 await connectAll();
 const { cursor, sent, ...chats } = await writeFirstHalf();
 closeAll();
+const level11 = hasLevel11 ? { key: v11.makeKey(server.data), features: [] } : undefined;
 await server.restart(); // a restart makes LevelDB flush its log to a table file
 await connectAll();
 await writeSecondHalf(chats);
@@ -125,6 +127,11 @@ for (const user of ['ann', 'bob', 'eve'])
 closeAll();
 // The first read advances delivery receipts. Read once now, so that all later reads return the same responses.
 for (const user of USERS) await readUser(server, user, extended);
+if (level11) {
+  level11.features.push(await v11.writeFeatures(server, level11.key, 'old'));
+  await v11.assertFeatures(server, level11.features[0]);
+  await v11.assertOwnsStores(server);
+}
 level10?.features.push(await writeFeatures(server, 'old')); // last, so that its stream is still open
 await sleep(3000);
 assert.equal((await server.kill('SIGTERM')).code, 0);
@@ -139,5 +146,5 @@ assert.deepEqual(phone.ofType('resync'), []);
 const offline = { user: 'bob', device: 'phone', cursor, entries: phone.ofType('message') };
 phone.close();
 await server.stop();
-const set = { extended, settings, chats, sent, offline, users, level10 };
+const set = { extended, settings, chats, sent, offline, users, level10, level11 };
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

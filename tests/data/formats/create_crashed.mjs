@@ -7,10 +7,11 @@ import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Cluster, run, sleep, until } from '../../lib/cluster.mjs';
-import { offload } from '../../lib/cold.mjs';
+import { command, offload } from '../../lib/cold.mjs';
 import { beginFeatures, continueFeatures, editHistory, writeHistory } from '../../lib/level10.mjs';
+import * as v11 from '../../lib/level11.mjs';
 import { assertCrashed, assertFeaturesUnapplied, Session } from '../../lib/old_data.mjs';
-import { archive, hasLevel10 } from './archive.mjs';
+import { archive, hasLevel10, hasLevel11 } from './archive.mjs';
 
 const [format, commit, replicas] = [Number(process.argv[2]), process.argv[3], Number(process.argv[4])];
 assert.ok(format >= 2 && [1, 3].includes(replicas), 'usage: PARLEY=OLD_BINARY node create_crashed.mjs FORMAT COMMIT 1|3');
@@ -18,6 +19,8 @@ const output = fileURLToPath(new URL(`crashed-${commit}-${replicas}`, import.met
 
 const cluster = await Cluster.make({ edges: 1, routers: 1, replicas });
 if (hasLevel10) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
+if (hasLevel11) appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
+const level11 = hasLevel11 ? { key: v11.makeKey(cluster.data), features: [] } : undefined;
 for (const name of cluster.names()) cluster.start(name);
 await cluster.wait();
 const stores = cluster.names('store');
@@ -57,6 +60,7 @@ if (level10) {
   for (const tag of ['before', 'after', 'colddan', 'coldeve']) level10.histories.push(await writeHistory(cluster, tag));
   assert.ok((await offload(cluster)) > 0);
 }
+if (level11) await v11.assertOwnsStores(cluster);
 
 // Bob's phone acks the first message and goes offline. Cat has connected before, and the other members never have.
 (await Session.open(cluster, 'cat', 'laptop')).close();
@@ -69,9 +73,16 @@ phone.close();
 const { chat } = await write('chat.create', { name: 'Lunch', members: ['bob', 'cat'] });
 await rowsWritten();
 
+// Makes the leader write a new value to its claim on the cold store, and records the value.
+async function renewClaim(features) {
+  await command(cluster, 'cold', 'status');
+  features.claim = v11.readClaim(cluster.data, 'cold');
+}
+
 // Sends a burst of writes, and kills the store as soon as all are acknowledged.
 async function writeAndKill(store, newcomer) {
   level10?.features.push({ ...(await beginFeatures(cluster, newcomer)), killed: store });
+  level11?.features.push({ ...(await v11.beginFeatures(cluster, level11.key, newcomer)), killed: store });
   const typo = await send({ chat }, 'A tpyo');
   const { seq } = typo;
   await rowsWritten();
@@ -90,6 +101,7 @@ async function writeAndKill(store, newcomer) {
     const history = level10.histories.find(({ tag }) => tag === `cold${newcomer}`);
     burst.push(continueFeatures(cluster, level10.features.at(-1)), editHistory(cluster, history));
   }
+  if (level11) burst.push(v11.continueFeatures(cluster, level11.features.at(-1)), renewClaim(level11.features.at(-1)));
   burst.push(send({ to: newcomer }, 'A new chat'), send({ to: 'bob' }, 'A long text. '.repeat(100)));
   for (const body of ['One', 'Two', 'Grüße, 你好, 👋']) burst.push(send({ chat }, body));
   await Promise.all(burst);
@@ -115,8 +127,8 @@ await cluster.stop({ quiet: true, keep: true });
 ann.close();
 
 const positions = assertCrashed(cluster.data, stores, acknowledged);
-if (level10) assertFeaturesUnapplied(cluster.data, level10);
+assertFeaturesUnapplied(cluster.data, { level10, level11 });
 archive(cluster.data, `${output}.tar.gz`);
 const set = { port: cluster.port, positions, cursor: { era, inbox_seq }, bobsChats: [first.chat, chat], acknowledged };
-writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, level10 }, null, 1)}\n`);
+writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, level10, level11 }, null, 1)}\n`);
 console.log(positions);
