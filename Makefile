@@ -290,8 +290,9 @@ long-openapi:
 	PARLEY=$(TEST_B)/parley node tests/openapi/long/clients.test.mjs
 	PARLEY=$(TEST_B)/parley node tests/openapi/long/schemathesis.test.mjs
 
-# The upgrade from 0.1.0. long-random covers the previous release.
+# The upgrades from 1.0.0 and 0.1.0. long-random covers the previous release.
 long-upgrade:
+	PREVIOUS=ffee437c $(MAKE) upgrade
 	PREVIOUS=35c4deb3 $(MAKE) upgrade
 
 # Tests the portable archive in an empty root and in Debian 11, the container image, and release.sh. Needs root.

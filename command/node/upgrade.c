@@ -6,9 +6,10 @@
 #define RELEASES_AT_9 "0.1.0, 1.0.0 or 1.1.0"
 #define RELEASES_AT_10 "1.0.0 or 1.1.0"
 #define RELEASES_AT_11 "1.1.0"
-#define PENDING(releases, features)                                                                                    \
+#define PENDING(releases, examples)                                                                                    \
     "upgraded, not finalized: a downgrade to " releases " is still possible. "                                         \
-    "Waiting for `parley cluster finalize`: " features " and fixes that change stored data (see the changelog)."
+    "Waiting for `parley cluster finalize`: " examples                                                                 \
+    " features and fixes that change stored data (see the changelog)."
 
 const char *cmd_upgrade_releases(uint64_t level)
 {
@@ -22,10 +23,10 @@ const char *cmd_upgrade_pending(uint64_t level)
 {
     if (level < STORE_GROUP_LEVEL_V1) {
         return PENDING(RELEASES_AT_9, "cold storage, disappearing messages, end-to-end encryption, streamed messages, "
-                                      "and the other features");
+                                      "and the other");
     }
     if (level < STORE_GROUP_LEVEL_V1_1) {
-        return PENDING(RELEASES_AT_10, "the deletion of unused files and cold segments, and the other features");
+        return PENDING(RELEASES_AT_10, "the deletion of unused files and cold segments, and the other");
     }
-    return PENDING(RELEASES_AT_11, "the features");
+    return PENDING(RELEASES_AT_11, "the new");
 }
