@@ -31,6 +31,7 @@
 #include "mesh/file.h"
 #include "mesh/link/hint_socket.h"
 #include "mesh/link/link.h"
+#include "mesh/link/pool_members.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
@@ -69,6 +70,7 @@ typedef struct serve {
     edge_listener *listener;
     edge_ws *ws;
     const mesh_admin *admin; /* NULL if there is no admin port */
+    mesh_pool_members pool;  /* only the members that a router has reported as vanished */
 } serve;
 
 /* ---- mesh link callbacks ---- */
@@ -91,12 +93,24 @@ static void handle_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
     }
 }
 
+static void record_pool_member(serve *s, const Mesh__PoolMember *member, mesh_time now)
+{
+    mesh_peer peer = mesh_conf_find(s->conf, member->node);
+    if (peer != MESH_NO_PEER) { /* the router may have a newer config */
+        mesh_pool_state state = member->vanished ? MESH_POOL_VANISHED : MESH_POOL_UNKNOWN;
+        s->pool.by_peer[peer] = (mesh_pool_member){ state, member->started_ms, now.mono };
+    }
+}
+
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now)
 {
     serve *s = arg;
     if (msg->body_case == MESH__MSG__BODY_OPERATE) {
         handle_command(s, from, msg);
         return;
+    }
+    if (msg->body_case == MESH__MSG__BODY_EDGE_STATES && msg->edge_states->member != NULL) {
+        record_pool_member(s, msg->edge_states->member, now);
     }
     if (!edge_media_conns_on_response(s->files, msg)) {
         edge_core_message(s->core, from, msg, packed, now, s->out);
@@ -131,6 +145,7 @@ static void print_stats(void *arg, mesh_buf *out)
     edge_ws_print_stats(s->ws, s->name, out);
     edge_listener_print_stats(s->listener, s->name, out);
     edge_media_conns_print_stats(s->files, s->name, out);
+    mesh_pool_members_print(&s->pool, s->conf, s->name, mesh_clock_now().mono, out);
     mesh_hint_socket_print_stats(s->hints, s->name, out);
     mesh_link_print_stats(s->link, s->name, out);
 }
@@ -266,6 +281,23 @@ static void start_drain(serve *s, mesh_time now)
     edge_core_drain(s->core, now);
 }
 
+/* Notifies the routers (router/pool.h) before the cleanup, which can take long enough for the links to time out. */
+static void finish_drain(serve *s, mesh_time now)
+{
+    Mesh__EdgeState state = MESH__EDGE_STATE__INIT;
+    state.closed = true;
+    state.drained = true;
+    MESH_MSG(msg, EDGE_STATE, edge_state, &state);
+    for (mesh_peer peer = 0; peer < mesh_conf_nodes(s->conf); peer++) {
+        if (mesh_conf_node(s->conf, peer)->role == MESH_ROUTER) {
+            mesh_out_put(s->out, peer, &msg);
+        }
+    }
+    mesh_link_send(s->link, s->out, now);
+    s->state = SERVE_STOPPED;
+    mesh_loop_stop(s->loop);
+}
+
 static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
@@ -303,8 +335,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (s->state == SERVE_DRAIN) {
         size_t left = edge_ws_sockets(s->ws) + edge_core_sessions(s->core) + edge_media_conns_count(s->files);
         if (left == 0 || now.mono >= s->stop_at) {
-            s->state = SERVE_STOPPED;
-            mesh_loop_stop(s->loop);
+            finish_drain(s, now);
         }
         next = mesh_earlier(next, s->stop_at);
     }

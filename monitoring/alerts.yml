@@ -17,6 +17,17 @@ groups:
         annotations:
           summary: "No edge is connected to a router, so clients cannot connect"
           next: "Start an edge, or check the autoscaler of the edge pool"
+      - alert: ParleyEdgeVanished
+        # Fires if no node reports the member's latest process as connected or drained.
+        expr: >-
+          max by (member) (parley_pool_member_start_time_seconds) > (
+          max by (member) (parley_pool_member_start_time_seconds{state!="vanished"})
+          or 0 * max by (member) (parley_pool_member_start_time_seconds))
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.member }} left the edge pool without draining, so clients may hang"
+          next: "Kill its process if it still runs, and start it again; the alert ends by itself after 10 minutes"
       - alert: ParleyNotReady
         expr: parley_ready == 0 and on (node) parley_draining == 0
         for: 1m

@@ -17,6 +17,7 @@
 #include "router/command.h"
 #include "router/core/core.h"
 #include "router/inspect.h"
+#include "router/pool.h"
 
 typedef enum serve_state { SERVE_RUN, SERVE_WAIT, SERVE_LEAVE } serve_state;
 
@@ -35,6 +36,7 @@ typedef struct serve {
     mesh_out *hints_out;
     router_core *core;
     router_command *commands;
+    router_pool pool;
 } serve;
 
 /* Responds to an operator's request for a user's sessions. */
@@ -69,6 +71,9 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         router_command_relay_response(s->commands, from, msg, s->out)) {
         return;
     }
+    if (msg->body_case == MESH__MSG__BODY_EDGE_STATE && msg->edge_state->drained) {
+        router_pool_drained(&s->pool, from, now.mono, s->out);
+    }
     router_core_message(s->core, from, msg, packed, now, s->out);
 }
 
@@ -80,6 +85,8 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     router_command_up(s->commands, peer);
     router_core_peer_level(s->core, peer, mesh_link_level(s->link, peer), mesh_link_cluster_level(s->link, peer));
     router_core_up(s->core, peer, boot, now, s->out);
+    router_pool_up(&s->pool, peer, mesh_link_level(s->link, peer), mesh_link_started_ms(s->link, peer), now.mono,
+                   s->out);
 }
 
 static void on_down(void *arg, mesh_peer peer, mesh_time now)
@@ -89,12 +96,14 @@ static void on_down(void *arg, mesh_peer peer, mesh_time now)
     s->stores_up -= mesh_conf_node(s->conf, peer)->role == MESH_STORE;
     router_command_down(s->commands, peer);
     router_core_down(s->core, peer, now, s->out);
+    router_pool_down(&s->pool, peer, now.mono, s->out);
 }
 
 static void print_stats(void *arg, mesh_buf *out)
 {
     serve *s = arg;
     mesh_stats_print(router_core_stats(s->core), s->node->name, out);
+    mesh_pool_members_print(&s->pool.members, s->conf, s->node->name, mesh_clock_now().mono, out);
     mesh_hint_socket_print_stats(s->hints, s->node->name, out);
     mesh_link_print_stats(s->link, s->node->name, out);
 }
@@ -177,6 +186,7 @@ static mesh_err start(serve *s)
     s->out = mesh_out_new(mesh_conf_peers(s->conf));
     s->loop = mesh_loop_new(turn, s);
     s->commands = router_command_new(s->conf, s->self);
+    s->pool.conf = s->conf;
     s->core = router_core_new(&core_conf, mesh_clock_now());
     s->hints_out = mesh_out_new(mesh_conf_capacity(s->conf));
     s->hints = mesh_hint_socket_new(s->loop, s->conf, s->self, NULL, NULL);

@@ -34,14 +34,16 @@ char *cmd_cluster_fill(const char *command, const char *node)
 
 /* Waits up to `ms` for the cluster to become healthy. Unless `all` is set, ignores problems caused by nodes that still
  * run with an older config, because the rolling restart will resolve those problems. The node `restarted`, unless it is
- * MESH_NO_PEER, must not be absent: a release that cannot start would otherwise empty the edge pool. */
+ * MESH_NO_PEER, must not be absent: a release that cannot start would otherwise empty the edge pool. Other
+ * members of the pool may have vanished. */
 static bool wait_until_healthy(cmd_cluster *c, mesh_ms ms, bool all, mesh_peer restarted)
 {
     mesh_ms end = mesh_clock_now().mono + ms;
     for (;;) {
         cmd_cluster_poll(c);
         bool absent = restarted != MESH_NO_PEER && cmd_view_node(c->view, restarted)->absent;
-        if (!absent && (all ? cmd_view_problems(c->view) : cmd_view_serious(c->view)) == 0) {
+        size_t problems = all ? cmd_view_problems(c->view) - cmd_view_vanished(c->view) : cmd_view_serious(c->view);
+        if (!absent && problems == 0) {
             return true;
         }
         if (mesh_clock_now().mono >= end || mesh_loop_stopping()) {

@@ -166,14 +166,15 @@ static int print_all(const node_metrics *a)
     int down = 0;
     for (size_t i = 0; i < mesh_conf_nodes(a->conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(a->conf, (mesh_peer)i);
-        bool spare = cmd_view_node(view, (mesh_peer)i)->absent && cmd_view_edges_up(view) > 0;
+        const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
+        bool spare = n->absent && !n->vanished && cmd_view_edges_up(view) > 0;
         if (node->role == MESH_OPERATOR || spare) {
             continue;
         }
         printf("%-10s %-7s %s", node->name, mesh_role_name(node->role), a->texts[i] ? "up  " : "down");
         if (a->texts[i]) {
             print_metrics(node, a->texts[i]);
-            printf("  version %s", cmd_view_build(cmd_view_node(view, (mesh_peer)i), build));
+            printf("  version %s", cmd_view_build(n, build));
         } else {
             down++;
         }

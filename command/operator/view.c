@@ -11,13 +11,15 @@
 #include "command/operator/metrics.h"
 #include "mesh/alloc.h"
 #include "mesh/conf/pool.h"
+#include "mesh/link/pool_members.h"
+#include "mesh/num.h"
 
 #define PROBLEM_SIZE 256
 #define PROBLEMS_MAX (4 * MESH_NODES_MAX) /* capacity of the problem list; missing links are added last */
 
 struct cmd_view {
     const mesh_conf *conf;
-    size_t n_nodes, n_shards, n_problems, n_serious, n_absent, n_edges_up;
+    size_t n_nodes, n_shards, n_problems, n_serious, n_absent, n_vanished, n_edges_up;
     bool others; /* at least one node's config differs from the operator's */
     cmd_node_view *nodes;
     cmd_shard_view *shards;
@@ -297,6 +299,36 @@ static void check_links(cmd_view *view, const cmd_node_view *n, const char *text
     }
 }
 
+/* Combines all nodes' reports about the members of the edge pool, as mesh/link/pool_members.h describes. A vanished
+ * member is not serious, because it may never return and must not block a rolling restart. */
+static void check_vanished(cmd_view *view, const char *const *texts)
+{
+    uint64_t vanished[MESH_NODES_MAX] = { 0 }, other[MESH_NODES_MAX] = { 0 }; /* latest start time in these states */
+    for (size_t i = 0; i < view->n_nodes; i++) {
+        cmd_sample sample;
+        for (const char *at = texts[i]; cmd_metrics_next(&at, "parley_pool_member_start_time_seconds", &sample);) {
+            char label[64];
+            mesh_peer peer = mesh_conf_find(view->conf, cmd_metrics_label(&sample, "member", label, sizeof label));
+            bool is_vanished = strcmp(cmd_metrics_label(&sample, "state", label, sizeof label), "vanished") == 0;
+            uint64_t *latest = is_vanished ? vanished : other;
+            if (peer != MESH_NO_PEER) {
+                latest[peer] = mesh_max(latest[peer], sample.value);
+            }
+        }
+    }
+    for (size_t i = 0; i < view->n_nodes; i++) {
+        cmd_node_view *n = &view->nodes[i];
+        n->vanished = n->absent && vanished[i] > other[i];
+        if (n->vanished) {
+            view->n_vanished++;
+            add_problem(view, false,
+                        "%s vanished without draining, so clients may hang. Kill its process if it still runs, and "
+                        "start it again. This is reported for %d minutes, or until it returns.",
+                        n->node->name, MESH_POOL_VANISHED_MS / 60000);
+        }
+    }
+}
+
 /* An edge that does not respond counts as absent, so the routers must confirm that it is not connected either. */
 static void check_pool(cmd_view *view, const char *const *texts)
 {
@@ -393,6 +425,7 @@ cmd_view *cmd_view_new(const mesh_conf *conf, const char *const *texts)
         read_map(view, texts[source]);
     }
     check_pool(view, texts);
+    check_vanished(view, texts);
     check_cluster(view, texts);
     return view;
 }
@@ -441,7 +474,12 @@ bool cmd_view_awaits_finalize(const cmd_view *view)
 
 size_t cmd_view_absent(const cmd_view *view)
 {
-    return view->n_absent;
+    return view->n_absent - view->n_vanished;
+}
+
+size_t cmd_view_vanished(const cmd_view *view)
+{
+    return view->n_vanished;
 }
 
 size_t cmd_view_edges_up(const cmd_view *view)

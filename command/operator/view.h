@@ -20,7 +20,8 @@ typedef enum cmd_member_role {
 typedef struct cmd_node_view {
     const mesh_node_conf *node; /* borrowed from the config */
     bool up;
-    bool absent; /* a member of the edge pool that is not up */
+    bool absent;   /* a member of the edge pool that is not up */
+    bool vanished; /* absent, and has recently disconnected without draining */
     char version[32];
     char commit_id[16]; /* the source commit of its build; empty if unknown */
     uint64_t uptime_s, started_ms;
@@ -60,7 +61,9 @@ uint64_t cmd_view_epoch(const cmd_view *view); /* version (epoch) of the hash ri
 uint64_t cmd_view_level(const cmd_view *view); /* the cluster level, or 0 if no store reports one */
 /* Returns true if a running node supports a higher level than the cluster uses. */
 bool cmd_view_awaits_finalize(const cmd_view *view);
-size_t cmd_view_absent(const cmd_view *view); /* number of absent members of the edge pool */
+size_t cmd_view_absent(const cmd_view *view); /* number of absent members of the edge pool that have not vanished */
+size_t
+cmd_view_vanished(const cmd_view *view); /* number of vanished members; each is one problem, which is not serious */
 size_t cmd_view_edges_up(const cmd_view *view);
 size_t cmd_view_shards(const cmd_view *view);
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard);

@@ -7,6 +7,11 @@
 #include "command/operator/json.h"
 #include "command/operator/view.h"
 
+static bool is_listed(const cmd_node_view *n)
+{
+    return n->node->role != MESH_OPERATOR && (!n->absent || n->vanished);
+}
+
 /* ---- text ---- */
 
 static const char *role_name(cmd_member_role role)
@@ -136,7 +141,7 @@ void cmd_view_text(const cmd_view *view, mesh_buf *out)
     mesh_buf_printf(out, "%-12s %-7s %-5s %-5s %-14s %-8s\n", "NODE", "ROLE", "SHARD", "STATE", "VERSION", "UPTIME");
     for (size_t i = 0; i < cmd_view_nodes(view); i++) {
         const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
-        if (n->node->role != MESH_OPERATOR && !n->absent) {
+        if (is_listed(n)) {
             text_node(n, out);
         }
     }
@@ -188,7 +193,7 @@ void cmd_view_json(const cmd_view *view, mesh_buf *out)
     json_t *nodes = json_array(), *shards = json_array(), *problems = json_array();
     for (size_t i = 0; i < cmd_view_nodes(view); i++) {
         const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
-        if (n->node->role != MESH_OPERATOR && !n->absent) {
+        if (is_listed(n)) {
             json_array_append_new(nodes, node_to_json(n));
         }
     }

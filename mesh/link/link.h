@@ -76,6 +76,8 @@ void mesh_link_allow_reload(mesh_conf *conf);
 bool mesh_link_reload(mesh_link *link);
 /* Returns the feature level (mesh/version.h) that a peer stated in its last hello. */
 uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer);
+/* Returns the Unix time at which a peer's process started, from its last hello. */
+uint64_t mesh_link_started_ms(const mesh_link *link, mesh_peer peer);
 /* Returns the level that the peer had passed to mesh_link_require_level before its last hello, or 0. */
 uint32_t mesh_link_cluster_level(const mesh_link *link, mesh_peer peer);
 /* Disconnects all nodes whose feature level is below `level`, and rejects them from now on. Operators are exempt.

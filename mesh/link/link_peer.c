@@ -318,6 +318,11 @@ uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer)
     return link->peers[peer].level;
 }
 
+uint64_t mesh_link_started_ms(const mesh_link *link, mesh_peer peer)
+{
+    return link->peers[peer].started_ms;
+}
+
 uint32_t mesh_link_cluster_level(const mesh_link *link, mesh_peer peer)
 {
     return link->peers[peer].cluster_level;

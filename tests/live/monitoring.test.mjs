@@ -58,7 +58,8 @@ const query = async (text) => (await get(`query?query=${encodeURIComponent(text)
 
 before(async () => {
   if (skip) return;
-  cluster = await Cluster.make({ edges: 2, routers: 2, replicas: 3, push: 1 });
+  const env = { all: { CLUSTER_EDGE_POOL: 'edge' } };
+  cluster = await Cluster.make({ edges: 2, routers: 2, replicas: 3, push: 1, env });
   const targets = await addAdmins();
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
@@ -202,6 +203,31 @@ test('a shrinking edge pool raises no alert until it is empty', { skip }, () => 
   const expected = [firing('15m'), firing('19m', '{alertname="ParleyNoEdge"}')];
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: expected }];
   const file = join(cluster.data, 'prometheus/pool.json');
+  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
+  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  assert.equal(status, 0, stdout + stderr);
+});
+
+test('an alert names a vanished member of the pool, unless another node knows better', { skip }, () => {
+  const input = [
+    ['router1', 'frozen', 'vanished', 100],
+    ['router1', 'drained', 'vanished', 100],
+    ['router2', 'drained', 'drained', 100],
+    ['router1', 'restarted', 'vanished', 100],
+    ['router2', 'restarted', 'connected', 200],
+    ['router1', 'killed', 'drained', 100],
+    ['router2', 'killed', 'vanished', 200],
+  ].map(([node, member, state, started]) => ({
+    series: `parley_pool_member_start_time_seconds{node="${node}",member="${member}",state="${state}"}`,
+    values: `${started}x3`,
+  }));
+  const firing = {
+    expr: 'sum by (member) (ALERTS{alertstate="firing",alertname="ParleyEdgeVanished"})',
+    eval_time: '2m',
+    exp_samples: ['frozen', 'killed'].map((member) => ({ labels: `{member="${member}"}`, value: 1 })),
+  };
+  const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
+  const file = join(cluster.data, 'prometheus/vanished.json');
   writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
   assert.equal(status, 0, stdout + stderr);

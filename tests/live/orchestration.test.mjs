@@ -105,12 +105,34 @@ test('connect and the probe use a member only while it runs', async () => {
   cluster.start('edge3');
   await until('edge3 is recommended', isRecommended);
   await expect('probe --once', 0, /^edge3 shard 0: delivered/m);
-  await cluster.kill('edge3');
+  await cluster.term('edge3');
   await until('edge3 is not recommended', async () => !(await isRecommended()));
 });
 
-test('roll restarts the running members', async () => {
-  await expect('cluster status', 0, /^green/);
+test('a member that has drained is no problem', async () => {
+  await expect('cluster status', 0, /^edge pool: 2 absent$/m);
+});
+
+test('a frozen member is a problem until it returns, even if the only router restarts', async () => {
+  cluster.start('edge3');
+  await expect('cluster status', 0, /^edge3 +edge +- +up/m);
+  cluster.signal('edge3', 'SIGSTOP');
+  try {
+    await expect('cluster status', 1, /^! edge3 vanished without draining.*^edge pool: 1 absent$/ms);
+    await expect('doctor', 1, /edge3 vanished without draining/);
+    await expect('status', 1, /^edge3 +edge +down/m);
+    await cluster.kill('router1');
+    cluster.start('router1');
+    await expect('cluster status', 1, /^red: 1 problem\n! edge3 vanished/);
+  } finally {
+    cluster.signal('edge3', 'SIGCONT');
+  }
+  await expect('cluster status', 0, /^edge3 +edge +- +up/m);
+});
+
+test('roll restarts the running members, although another one has vanished', async () => {
+  await cluster.kill('edge3');
+  await expect('cluster status', 1, /^red: 1 problem\n! edge3 vanished/);
   const running = cluster.names().filter((name) => cluster.nodes[name].child);
   const restarts = running.map((name) => cluster.gone(name, 120000).then(() => cluster.start(name)));
   const roll = run(parley, ['cluster', 'roll', '--data', cluster.data], { stdio: ['ignore', 'ignore', 'inherit'] });

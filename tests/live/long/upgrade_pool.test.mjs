@@ -24,6 +24,7 @@ test('finalize ignores a member that left before its upgrade; roll waits for one
   await until('all nodes are up', () => /^green.*edge1.*edge2/s.test(command('status').stdout));
   assert.match(command('finalize').stderr, /edge2 runs/);
   await cluster.term('edge2');
+  await until('the old member is absent, not vanished', () => /^green.*1 absent/s.test(command('status').stdout));
   const { stdout, stderr } = command('finalize');
   assert.match(stdout, /^finalized/m, stderr);
 

@@ -498,3 +498,32 @@ TEST(a_silent_pool_member_is_a_problem_only_while_it_is_connected)
     assert_string_equal(cmd_view_problem(w->view, 0), "edge1 is down");
     world_destroy(w);
 }
+
+static void put_member(world *w, size_t node, const char *state, unsigned started)
+{
+    line(w, node, "parley_pool_member_start_time_seconds{node=\"x\",member=\"edge1\",state=\"%s\"} %u\n", state,
+         started);
+    look(w);
+}
+
+TEST(the_latest_process_of_a_pool_member_decides_whether_it_has_vanished)
+{
+    world *w = world_new();
+    put_leader(w, STORE1, voters, all_there);
+    assert_int_equal(mesh_conf_set(w->conf, "cluster.edge_pool", "edge"), MESH_OK);
+    put_member(w, ROUTER1, "vanished", 100);
+    assert_int_equal(cmd_view_problems(w->view), 0); /* it responds through the other router */
+    w->seen[EDGE1] = NULL;
+    look(w);
+    assert_int_equal(cmd_view_vanished(w->view), 1);
+    assert_int_equal(cmd_view_serious(w->view), 1); /* only "no edge is up" */
+    assert_non_null(strstr(text_of(w, cmd_view_json), "edge1 vanished without draining"));
+    assert_non_null(strstr(text_of(w, cmd_view_json), "\"name\":\"edge1\",\"role\":\"edge\",\"up\":false"));
+    put_member(w, ROUTER2, "drained", 100);
+    assert_int_equal(cmd_view_vanished(w->view), 0);
+    put_member(w, ROUTER1, "vanished", 200);
+    assert_int_equal(cmd_view_vanished(w->view), 1);
+    put_member(w, ROUTER2, "drained", 300);
+    assert_int_equal(cmd_view_vanished(w->view), 0);
+    world_destroy(w);
+}
