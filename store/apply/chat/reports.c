@@ -391,15 +391,14 @@ static mesh_err read_page(store_scan *scan, mesh_arena *arena, const Mesh__Repor
     return MESH_OK;
 }
 
-/* For each reported message that is a reply, fills in its quote from the current version of the quoted message. */
-static mesh_err fill_quotes(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportPage *page)
+mesh_err store_reports_fill_quotes(store_fsm *fsm, mesh_arena *arena, Mesh__ReportItem *const *items, size_t n)
 {
     mesh_err err = MESH_OK;
-    for (size_t i = 0; i < page->n_items && err == MESH_OK; i++) {
-        Mesh__Entry *entry = page->items[i]->entry;
+    for (size_t i = 0; i < n && err == MESH_OK; i++) {
+        Mesh__Entry *entry = items[i]->entry;
         if (entry != NULL && entry->quote != NULL && !entry->quote->closed) {
             strip_quote(arena, entry);
-            err = store_entry_resolve_fill(fsm, arena, STORE_ON_COLD_FAIL, entry);
+            err = store_entry_resolve_fill(fsm, arena, STORE_ON_COLD_SKIP, entry);
         }
     }
     return err;
@@ -412,7 +411,7 @@ void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRe
     Mesh__ReportPage *page = mesh_arena_alloc(arena, sizeof *page);
     mesh__report_page__init(page);
     mesh_err err = store_scan_close(&scan, read_page(&scan, arena, ask, page));
-    if (err != MESH_OK || fill_quotes(fsm, arena, page) != MESH_OK) {
+    if (err != MESH_OK || store_reports_fill_quotes(fsm, arena, page->items, page->n_items) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

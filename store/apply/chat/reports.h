@@ -4,8 +4,8 @@
  * resolves it (`parley reports --done`), even if the message is edited, deleted or expired. A group owner therefore
  * cannot remove a reported message from the reports by setting a one-day retention period.
  *
- * If the reported message is a reply, the text that it quotes is not saved. `parley reports` shows the quoted message
- * in its current state. */
+ * If the reported message is a reply, the text that it quotes is not saved. A list of reports has the quoted
+ * message in its current state. */
 #ifndef STORE_REPORTS_H
 #define STORE_REPORTS_H
 
@@ -22,6 +22,10 @@
 
 /* Returns a page of reports after ask->after, in key order, for the operator. */
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer);
+/* For each reported message that is a reply, fills in its quote from the current version of the quoted message. The
+ * quote of a cold message stays empty, so that a list never waits for cold storage. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_reports_fill_quotes(store_fsm *fsm, mesh_arena *arena, Mesh__ReportItem *const *items,
+                                             size_t n);
 
 /* Below STORE_GROUP_LEVEL_V1, the handler knows neither shares nor reports by non-members, so the leader checks both.
  * Returns true if the report may be logged. Otherwise sets `answer` to the error. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/chat/reports.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/user/user_ban.h"
 
@@ -127,7 +128,8 @@ void store_read_tenant(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
             page->full = s.steps >= STORE_READ_TENANT_STEPS;
         }
     }
-    if (store_scan_close(&s.rows, err) != MESH_OK) {
+    if (store_scan_close(&s.rows, err) != MESH_OK ||
+        store_reports_fill_quotes(fsm, arena, page->reports, page->n_reports) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
