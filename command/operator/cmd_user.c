@@ -57,7 +57,7 @@ static int erase(cmd_user *u, char *user)
 
 /* ---- command ---- */
 
-static int run(const char *what, const char *dir, char *user, const char *to)
+static int run(const char *what, const char *dir, const char *tenant, char *user, const char *to)
 {
     cmd_user u = { 0 };
     Mesh__Revoke all = MESH__REVOKE__INIT;
@@ -69,6 +69,10 @@ static int run(const char *what, const char *dir, char *user, const char *to)
     }
     if (!cmd_cluster_open(&u.cluster, dir)) {
         return 1;
+    }
+    /* This is no error, because a tenant's data remains after the tenant is removed from the config. */
+    if (!mesh_conf_has_tenant(u.cluster.conf, tenant)) {
+        fprintf(stderr, "warning: tenant %s is not in cluster.tenants; check that the name is correct\n", tenant);
     }
     cmd_cluster_poll(&u.cluster);
     u.corr = (uint64_t)mesh_clock_now().wall << 8;
@@ -114,5 +118,5 @@ int cmd_user_run(int argc, char **argv)
     if (mesh_qid_make(tenant, user, &id) != MESH_OK) {
         return cmd_args_fail("invalid user ID '%s' or invalid tenant '%s'", user, tenant);
     }
-    return run(what, dir, id.s, to);
+    return run(what, dir, tenant, id.s, to);
 }

@@ -84,7 +84,10 @@ static cmd_reports_result run(cmd_operator *op, const cmd_view *view, reports_qu
     const cmd_operator_task task = { on_message, turn, a };
     cmd_operator_run(op, &task);
     mesh_buf_fini(&a->after);
-    return !a->failed ? CMD_REPORTS_OK : a->fault == FAULT_NOT_FOUND ? CMD_REPORTS_NOT_FOUND : CMD_REPORTS_FAILED;
+    /* The query is neither over nor failed if a signal has interrupted it. */
+    return a->over && !a->failed         ? CMD_REPORTS_OK
+           : a->fault == FAULT_NOT_FOUND ? CMD_REPORTS_NOT_FOUND
+                                         : CMD_REPORTS_FAILED;
 }
 
 cmd_reports_result cmd_reports_list(cmd_operator *op, const cmd_view *view, uint32_t shard, cmd_reports_visitor *visit,

@@ -13,7 +13,6 @@ import { Backend, exportedUsers, readExport } from '../lib/user_export.mjs';
 
 process.env.PARLEY_CLUSTER_TENANTS = 'default shop'; // for the nodes and the commands
 
-const CHATS = sized(250, 17100); // several pages of state; the full size is more than a chat list holds
 const LONG = 'member-of-a-long-group';
 const expected = {};
 let cluster, backend;
@@ -88,16 +87,21 @@ test('both exports read cold messages, and wait while cold storage is unreadable
   for (const [user, texts] of Object.entries(expected)) await backend.assertExports(user, texts);
 });
 
-test('both exports cover many chats, and wait while a shard is down', async () => {
-  const texts = Array.from({ length: CHATS }, (_, i) => `text ${i}`);
-  for (let i = 0; i < CHATS; i += 50)
+// Gives the API key's user `count` direct chats, each with one message and an item of state. Resolves with the texts.
+async function createChats(count) {
+  const texts = Array.from({ length: count }, (_, i) => `text-${i}`);
+  for (let i = 0; i < count; i += 50)
     await Promise.all(
       texts.slice(i, i + 50).map(async (body) => {
-        const { chat } = await backend.call('send', { to: body.replace(' ', '-'), body });
+        const { chat } = await backend.call('send', { to: body, body, client_msg_id: body });
         await backend.call('chat.tag', { chat, tags: ['work'] });
       }),
     );
-  const whole = await backend.assertExports('app', texts);
+  return texts;
+}
+
+test('both exports cover several pages of state and chats, and wait while a shard is down', async () => {
+  const whole = await backend.assertExports('app', await createChats(250));
   assert.ok(whole.state.length > 1);
   // One shard has the user's rows, and the other only some of the chats.
   for (const store of cluster.names('store')) {
@@ -105,3 +109,8 @@ test('both exports cover many chats, and wait while a shard is down', async () =
     await assertExportsWait('app', whole, () => cluster.start(store));
   }
 });
+
+if (sized(false, true))
+  test('both exports cover more chats than a chat list holds', async () => {
+    await backend.assertExports('app', await createChats(17100));
+  });
