@@ -119,20 +119,20 @@ static bool is_cold_fault(const Mesh__Msg *answer)
     return answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_COLD;
 }
 
-static void fetch_missed(store_cold *cold, mesh_time now, store_cold_need need, Mesh__Msg *answer)
+static void fetch_missed(store_cold *cold, mesh_time now, store_cold_need need, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     static char detail[] = FAULT_DETAIL_COLD;
     const store_cold_miss *miss = &cold->cx.fsm->cold_miss;
     cold->cx.now = now;
-    if (!store_cold_fetch_want(cold->fetcher, miss->chat, miss->first_seq, need) && is_cold_fault(answer)) {
+    if (!store_cold_fetch_want(cold->fetcher, miss->chat, miss->first_seq, need, msg->payer) && is_cold_fault(answer)) {
         answer->fault->detail = detail;
     }
 }
 
-void store_cold_after_read(store_cold *cold, mesh_time now, Mesh__Msg *answer)
+void store_cold_after_read(store_cold *cold, mesh_time now, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     if (cold->cx.fsm->cold_miss.first_seq != 0) {
-        fetch_missed(cold, now, STORE_COLD_READ, answer);
+        fetch_missed(cold, now, STORE_COLD_READ, msg, answer);
     }
 }
 
@@ -154,7 +154,7 @@ void store_cold_after_write(store_cold *cold, mesh_time now, const Mesh__Msg *ms
             store_cold_owner_verdict(cold->owner, answer->owner_verdict);
         }
     } else if (is_cold_fault(answer)) {
-        fetch_missed(cold, now, STORE_COLD_WRITE, answer);
+        fetch_missed(cold, now, STORE_COLD_WRITE, msg, answer);
     }
 }
 
@@ -189,7 +189,7 @@ static void scan_waiting(store_cold *cold)
         mesh_arena_reset(fsm->row_arena);
         const Store__ColdJobRow *job = store_scan_unpack(&scan, &store__cold_job_row__descriptor, fsm->row_arena);
         if (job != NULL && store_fsm_owns_id(fsm, job->chat)) {
-            store_cold_fetch_want(cold->fetcher, job->chat, job->first_seq, STORE_COLD_WAITING_JOB);
+            store_cold_fetch_want(cold->fetcher, job->chat, job->first_seq, STORE_COLD_WAITING_JOB, NULL);
             cold->waiting_seen++;
         }
         any = true;

@@ -7,6 +7,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/suspects.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/model/metrics.h"
 #include "store/cold/damage.h"
@@ -27,6 +28,7 @@ typedef struct fetch {
     fetch_state state;
     store_cold_need need; /* the most pressing one */
     mesh_ms since;        /* when it started or failed */
+    uint64_t user;        /* mesh_suspects_id of the user who started it, or 0 */
     char chat[MESH_QID_MAX + 1];
     uint64_t first_seq;
     char segment[STORE_COLD_NAME_MAX + 1];
@@ -41,6 +43,7 @@ struct store_cold_fetcher {
     fetch fetches[STORE_COLD_FETCHES_MAX];
     size_t n; /* the fetches from this index on are unused */
     unsigned failures;
+    char failed_segment[STORE_COLD_NAME_MAX + 1]; /* of the last fetch that counts in `failures` */
     store_cold_request probe;
     mesh_ms probe_at;
     mesh_ms uncounted_ms; /* the fraction of a second that the metric's sum does not include yet */
@@ -76,11 +79,21 @@ static void update_breaker(store_cold_fetcher *fetcher, const store_cold_job *jo
     fetcher->probe_at = fetcher->cx->now.mono + STORE_COLD_RETRY_MS;
     if (store_cold_context_reached(job)) {
         fetcher->failures = 0;
+        fetcher->failed_segment[0] = '\0';
         if (was_down) {
             mesh_log(MESH_INFO, "cold_store_up", "shard=%u", shard);
         }
     } else if (!was_down && ++fetcher->failures == STORE_COLD_FAILURES_MAX) {
         mesh_log(MESH_ERROR, "cold_store_down", "shard=%u reason=%s", shard, job->why);
+    }
+}
+
+/* One slow segment can fail many fetches at once, which is no sign of an outage. */
+static void record_read(store_cold_fetcher *fetcher, const fetch *f, const store_cold_job *job)
+{
+    if (store_cold_context_reached(job) || strcmp(f->segment, fetcher->failed_segment) != 0) {
+        memcpy(fetcher->failed_segment, f->segment, sizeof f->segment);
+        update_breaker(fetcher, job);
     }
 }
 
@@ -128,6 +141,15 @@ static fetch *allocate(store_cold_fetcher *fetcher, size_t limit)
     return active < limit ? &fetcher->fetches[best] : NULL;
 }
 
+static bool has_share(const store_cold_fetcher *fetcher, uint64_t user)
+{
+    size_t active = 0;
+    for (const fetch *f = fetcher->fetches; f < fetcher->fetches + fetcher->n; f++) {
+        active += f->state >= READING && f->user == user ? 1 : 0;
+    }
+    return user == 0 || active < STORE_COLD_USER_FETCHES;
+}
+
 static bool is_deleted(const store_cold_context *cx, const char *id)
 {
     store_chat *chat;
@@ -150,7 +172,8 @@ static void start(store_cold_context *cx, fetch *f)
     }
 }
 
-bool store_cold_fetch_want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need)
+bool store_cold_fetch_want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need,
+                           const Mesh__Payer *payer)
 {
     if (store_cold_fetch_is_down(fetcher)) {
         return false;
@@ -160,9 +183,10 @@ bool store_cold_fetch_want(store_cold_fetcher *fetcher, const char *chat, uint64
         f->need = need > f->need ? need : f->need;
         return f->state != FAILED && f->state != PROBING;
     }
+    const uint64_t user = payer != NULL ? mesh_suspects_id(payer->user) : 0;
     f = allocate(fetcher, need == STORE_COLD_WAITING_JOB ? STORE_COLD_JOB_FETCHES : STORE_COLD_FETCHES_MAX);
-    if (f != NULL) {
-        *f = (fetch){ .need = need, .since = fetcher->cx->now.mono, .first_seq = first_seq };
+    if (f != NULL && has_share(fetcher, user)) {
+        *f = (fetch){ .need = need, .user = user, .since = fetcher->cx->now.mono, .first_seq = first_seq };
         snprintf(f->chat, sizeof f->chat, "%s", chat);
         start(fetcher->cx, f);
     }
@@ -219,7 +243,7 @@ static mesh_ms advance(store_cold_fetcher *fetcher, fetch *f)
         f->state = FAILED;
     } else if (job != NULL) {
         bool timed_out = job->err != MESH_OK && cx->now.mono >= f->request.deadline;
-        update_breaker(fetcher, job);
+        record_read(fetcher, f, job);
         count_duration(fetcher, cx->now.mono - f->since);
         f->state = timed_out ? FAILED : receive(cx, f, job);
         f->since = cx->now.mono;

@@ -2,7 +2,7 @@
  * job, the block is recalled. All who need the same block share one fetch.
  *
  * A circuit breaker opens after STORE_COLD_FAILURES_MAX consecutive failures. Misses then fail immediately, until a
- * probe reaches the cold store again. */
+ * probe reaches the cold store again. Consecutive failures of one segment count once. */
 #ifndef STORE_COLD_FETCH_H
 #define STORE_COLD_FETCH_H
 
@@ -11,6 +11,7 @@
 #define STORE_COLD_FAILURES_MAX 5
 #define STORE_COLD_RETRY_MS 1000 /* interval between probes, and between fetches of a block that failed */
 #define STORE_COLD_JOB_FETCHES 8 /* a waiting job starts no fetch while this many are active */
+#define STORE_COLD_USER_FETCHES (STORE_COLD_FETCHES_MAX / 2) /* one user's share */
 
 typedef enum store_cold_need { STORE_COLD_READ, STORE_COLD_WAITING_JOB, STORE_COLD_WRITE } store_cold_need;
 typedef struct store_cold_fetcher store_cold_fetcher;
@@ -18,8 +19,10 @@ typedef struct store_cold_fetcher store_cold_fetcher;
 store_cold_fetcher *store_cold_fetch_new(store_cold_context *cx); /* cx is borrowed */
 void store_cold_fetch_destroy(store_cold_fetcher **fetcher_p);
 /* Asks for the block that starts at first_seq. The caller repeats the call for as long as it needs the block. Returns
- * false if waiting is pointless, because the cold store is down or the block has just failed. */
-bool store_cold_fetch_want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need);
+ * false if waiting is pointless, because the cold store is down or the block has just failed. A new fetch counts
+ * toward the share of `payer`, which is NULL for a job or a request that no user pays for. */
+bool store_cold_fetch_want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need,
+                           const Mesh__Payer *payer);
 void store_cold_fetch_recalled(store_cold_fetcher *fetcher, const Mesh__ColdRecall *applied);
 mesh_ms store_cold_fetch_turn(store_cold_fetcher *fetcher); /* returns the next deadline */
 bool store_cold_fetch_is_down(const store_cold_fetcher *fetcher);

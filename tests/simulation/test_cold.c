@@ -1,4 +1,5 @@
 /* Cold storage in a whole cluster: the daily pass, outages, damage, erasure, and clusters that share a bucket. */
+#include "store/apply/cold/cold_block.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/ownership.h"
 #include "store/cold/cold.h"
@@ -260,13 +261,13 @@ TEST(hanging_cold_store_affects_only_old_pages)
     for (unsigned round = 0; round < 4; round++) {
         const sim_op *pages[BLOCKS];
         for (unsigned i = 0; i < BLOCKS; i++) {
-            pages[i] = read_entry(&w, 2 + 4 * i);
+            pages[i] = sim_history(i % 2 ? w.bob : w.ann, w.chat, 3 + 4 * i, 0, false, 1);
             sim_run(w.s, 50);
         }
-        use_recent_messages(&w);
         for (unsigned i = 0; i < BLOCKS; i++) {
             assert_int_equal(answered(pages[i])->code, FAULT_UNAVAILABLE);
         }
+        use_recent_messages(&w);
         assert_true(round > 0 || w.bucket->jobs[STORE_COLD_GET] == gets + STORE_COLD_FETCHES_MAX);
         sim_run(w.s, 2000);
     }
@@ -277,6 +278,40 @@ TEST(hanging_cold_store_affects_only_old_pages)
     w.bucket->faults.hanging = false;
     WITHIN(w.s, 2000, metric(&w, STORE_M_COLD_DOWN) == 0);
     assert_first_try_succeeds(read_entry(&w, 2));
+    end(&w);
+}
+
+TEST(slow_fetches_of_one_user_leave_room_for_others)
+{
+    enum { BLOCKS = STORE_COLD_FETCHES_MAX + 4 };
+    world w = start((sim_conf){ .seed = 8 }, 0);
+    for (unsigned i = 0; i < BLOCKS; i++) {
+        add_segment(&w);
+    }
+    w.bucket->faults.hanging = true;
+    for (unsigned i = 1; i < BLOCKS; i++) {
+        read_entry(&w, 2 + 4 * i);
+        sim_run(w.s, 50);
+    }
+    unsigned gets = w.bucket->jobs[STORE_COLD_GET];
+    answered(sim_history(w.bob, w.chat, 3, 0, false, 1));
+    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets + 1);
+    end(&w);
+}
+
+TEST(one_hanging_segment_does_not_open_the_circuit_breaker)
+{
+    world w = start((sim_conf){ .seed = 8 }, STORE_COLD_FAILURES_MAX * STORE_COLD_BLOCK_ENTRIES);
+    sim_cold_offload_all(w.s);
+    assert_null(w.bucket->objects->next);
+    w.bucket->faults.stuck = w.bucket->objects->name;
+    for (unsigned i = 0; i < STORE_COLD_FAILURES_MAX; i++) {
+        read_entry(&w, 2 + i * STORE_COLD_BLOCK_ENTRIES);
+    }
+    for (mesh_ms ms = 0; ms < STORE_COLD_FETCH_MS + 2 * STORE_COLD_RETRY_MS; ms += 100) {
+        sim_run(w.s, 100);
+        assert_int_equal(metric(&w, STORE_M_COLD_DOWN), 0);
+    }
     end(&w);
 }
 

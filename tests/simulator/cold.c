@@ -162,7 +162,7 @@ static void finish(sim *s, void *arg, uint64_t boot)
     sim_bucket *bucket = s->conf.bucket;
     bool early = job->op == STORE_COLD_PUT && !is_owner_job(job) && bucket->waits_for_devices && n->store &&
                  is_delivering(s, n->store);
-    if (early || bucket->faults.hanging) {
+    if (early || bucket->faults.hanging || (bucket->faults.stuck && strcmp(job->name, bucket->faults.stuck) == 0)) {
         sim_at(s, s->now + (early ? 5000 : 200000), finish, running, boot);
         return;
     }

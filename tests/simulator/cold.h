@@ -21,6 +21,7 @@ typedef struct sim_bucket_faults { /* sim_settle clears them */
     bool unmounted;                /* an empty directory takes the place of the bucket */
     bool error_page;               /* every GET succeeds with other bytes */
     bool read_only;
+    const char *stuck;   /* no job on this object finishes */
     const char *refused; /* every job on this object fails */
 } sim_bucket_faults;
 
