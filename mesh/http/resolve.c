@@ -21,14 +21,18 @@ typedef struct name {
     mesh_ms found_at; /* time of the lookup (monotonic) */
 } name;
 
+typedef struct waiter {
+    mesh_resolve_done *done;
+    void *arg;
+} waiter;
+
 typedef struct lookup {
     pthread_t thread;
     uv_async_t ended;
     mesh_resolver *resolver;
     struct lookup *next, **link;
     char head[MESH_RESOLVE_HOST_MAX + 9];
-    mesh_resolve_done *done; /* NULL for a background refresh of a cached name */
-    void *arg;
+    mesh_buf waiters; /* array of waiter; empty for a background refresh of a cached name */
     atomic_int users; /* the thread and the handle `ended`; the last one frees the lookup */
     bool abandoned;   /* protected by abandon_lock */
     /* Only the lookup's thread may access the fields below until that thread has been joined. */
@@ -64,6 +68,7 @@ static void release(lookup *l)
     if (l->status == 0) {
         freeaddrinfo(l->list);
     }
+    mesh_buf_fini(&l->waiters);
     free(l->host);
     free(l->port);
     free(l);
@@ -149,8 +154,9 @@ static void conclude(lookup *l, int status, const struct addrinfo *list)
             known->head = 0;
         }
     }
-    if (l->done) {
-        l->done(l->arg, error, pins);
+    const waiter *waiters = (const void *)l->waiters.data;
+    for (size_t i = 0; i < l->waiters.size / sizeof *waiters; i++) {
+        waiters[i].done(waiters[i].arg, error, pins);
     }
 }
 
@@ -186,8 +192,7 @@ static void on_found(uv_async_t *ended)
     finish(l);
 }
 
-static void look_up(mesh_resolver *resolver, const char *host, const char *port, const char *head,
-                    mesh_resolve_done *done, void *arg)
+static void look_up(mesh_resolver *resolver, const char *host, const char *port, const char *head, const waiter *first)
 {
     lookup *l = mesh_alloc(sizeof *l);
     int rc = uv_async_init(resolver->uv, &l->ended, on_found);
@@ -197,8 +202,9 @@ static void look_up(mesh_resolver *resolver, const char *host, const char *port,
     l->host = mesh_strdup(host);
     l->port = mesh_strdup(port);
     l->resolver = resolver;
-    l->done = done;
-    l->arg = arg;
+    if (first != NULL) {
+        mesh_buf_put(&l->waiters, first, sizeof *first);
+    }
     memcpy(l->head, head, strlen(head) + 1);
     l->next = resolver->lookups;
     l->link = &resolver->lookups;
@@ -214,13 +220,13 @@ static void look_up(mesh_resolver *resolver, const char *host, const char *port,
     }
 }
 
-static bool is_looked_up(const mesh_resolver *resolver, const char *head)
+static lookup *find_lookup(const mesh_resolver *resolver, const char *head)
 {
-    const lookup *l = resolver->lookups;
+    lookup *l = resolver->lookups;
     while (l && strcmp(l->head, head) != 0) {
         l = l->next;
     }
-    return l != NULL;
+    return l;
 }
 
 void mesh_resolve(mesh_resolver *resolver, const char *host, const char *port, mesh_resolve_done *done, void *arg)
@@ -232,15 +238,19 @@ void mesh_resolve(mesh_resolver *resolver, const char *host, const char *port, m
         done(arg, MESH_HTTP_BAD_ADDRESS, NULL);
         return;
     }
+    const waiter caller = { done, arg };
+    lookup *running = find_lookup(resolver, head);
     const name *known = find(resolver, head);
     mesh_ms age = known ? mesh_clock_now().mono - known->found_at : MESH_NEVER;
     if (age < MESH_RESOLVE_OLD_MS) {
-        if (age >= MESH_RESOLVE_MS && room && !is_looked_up(resolver, head)) {
-            look_up(resolver, host, port, head, NULL, NULL);
+        if (age >= MESH_RESOLVE_MS && room && running == NULL) {
+            look_up(resolver, host, port, head, NULL);
         }
         done(arg, MESH_HTTP_ANSWERED, known->pins);
+    } else if (running != NULL) {
+        mesh_buf_put(&running->waiters, &caller, sizeof caller);
     } else if (room) {
-        look_up(resolver, host, port, head, done, arg);
+        look_up(resolver, host, port, head, &caller);
     } else {
         done(arg, MESH_HTTP_TIMEOUT, NULL);
     }

@@ -2,8 +2,9 @@
  * client then connects only to those addresses, so a second lookup cannot substitute others (DNS rebinding).
  *
  * A chat client can register a Web Push host whose name servers never respond, so the number of concurrent lookups is
- * limited. A cached result stays usable for MESH_RESOLVE_OLD_MS and is refreshed in the background. Requests to a
- * frequently used host therefore never wait for a lookup. */
+ * limited. The limit is well above the number of devices that one user can register, and requests for the same name
+ * share one lookup. A cached result stays usable for MESH_RESOLVE_OLD_MS and is refreshed in the background. Requests
+ * to a frequently used host therefore never wait for a lookup. */
 #ifndef MESH_RESOLVE_H
 #define MESH_RESOLVE_H
 
@@ -14,7 +15,7 @@
 #define MESH_RESOLVE_MS 60000 /* age at which a cached result is refreshed */
 #define MESH_RESOLVE_OLD_MS (60 * 60 * 1000)
 #define MESH_RESOLVE_NAMES 512    /* cache capacity */
-#define MESH_RESOLVE_LOOKUPS 8    /* concurrent lookups; further ones fail at once with MESH_HTTP_TIMEOUT */
+#define MESH_RESOLVE_LOOKUPS 64   /* concurrent lookups; further ones fail at once with MESH_HTTP_TIMEOUT */
 #define MESH_RESOLVE_HOST_MAX 255 /* maximum host name length in bytes */
 #define MESH_RESOLVE_PINS_MAX 1024
 

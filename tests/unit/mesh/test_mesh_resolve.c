@@ -2,6 +2,7 @@
 #include "mesh/alloc.h"
 #include "mesh/http/resolve.h"
 #include "mesh/loop.h"
+#include "store/apply/model/user.h"
 #include "tests/fixtures/fixture.h"
 
 typedef struct asking {
@@ -99,4 +100,30 @@ TEST(overlong_host_name_is_rejected)
     host[sizeof host - 1] = '\0';
     mesh_resolve(a->resolver, host, "443", on_done, a);
     assert_int_equal(a->trouble, MESH_HTTP_BAD_ADDRESS);
+}
+
+TEST(requests_for_one_name_share_a_lookup)
+{
+    mesh_allow allow;
+    asking *a = begin(&allow, "127.0.0.0/8 ::1");
+    for (int i = 0; i < 2 * MESH_RESOLVE_LOOKUPS; i++) {
+        mesh_resolve(a->resolver, "localhost", "443", on_done, a);
+    }
+    assert_int_equal(a->answers, 0);
+    mesh_loop_run(a->loop);
+    assert_int_equal(a->answers, 2 * MESH_RESOLVE_LOOKUPS);
+    assert_int_equal(a->trouble, MESH_HTTP_ANSWERED);
+}
+
+/* Each of a user's devices can have a Web Push host whose lookup hangs. */
+TEST(lookups_for_all_devices_of_a_user_leave_room_for_others)
+{
+    mesh_allow allow;
+    char port[16];
+    asking *a = begin(&allow, "127.0.0.0/8 ::1");
+    for (int i = 0; i < STORE_DEVICES_MAX + 1; i++) {
+        snprintf(port, sizeof port, "%d", 1000 + i);
+        mesh_resolve(a->resolver, "localhost", port, on_done, a);
+    }
+    assert_int_equal(a->answers, 0); /* none was rejected */
 }

@@ -1,6 +1,7 @@
 /* Tests that slow DNS lookups run in parallel. This program replaces getaddrinfo, so it sends no queries. */
 #include <netdb.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "mesh/http/resolve.h"
@@ -54,7 +55,9 @@ TEST(all_permitted_lookups_run_at_the_same_time)
     loop = mesh_loop_new(turn, NULL);
     mesh_resolver *resolver = mesh_resolver_new(loop, &allow);
     for (int i = 0; i < MESH_RESOLVE_LOOKUPS; i++) {
-        mesh_resolve(resolver, "localhost", "443", on_done, NULL);
+        char port[16];
+        snprintf(port, sizeof port, "%d", 1000 + i);
+        mesh_resolve(resolver, "localhost", port, on_done, NULL);
     }
     mesh_loop_run(loop);
     mesh_resolver_destroy(&resolver);
