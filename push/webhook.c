@@ -9,9 +9,16 @@
 #include "mesh/http/webhook_json.h"
 #include "mesh/http/webhook_request.h"
 
+typedef struct endpoint { /* each webhook has its own connections and limit, so that it cannot delay the others */
+    mesh_http *http;
+    size_t n; /* requests in flight */
+    mesh_webhook_secret secret;
+} endpoint;
+
 typedef struct call {
     struct call *next, **link;
     mesh_peer from; /* the store that submitted the job; MESH_NO_PEER after it disconnected */
+    endpoint *to;
     uint64_t corr;
     char chat[MESH_QID_MAX + 1];
 } call;
@@ -20,11 +27,9 @@ struct push_webhooks {
     const mesh_conf *conf;
     mesh_out *out;
     mesh_allow allow;
-    mesh_http *http;
     call *calls;
-    size_t n;
-    mesh_webhook_secret secrets[MESH_HOOKS_MAX]; /* indexed like the webhooks in the config */
-    mesh_http_request request;                   /* reused for each request */
+    endpoint endpoints[MESH_HOOKS_MAX]; /* indexed like the webhooks in the config */
+    mesh_http_request request;          /* reused for each request */
 };
 
 /* Reports a result to the store. `reply` is NULL if no request was sent. `why` is empty if the request succeeded. */
@@ -58,7 +63,7 @@ static void on_done(void *arg, void *ticket, const mesh_http_reply *reply)
     if (c->next != NULL) {
         c->next->link = c->link;
     }
-    hooks->n--;
+    c->to->n--;
     free(c);
 }
 
@@ -78,30 +83,32 @@ static const char *make_request(push_webhooks *hooks, size_t i, const Mesh__Hook
 {
     mesh_http_request_clear(&hooks->request);
     mesh_webhook_json(job, &hooks->request.body);
-    return mesh_webhook_request(mesh_conf_hook(hooks->conf, i), &hooks->secrets[i], now, &hooks->request);
+    return mesh_webhook_request(mesh_conf_hook(hooks->conf, i), &hooks->endpoints[i].secret, now, &hooks->request);
 }
 
 void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now)
 {
     const Mesh__HookJob *job = msg->hook_job;
     size_t i = find(hooks->conf, job->hook);
-    const char *why = hooks->n >= PUSH_HOOKS_MAX             ? "the push node is busy"
-                      : i == mesh_conf_webhooks(hooks->conf) ? "this webhook is missing from the push node's config"
-                      : strlen(job->chat) > MESH_QID_MAX     ? "malformed"
-                                                             : make_request(hooks, i, job, now);
+    const char *why = i == mesh_conf_webhooks(hooks->conf)      ? "this webhook is missing from the push node's config"
+                      : hooks->endpoints[i].n >= PUSH_HOOKS_MAX ? "the push node is busy"
+                      : strlen(job->chat) > MESH_QID_MAX        ? "malformed"
+                                                                : make_request(hooks, i, job, now);
     if (why != NULL) {
         answer(hooks, from, msg->corr, job->chat, NULL, why);
         return;
     }
     call *c = mesh_alloc(sizeof *c);
-    *c = (call){ .next = hooks->calls, .link = &hooks->calls, .from = from, .corr = msg->corr };
+    *c = (call){
+        .next = hooks->calls, .link = &hooks->calls, .from = from, .to = &hooks->endpoints[i], .corr = msg->corr
+    };
     (void)snprintf(c->chat, sizeof c->chat, "%s", job->chat);
     if (c->next != NULL) {
         c->next->link = &c->next;
     }
     hooks->calls = c;
-    hooks->n++;
-    mesh_http_post(hooks->http, &hooks->request, c);
+    c->to->n++;
+    mesh_http_post(c->to->http, &hooks->request, c);
 }
 
 /* ---- lifecycle ---- */
@@ -119,8 +126,8 @@ mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
                                   .plain = true };
     hooks->conf = conf;
     hooks->out = out;
-    hooks->http = mesh_http_new(loop, &http, on_done, hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
+        hooks->endpoints[i].http = mesh_http_new(loop, &http, on_done, hooks);
         mesh_webhook_check_secret_file(mesh_conf_hook(conf, i));
     }
     *hooks_p = hooks;
@@ -133,14 +140,14 @@ void push_webhook_destroy(push_webhooks **hooks_p)
     if (hooks == NULL) {
         return;
     }
-    mesh_http_destroy(&hooks->http);
+    for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
+        mesh_http_destroy(&hooks->endpoints[i].http);
+        mesh_webhook_secret_fini(&hooks->endpoints[i].secret);
+    }
     while (hooks->calls != NULL) {
         call *c = hooks->calls;
         hooks->calls = c->next;
         free(c);
-    }
-    for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
-        mesh_webhook_secret_fini(&hooks->secrets[i]);
     }
     mesh_http_request_fini(&hooks->request);
     free(hooks);
@@ -156,5 +163,5 @@ void push_webhook_down(push_webhooks *hooks, mesh_peer store)
 
 bool push_webhook_is_idle(const push_webhooks *hooks)
 {
-    return hooks->n == 0;
+    return hooks->calls == NULL;
 }

@@ -13,7 +13,7 @@
 #include "mesh/loop.h"
 #include "mesh/msg/out.h"
 
-#define PUSH_HOOKS_MAX 1000 /* maximum requests in flight; further jobs are rejected as busy */
+#define PUSH_HOOKS_MAX 1000 /* maximum requests in flight per webhook; further jobs are rejected as busy */
 
 typedef struct push_webhooks push_webhooks;
 

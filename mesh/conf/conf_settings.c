@@ -316,7 +316,7 @@ const mesh_setting mesh_conf_settings[] = {
          "certificates."),
     INT("push.webhook_concurrency", STORE | PUSH, 0, "16", 1, 1000,
         "Maximum requests in flight per webhook and shard. Also the maximum connections from a push node to one "
-        "webhook host."),
+        "webhook."),
     INT("push.connections", PUSH, LOCAL, "4", 1, 100, "Maximum number of concurrent connections to one push service."),
     INT("push.previews", STORE | PUSH, 0, "0", 0, 1,
         "1 includes names and message text in push notifications for users who enable previews; 0 includes them "

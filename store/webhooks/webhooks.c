@@ -44,8 +44,8 @@ static void move(hook_queue *q, hook_chat *chat, hook_state state, mesh_ms due)
     }
     q->n_out -= chat->state == HOOK_OUT ? 1 : 0;
     q->n_out += state == HOOK_OUT ? 1 : 0;
-    q->n_retries -= chat->state == HOOK_OUT && chat->failures > 0 ? 1 : 0;
-    q->n_retries += state == HOOK_OUT && chat->failures > 0 ? 1 : 0;
+    q->n_retries -= chat->state == HOOK_OUT && chat->is_retry ? 1 : 0;
+    q->n_retries += state == HOOK_OUT && chat->is_retry ? 1 : 0;
     chat->state = state;
     chat->due = due;
     list = list_of(q, chat);
@@ -187,6 +187,14 @@ void store_webhooks_noted(store_webhooks *h)
 
 /* ---- responses ---- */
 
+static void set_slow(hook_queue *q, uint64_t user, bool is_slow)
+{
+    uint64_t *place = &q->slow_users[user % STORE_WEBHOOKS_SLOW_USERS];
+    if (is_slow || *place == user) {
+        *place = is_slow ? user : 0;
+    }
+}
+
 static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
     bool dead = q->failures >= STORE_WEBHOOKS_FAILURES && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
@@ -287,7 +295,11 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
         while (chat != NULL && (chat->corr != corr || chat->node != from)) {
             chat = TAILQ_NEXT(chat, link);
         }
-        if (chat != NULL && answer->ok) {
+        if (chat == NULL) {
+            continue;
+        }
+        set_slow(q, chat->user, answer->interrupted);
+        if (answer->ok) {
             recover(q);
             note_answer(q, now.mono - (chat->due - STORE_WEBHOOKS_TIMEOUT_MS), now);
             mesh_stats_add(h->fsm->stats, STORE_M_HOOK_EVENTS, chat->events);
@@ -295,7 +307,7 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
             chat->failures = 0;
             chat->truncated = false;
             chat->max_events = mesh_min(2 * chat->max_events, STORE_WEBHOOK_QUEUE_EVENTS);
-        } else if (chat != NULL) {
+        } else {
             fail(h, q, chat, answer, now);
         }
     }
@@ -366,13 +378,33 @@ static mesh_peer choose_node(store_webhooks *h, const uint64_t *up)
     return MESH_NO_PEER;
 }
 
+static uint64_t user_of(const Mesh__HookJob *job)
+{
+    return mesh_suspects_id(job->n_entries > 0 ? job->entries[0]->sender : job->news[0]->user);
+}
+
+/* Returns true if the user's requests time out, and already occupy a quarter of the concurrency. With the half for
+ * retries, that leaves a quarter for other users, however many chats this user writes to. */
+static bool exceeds_share(const store_webhooks *h, const hook_queue *q, uint64_t user)
+{
+    size_t n = 0;
+    if (q->slow_users[user % STORE_WEBHOOKS_SLOW_USERS] != user) {
+        return false;
+    }
+    for (const hook_chat *chat = TAILQ_FIRST(&q->out); chat != NULL; chat = TAILQ_NEXT(chat, link)) {
+        n += chat->user == user ? 1 : 0;
+    }
+    return n >= mesh_max(h->concurrency / 4, 1);
+}
+
 static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_peer to, Mesh__HookJob *job, mesh_time now,
                      mesh_out *out)
 {
     chat->node = to;
     chat->corr = ++h->corr != 0 ? h->corr : ++h->corr;
     chat->events = job->n_entries + job->n_news;
-    chat->user = mesh_suspects_id(job->n_entries > 0 ? job->entries[0]->sender : job->news[0]->user);
+    chat->user = user_of(job);
+    chat->is_retry = chat->state == HOOK_WAITS || chat->failures > 0;
     job->truncated = chat->truncated;
     move(q, chat, HOOK_OUT, now.mono + STORE_WEBHOOKS_TIMEOUT_MS);
     MESH_MSG(msg, HOOK_JOB, hook_job, job);
@@ -399,10 +431,12 @@ static void assign_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_p
     msg.key = chat->id;
     mesh_buf_clear(&chat->done);
     mesh_wire_pack(&msg, &chat->done);
-    if (job != NULL) {
-        send_job(h, q, chat, to, job, now, out);
-    } else {
+    if (job == NULL) {
         move(q, chat, HOOK_TO_LOG, 0);
+    } else if (chat->state == HOOK_READY && exceeds_share(h, q, user_of(job))) {
+        move(q, chat, HOOK_WAITS, now.mono);
+    } else {
+        send_job(h, q, chat, to, job, now, out);
     }
 }
 

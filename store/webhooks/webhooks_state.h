@@ -11,6 +11,7 @@
 #include "store/webhooks/webhooks.h"
 
 #define STORE_WEBHOOKS_ERROR_MAX 100 /* maximum length of a stored error text */
+#define STORE_WEBHOOKS_SLOW_USERS 64
 
 typedef enum hook_state { HOOK_READY, HOOK_WAITS, HOOK_OUT, HOOK_TO_LOG, HOOK_LOGGED } hook_state;
 
@@ -26,6 +27,7 @@ typedef struct hook_chat {
     uint64_t user;               /* in HOOK_OUT: mesh_suspects_id of the user who caused the job's first event */
     size_t max_events;           /* batch size; a failure halves it and a success doubles it */
     bool truncated;              /* the backend has rejected the next event as too large, even on its own */
+    bool is_retry;               /* in HOOK_OUT: the job counts toward the limit on retries */
     TAILQ_ENTRY(hook_chat) link; /* links the chat into the list for its state; HOOK_LOGGED has no list */
     char id[];
 } hook_chat;
@@ -35,11 +37,13 @@ typedef struct hook_queue {                     /* the state of one webhook */
     char name[MESH_NODE_NAME_MAX + 1];          /* empty if this queue is unused */
     mesh_table *chats;                          /* owns the chats, keyed by ID */
     struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
-    size_t n_out, n_retries;                    /* jobs in flight, and those among them whose chat has failed before */
+    size_t n_out, n_retries;                    /* jobs in flight, and those among them that count as retries */
     /* Consecutive failed deliveries; too many pause the webhook. If the backend keeps rejecting the events of one chat,
      * that counts only once. counts() in webhooks.c has the exact rule. */
     unsigned failures;
     mesh_suspects suspects;
+    /* The users whose last request got no response, indexed by mesh_suspects_id modulo the size. */
+    uint64_t slow_users[STORE_WEBHOOKS_SLOW_USERS];
     bool unreachable;        /* the last failed request did not reach the backend */
     mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */

@@ -421,6 +421,61 @@ TEST(short_outage_causes_a_short_backoff)
     fixture_destroy(r);
 }
 
+static void time_out(harness *r, const Mesh__Msg *job)
+{
+    Mesh__HookAnswer said = MESH__HOOK_ANSWER__INIT;
+    said.interrupted = true;
+    MESH_MSG(msg, HOOK_ANSWER, hook_answer, &said);
+    msg.corr = job->corr;
+    msg.key = job->hook_job->chat;
+    fixture_inject(r, FIXTURE_P1, &msg);
+    fixture_run(r);
+}
+
+/* Moves the jobs that the store has sent to the end of `jobs`, and returns the new length. */
+static size_t collect_jobs(harness *r, const Mesh__Msg **jobs, size_t n)
+{
+    fixture_sleep(r, 100);
+    for (size_t i = 0; i < r->n_seen; i++) {
+        if (r->seen[i].msg->body_case == MESH__MSG__BODY_HOOK_JOB) {
+            jobs[n++] = r->seen[i].msg;
+        }
+    }
+    fixture_clear_seen(r);
+    return n;
+}
+
+TEST(user_whose_events_time_out_in_many_chats_leaves_room_for_others)
+{
+    enum { CHATS = 60 };
+    harness *r = fixture_with_webhook("message");
+    const size_t concurrency = (size_t)mesh_conf_int(r->conf, "push.webhook_concurrency");
+    const Mesh__Msg *jobs[3 * CHATS];
+    for (size_t i = 0; i < CHATS; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "user%zu", i);
+        fixture_send_direct(r, "joe", name, "hang");
+    }
+    size_t n = collect_jobs(r, jobs, 0), done = 0;
+    assert_int_equal(n, concurrency); /* a user without timeouts has no limit */
+    while (done < concurrency) {
+        time_out(r, jobs[done++]);
+    }
+    fixture_sleep(r, 2 * STORE_WEBHOOKS_BACKOFF_MS);
+    n = collect_jobs(r, jobs, n);
+    assert_int_equal(ask_state(r)->refused, concurrency);
+    fixture_send_direct(r, "ann", "bob", "hi");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
+    assert_string_equal(job->hook_job->entries[0]->sender, "default/ann");
+    fixture_respond_webhook(r, job, true, "");
+    for (; done < n; n = collect_jobs(r, jobs, n)) {
+        fixture_respond_webhook(r, jobs[done++], true, "");
+    }
+    assert_int_equal(done, concurrency + CHATS);
+    assert_int_equal(fixture_rows(r, "H"), 0);
+    fixture_destroy(r);
+}
+
 /* After days of failures, only one request per hour probes the webhook, however many chats are waiting. */
 TEST(long_failing_webhook_is_suspended)
 {
