@@ -14,7 +14,8 @@
  * deletes no file. A claim is disputed.
  *
  * A new message is not acked until the edge has recorded which files it references. A separate job does the recording,
- * so that a slow sweep cannot delay the ack. */
+ * so that a slow sweep cannot delay the ack. With a bucket, the job returns whenever a write ends or a new one is due,
+ * and the next job continues the other writes. A throttled write therefore delays no other. */
 #include "edge/media_gc.h"
 
 #include <assert.h>
@@ -26,6 +27,7 @@
 #include "edge/core/response.h"
 #include "edge/media/media_clock.h"
 #include "edge/media/media_s3_gc.h"
+#include "edge/media/media_usage.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -52,10 +54,11 @@ struct edge_media_gc {
     uint64_t check_corr;
     bool is_repeat; /* this cycle follows at once on one whose verdict may be outdated */
     size_t n_responses;
-    unsigned subdir; /* the subdirectory that the current sweep scans */
+    unsigned subdir;  /* the subdirectory that the current sweep scans */
+    size_t n_writing; /* marks whose results have not been reported */
     /* While the job that records references is running, only its thread may access the next four fields. */
     uv_work_t marking;
-    edge_media_pending_use named[EDGE_MEDIA_MARKS];
+    edge_media_use named[EDGE_MEDIA_MARKS]; /* before the job, the marks to start; after it, those that have ended */
     mesh_err errs[EDGE_MEDIA_MARKS];
     size_t n_named;
     /* While a worker thread runs inspect(), sweep() or settle(), only that thread may access the fields below. */
@@ -85,12 +88,15 @@ struct edge_media_gc {
 static void mark(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;
-    if (gc->bucket != NULL) {
-        edge_media_s3_gc_mark(gc->bucket, gc->named, gc->n_named, gc->errs);
-        return;
-    }
     for (size_t i = 0; i < gc->n_named; i++) {
-        gc->errs[i] = edge_media_usage_add(gc->dir, &gc->named[i].use);
+        if (gc->bucket != NULL) {
+            edge_media_s3_gc_start_mark(gc->bucket, &gc->named[i]);
+        } else {
+            gc->errs[i] = edge_media_usage_add(gc->dir, &gc->named[i]);
+        }
+    }
+    if (gc->bucket != NULL) {
+        gc->n_named = edge_media_s3_gc_await_marks(gc->bucket, gc->named, gc->errs, EDGE_MEDIA_MARKS);
     }
 }
 
@@ -209,6 +215,7 @@ static void on_marked(uv_work_t *request, int status)
     mesh_time now = mesh_clock_now();
     size_t failed = 0, last = 0;
     gc->is_marking = false;
+    gc->n_writing -= gc->n_named;
     for (size_t i = 0; i < gc->n_named && !gc->stopping; i++) {
         if (gc->errs[i] == MESH_OK) {
             edge_response_marked(gc->core, &gc->named[i], now, gc->out);
@@ -219,19 +226,19 @@ static void on_marked(uv_work_t *request, int status)
         }
     }
     if (failed > 0) {
-        mesh_log(MESH_WARN, "media_not_marked", "files=%zu id=%s error=%s", failed, gc->named[last].use.id,
+        mesh_log(MESH_WARN, "media_not_marked", "files=%zu id=%s error=%s", failed, gc->named[last].id,
                  mesh_err_name(gc->errs[last]));
     }
 }
 
 static void start_marks(edge_media_gc *gc)
 {
-    edge_media_pending_use *named = gc->named;
     gc->n_named = 0;
-    while (gc->n_named < EDGE_MEDIA_MARKS && edge_handle_media_next(gc->core, &named[gc->n_named])) {
+    while (gc->n_named < EDGE_MEDIA_MARKS && edge_handle_media_next(gc->core, &gc->named[gc->n_named])) {
         gc->n_named++;
     }
-    if (gc->n_named > 0) {
+    gc->n_writing += gc->n_named;
+    if (gc->n_writing > 0) {
         gc->is_marking = true;
         start(gc, &gc->marking, mark, on_marked);
     }
@@ -401,6 +408,9 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     if (!gc->is_marking) {
         start_marks(gc);
     }
+    if (gc->bucket != NULL && edge_handle_media_has_next(gc->core)) {
+        edge_media_s3_gc_wake_marks(gc->bucket); /* ends the job, so that the next one adds the new marks */
+    }
     if (!gc->is_sweeping) {
         receive(gc, now);
     }
@@ -448,6 +458,9 @@ void edge_media_gc_destroy(edge_media_gc **gc_p)
         }
         while (gc->is_marking || gc->is_sweeping) {
             uv_run(gc->uv, UV_RUN_ONCE);
+        }
+        while (gc->n_writing > 0) { /* the bucket's aborted writes end at once */
+            gc->n_writing -= edge_media_s3_gc_await_marks(gc->bucket, gc->named, gc->errs, EDGE_MEDIA_MARKS);
         }
         free(gc);
         *gc_p = NULL;

@@ -22,7 +22,7 @@
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_QUERY_MS 10000
-#define EDGE_MEDIA_MARKS 64 /* Maximum number of message-to-file references that are recorded per batch. */
+#define EDGE_MEDIA_MARKS 64 /* Maximum number of message-to-file references that one job starts or reports. */
 /* Maximum number of messages whose existence the edge checks with the stores in one batch. At one sweep per minute and
  * one message per file, that covers about 360,000 files a day. */
 #define EDGE_MEDIA_CHECKS 256

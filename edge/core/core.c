@@ -21,6 +21,7 @@
 #include "edge/limit/load_shed.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/limit/rate_user.h"
+#include "edge/media/media_marks.h"
 #include "edge/presence/focus.h"
 #include "edge/presence/presence.h"
 #include "edge/session/auth_gate.h"
@@ -72,6 +73,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->requests = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->callers = mesh_table_new(NULL);
     core->user_rates = mesh_table_new(mesh_conf_hash_key(conf->conf));
+    core->marks = edge_media_marks_new(mesh_conf_hash_key(conf->conf));
     core->load_shed = edge_load_shed_new(mesh_conf_shard_capacity(conf->conf));
     edge_load_shed_count_edges(core->load_shed, conf->conf);
     core->hint_sources = edge_hint_source_new(conf->conf);
@@ -138,7 +140,7 @@ void edge_core_destroy(edge_core **core_p)
     edge_focus_fini(core);
     edge_watch_fini(core);
     free(core->hint_sources);
-    mesh_buf_fini(&core->files_to_mark);
+    edge_media_marks_destroy(&core->marks);
     mesh_buf_fini(&core->file_use_results);
     mesh_buf_fini(&core->owner_verdicts);
     mesh_table_destroy(&core->requests);

@@ -16,6 +16,7 @@
 #include "edge/inbox/state_feed.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
+#include "edge/media/media_marks.h"
 #include "edge/media/media_ref.h"
 #include "edge/session/chat_page.h"
 #include "edge/session/client_event.h"
@@ -503,23 +504,32 @@ void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer)
     free(lost);
 }
 
-void edge_response_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out)
+/* Passes the result of a mark to each request that still waits for it. */
+static void finish_mark(const mesh_turn *turn, edge_core *core, const edge_media_use *use, bool is_written)
 {
-    const mesh_turn turn = { now, out, core->arena };
-    edge_request *r = edge_pending_find(core, named->corr);
-    if (r != NULL && r->n_unmarked > 0 &&
-        --r->n_unmarked == 0) { /* the request still exists, and all of its attachments are now marked as in use */
+    mesh_buf waiting = edge_media_marks_finish(core->marks, use);
+    const uint64_t *corrs = (const void *)waiting.data;
+    for (size_t i = 0; i < waiting.size / sizeof *corrs; i++) {
+        edge_request *r = edge_pending_find(core, corrs[i]);
+        if (r == NULL || r->n_unmarked == 0) {
+            continue;
+        }
         mesh_arena_reset(core->arena);
-        edge_pending_release(&turn, core, r->session);
+        if (!is_written) {
+            cancel_unsent(turn, core, r);
+        } else if (--r->n_unmarked == 0) {
+            edge_pending_release(turn, core, r->session);
+        }
     }
+    mesh_buf_fini(&waiting);
 }
 
-void edge_response_not_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out)
+void edge_response_marked(edge_core *core, const edge_media_use *use, mesh_time now, mesh_out *out)
 {
-    const mesh_turn turn = { now, out, core->arena };
-    edge_request *r = edge_pending_find(core, named->corr);
-    if (r != NULL && r->unsent) {
-        mesh_arena_reset(core->arena);
-        cancel_unsent(&turn, core, r);
-    }
+    finish_mark(&(mesh_turn){ now, out, core->arena }, core, use, true);
+}
+
+void edge_response_not_marked(edge_core *core, const edge_media_use *use, mesh_time now, mesh_out *out)
+{
+    finish_mark(&(mesh_turn){ now, out, core->arena }, core, use, false);
 }

@@ -13,8 +13,8 @@ void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer);
 
 /* Called when an attachment has been marked as in use, which protects it from garbage collection. A message waits until
  * all of its attachments are marked. After the last one, this function sends the message to the router. */
-void edge_response_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out);
-/* Called when marking an attachment failed. The message is not sent, and the client gets FAULT_UNAVAILABLE. */
-void edge_response_not_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out);
+void edge_response_marked(edge_core *core, const edge_media_use *use, mesh_time now, mesh_out *out);
+/* Called when marking an attachment failed. Its messages are not sent, and their clients get FAULT_UNAVAILABLE. */
+void edge_response_not_marked(edge_core *core, const edge_media_use *use, mesh_time now, mesh_out *out);
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "edge/limit/daily_quota.h"
+#include "edge/media/media_marks.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
@@ -286,11 +287,13 @@ bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core,
         return false;
     }
     const Mesh__Msg *sent = edge_pending_unpack(turn, r);
+    const edge_attachments_waiter waiter = { r->session, r->corr, &r->n_unmarked };
     for (size_t i = 0; !is_absent && i < msg->page->n_entries; i++) {
         const Mesh__Entry *entry = msg->page->entries[i];
-        if (entry->seq == sent->send_more->forwarded->seq) {
-            r->n_unmarked +=
-                edge_attachments_files(core, r->corr, sent->send_more, entry->attachments, entry->n_attachments);
+        if (entry->seq == sent->send_more->forwarded->seq &&
+            !edge_attachments_files(core, waiter, sent->send_more, entry->attachments, entry->n_attachments)) {
+            r->peer = MESH_NO_PEER;
+            return true;
         }
     }
     r->n_unmarked--;
@@ -309,13 +312,23 @@ static bool shift(mesh_buf *list, void *to, size_t size)
     return true;
 }
 
-bool edge_handle_media_next(edge_core *core, edge_media_pending_use *named)
+static bool is_waiting(const void *core, uint64_t corr)
 {
-    if (!shift(&core->files_to_mark, named, sizeof *named)) {
+    return edge_pending_find(core, corr) != NULL;
+}
+
+bool edge_handle_media_has_next(const edge_core *core)
+{
+    return edge_media_marks_has_next(core->marks);
+}
+
+bool edge_handle_media_next(edge_core *core, edge_media_use *use)
+{
+    if (!edge_media_marks_next(core->marks, is_waiting, core, use)) {
         return false;
     }
     bool finalized = mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1;
-    named->use.escaping = finalized ? EDGE_MEDIA_ESCAPE_UNSAFE : EDGE_MEDIA_ESCAPE_BACKSLASH;
+    use->escaping = finalized ? EDGE_MEDIA_ESCAPE_UNSAFE : EDGE_MEDIA_ESCAPE_BACKSLASH;
     return true;
 }
 

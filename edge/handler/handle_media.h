@@ -26,7 +26,8 @@ const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *c
                                        const Client__Send *send, int *expired);
 /* Before the edge sends r, a request to forward a message, it reads the original message. This function handles the
  * store's response, msg, and queues the original's attachments to be marked as in use. It sets r->peer to the router
- * for r, or to MESH_NO_PEER if that router is down. Returns false if the read failed, in which case r fails too. */
+ * for r, or to MESH_NO_PEER if that router is down or the queue is full. Returns false if the read failed, in which
+ * case r fails too. */
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg);
 
 /* ---- for the I/O layer ---- */
@@ -36,8 +37,10 @@ void edge_handle_media_open(edge_core *core, const edge_media *media);
 /* Sets the clock for file timestamps, which replaces the edge's own clock (edge/media/media_clock.h). */
 void edge_handle_media_set_clock(edge_core *core, mesh_time calendar);
 
-/* Gets the next file to mark as in use. Returns false if there is none. */
-bool edge_handle_media_next(edge_core *core, edge_media_pending_use *named);
+/* Gets the next file to mark as in use. Returns false if there is none. The caller must report every result with
+ * edge_response_marked or edge_response_not_marked. */
+bool edge_handle_media_next(edge_core *core, edge_media_use *use);
+bool edge_handle_media_has_next(const edge_core *core); /* false if edge_handle_media_next would find nothing */
 
 typedef struct edge_media_use_result { /* result of a file usage query */
     uint64_t corr;

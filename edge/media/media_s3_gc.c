@@ -57,7 +57,7 @@ static void log_failure(edge_media_s3_gc *b, const mesh_s3_call *call)
 static long run(edge_media_s3_gc *b, mesh_s3_call *call, mesh_s3_request request)
 {
     sign(b, call, request);
-    mesh_s3_client_run(b->sweeps, call, 1);
+    mesh_s3_client_run(b->sweeps, call);
     if (call->err != MESH_IO) {
         return call->status;
     }
@@ -146,24 +146,41 @@ static bool next_object(edge_media_s3_gc *b, listing *l)
 
 /* ---- recording references ---- */
 
-void edge_media_s3_gc_mark(edge_media_s3_gc *b, const edge_media_pending_use *named, size_t n, mesh_err *errs)
+typedef struct marker {
+    mesh_s3_call call; /* must be first: the client returns a pointer to it */
+    edge_media_use use;
+} marker;
+
+void edge_media_s3_gc_start_mark(edge_media_s3_gc *b, const edge_media_use *use)
 {
-    mesh_s3_call *calls = mesh_alloc(n * sizeof *calls);
-    for (size_t i = 0; i < n; i++) {
-        char name[MESH_S3_NAME_SIZE];
-        edge_media_s3_list_put_use(&named[i].use, name);
-        calls[i].body = (mesh_slice){ (const uint8_t *)"", 0 };
-        sign(b, &calls[i], (mesh_s3_request){ .method = "PUT", .name = name });
-    }
-    mesh_s3_client_run(b->marks, calls, n);
-    for (size_t i = 0; i < n; i++) {
-        errs[i] = calls[i].err;
-        if (errs[i] != MESH_OK && (i == 0 || errs[i - 1] == MESH_OK)) {
-            log_failure(b, &calls[i]);
+    char name[MESH_S3_NAME_SIZE];
+    marker *m = mesh_alloc(sizeof *m);
+    m->use = *use;
+    m->call.body = (mesh_slice){ (const uint8_t *)"", 0 };
+    edge_media_s3_list_put_use(use, name);
+    sign(b, &m->call, (mesh_s3_request){ .method = "PUT", .name = name });
+    mesh_s3_client_start(b->marks, &m->call);
+}
+
+size_t edge_media_s3_gc_await_marks(edge_media_s3_gc *b, edge_media_use *uses, mesh_err *errs, size_t max)
+{
+    size_t n = 0;
+    mesh_s3_client_wait(b->marks);
+    for (marker *m; n < max && (m = (marker *)mesh_s3_client_take(b->marks)) != NULL; n++) {
+        uses[n] = m->use;
+        errs[n] = m->call.err;
+        if (errs[n] != MESH_OK && (n == 0 || errs[n - 1] == MESH_OK)) {
+            log_failure(b, &m->call);
         }
-        mesh_s3_call_fini(&calls[i]);
+        mesh_s3_call_fini(&m->call);
+        free(m);
     }
-    free(calls);
+    return n;
+}
+
+void edge_media_s3_gc_wake_marks(edge_media_s3_gc *b)
+{
+    mesh_s3_client_wake(b->marks);
 }
 
 /* ---- one file ---- */

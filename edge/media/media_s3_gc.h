@@ -14,8 +14,8 @@
  * loses no progress. It is harmless if two edges scan the same range. Immediately before deleting a file, the edge
  * lists that file's objects again.
  *
- * Functions that access the bucket are blocking. edge/media_gc.c calls them from two threads: one for
- * edge_media_s3_gc_mark and one for the rest. */
+ * Functions that access the bucket are blocking. edge/media_gc.c calls them from two threads: one for the markers and
+ * one for the rest. */
 #ifndef EDGE_MEDIA_S3_GC_H
 #define EDGE_MEDIA_S3_GC_H
 
@@ -40,9 +40,13 @@ void edge_media_s3_gc_set_credentials(edge_media_s3_gc *bucket, const mesh_s3 *s
 void edge_media_s3_gc_abort(edge_media_s3_gc *bucket); /* aborts current and future requests */
 bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 
-/* Records n message-to-file references by creating marker objects in the bucket. Sets errs[i] to MESH_OK or MESH_IO for
- * each reference. */
-void edge_media_s3_gc_mark(edge_media_s3_gc *bucket, const edge_media_pending_use *named, size_t n, mesh_err *errs);
+/* Starts to record a message-to-file reference by creating a marker object in the bucket. The caller must collect every
+ * result with edge_media_s3_gc_await_marks, also after edge_media_s3_gc_abort. */
+void edge_media_s3_gc_start_mark(edge_media_s3_gc *bucket, const edge_media_use *use);
+/* Runs the started writes until one ends, or another thread calls edge_media_s3_gc_wake_marks. Returns up to `max`
+ * references whose writes have ended, and sets errs[i] to MESH_OK or MESH_IO for each. */
+size_t edge_media_s3_gc_await_marks(edge_media_s3_gc *bucket, edge_media_use *uses, mesh_err *errs, size_t max);
+void edge_media_s3_gc_wake_marks(edge_media_s3_gc *bucket);
 /* Reads the next batch of the messages that reference a file, starting after the reference `last`. Sets
  * file->is_unreadable if the request to the bucket fails. */
 void edge_media_s3_gc_read(edge_media_s3_gc *bucket, const edge_media_use *last, edge_media_metadata *file);

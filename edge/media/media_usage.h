@@ -22,12 +22,6 @@
 #include "edge/media/media_dir.h"
 #include "edge/media/media_retention.h"
 
-typedef struct edge_media_pending_use { /* a message's reference to a file, waiting to be recorded */
-    /* correlation ID of the request that waits until the reference is recorded */
-    uint64_t corr;
-    edge_media_use use;
-} edge_media_pending_use;
-
 /* Records that a message uses a file, and syncs the record to disk. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use);
 /* Deletes expired and unreferenced files from one subdirectory. Returns the number of deleted files. */

@@ -32,7 +32,7 @@ struct edge_core {
     const struct edge_media *media; /* NULL if file storage is disabled */
     /* Clock for the timestamps of uploaded files. If its `wall` is 0, the system clock is used instead. */
     mesh_time media_clock;
-    mesh_buf files_to_mark; /* queue of edge_media_pending_use: attachments to mark as in use */
+    struct edge_media_marks *marks; /* attachments to mark as in use: edge/media/media_marks.h */
     /* Queue of edge_media_use_result: the stores' responses on whether a message still uses a file. */
     mesh_buf file_use_results;
     mesh_buf owner_verdicts; /* queue of edge_media_verdict */

@@ -4,21 +4,21 @@
 #include <stdio.h>
 
 #include "edge/media/media.h"
+#include "edge/media/media_marks.h"
 #include "edge/session/core_state.h"
 
-static unsigned queue_files(edge_core *core, uint64_t corr, const edge_media_use *by, Mesh__Attachment *const *files,
-                            size_t n)
+static bool queue_files(edge_core *core, edge_attachments_waiter waiter, edge_media_use *use,
+                        Mesh__Attachment *const *files, size_t n)
 {
-    unsigned named = 0;
     for (size_t i = 0; i < n; i++) {
-        edge_media_pending_use one = { .corr = corr, .use = *by };
-        if (edge_media_ref_id(files[i]->ref, one.use.id) && edge_media_is_tracked(core->media, one.use.id)) {
-            mesh_buf_put(&core->files_to_mark, &one,
-                         core->files_to_mark.size < EDGE_ATTACHMENTS_QUEUE_MAX * sizeof one ? sizeof one : 0);
-            named++;
+        if (edge_media_ref_id(files[i]->ref, use->id) && edge_media_is_tracked(core->media, use->id)) {
+            if (!edge_media_marks_add(core->marks, use, waiter.corr, waiter.session->user, waiter.session->key_user)) {
+                return false;
+            }
+            (*waiter.n_unmarked)++;
         }
     }
-    return named;
+    return true;
 }
 
 static edge_media_use use_by(const char *chat, const char *sender, const char *client_msg_id)
@@ -30,41 +30,42 @@ static edge_media_use use_by(const char *chat, const char *sender, const char *c
     return use;
 }
 
-unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send *send, Mesh__Attachment *const *files,
-                                size_t n)
+bool edge_attachments_files(edge_core *core, edge_attachments_waiter waiter, const Mesh__Send *send,
+                            Mesh__Attachment *const *files, size_t n)
 {
     if (n == 0 || send->expired) {
-        return 0;
+        return true;
     }
-    const edge_media_use by = use_by(send->chat, send->user, send->client_msg_id);
-    return queue_files(core, corr, &by, files, n);
+    edge_media_use use = use_by(send->chat, send->user, send->client_msg_id);
+    return queue_files(core, waiter, &use, files, n);
 }
 
-static unsigned queue_avatar(edge_core *core, uint64_t corr, const Mesh__ChatEdit *edit)
+static bool queue_avatar(edge_core *core, edge_attachments_waiter waiter, const Mesh__ChatEdit *edit)
 {
-    const edge_media_use by = use_by(edit->chat, edit->user, edit->client_msg_id);
-    return queue_files(core, corr, &by, &edit->picture, edit->picture != NULL && !edit->expired);
+    edge_media_use use = use_by(edit->chat, edit->user, edit->client_msg_id);
+    return queue_files(core, waiter, &use, &edit->picture, edit->picture != NULL && !edit->expired);
 }
 
-unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *msg)
+bool edge_attachments_all(edge_core *core, edge_attachments_waiter waiter, const Mesh__Msg *msg)
 {
-    unsigned named = 0;
     switch (msg->body_case) {
     case MESH__MSG__BODY_SEND:
     case MESH__MSG__BODY_SEND_MORE:
     case MESH__MSG__BODY_SEND_PAST:
     case MESH__MSG__BODY_SEND_JUDGED:
-        return edge_attachments_files(core, corr, msg->send, msg->send->attachments, msg->send->n_attachments);
+        return edge_attachments_files(core, waiter, msg->send, msg->send->attachments, msg->send->n_attachments);
     case MESH__MSG__BODY_SEND_MANY:
         for (size_t i = 0; i < msg->send_many->n_sends; i++) {
             const Mesh__Send *send = msg->send_many->sends[i];
-            named += edge_attachments_files(core, corr, send, send->attachments, send->n_attachments);
+            if (!edge_attachments_files(core, waiter, send, send->attachments, send->n_attachments)) {
+                return false;
+            }
         }
-        return named;
+        return true;
     case MESH__MSG__BODY_CHAT_EDIT_MORE:
-        return queue_avatar(core, corr, msg->chat_edit);
+        return queue_avatar(core, waiter, msg->chat_edit);
     default:
-        return 0;
+        return true;
     }
 }
 

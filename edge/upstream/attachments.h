@@ -3,22 +3,22 @@
 #ifndef EDGE_ATTACHMENTS_H
 #define EDGE_ATTACHMENTS_H
 
-#include "edge/common/types.h"
-#include "edge/media/media_usage.h"
+#include "edge/session/session.h"
 #include "mesh/wire.h"
 
-/* Maximum number of files waiting to be marked as in use. The queue fills if the disk or object storage stalls, and
- * further files are then left unmarked. A message is not sent until its files are marked, so it times out and the
- * client retries. */
-#define EDGE_ATTACHMENTS_QUEUE_MAX 4096
+typedef struct edge_attachments_waiter { /* the request that waits for the marks */
+    const edge_session *session;
+    uint64_t corr;
+    unsigned *n_unmarked; /* incremented for each queued file */
+} edge_attachments_waiter;
 
-/* Queues the files that msg references to be marked as in use. `corr` is the correlation ID of the request that waits
- * for them. Returns the number of files that must be marked. */
-unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *msg);
+/* Queues the files that msg references to be marked as in use. Returns false if the queue is full
+ * (edge/media/media_marks.h). The caller must then fail the request. */
+bool edge_attachments_all(edge_core *core, edge_attachments_waiter waiter, const Mesh__Msg *msg);
 /* Queues the n `files` to be marked as in use by the message `send`. The files are a separate argument because a
- * forwarded message inherits them from its original. `corr` and the result are as in edge_attachments_all. */
-unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send *send, Mesh__Attachment *const *files,
-                                size_t n);
+ * forwarded message inherits them from its original. Otherwise like edge_attachments_all. */
+bool edge_attachments_files(edge_core *core, edge_attachments_waiter waiter, const Mesh__Send *send,
+                            Mesh__Attachment *const *files, size_t n);
 /* If msg forwards a message, returns the location of the original, whose attachments the copy inherits. Returns NULL
  * if msg is not a forward or file storage is disabled. */
 const Mesh__Forwarded *edge_attachments_forward_source(const edge_core *core, const Mesh__Msg *msg);

@@ -135,6 +135,7 @@ void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *
         Mesh__Msg *msg = edge_pending_unpack(turn, r);
         r->unsent = false;
         s->n_unsent--;
+        edge_load_shed_add(core->load_shed, r->shard, turn->now.mono);
         mesh_buf_fini(&r->packed);
         r->sent_at = turn->now.mono; /* restart the timeout */
         r->deadline = turn->now.mono + core->ttl_ms;
@@ -142,6 +143,15 @@ void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *
         TAILQ_INSERT_TAIL(&core->waiting, r, age);
         put(turn, core, r, msg, msg->key);
     }
+}
+
+/* A request that waits for the file storage is no load on its shard. If it counted as such, a slow bucket would make
+ * the edge shed the requests of all users. */
+static void set_unsent(edge_core *core, edge_request *r)
+{
+    r->unsent = true;
+    r->session->n_unsent++;
+    edge_load_shed_close(core->load_shed, r->shard);
 }
 
 static void set_postponed(edge_core *core, edge_request *r)
@@ -207,9 +217,15 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     }
     if (!waits) {
         start_waiting(turn, core, r);
-        r->n_unmarked = edge_attachments_all(core, r->corr, msg) + (copied != NULL);
-        r->unsent = r->n_unmarked > 0 || is_behind;
-        s->n_unsent += r->unsent;
+        r->n_unmarked = copied != NULL;
+        if (!edge_attachments_all(core, (edge_attachments_waiter){ s, r->corr, &r->n_unmarked }, msg)) {
+            edge_pending_remove(core, r);
+            *refused_p = FAULT_UNAVAILABLE;
+            return NULL;
+        }
+        if (r->n_unmarked > 0 || is_behind) {
+            set_unsent(core, r);
+        }
     }
     if (is_read || r->unsent) {
         msg->key = (char *)(uintptr_t)key;
@@ -235,7 +251,9 @@ static void stop_waiting(edge_core *core, edge_request *r)
     }
     TAILQ_REMOVE(&core->waiting, r, age);
     count_waiting(core, false);
-    edge_load_shed_close(core->load_shed, r->shard);
+    if (!r->unsent) {
+        edge_load_shed_close(core->load_shed, r->shard);
+    }
     if (r->resumed) {
         r->resumed = r->session->read_resumed = false;
     }

@@ -46,7 +46,8 @@ struct edge_request {
  * for the edge's own requests, which subscribe the session to its inbox or read the user's state.
  *
  * Returns NULL if the request is rejected, and sets *refused_p to the reason:
- * - FAULT_UNAVAILABLE: the router is down, or msg is a write and the edge has just stalled (edge/session/stall.h).
+ * - FAULT_UNAVAILABLE: the router is down, msg is a write and the edge has just stalled (edge/session/stall.h), or too
+ *   many attachments wait to be marked as in use (edge/media/media_marks.h).
  * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). Inbox subscriptions are exempt from this check.
  *
  * Sending can be deferred. A read may be postponed (edge/upstream/backpressure.h). A message with attachments waits

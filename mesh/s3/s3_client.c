@@ -1,10 +1,11 @@
-/* Sends batches of requests to S3-compatible storage with libcurl. */
+/* Sends concurrent requests to S3-compatible storage with libcurl. */
 #include "mesh/s3/s3_client.h"
 
 #include <assert.h>
 #include <curl/curl.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/queue.h>
 
 #include "mesh/alloc.h"
 #include "mesh/backoff.h"
@@ -22,9 +23,12 @@ struct mesh_s3_client {
     const atomic_bool *give_up;
     const char *ca_file;
     bool is_trial;
+    atomic_bool woken;
+    TAILQ_HEAD(, transfer) running, over;
 };
 
 typedef struct transfer {
+    TAILQ_ENTRY(transfer) link;
     mesh_s3_call *call;
     CURL *easy; /* NULL between attempts */
     mesh_curl_request request;
@@ -110,11 +114,16 @@ static unsigned read_result(const transfer *t, CURLcode result)
                              theirs > 0 ? (long)(mesh_clock_now().wall / 1000 - theirs) : 0);
 }
 
-/* Ends the attempts that have a result, and schedules their retries. Returns the number of calls that are over. */
-static size_t collect(mesh_s3_client *http)
+static void finish(mesh_s3_client *http, transfer *t)
+{
+    TAILQ_REMOVE(&http->running, t, link);
+    TAILQ_INSERT_TAIL(&http->over, t, link);
+}
+
+/* Ends the attempts that have a result, and schedules their retries. */
+static void collect(mesh_s3_client *http)
 {
     int left;
-    size_t over = 0;
     for (const CURLMsg *message; (message = curl_multi_info_read(http->multi, &left)) != NULL;) {
         transfer *t;
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&t);
@@ -122,47 +131,86 @@ static size_t collect(mesh_s3_client *http)
         if (t->attempts < read_result(t, message->data.result) && now + 2 * pause < t->deadline) {
             t->start_at = now + pause - (mesh_ms)(mesh_rand_seed() % (uint64_t)(pause / 2));
         } else {
-            over++;
+            finish(http, t);
         }
         end(http, t);
     }
-    return over;
 }
 
-static void run_some(mesh_s3_client *http, mesh_s3_call *calls, size_t n)
+/* Begins the attempts that are due, and waits for the network or the next one. Returns false if libcurl fails. */
+static bool step(mesh_s3_client *http)
 {
-    transfer transfers[MESH_S3_CLIENT_AT_ONCE];
-    size_t open = 0;
     int running;
-    for (size_t i = 0; i < n; i++) {
-        const bool refused = http->is_trial && strcmp(calls[i].method, "GET") != 0;
-        const mesh_ms timeout = calls[i].timeout_ms > 0 ? calls[i].timeout_ms : MESH_S3_CLIENT_ANSWER_MS;
-        transfers[i] = (transfer){ .call = &calls[i], .deadline = mesh_clock_now().mono + timeout };
-        transfers[i].start_at = refused ? MESH_NEVER : 0;
-        fail(&calls[i], "cancelled", refused ? "a trial copy (cluster.trial) only reads" : "the node is stopping");
-        open += !refused;
-    }
-    while (open > 0 && !atomic_load(http->give_up)) {
-        mesh_ms now = mesh_clock_now().mono, wake_at = now + ABORT_CHECK_MS;
-        for (size_t i = 0; i < n; i++) {
-            wake_at = mesh_earlier(wake_at, mesh_later(transfers[i].start_at, now));
-            if (transfers[i].start_at <= now) {
-                begin(http, &transfers[i], now);
-            }
+    mesh_ms now = mesh_clock_now().mono, wake_at = now + ABORT_CHECK_MS;
+    for (transfer *t = TAILQ_FIRST(&http->running); t != NULL; t = TAILQ_NEXT(t, link)) {
+        wake_at = mesh_earlier(wake_at, mesh_later(t->start_at, now));
+        if (t->start_at <= now) {
+            begin(http, t, now);
         }
-        curl_multi_poll(http->multi, NULL, 0, (int)(wake_at - now), NULL);
-        open = curl_multi_perform(http->multi, &running) == CURLM_OK ? open - collect(http) : 0;
     }
-    for (size_t i = 0; i < n; i++) {
-        end(http, &transfers[i]);
+    curl_multi_poll(http->multi, NULL, 0, (int)(wake_at - now), NULL);
+    bool works = curl_multi_perform(http->multi, &running) == CURLM_OK;
+    collect(http);
+    return works;
+}
+
+static void cancel_all(mesh_s3_client *http)
+{
+    for (transfer *t; (t = TAILQ_FIRST(&http->running)) != NULL;) {
+        end(http, t);
+        fail(t->call, "cancelled", "the node is stopping");
+        finish(http, t);
     }
 }
 
-void mesh_s3_client_run(mesh_s3_client *http, mesh_s3_call *calls, size_t n)
+void mesh_s3_client_start(mesh_s3_client *http, mesh_s3_call *call)
 {
-    for (size_t i = 0; i < n; i += MESH_S3_CLIENT_AT_ONCE) {
-        run_some(http, calls + i, mesh_min(n - i, MESH_S3_CLIENT_AT_ONCE));
+    transfer *t = mesh_alloc(sizeof *t);
+    t->call = call;
+    t->deadline = mesh_clock_now().mono + (call->timeout_ms > 0 ? call->timeout_ms : MESH_S3_CLIENT_ANSWER_MS);
+    TAILQ_INSERT_TAIL(&http->running, t, link);
+    if (http->is_trial && strcmp(call->method, "GET") != 0) {
+        fail(call, "cancelled", "a trial copy (cluster.trial) only reads");
+        finish(http, t);
     }
+}
+
+void mesh_s3_client_wait(mesh_s3_client *http)
+{
+    /* At least one step, so that a stream of wake-ups cannot stall the running calls. */
+    for (bool woken = false; !woken && !TAILQ_EMPTY(&http->running) && TAILQ_EMPTY(&http->over);) {
+        if (atomic_load(http->give_up) || !step(http)) {
+            cancel_all(http);
+        }
+        woken = atomic_exchange(&http->woken, false);
+    }
+}
+
+void mesh_s3_client_wake(mesh_s3_client *http)
+{
+    if (!atomic_exchange(&http->woken, true)) {
+        curl_multi_wakeup(http->multi);
+    }
+}
+
+mesh_s3_call *mesh_s3_client_take(mesh_s3_client *http)
+{
+    transfer *t = TAILQ_FIRST(&http->over);
+    if (t == NULL) {
+        return NULL;
+    }
+    mesh_s3_call *call = t->call;
+    TAILQ_REMOVE(&http->over, t, link);
+    free(t);
+    return call;
+}
+
+void mesh_s3_client_run(mesh_s3_client *http, mesh_s3_call *call)
+{
+    mesh_s3_client_start(http, call);
+    mesh_s3_client_wait(http);
+    const mesh_s3_call *over = mesh_s3_client_take(http);
+    assert(over == call);
 }
 
 mesh_s3_client *mesh_s3_client_new(const mesh_s3 *s3, const atomic_bool *give_up)
@@ -171,6 +219,8 @@ mesh_s3_client *mesh_s3_client_new(const mesh_s3 *s3, const atomic_bool *give_up
     http->give_up = give_up;
     http->ca_file = s3->ca_file;
     http->is_trial = s3->is_trial;
+    TAILQ_INIT(&http->running);
+    TAILQ_INIT(&http->over);
     http->multi = curl_multi_init();
     assert(http->multi);
     return http;

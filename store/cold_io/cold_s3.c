@@ -26,7 +26,7 @@ static bool send_request(exchange *x, mesh_s3_request request)
         return false;
     }
     mesh_s3_call_sign(&x->call, &x->s3, request);
-    mesh_s3_client_run(x->client, &x->call, 1);
+    mesh_s3_client_run(x->client, &x->call);
     return x->call.err == MESH_OK;
 }
 

@@ -109,7 +109,7 @@ static void turn_edge(void)
         (void)snprintf(job->new_hash, sizeof job->new_hash, "%s", EDGE_PASSWORD_DUMMY_HASH);
         edge_login_job_done(cluster.edge, &job, cluster.now, cluster.out);
     }
-    for (edge_media_pending_use use; edge_handle_media_next(cluster.edge, &use);) {
+    for (edge_media_use use; edge_handle_media_next(cluster.edge, &use);) {
         edge_response_marked(cluster.edge, &use, cluster.now, cluster.out);
     }
     for (edge_reply reply; edge_api_request_next(cluster.edge, cluster.now, cluster.out, &reply);) {

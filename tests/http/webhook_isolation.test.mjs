@@ -3,8 +3,8 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { Api } from '../lib/cold.mjs';
 
 const CONCURRENCY = 2;
 const BEFORE_TIMEOUT_MS = 12000; // a hanging request frees its connection after 20 s
@@ -32,9 +32,9 @@ test('a hanging webhook does not use the connections of another one on its host'
   appendFileSync(join(cluster.data, 'cluster.conf'), `hook\n${hook('hangs')}${hook('works')}`);
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
-  const ann = new Api(cluster, cluster.token('ann'));
+  const ann = cluster.token('ann');
   for (let sent = 1; sent <= CONCURRENCY + 1; sent++) {
-    await ann.call('send', { to: `user${sent}`, client_msg_id: 'm', body: 'hi' });
+    await callApi(cluster, ann, 'send', { to: `user${sent}`, client_msg_id: 'm', body: 'hi' });
     await until('the working webhook is called', () => calls['/works'] >= sent, BEFORE_TIMEOUT_MS);
     await until('the hanging webhook is called', () => calls['/hangs'] >= Math.min(sent, CONCURRENCY));
   }

@@ -1,5 +1,7 @@
 /* Tests garbage collection of files, in which the edge asks the stores whether the referencing messages still exist. */
 #include "edge/media/media_clock.h"
+#include "edge/media/media_marks.h"
+#include "edge/media/media_usage.h"
 #include "edge/media_gc.h"
 #include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
@@ -276,7 +278,10 @@ static void unblock(const edge_media_dir *dir)
 EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
 {
     world *w = *state;
-    edge_media_pending_use named = { .use = { .id = "00000000000000000000000000000000", .chat = { "default/c1" } } };
+    const edge_media_use use = { .id = "00000000000000000000000000000000", .chat = { "default/c1" } };
+    const edge_session_id id = login(w);
+    send_json(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"m\",\"body\":\"b\"}");
+    edge_request *r = edge_pending_find(w->core, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->corr);
     place *p = begin(w);
     const edge_media_dir *dir = edge_media_get_dir(p->media);
     block(dir);
@@ -284,7 +289,8 @@ EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
     (void)edge_media_gc_turn(p->keep, now);
     uv_run(&p->uv, UV_RUN_ONCE);
     assert_true(give_verdict(w, p, now));
-    mesh_buf_put(&w->core->files_to_mark, &named, sizeof named);
+    r->n_unmarked++;
+    assert_true(edge_media_marks_add(w->core->marks, &use, r->corr, "default/alice", NULL));
     bool is_marked = false;
     for (int i = 0; i < 4000 && !is_marked; i++) {
         (void)edge_media_gc_turn(p->keep, now);

@@ -2,6 +2,8 @@
  * before its message is forwarded. */
 #include "edge/core/response.h"
 #include "edge/handler/handle_media.h"
+#include "edge/limit/load_shed.h"
+#include "edge/media/media_marks.h"
 #include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
 
@@ -131,9 +133,9 @@ EDGE_TEST(attachment_must_match_its_upload)
 
 /* Simulates the disk write that marks a file as used by a message. Takes the next pending write from the queue, reports
  * it to the core as complete, and returns it. */
-static edge_media_pending_use mark(world *w)
+static edge_media_use mark(world *w)
 {
-    edge_media_pending_use named;
+    edge_media_use named;
     assert_mesh_idle(w);
     assert_true(edge_handle_media_next(w->core, &named));
     edge_response_marked(w->core, &named, w->now, w->out);
@@ -197,13 +199,13 @@ EDGE_TEST(message_is_forwarded_after_its_file_is_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
-    edge_media_pending_use other;
+    edge_media_use other;
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
     send_file(w, id, "c1", ref, 9);
-    edge_media_pending_use named = mark(w);
-    assert_use(&named.use, ref);
+    edge_media_use named = mark(w);
+    assert_use(&named, ref);
     assert_false(edge_handle_media_next(w->core, &other));
     respond_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
     assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
@@ -219,7 +221,7 @@ EDGE_TEST(message_is_rejected_if_its_file_cannot_be_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
-    edge_media_pending_use named;
+    edge_media_use named;
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
@@ -237,19 +239,27 @@ static void send_text(world *w, edge_session_id id, const char *text)
               text);
 }
 
+static void send_numbered(world *w, edge_session_id id, const char *ref, int number)
+{
+    send_json(w, id,
+              "{\"id\":6,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"m%d\","
+              "\"attachments\":[{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}]}",
+              number, ref);
+}
+
 /* A message with an attachment waits until its file is marked as used. Later messages, such as a comment on an image,
  * must wait behind it. */
 EDGE_TEST(later_messages_do_not_overtake_an_attachment)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
-    edge_media_pending_use lost;
+    edge_media_use lost;
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
     send_file(w, id, "c1", ref, 9);
     send_text(w, id, "nice");
-    send_file(w, id, "c1", ref, 9);
+    send_numbered(w, id, ref, 2);
     send_text(w, id, "last");
     (void)mark(w);
     assert_int_equal(edge_collect(w), 2);
@@ -262,27 +272,69 @@ EDGE_TEST(later_messages_do_not_overtake_an_attachment)
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
 }
 
-/* A message with a file waits until the file is marked as used on disk. The queue of these disk writes is limited. If a
- * stalled disk fills the queue, further messages with files are not sent to the store. */
-EDGE_TEST(pending_marks_are_limited)
+/* Fills the share of the test's user with marks whose requests are gone. */
+static void fill_share(world *w)
+{
+    const edge_media_use use = { .id = "other" };
+    for (size_t i = 0; i < EDGE_MEDIA_MARKS_USER_MAX; i++) {
+        assert_true(edge_media_marks_add(w->core->marks, &use, 0, "default/alice", NULL));
+    }
+}
+
+EDGE_TEST(message_is_rejected_at_once_if_too_many_marks_wait)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
-    edge_media_pending_use named = { .corr = 0 };
+    edge_media_use named;
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
-    for (size_t i = 0; i < EDGE_ATTACHMENTS_QUEUE_MAX; i++) {
-        mesh_buf_put(&w->core->files_to_mark, &named, sizeof named);
-    }
+    fill_share(w);
     send_file(w, id, "c1", ref, 9);
-    size_t n = 0;
-    while (edge_handle_media_next(w->core, &named)) {
-        edge_response_marked(w->core, &named, w->now, w->out);
-        n++;
+    assert_error(w, id, 6, FAULT_UNAVAILABLE);
+    assert_false(edge_handle_media_next(w->core, &named));
+    send_file(w, id, "c1", ref, 9);
+    (void)mark(w);
+    (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
+}
+
+EDGE_TEST(retries_share_one_mark_and_its_result)
+{
+    world *w = *state;
+    char ref[EDGE_MEDIA_REF_SIZE];
+    edge_media_use named, other;
+    begin(w);
+    edge_session_id first = login(w), second = login(w);
+    upload(w, first, ref);
+    send_file(w, first, "c1", ref, 9);
+    assert_true(edge_handle_media_next(w->core, &named));
+    send_file(w, second, "c1", ref, 9);
+    assert_false(edge_handle_media_next(w->core, &other));
+    edge_response_not_marked(w->core, &named, w->now, w->out);
+    assert_error(w, first, 6, FAULT_UNAVAILABLE);
+    assert_error(w, second, 6, FAULT_UNAVAILABLE);
+
+    send_file(w, first, "c1", ref, 9);
+    send_file(w, second, "c1", ref, 9);
+    (void)mark(w);
+    assert_int_equal(edge_collect(w), 2);
+}
+
+EDGE_TEST(messages_that_wait_for_marks_do_not_cause_load_shedding)
+{
+    world *w = *state;
+    char ref[EDGE_MEDIA_REF_SIZE];
+    begin(w);
+    w->core->rate = w->core->burst = 10000;
+    edge_session_id slow = login(w), other = login(w);
+    upload(w, slow, ref);
+    for (int i = 0; i < EDGE_LOAD_SHED_MIN; i++) {
+        send_numbered(w, slow, ref, i);
     }
-    assert_int_equal(n, EDGE_ATTACHMENTS_QUEUE_MAX);
-    assert_mesh_idle(w);
+    assert_string_equal(read_output(w, slow), "");
+    (void)advance_clock(w, 2 * EDGE_LOAD_SHED_SLOW);
+    send_text(w, other, "hello");
+    (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
 }
 
 EDGE_TEST(files_of_imported_messages_are_marked)
@@ -299,8 +351,8 @@ EDGE_TEST(files_of_imported_messages_are_marked)
               "1546300800000,"
               "\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}]}]}",
               ref);
-    const edge_media_pending_use named = mark(w);
-    assert_use(&named.use, ref);
+    const edge_media_use named = mark(w);
+    assert_use(&named, ref);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MANY);
 }
 
@@ -345,13 +397,27 @@ EDGE_TEST(forward_is_sent_after_its_files_are_marked)
     send_forward(w, id);
     respond_with_original(w, ref);
     send_json(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"n\",\"body\":\"nice\"}");
-    const edge_media_pending_use named = mark(w);
-    assert_use(&named.use, ref);
+    const edge_media_use named = mark(w);
+    assert_use(&named, ref);
     assert_int_equal(edge_collect(w), 2);
     assert_string_equal(w->sent[0].msg->send_more->forwarded->chat, "default/c2");
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "n");
     respond_sent(w, w->sent[0].msg);
     assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
+}
+
+EDGE_TEST(forward_is_rejected_if_too_many_marks_wait)
+{
+    world *w = *state;
+    char ref[EDGE_MEDIA_REF_SIZE];
+    begin(w);
+    edge_session_id id = login(w);
+    upload(w, id, ref);
+    send_forward(w, id);
+    fill_share(w);
+    respond_with_original(w, ref);
+    assert_error(w, id, 6, FAULT_UNAVAILABLE);
+    assert_mesh_idle(w);
 }
 
 /* The request may be a retry: an earlier attempt may have stored the forwarded copy while the original still existed.
