@@ -277,10 +277,12 @@ static int set_up_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
     return CURL_SOCKOPT_OK;
 }
 
-static void set_connection(CURL *easy)
+static void set_connection(CURL *easy, const char *url)
 {
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS);
-    curl_easy_setopt(easy, CURLOPT_PIPEWAIT, 1L); /* prefer multiplexing to opening another connection */
+    /* Prefer multiplexing to opening another connection. Without TLS, libcurl would wait for the first response to
+     * learn that it cannot multiplex, so one slow request would delay all others. */
+    curl_easy_setopt(easy, CURLOPT_PIPEWAIT, strncasecmp(url, "https:", 6) == 0 ? 1L : 0L);
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)MESH_HTTP_KEEPALIVE_S);
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)MESH_HTTP_KEEPALIVE_S);
@@ -369,7 +371,7 @@ void mesh_http_post(mesh_http *http, const mesh_http_request *request, void *tic
         t->next->link = &t->next;
     }
     http->transfers = t;
-    set_connection(t->easy);
+    set_connection(t->easy, url);
     set_request(t, request);
     if (request->untrusted_host) {
         start_foreign(t, url);

@@ -9,7 +9,7 @@ import { Cluster, until } from '../lib/cluster.mjs';
 const CONCURRENCY = 2;
 const BEFORE_TIMEOUT_MS = 12000; // a hanging request frees its connection after 20 s
 
-test('a hanging webhook does not use the connections of another one on its host', async (t) => {
+test('a hanging request delays neither other chats nor another webhook on its host', async (t) => {
   const calls = { '/hangs': 0, '/works': 0 };
   const backend = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     calls[request.url]++;
@@ -36,6 +36,7 @@ test('a hanging webhook does not use the connections of another one on its host'
   for (let sent = 1; sent <= CONCURRENCY + 1; sent++) {
     await callApi(cluster, ann, 'send', { to: `user${sent}`, client_msg_id: 'm', body: 'hi' });
     await until('the working webhook is called', () => calls['/works'] >= sent, BEFORE_TIMEOUT_MS);
-    await until('the hanging webhook is called', () => calls['/hangs'] >= Math.min(sent, CONCURRENCY));
+    const hanging = Math.min(sent, CONCURRENCY);
+    await until('the hanging webhook is called', () => calls['/hangs'] >= hanging, BEFORE_TIMEOUT_MS);
   }
 });
