@@ -3,8 +3,8 @@
 //
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
-// other. Messages are also replied to, edited and deleted in each phase, while their readers are offline. If the
-// previous version has cold storage, streams, timers and encryption keys, each phase uses them too.
+// other. Messages are also replied to, edited and deleted in each phase, while their readers are offline. Each phase
+// also uses the features of level10.mjs and level11.mjs, if the previous version has them.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,12 +15,14 @@ import { Cluster, now, parley, run, sleep, until } from '../../lib/cluster.mjs';
 import { figure } from '../../lib/cold.mjs';
 import { tourFeatures } from '../../lib/feature_tour.mjs';
 import * as level10 from '../../lib/level10.mjs';
+import * as level11 from '../../lib/level11.mjs';
 import { Load } from '../../lib/load.mjs';
 import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
 const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
+const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
 const SPEED = 12; // chat log lines replayed per second; at this speed, one replay lasts for half of the test's steps
@@ -28,8 +30,10 @@ const HOLD_MS = Number(process.env.HOLD_MS ?? 3000); // minimum duration of each
 const PHASES = ['previous', 'old-edges', 'new-edges', 'all-new', 'downgraded', 'finalized'];
 const histories = []; // one cold chat for each phase to recall, and one that stays cold
 const features = [];
+const features11 = [];
 const begin = now();
 let cluster,
+  key,
   load,
   changes,
   replay,
@@ -236,6 +240,8 @@ async function atLevel(level) {
 async function assertFeaturesIntact() {
   for (const history of histories) await level10.assertHistory(cluster, history);
   for (const written of features) await level10.assertFeatures(cluster, written);
+  for (const written of features11) await level11.assertFeatures(cluster, written);
+  if (hasLevel11) await level11.assertOwnsStores(cluster);
 }
 
 // Uses all features, and checks what the earlier phases have stored.
@@ -244,13 +250,28 @@ async function useFeatures(phase) {
   if (!hasLevel10) return;
   await level10.editHistory(cluster, histories[PHASES.indexOf(phase)]);
   features.push(await level10.writeFeatures(cluster, phase));
+  if (hasLevel11) features11.push(await level11.writeFeatures(cluster, key, phase));
   await assertFeaturesIntact();
 }
 
-// Restarts all nodes on `binary`, while a stream is open if both versions support streams.
+// Writes to the features of level 11 again and again while action() runs. Returns the result of action().
+async function writeDuring(tag, action) {
+  let running = true;
+  async function write() {
+    for (let round = 0; running; round++) {
+      features11.push(await level11.writeFeatures(cluster, key, `${tag}${round}`));
+      await sleep(2000);
+    }
+  }
+  const [result] = await Promise.all([action().finally(() => (running = false)), write()]);
+  return result;
+}
+
+// Restarts all nodes on `binary`, while the features that both versions support are in use.
 function roll(binary, tag) {
   install(binary);
-  const action = () => done(binary, 'cluster', 'roll');
+  const restart = () => done(binary, 'cluster', 'roll');
+  const action = hasLevel11 ? () => writeDuring(tag, restart) : restart;
   return hasLevel10 ? level10.streamDuring(cluster, tag, action) : action();
 }
 
@@ -278,6 +299,10 @@ before(async () => {
     env: { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 2000 } },
   });
   if (hasLevel10) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
+  if (hasLevel11) {
+    appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
+    key = level11.makeKey(cluster.data, previous);
+  }
   for (const name of cluster.names()) {
     cluster.start(name);
     supervise(name);

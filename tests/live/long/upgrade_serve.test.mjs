@@ -1,5 +1,5 @@
 // Upgrades `parley serve` under load from the previous version, goes back and forward again, and finalizes it. Also
-// checks that the previous version can use this version's backups and configs.
+// checks that each version can use the other's backups, and that the previous version can use this version's configs.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
@@ -10,12 +10,14 @@ import { parley, tempDir } from '../../lib/cluster.mjs';
 import { attempt, offload, segments } from '../../lib/cold.mjs';
 import { tourFeatures } from '../../lib/feature_tour.mjs';
 import * as level10 from '../../lib/level10.mjs';
+import * as level11 from '../../lib/level11.mjs';
 import { Load } from '../../lib/load.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
 const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
+const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
 const options = { ready: (server) => server.output.includes('parley is up') };
 const exec = (binary, ...args) => execFileSync(binary, args, { encoding: 'utf8', stdio: 'pipe' });
 const level = (server) => JSON.parse(exec(parley, 'cluster', 'status', '--json', '--data', server.data)).level;
@@ -85,6 +87,52 @@ test('each version continues the cold history, streams, timers and keys of the o
     for (const history of histories) await level10.assertHistory(server, history);
     for (const written of features) await level10.assertFeatures(server, written);
   }
+});
+
+const needsLevel11 = { skip: skip ?? (!hasLevel11 && 'the previous version lacks these features') };
+
+// Starts the previous version, and returns it with an API key for level11.mjs.
+async function startWithKey(t) {
+  const server = await startServer({ ...options, binary: previous, settings: { MEDIA_FREE_MIN_MIB: 1 } });
+  t.after(() => server.stop());
+  const key = level11.makeKey(server.data, previous);
+  await server.restart();
+  return { server, key };
+}
+
+test('each version continues the patches, imports and claims of the other', needsLevel11, async (t) => {
+  const { server, key } = await startWithKey(t);
+  const features = [];
+  const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
+  for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+    features.push(await level11.beginFeatures(server, key, `round${i}`));
+    await change();
+    await level11.continueFeatures(server, features[i]);
+    for (const written of features) await level11.assertFeatures(server, written);
+    await level11.assertOwnsStores(server);
+  }
+});
+
+test('this version restores a backup of the previous one, and finalizes it', needsLevel11, async (t) => {
+  const { server, key } = await startWithKey(t);
+  const history = await level10.writeHistory(server, 'cold');
+  assert.ok((await offload(server)) > 0);
+  const features = await level11.writeFeatures(server, key, 'old');
+  const [backup, data] = [join(tempDir('backup'), 'backup'), join(tempDir('restored'), 'data')];
+  server.command('backup', '--to', backup);
+  await server.stop();
+
+  exec(parley, 'restore', backup, '--data', data);
+  const restored = await startServer({ ...options, data });
+  t.after(() => restored.stop());
+  async function assertRestored(expectedLevel) {
+    assert.equal(level(restored), expectedLevel);
+    await level10.assertHistory(restored, history);
+    await level11.assertFeatures(restored, features);
+  }
+  await assertRestored(numbers(previousCommit()).level);
+  restored.command('cluster', 'finalize');
+  await assertRestored(numbers().level);
 });
 
 test('a backup from before finalize keeps its level, and both versions restore it', { skip }, async (t) => {
