@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { tempDir, until } from '../lib/cluster.mjs';
+import { assertBackendCompatible, BACKENDS } from '../sdk/lib/backends.mjs';
 import { assertCompatible } from '../sdk/lib/exchange.mjs';
-import { needs, oldClient, oldDriver, RELEASES } from '../sdk/lib/releases.mjs';
+import { needs, oldBackends, oldClient, oldDriver, RELEASES, releasesWith } from '../sdk/lib/releases.mjs';
 import { Real } from './lib/real.mjs';
 
 const BEFORE_CHANNELS = 'd5a4e5972dbb3bf99f07df5ab0efa6835faf1ac1';
@@ -16,6 +17,11 @@ const oldSdk = async (commit) => (await import(pathToFileURL(`${oldClient(commit
 for (const [release, commit] of Object.entries(RELEASES))
   test(`the SDK of ${release} agrees with this server`, needs(commit), (t) =>
     assertCompatible(t, oldDriver(commit, 'javascript')),
+  );
+
+for (const [release, commit] of releasesWith('backend'))
+  test(`the server SDK of ${release} works with this server`, needs(commit), (t) =>
+    assertBackendCompatible(t, BACKENDS.node(oldBackends(commit))),
   );
 
 for (const [release, commit] of Object.entries(ALL_RELEASES)) {

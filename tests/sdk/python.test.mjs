@@ -1,9 +1,11 @@
-// Runs pytest in sdk/python, and reports each of its tests.
+// Runs pytest in sdk/python, and reports each of its tests. Also runs each released Python SDK against this server.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { parley } from '../lib/cluster.mjs';
+import { assertBackendCompatible, BACKENDS } from './lib/backends.mjs';
+import { needs, oldBackends, releasesWith } from './lib/releases.mjs';
 
 test('the Python SDK passes pytest', async (t) => {
   const command = '. scripts/toolchains.sh && cd sdk/python && exec "$SDK_PYTHON" -m pytest -q -rpfEs --color=no';
@@ -14,3 +16,8 @@ test('the Python SDK passes pytest', async (t) => {
     await t.test(name, { skip: result === 'SKIPPED' && line }, () => assert.equal(result, 'PASSED', line));
   assert.equal(status, 0, stdout.replace(/^PASSED .*\n/gm, '') + stderr);
 });
+
+for (const [release, commit] of releasesWith('backend'))
+  test(`the Python SDK of ${release} works with this server`, needs(commit), (t) =>
+    assertBackendCompatible(t, BACKENDS.python(oldBackends(commit))),
+  );

@@ -22,9 +22,9 @@ def server(tmp_path_factory):
 
 @pytest.fixture
 def start_server(tmp_path_factory):
-    """Starts a server for this test only: start_server(EDGE_RATE=10)."""
+    """Starts a server for this test only: start_server(EDGE_RATE=10). See Server for the options."""
     with contextlib.ExitStack() as stack:
-        yield lambda **settings: stack.enter_context(Server(tmp_path_factory.mktemp("server"), **settings))
+        yield lambda **options: stack.enter_context(Server(tmp_path_factory.mktemp("server"), **options))
 
 
 @pytest.fixture(scope="session")

@@ -28,10 +28,16 @@ def free_port():
 
 
 class Server:
-    """A server at `url`, whose `key` has every permission. Settings have names such as EDGE_RATE."""
+    """A server at `url`, whose `key` has every permission. Settings have names such as EDGE_RATE.
 
-    def __init__(self, folder, **settings):
+    `archive` is a tar file with the data directory to start from.
+    """
+
+    def __init__(self, folder, archive=None, **settings):
         self.data = folder / "data"
+        if archive:
+            self.data.mkdir(mode=0o700)
+            subprocess.run(["tar", "--no-same-owner", "-xmf", archive, "-C", self.data], check=True)
         self.log = folder / "server.log"
         self.port = free_port()
         self.url = f"http://127.0.0.1:{self.port}"

@@ -1,16 +1,21 @@
 // Writes the storage files of one release with that release's SDKs. README.md has the command.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { serialize } from 'node:v8';
 import { gzipSync } from 'node:zlib';
 import { indexedClient } from '../../client/lib/encryption/indexed_client.mjs';
 import { createGroup, deliver, deviceOf, SETTINGS } from '../../client/lib/encryption/site.mjs';
 import { readDatabase } from '../../client/lib/indexeddb.mjs';
+import { tempDir, until } from '../../lib/cluster.mjs';
 import { startServer } from '../../lib/server.mjs';
+import { python } from '../../sdk/lib/backends.mjs';
 import { DRIVERS } from '../../sdk/lib/drivers.mjs';
 import { exchange, withDevice } from '../../sdk/lib/exchange.mjs';
 import { LiveDriver } from '../../sdk/lib/live_driver.mjs';
-import { oldClient, oldDriver, RELEASES } from '../../sdk/lib/releases.mjs';
+import { hasSdk, oldBackends, oldClient, oldDriver, RELEASES } from '../../sdk/lib/releases.mjs';
 import { archive } from '../formats/archive.mjs';
 
 const release = process.argv[2];
@@ -54,7 +59,49 @@ async function createIndexedDb() {
   writeFileSync(`${folder}/indexeddb.gz`, gzipSync(serialize({ chat, devices, databases })));
 }
 
-for (const sdk of Object.keys(DRIVERS)) await createFile(sdk);
+async function createOfflineFile() {
+  const { Client } = await import(pathToFileURL(`${oldClient(commit)}/offline/node.js`).href);
+  const ann = async (type, fields) => (await server.call(server.token('ann'), type, fields)).frame;
+  const { chat } = await ann('chat.create', { client_msg_id: 'offline', name: 'Trip', members: ['oli'] });
+  const first = await ann('send', { chat, client_msg_id: 'first', body: 'cached' });
+  const file = join(tempDir('offline'), 'storage');
+  const client = new Client({ url: server.wsUrl, user: 'oli', token: () => server.token('oli'), file });
+  await client.connect();
+  await client.live();
+  const own = await client.send({ chat, body: 'typo' });
+  await assert.rejects(client.pin(chat, 99));
+  await client.history(chat);
+  await server.kill('SIGTERM');
+  const photo = { bytes: Buffer.from('cat'), name: 'cat.png', contentType: 'image/png' };
+  // close() rejects these calls.
+  Promise.allSettled([
+    client.edit(chat, own.seq, 'edited'),
+    client.react(chat, first.seq, '👍'),
+    client.send({ chat, body: 'unsent', files: [photo] }),
+  ]);
+  await until('the changes are queued', () => client.pending.length === 4);
+  await client.close();
+  writeFileSync(`${folder}/offline.gz`, gzipSync(readFileSync(file)));
+  await server.start();
+  await ann('send', { chat, client_msg_id: 'missed', body: 'missed' });
+}
+
+// The importer keeps all of its state on the server.
+async function createInterruptedImport() {
+  const target = await startServer();
+  const key = target.command('key', 'make', 'import', '--rights', 'read,send,manage,import,as,users,admin');
+  await target.restart();
+  const script = ['sdk/python/tests/importer/interrupt.py', `${folder}/export.zip`];
+  const [program, ...args] = [...python(oldBackends(commit)), ...script];
+  const env = { ...process.env, PARLEY_URL: target.url, PARLEY_KEY: key };
+  assert.equal(spawnSync(program, args, { env, stdio: 'inherit' }).signal, 'SIGKILL');
+  await target.kill('SIGTERM');
+  archive(target.data, `${folder}/import.tar.gz`);
+}
+
+if (hasSdk(release, 'importer')) await createInterruptedImport();
+if (hasSdk(release, 'offline')) await createOfflineFile();
+for (const sdk of Object.keys(DRIVERS)) if (hasSdk(release, sdk)) await createFile(sdk);
 await createIndexedDb();
 await server.kill('SIGTERM');
 archive(server.data, `${folder}/server.tar.gz`);

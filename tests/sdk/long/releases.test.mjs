@@ -1,9 +1,10 @@
 // Runs the SDKs of each release against today's server, and today's SDKs against the server of each release.
 import { test } from 'node:test';
 import { version } from '../../lib/versions.mjs';
+import { assertBackendCompatible, BACKENDS } from '../lib/backends.mjs';
 import { DRIVERS } from '../lib/drivers.mjs';
 import { assertCompatible } from '../lib/exchange.mjs';
-import { hasSdk, needs, oldDriver, RELEASES } from '../lib/releases.mjs';
+import { hasSdk, needs, oldDriver, RELEASES, releasesWith } from '../lib/releases.mjs';
 
 for (const [release, commit] of Object.entries(RELEASES)) {
   for (const [sdk, build] of Object.entries(DRIVERS)) {
@@ -15,6 +16,17 @@ for (const [release, commit] of Object.entries(RELEASES)) {
     if (!hasSdk(release, sdk)) continue;
     test(`the ${sdk} SDK of ${release} works with this server`, needs(commit), async (t) => {
       await assertCompatible(t, await oldDriver(commit, sdk));
+    });
+  }
+}
+
+// The opposite direction needs no old server, so tests/client/old_sdk.test.mjs and python.test.mjs have it.
+for (const [release, commit] of releasesWith('backend')) {
+  for (const [sdk, command] of Object.entries(BACKENDS)) {
+    if (sdk === 'python' && process.env.SDKS?.includes(sdk) === false) continue;
+    test(`this ${sdk} server SDK works with the server of ${release}`, needs(commit), async (t) => {
+      process.env.PREVIOUS = commit;
+      await assertBackendCompatible(t, command(), version('previous').binary);
     });
   }
 }

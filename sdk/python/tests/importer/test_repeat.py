@@ -4,7 +4,9 @@ import signal
 import subprocess
 import sys
 
+import pytest
 from importer.exports import COMMAND, generated, ms, reaction, say, ts, workspace, write_zip
+from live_server import ROOT
 
 from parley_server.importer.target import Target
 
@@ -41,6 +43,20 @@ def test_three_kills_give_the_same_history(start_site, run, tmp_path):
         assert subprocess.run(command, cwd=tmp_path).returncode == -signal.SIGKILL
         assert snapshot(site) != expected
     run("slack", export)
+    assert snapshot(site) == expected
+
+
+@pytest.mark.parametrize("release", ["1.1.0"])
+def test_an_interrupted_import_of_an_earlier_release_continues(start_site, run, release):
+    folder = ROOT / "tests/data/sdk" / release
+    site = start_site()
+    run("slack", folder / "export.zip")
+    expected = snapshot(site)
+    site = start_site(archive=folder / "import.tar.gz")
+    for chat in ("slack:C0", "slack:C1"):
+        assert site.texts(chat)
+        assert len(site.entries(chat)[1:]) < len(expected[chat][1])
+    run("slack", folder / "export.zip")
     assert snapshot(site) == expected
 
 
