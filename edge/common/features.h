@@ -17,7 +17,7 @@ typedef enum edge_feature {                         /* bits of edge_session.feat
                             EDGE_FEATURE_STREAMS = 32,  /* "streams": pieces of streamed messages; implies "edits" */
                             EDGE_FEATURE_PREVIEWS = 64, /* "previews": a metadata change is not a chat's `last` */
                             EDGE_FEATURE_BACKLOG = 128, /* "backlog": a larger window while catching up */
-                            EDGE_FEATURE_DEFLATE = 256, /* "deflate": compressed WebSocket messages */
+                            EDGE_FEATURE_DEFLATE = 256, /* "deflate": compressed messages and long polls */
                             EDGE_FEATURE_NAMED = 512, /* the client listed at least one feature, even an unknown one */
                             EDGE_FEATURES_ALL = 1023
 } edge_feature;

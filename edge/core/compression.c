@@ -2,12 +2,23 @@
 #include "edge/core/compression.h"
 
 #include "edge/common/deflate.h"
+#include "edge/common/features.h"
 #include "edge/limit/rate_user.h"
+#include "edge/session/core_state.h"
+
+/* HTTP libraries send Accept-Encoding by themselves, and some decode the body but keep its headers. A program that
+ * relays such a response would break, so that header alone does not count as a request. */
+static bool is_requested(const edge_core *core, const edge_session *s)
+{
+    bool sent_hello = s->web == NULL || s->web->long_poll;
+    return (sent_hello && (s->features & EDGE_FEATURE_DEFLATE) != 0) ||
+           mesh_conf_int(core->conf, "edge.compress_http") != 0;
+}
 
 static mesh_buf try_compress(const mesh_turn *turn, edge_core *core, const edge_session *s, mesh_slice bytes)
 {
     bool qualifies = bytes.size >= EDGE_COMPRESSION_MIN && s->queue.download > 0 && s->queue.verbatim == 0 &&
-                     s->user != NULL && edge_session_accepts_compression(s) &&
+                     s->user != NULL && edge_session_accepts_compression(s) && is_requested(core, s) &&
                      edge_rate_user_compress(turn, core, s, bytes.size);
     return qualifies ? edge_deflate(bytes, EDGE_DEFLATE_FAST, s->web != NULL) : (mesh_buf){ 0 };
 }

@@ -1,6 +1,7 @@
 /* Parses HTTP request heads and the values of their headers. */
 #include "edge/http/http_head.h"
 
+#include <ctype.h>
 #include <llhttp.h>
 #include <string.h>
 #include <strings.h>
@@ -335,38 +336,46 @@ mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, size_t *si
     return MESH_OK;
 }
 
-/* Returns true if the parameters of a list element contain the weight 0, such as q=0 or q=0.000 (RFC 9110, 12.4.2). */
-static bool has_zero_weight(mesh_slice parameters)
+#define WEIGHT_MAX 1000
+#define WEIGHT_UNLISTED (-1)
+
+/* Returns the weight in the parameters of a list element, in thousandths (RFC 9110, 12.4.2). */
+static int weight_of(mesh_slice parameters)
 {
     mesh_slice parameter;
     while (edge_http_head_next_piece(&parameters, ';', &parameter)) {
         if (edge_http_head_starts(parameter, "q=0")) {
-            size_t n = 3;
-            while (n < parameter.size && (parameter.data[n] == '0' || parameter.data[n] == '.')) {
-                n++;
+            int weight = 0, unit = WEIGHT_MAX / 10;
+            for (size_t i = strlen("q=0."); i < parameter.size && isdigit(parameter.data[i]); i++, unit /= 10) {
+                weight += (parameter.data[i] - '0') * unit;
             }
-            return n == parameter.size;
+            return weight;
         }
     }
-    return false;
+    return WEIGHT_MAX;
 }
 
 bool edge_http_head_accepts_gzip(const edge_http_head *head)
 {
     mesh_slice list = head->accept_encoding;
     mesh_slice element;
-    bool any = false;
+    int gzip = WEIGHT_UNLISTED, identity = WEIGHT_UNLISTED, others = 0;
     while (edge_http_head_next_piece(&list, ',', &element)) {
         mesh_slice coding;
         if (!edge_http_head_next_piece(&element, ';', &coding)) {
             continue;
         }
         if (edge_http_head_is(coding, "gzip") || edge_http_head_is(coding, "x-gzip")) {
-            return !has_zero_weight(element);
+            gzip = weight_of(element);
+        } else if (edge_http_head_is(coding, "identity")) {
+            identity = weight_of(element);
+        } else if (edge_http_head_is(coding, "*")) {
+            others = weight_of(element);
         }
-        any = any || (edge_http_head_is(coding, "*") && !has_zero_weight(element));
     }
-    return any;
+    gzip = gzip != WEIGHT_UNLISTED ? gzip : others;
+    identity = identity != WEIGHT_UNLISTED ? identity : others;
+    return gzip > 0 && gzip >= identity;
 }
 
 bool edge_http_head_has_etag(const edge_http_head *head, const char *etag)

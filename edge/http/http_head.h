@@ -85,7 +85,7 @@ void edge_http_head_put_upgrade(const edge_http_head *head, mesh_buf *out);
 /* Returns the part of the path after /v1/, or a slice with NULL data if this is not an API request. */
 mesh_slice edge_http_head_api_path(const edge_http_head *head);
 
-/* Returns true if Accept-Encoding allows gzip (RFC 9110, 12.5.3). */
+/* Returns true if Accept-Encoding allows gzip, and does not prefer an unencoded response (RFC 9110, 12.5.3). */
 bool edge_http_head_accepts_gzip(const edge_http_head *head);
 /* Returns true if If-None-Match matches `etag`, which includes its quotes. Weak tags match too (RFC 9110, 13.1.2). */
 bool edge_http_head_has_etag(const edge_http_head *head, const char *etag);

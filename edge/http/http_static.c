@@ -336,7 +336,7 @@ void edge_http_static_respond_api(edge_reply *from, const char *origin, bool kee
         mesh_buf_printf(out, "Access-Control-Allow-Origin: %s\r\nAccess-Control-Expose-Headers: Retry-After\r\n",
                         origin);
     }
-    mesh_buf_puts(out, "Vary: Origin\r\n\r\n");
+    mesh_buf_puts(out, "Vary: Accept-Encoding, Origin\r\n\r\n");
     mesh_buf_put(out, from->body.data, from->body.size);
     mesh_buf_fini(&from->body);
 }

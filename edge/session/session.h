@@ -258,6 +258,7 @@ void edge_session_unqueue_ack(edge_core *core, edge_session *s);
  * as seen, so the user's other devices get no push notification. Returns false for a client that never reports its
  * state, although presence shows that client's user as active. */
 bool edge_session_is_active(const edge_session *s);
+/* Returns true if the client can decode compressed output. */
 bool edge_session_accepts_compression(const edge_session *s);
 
 /* ---- sending events ---- */

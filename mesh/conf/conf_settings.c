@@ -104,6 +104,9 @@ const mesh_setting mesh_conf_settings[] = {
     INT("edge.stream_overlap", EDGE, 0, "0", 0, 100000,
         "The moderation webhook gets each piece of a stream with this many preceding characters, and the whole text "
         "at stream.finish. 0 sends the whole text with each piece."),
+    { "edge.compress_http", EDGE, RELOADED, MESH_SETTING_SWITCH, "off", 0, 0,
+      "Whether Accept-Encoding alone enables gzip for large API responses: on or off. Most HTTP libraries send that "
+      "header by themselves." },
     { "edge.change_name", EDGE, RELOADED, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether users may change their own display name: on or off. Your backend can always change it." },
     { "edge.reactions", EDGE, RELOADED, MESH_SETTING_REACTIONS, "any", 0, 0,
@@ -398,6 +401,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "cold.s3_ca_file", "1.0.0" },
     { "media.s3_prefix", "1.0.0" },
     { "media.s3_ca_file", "1.0.0" },
+    { "edge.compress_http", "1.1.0" },
     { NULL, NULL },
 };
 

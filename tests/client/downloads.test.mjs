@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 import { inflateRawSync } from 'node:zlib';
+import { BaseClient } from '../../web/client/client.js';
+import { MemoryRows } from '../../web/client/storage/memory.js';
+import { openPoll } from '../../web/client/transport/poll.js';
 import { sleep, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { frame, handshake, OP, Raw } from '../lib/ws.mjs';
@@ -77,14 +80,38 @@ test('downloads', { timeout: 300000 }, async (t) => {
     assert.deepEqual([packed.compressed, text.compressed, packed.messages], [true, false, text.messages]);
     const identity = await post(server, 'ann', 'history', [{ chat }], 'identity');
     assert.equal(identity.gzip, false);
-    assert.deepEqual(await post(server, 'ann', 'history', [{ chat }]), { ...identity, gzip: true });
-    const poll = await post(server, 'bob', 'poll', [{ type: 'hello', device: 'poller' }]);
-    assert.ok(poll.gzip && poll.text.includes(LONG));
+    assert.deepEqual(await post(server, 'ann', 'history', [{ chat }]), identity);
+    for (const [features, encoding, gzip] of [
+      [['deflate'], 'gzip', true],
+      [['deflate'], 'gzip;q=0.5, identity', false],
+      [['channels'], 'gzip', false],
+    ]) {
+      const poll = await post(server, 'bob', 'poll', [{ type: 'hello', device: randomUUID(), features }], encoding);
+      assert.deepEqual([poll.gzip, poll.text.includes(LONG)], [gzip, true]);
+    }
+  });
+  await t.test('a response says that it varies with Accept-Encoding', async () => {
+    const { headers } = await fetch(`${server.url}/v1/chats`);
+    assert.match(headers.get('vary'), /Accept-Encoding/);
+  });
+  await t.test("the SDK's long polls are compressed", async (t) => {
+    const encodings = [];
+    const spy = async (...args) => {
+      const response = await fetch(...args);
+      encodings.push(response.headers.get('content-encoding'));
+      return response;
+    };
+    const open = (url, events) => openPoll(url, events, spy);
+    const platform = { newId: randomUUID, open, rows: async () => new MemoryRows() };
+    const client = new BaseClient({ url: server.url, user: 'bob', token: () => server.token('bob') }, platform);
+    t.after(() => client.close());
+    await client.connect();
+    await until('a poll is compressed', () => encodings.includes('gzip'));
   });
   await t.test('a credential is not compressed with the texts that share its message', async () => {
     const upload = { type: 'upload', id: 1, chat, name: 'a.png', content_type: 'image/png', size: 1 };
     for (const secret of [upload, { type: 'chat.invite', id: 1, client_msg_id: 'i', chat }]) {
-      const hello = { type: 'hello', device: secret.type };
+      const hello = { type: 'hello', device: secret.type, features: ['deflate'] };
       const poll = async (...frames) => {
         const { gzip, text } = await post(server, 'ann', 'poll', [hello, ...frames]);
         const events = text
@@ -115,8 +142,10 @@ test('downloads', { timeout: 300000 }, async (t) => {
     const rest = await list({ limit: 2, pages: 5, ...after(first) });
     assert.deepEqual([first.chats, first.has_more], [chats.slice(0, 10), true]);
     assert.deepEqual([rest.chats, rest.has_more], [chats.slice(10), undefined]);
-    const { text } = await post(server, 'cat', 'chats', [{ limit: 2, pages: 5 }], 'identity');
-    assert.equal(JSON.parse(text).chats.length, 2);
+    for (const [encoding, length] of Object.entries({ identity: 2, gzip: 10 })) {
+      const { text } = await post(server, 'cat', 'chats', [{ limit: 2, pages: 5 }], encoding);
+      assert.equal(JSON.parse(text).chats.length, length);
+    }
     await cat.ask(...repeat(3, (i) => ({ type: 'send', to: `peer${i}`, body: 'x'.repeat(90000) })));
     await cat.find(({ inbox_seq }) => inbox_seq === 16);
     const large = await list({ limit: 1, pages: 5 });
@@ -160,7 +189,7 @@ test('downloads', { timeout: 300000 }, async (t) => {
 });
 
 test('compression stops at a rate limit per user, and leaves the one for searches alone', async (t) => {
-  const server = await start(t, { EDGE_RATE: 1, EDGE_BURST: 60 });
+  const server = await start(t, { EDGE_RATE: 1, EDGE_BURST: 60, EDGE_COMPRESS_HTTP: 'on' });
   const cat = await login(server, 'cat', []);
   const { chat } = await cat.ask({ type: 'chat.create', name: 'Team', members: ['ann', 'bob'] });
   const { chat: empty } = await cat.ask({ type: 'chat.create', name: 'Empty', members: ['bob'] });

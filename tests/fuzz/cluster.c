@@ -164,9 +164,9 @@ static void configure(void)
         [STORE] = { .name = "store1", .role = MESH_STORE, .endpoint = "inproc://store1" },
     };
     const char *const settings[][2] = {
-        { "cluster.accounts", "on" },         { "cluster.users", "known" },  { "edge.user_search", "1" },
-        { "media.dir", fuzz_dir() },          { "media.free_min_mib", "1" }, { "media.user_mib", "1" },
-        { "router.presence_cache_mib", "1" },
+        { "cluster.accounts", "on" },         { "cluster.users", "known" },   { "edge.user_search", "1" },
+        { "media.dir", fuzz_dir() },          { "media.free_min_mib", "1" },  { "media.user_mib", "1" },
+        { "router.presence_cache_mib", "1" }, { "edge.compress_http", "on" },
     };
     static const mesh_hook_conf hook = {
         .name = "unused", .url = "http://127.0.0.1/", .secret_file = "unused", .before_default = MESH_MODERATION_ALLOW

@@ -42,6 +42,7 @@ export function openPoll(url, events, fetcher = (...args) => fetch(...args)) {
 class Poll {
   isClosed = false;
   buffered = 0;
+  inflates = true; // fetch() decodes gzip
   #address;
   #events;
   #fetch;

@@ -105,10 +105,28 @@ TEST(unknown_transfer_codings_are_rejected)
     assert_int_equal(status_of(POST_WITH("Transfer-Encoding: gzip\r\nTransfer-Encoding: chunked\r\n"), ""), 501);
 }
 
-TEST(gzip_is_refused_only_by_a_weight_of_zero)
+TEST(gzip_needs_a_weight_above_zero_and_not_below_that_of_identity)
 {
-    static const char *const yes[] = { "gzip", "gzip;q=0.5", "br, GZIP ; q=0.001", "*", "*;q=0, gzip", "x-gzip" };
-    static const char *const no[] = { "", "br", "gzip;q=0", "gzip; Q=0.000", "*, gzip;q=0", "*;q=0", "notgzip", ",;" };
+    static const char *const yes[] = { "gzip",
+                                       "gzip;q=0.5",
+                                       "br, GZIP ; q=0.001",
+                                       "*",
+                                       "*;q=0, gzip",
+                                       "x-gzip",
+                                       "identity, gzip",
+                                       "gzip;q=0.25, identity;q=0.2",
+                                       "gzip;q=1.0, *;q=0.999" };
+    static const char *const no[] = { "",
+                                      "br",
+                                      "gzip;q=0",
+                                      "gzip; Q=0.000",
+                                      "*, gzip;q=0",
+                                      "*;q=0",
+                                      "notgzip",
+                                      ",;",
+                                      "gzip;q=0.1, identity",
+                                      "identity;q=0.3, gzip;q=0.25",
+                                      "gzip;q=0.5, *" };
     for (size_t i = 0; i < sizeof yes / sizeof *yes; i++) {
         assert_true(edge_http_head_accepts_gzip(&(edge_http_head){ .accept_encoding = text(yes[i]) }));
     }
