@@ -47,6 +47,7 @@ static void put_stream(const edge_ctx *ctx, const Mesh__StreamStatus *from)
     Client__StreamStatus status = CLIENT__STREAM_STATUS__INIT;
     status.state = (Client__StreamState)from->state;
     status.pieces = from->pieces;
+    status.patch_ignored = from->patch_ignored;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_STREAM;
     event.stream = &status;
@@ -90,6 +91,7 @@ static void put_members(const edge_ctx *ctx, const Mesh__MemberList *from)
         m->metadata = from->members[i]->metadata;
         if (ctx->session->features != 0) {
             m->name = from->members[i]->name;
+            m->alias = from->members[i]->alias;
             m->app = from->members[i]->app;
         }
     }
@@ -152,6 +154,7 @@ static void put_who(const edge_ctx *ctx, const Mesh__WhoList *from)
         client__who_has__init(who);
         who->user = edge_client_event_bare(from->users[i]->user);
         who->name = from->users[i]->name;
+        who->alias = from->users[i]->alias;
         who->delivered = from->users[i]->delivered;
         who->read = from->users[i]->read;
     }

@@ -400,6 +400,7 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
         chat->unavailable = from->unavailable;
         if (s->features != 0) {
             chat->peer_name = from->peer_name;
+            chat->peer_alias = from->peer_alias;
             chat->mentions = from->mentions;
         }
         if ((s->features & EDGE_FEATURE_CHANNELS) != 0) {

@@ -197,7 +197,7 @@ for (const [release, commit] of Object.entries(RELEASES))
     );
   });
 
-test('asName is marked as an alias wherever it is repeated, and leaves the title of a direct chat', async () => {
+test('asName is marked as an alias wherever it is repeated, and is the title of a nameless user', async () => {
   const { chat } = await call('send', { to: 'bob', as: 'shop', body: 'plain' });
   await becomes(() => bob.chat(chat)?.memberCount, 2);
   const named = { chat, as: 'shop', asName: 'Amy' };
@@ -207,5 +207,6 @@ test('asName is marked as an alias wherever it is repeated, and leaves the title
   await becomes(() => bob.chat(chat).last.quote?.senderAlias, true);
   await call('send', { chat, as: 'shop', forward: { chat, seq } });
   await becomes(() => bob.chat(chat).last.forwarded?.senderAlias, true);
-  assert.deepEqual([bob.chat(chat).title, bob.chat(chat).last.senderAlias], ['shop', undefined]);
+  const { title, peerAlias, last } = bob.chat(chat);
+  assert.deepEqual([title, peerAlias, last.senderAlias], ['Amy', true, undefined]);
 });

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Poller } from '../lib/poller.mjs';
@@ -279,7 +280,7 @@ test('reports keep the version that each reporter saw, whatever its size', async
   assert.deepEqual(await list(), []);
 });
 
-test('as_name names one message, and not the member', async () => {
+test('as_name names one message, and lists fall back to it for a member without a name', async () => {
   for (const channel of [false, true]) {
     const { chat } = await create(`alias-${channel}`, { name: 'Desk', members: ['desk', 'bob'], channel });
     await call(null, 'chat.rules', { chat, post: 'member' });
@@ -294,6 +295,27 @@ test('as_name names one message, and not the member', async () => {
     const { messages } = await call('bob', 'history', { chat });
     const names = messages.filter(({ kind }) => kind === 'text').map((message) => message.sender_name);
     assert.deepEqual(names, ['Alias 1', undefined, 'Alias 2', 'Alias 3']);
-    assert.doesNotMatch((await call(null, 'members', { chat })).text, /Alias/);
+    const desk = (await call(null, 'members', { chat })).members.find(({ user }) => user === 'desk');
+    assert.deepEqual([desk.name, desk.alias], ['Alias 3', true]);
+  }
+});
+
+test('a display name replaces the alias in lists, and an erasure removes it', async () => {
+  for (const [as, change, name] of [
+    ['renamed', () => call('renamed', 'profile', { name: 'Real' }), 'Real'],
+    ['erased', () => call(null, 'user.erase', { user: 'erased' }), undefined],
+  ]) {
+    const send = (as_name) => call(null, 'send', { to: 'bob', as, as_name, body: 'hi' });
+    const { chat } = await send('Alias');
+    const shows = (...expected) =>
+      until(`the chat list shows ${expected}`, async () => {
+        const summary = (await call('bob', 'chats', {})).chats.find((one) => one.chat === chat);
+        return isDeepStrictEqual([summary?.peer_name, summary?.peer_alias], expected);
+      });
+    await shows('Alias', true);
+    await change();
+    await shows(name, undefined);
+    await send('Later');
+    await shows(name, undefined);
   }
 });

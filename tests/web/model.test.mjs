@@ -85,7 +85,7 @@ test('older messages, quotes, forwards and cached titles do not bring back a for
   assert.equal(names.of('bob'), 'Newest');
 });
 
-test('an alias labels only its own message', () => {
+test('an alias labels only its own message, and lists', () => {
   const names = new Names();
   const alias = { sender: 'bob', senderName: 'Amy', senderAlias: true, tsMs: 2000 };
   const messages = [text(1), text(2, alias), text(3, alias), text(4, { quote: alias, forwarded: alias })];
@@ -94,6 +94,10 @@ test('an alias labels only its own message', () => {
     .filter(({ message, isNext }) => message && !isNext)
     .map(({ message }) => authorLabel(names, 'ann', message));
   assert.deepEqual(labels, ['bob', 'Amy', 'bob']);
+  names.learnListed({ user: 'bob', name: 'Amy', alias: true });
+  assert.deepEqual([names.listLabelOf('bob'), authorLabel(names, 'ann', messages[0])], ['Amy', 'bob']);
+  names.learnListed({ user: 'bob' });
+  assert.equal(names.listLabelOf('bob'), 'bob');
 });
 
 test('users who share a name are labelled with their IDs', () => {

@@ -155,7 +155,7 @@ async function findMember(model, chat, text) {
 /** @param {Model} model @param {[string, Role]} member */
 function member(model, [user, role]) {
   const person = model.presenceOf(user);
-  const name = senderLabel(model.names, model.me, user);
+  const name = user === model.me ? t.You : model.names.listLabelOf(user);
   const inside = html`${avatar(model, { id: user, name: model.names.of(user), state: person?.state })}<span class="who"><b dir="auto">${name}</b> <span class="state">${presenceText(person) || (name === user ? '' : user)}</span></span><span
     class="role">${t.roles[role]}</span>`;
   if (user === model.me) return html`<li class="member">${inside}</li>`;

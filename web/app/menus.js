@@ -160,10 +160,10 @@ function report(model, { chat, seq, encrypted }, at) {
  */
 async function showReaders(model, { chat, seq }, at) {
   const { users = [], hasMore } = await model.client.who(chat, seq);
-  for (const { user, name } of users) model.names.learn(user, name);
+  for (const listed of users) model.names.learnListed(listed);
   const lines = users.map(
     ({ user, delivered, read }) =>
-      `${model.names.labelOf(user)}: ${t.marks[read ? 'read' : delivered ? 'delivered' : 'sent']}`,
+      `${model.names.listLabelOf(user)}: ${t.marks[read ? 'read' : delivered ? 'delivered' : 'sent']}`,
   );
   openList(model, { at, title: t.whoHasRead }, hasMore ? [...lines, '…'] : lines);
 }

@@ -46,6 +46,8 @@ export class Names {
   version = 0;
   /** @type {Map<string, string>} User ID -> the display name that the user chose. */
   #own = new Map();
+  /** @type {Map<string, string>} User ID -> the last alias of a user without a name. Only lists show it. */
+  #aliases = new Map();
   /** @type {Map<string, string>} User ID -> avatar URL. */
   #avatars = new Map();
   /** @type {Record<string, string>} User ID -> contact name; may be empty. */
@@ -85,6 +87,17 @@ export class Names {
     for (const [i, name] of userNames.entries()) this.learn(users[i], name, tsMs);
     this.learn(quote?.sender, quote?.senderAlias ? '' : quote?.senderName, 0);
     this.learn(forwarded?.sender, forwarded?.senderAlias ? '' : forwarded?.senderName, forwarded?.tsMs ?? 0);
+  }
+  /**
+   * Records a name from a list of chats or members.
+   * @param {{user: string, name?: string, alias?: boolean}} listed
+   */
+  learnListed({ user, name = '', alias }) {
+    this.learn(user, alias ? '' : name);
+    if (this.#aliases.get(user) === (alias ? name : undefined)) return;
+    if (alias) this.#aliases.set(user, name);
+    else this.#aliases.delete(user);
+    this.version++;
   }
   /**
    * Records a name that the client repeats from its cache. Only a change of that name is new information.
@@ -141,6 +154,14 @@ export class Names {
     const name = this.of(user);
     this.#counts ??= this.#countNames();
     return name !== user && (this.#counts.get(comparable(name)) ?? 0) > 1 ? t.withId(name, user) : name;
+  }
+  /**
+   * Like labelOf, but falls back to the user's alias.
+   * @param {string} user
+   */
+  listLabelOf(user) {
+    const label = this.labelOf(user);
+    return (label === user && sanitizeName(this.#aliases.get(user) ?? '')) || label;
   }
   #countNames() {
     /** @type {Map<string, number>} */

@@ -307,9 +307,9 @@ export class Model {
     for (const chat of chats) this.#learnChat(chat);
   }
   /** @param {Chat} chat */
-  #learnChat({ kind, peer, title, last }) {
+  #learnChat({ kind, peer, peerAlias, title, last }) {
     if (last) this.names.learnFrom(last);
-    const isOwnName = title !== peer && !this.client.me.contacts[peer];
+    const isOwnName = title !== peer && !peerAlias && !this.client.me.contacts[peer];
     if (kind === 'direct') this.names.learnCached(peer, isOwnName ? title : '', (last?.tsMs ?? 0) + 1);
   }
 
@@ -336,8 +336,8 @@ export class Model {
   // ---- chats ----
 
   /** @param {Chat} chat */
-  titleOf({ id, kind, peer, title }) {
-    if (kind === 'group') return sanitizeName(title) || id;
+  titleOf({ id, kind, peer, peerAlias, title }) {
+    if (kind === 'group' || (peerAlias && !this.names.isKnown(peer))) return sanitizeName(title) || id;
     return peer === this.me ? t.notes(this.names.of(peer)) : this.names.labelOf(peer) || id;
   }
 

@@ -271,7 +271,11 @@ function applyPeer(chat, { sender, senderName, senderAlias, erased, byAdmin }, m
   // The entries of a direct chat may lack the other user's ID and name, so fetch the chat's summary if it has not
   // been loaded yet.
   if (chat.memberCount === 0 && chat.role !== 'none') chat.outdated = true;
-  if (sender === chat.peer) chat.peerName = erased ? '' : (!senderAlias && senderName) || chat.peerName;
+  // An alias is only a fallback for a user without a name.
+  const renames = senderName && (!senderAlias || chat.peerAlias || !chat.peerName);
+  if (sender !== chat.peer || !(erased || renames)) return;
+  chat.peerName = erased ? '' : (senderName ?? '');
+  chat.peerAlias = senderAlias;
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
@@ -332,6 +336,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.channel = chat.notify = undefined;
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
   chat.peerName = summary.peerName ?? chat.peerName;
+  if (summary.peerName) chat.peerAlias = summary.peerAlias;
   chat.peerAvatar = summary.peerAvatar;
   chat.request = summary.request ?? false;
   const readSeq = Math.max(chat.own.readSeq ?? 0, summary.readSeq ?? 0);
@@ -474,6 +479,7 @@ export function toPublicChat(record, items, contacts) {
     notify: [chat.notify, chat.rules?.notify].find((one) => one === 'all' || one === 'mentions') ?? 'all',
     title: chat.kind === 'direct' ? contactName || chat.peerName || chat.peer : chat.name || chat.id,
     peer: chat.peer,
+    ...(chat.peerAlias && chat.peerName && !contactName && { peerAlias: true }),
     ...(chat.peerAvatar && { peerAvatar: chat.peerAvatar }),
     ...(chat.last?.chatDeleted && { deleted: true }),
     role,

@@ -186,6 +186,8 @@ export interface Chat<M = Metadata> {
   peer: string;
   /** The other user's avatar in a direct chat, as of the last summary from the server. */
   peerAvatar?: string;
+  /** The other user has no name, and `title` is their last `as_name`. Do not show it on their other messages. */
+  peerAlias?: boolean;
   /** True if the chat was deleted. Its role is then `none`, and it has no messages. */
   deleted?: boolean;
   /** `none` if the user is no longer a member. Messages received until then remain readable. */

@@ -122,6 +122,7 @@ export interface ChatRecord {
   name: string;
   peer: string;
   peerName: string;
+  peerAlias?: boolean;
   peerAvatar?: string;
   role: 'none' | 'owner' | 'admin' | 'member';
   memberCount: number;

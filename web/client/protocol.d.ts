@@ -303,12 +303,14 @@ export type StreamState =
   | 'stopped'
   | 'interrupted';
 
-/** The state of a stream after a request. A request for a stream that has ended succeeds without effect. */
+/** The state of a stream after a request. A piece that arrives after the end is not stored. */
 export interface StreamStatus {
   /** the sender must stop unless this is `open` */
   state?: StreamState;
   /** number of pieces stored */
   pieces?: number;
+  /** metadata_patch was not stored, because the stream had been stopped or interrupted */
+  patchIgnored?: boolean;
 }
 
 /**
@@ -806,6 +808,8 @@ export interface Summary<M = Metadata> {
   peerAvatar?: string;
   /** the chat is end-to-end encrypted */
   encrypted?: boolean;
+  /** the other user has no display name, and peer_name is their last `as_name` */
+  peerAlias?: boolean;
 }
 
 export interface Member<M = Metadata> {
@@ -825,6 +829,8 @@ export interface Member<M = Metadata> {
   metadata?: M;
   /** the user's avatar */
   avatar?: string;
+  /** the member has no display name, and `name` is their last `as_name` */
+  alias?: boolean;
 }
 
 export interface ChatList<M = Metadata> {
@@ -1013,6 +1019,8 @@ export interface WhoHas {
   delivered?: boolean;
   /** the member has read the message */
   read?: boolean;
+  /** the member has no display name, and `name` is their last `as_name` */
+  alias?: boolean;
 }
 
 export interface WhoList {

@@ -848,8 +848,17 @@ class ChatRules(json: Json) : Model(json) {
     val encrypted: Toggle get() = json.choice("encrypted", Toggle.entries)
 }
 
-/** The state of a stream after a request. A request for a stream that has ended succeeds without effect. */
+/** The state of a stream after a request. A piece that arrives after the end is not stored. */
 class StreamStatus(json: Json) : Model(json) {
+    constructor(
+        state: StreamState? = null,
+        pieces: Long? = null,
+        patchIgnored: Boolean? = null,
+    ) : this(jsonOf(
+        Field("state", state),
+        Field("pieces", pieces),
+        Field("patch_ignored", patchIgnored),
+    ))
     constructor(
         state: StreamState? = null,
         pieces: Long? = null,
@@ -861,6 +870,8 @@ class StreamStatus(json: Json) : Model(json) {
     val state: StreamState get() = json.choice("state", StreamState.entries)
     /** number of pieces stored */
     val pieces: Long get() = json.long("pieces")
+    /** metadata_patch was not stored, because the stream had been stopped or interrupted */
+    val patchIgnored: Boolean get() = json.bool("patch_ignored")
 }
 
 /**
@@ -1716,6 +1727,59 @@ class ChatSummary(json: Json) : Model(json) {
         metadata: Json? = null,
         peerAvatar: String? = null,
         encrypted: Boolean? = null,
+        peerAlias: Boolean? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("kind", kind),
+        Field("name", name),
+        Field("peer", peer),
+        Field("last", last),
+        Field("unread", unread),
+        Field("read_seq", readSeq),
+        Field("member_count", memberCount),
+        Field("role", role),
+        Field("restriction", restriction),
+        Field("inbox_seq", inboxSeq),
+        Field("imported_ms", importedMs),
+        Field("unavailable", unavailable),
+        Field("peer_name", peerName),
+        Field("mentions", mentions),
+        Field("request", request),
+        Field("pinned", pinned),
+        Field("rules", rules),
+        Field("picture", picture),
+        Field("channel", channel),
+        Field("notify", notify),
+        Field("metadata", metadata),
+        Field("peer_avatar", peerAvatar),
+        Field("encrypted", encrypted),
+        Field("peer_alias", peerAlias),
+    ))
+    constructor(
+        chat: String? = null,
+        kind: ChatKind? = null,
+        name: String? = null,
+        peer: String? = null,
+        last: Message? = null,
+        unread: Long? = null,
+        readSeq: Long? = null,
+        memberCount: Long? = null,
+        role: Role? = null,
+        restriction: Restriction? = null,
+        inboxSeq: Long? = null,
+        importedMs: Long? = null,
+        unavailable: Boolean? = null,
+        peerName: String? = null,
+        mentions: Long? = null,
+        request: Boolean? = null,
+        pinned: List<Long>? = null,
+        rules: ChatRules? = null,
+        picture: ChatPicture? = null,
+        channel: Boolean? = null,
+        notify: Notify? = null,
+        metadata: Json? = null,
+        peerAvatar: String? = null,
+        encrypted: Boolean? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("kind", kind),
@@ -1801,9 +1865,30 @@ class ChatSummary(json: Json) : Model(json) {
     val peerAvatar: String get() = json.string("peer_avatar")
     /** the chat is end-to-end encrypted */
     val encrypted: Boolean get() = json.bool("encrypted")
+    /** the other user has no display name, and peer_name is their last `as_name` */
+    val peerAlias: Boolean get() = json.bool("peer_alias")
 }
 
 class Member(json: Json) : Model(json) {
+    constructor(
+        user: String? = null,
+        role: Role? = null,
+        readSeq: Long? = null,
+        name: String? = null,
+        app: Boolean? = null,
+        metadata: Json? = null,
+        avatar: String? = null,
+        alias: Boolean? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("role", role),
+        Field("read_seq", readSeq),
+        Field("name", name),
+        Field("app", app),
+        Field("metadata", metadata),
+        Field("avatar", avatar),
+        Field("alias", alias),
+    ))
     constructor(
         user: String? = null,
         role: Role? = null,
@@ -1837,6 +1922,8 @@ class Member(json: Json) : Model(json) {
     val metadata: Json get() = json.child("metadata")
     /** the user's avatar */
     val avatar: String get() = json.string("avatar")
+    /** the member has no display name, and `name` is their last `as_name` */
+    val alias: Boolean get() = json.bool("alias")
 }
 
 class ChatList(json: Json) : Model(json) {
@@ -2227,6 +2314,19 @@ class WhoHas(json: Json) : Model(json) {
         name: String? = null,
         delivered: Boolean? = null,
         read: Boolean? = null,
+        alias: Boolean? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("name", name),
+        Field("delivered", delivered),
+        Field("read", read),
+        Field("alias", alias),
+    ))
+    constructor(
+        user: String? = null,
+        name: String? = null,
+        delivered: Boolean? = null,
+        read: Boolean? = null,
     ) : this(jsonOf(
         Field("user", user),
         Field("name", name),
@@ -2240,6 +2340,8 @@ class WhoHas(json: Json) : Model(json) {
     val delivered: Boolean get() = json.bool("delivered")
     /** the member has read the message */
     val read: Boolean get() = json.bool("read")
+    /** the member has no display name, and `name` is their last `as_name` */
+    val alias: Boolean get() = json.bool("alias")
 }
 
 class WhoList(json: Json) : Model(json) {

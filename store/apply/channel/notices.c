@@ -450,6 +450,7 @@ void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks)
     Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, marks->user);
     if (row != NULL && marks->named > row->name_version) {
         row->name = marks->name;
+        row->alias = (char *)(uintptr_t) "";
         row->name_version = marks->named;
         store_subscriber_save(fsm, chat, marks->user, row);
     }

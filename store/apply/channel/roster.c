@@ -66,7 +66,7 @@ static uint64_t take_cooldown(store_fsm *fsm, const store_chat *chat, const char
 void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, const char *by)
 {
     Store__SubscriberRow row = STORE__SUBSCRIBER_ROW__INIT;
-    row.name = store_names_is_alias(fsm) ? row.name : (char *)(uintptr_t)name;
+    store_names_record_subscriber(fsm, &row, name);
     row.read_seq = chat->head_seq;
     row.read_count = chat->head_count;
     row.posted_ms = take_cooldown(fsm, chat, user);
@@ -87,6 +87,7 @@ void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member,
 {
     Store__SubscriberRow row = STORE__SUBSCRIBER_ROW__INIT;
     row.name = member->name != NULL ? member->name : row.name;
+    row.alias = member->alias != NULL ? member->alias : row.alias;
     row.read_seq = member->read_seq;
     row.read_count = member->read_count;
     row.request = fsm->level >= STORE_GROUP_LEVEL_V1 ? member->request : 0;
@@ -120,6 +121,7 @@ void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, Me
     if (row->name[0] != '\0') {
         store_member_rename(member, row->name);
     }
+    store_member_set_alias(member, row->alias);
     store_chat_save_member(chat, member, fsm->rows);
     store_notices_leaving(fsm, chat, user, true);
     delete_row(fsm, chat, user);

@@ -54,6 +54,7 @@ store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const s
     }
     member = temporary_member(arena, user, MESH__ROLE__ROLE_MEMBER);
     member->name = row->name[0] != '\0' ? row->name : NULL;
+    member->alias = row->alias[0] != '\0' ? row->alias : NULL;
     member->request = row->request;
     member->read_seq = row->read_seq;
     member->read_count = row->read_count;
@@ -120,7 +121,7 @@ void store_subscriber_on_post(store_fsm *fsm, const store_chat *chat, const Mesh
     if (row == NULL) {
         return;
     }
-    row->name = entry->sender_name[0] != '\0' && !store_names_is_alias(fsm) ? entry->sender_name : row->name;
+    store_names_record_subscriber(fsm, row, entry->sender_name);
     row->posted_ms = entry->ts_ms;
     row->read_seq = entry->seq;
     row->read_count = entry->count;

@@ -7,9 +7,10 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
+static char none[] = "";
+
 char *store_names_user(store_fsm *fsm, mesh_arena *arena, const char *user)
 {
-    static char none[] = "";
     mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
     const Store__UserRow *row;
     store_key key;
@@ -26,9 +27,22 @@ bool store_names_is_alias(const store_fsm *fsm)
     return fsm->level >= STORE_GROUP_LEVEL_V1_1 && fsm->message.api_key != NULL && fsm->message.api_key->as_name;
 }
 
+static void record_alias(store_fsm *fsm, store_chat *chat, store_member *member, const char *alias)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_V1_2 && member->name_version == 0 && member->name == NULL &&
+        (member->alias == NULL || strcmp(member->alias, alias) != 0)) {
+        store_member_set_alias(member, alias);
+        store_chat_save_member(chat, member, fsm->rows);
+    }
+}
+
 void store_names_record_sender(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
 {
     store_member *member = store_chat_member(chat, entry->sender);
+    if (member != NULL && entry->sender_alias) {
+        record_alias(fsm, chat, member, entry->sender_name);
+        return;
+    }
     /* The end of a stream repeats the name of its start, which may be an alias. */
     bool repeats = fsm->level >= STORE_GROUP_LEVEL_V1_1 && entry->edited_ms == MESH_STREAM_FINAL_MS;
     const char *name = repeats || store_names_is_alias(fsm) ? "" : entry->sender_name;
@@ -39,9 +53,29 @@ void store_names_record_sender(store_fsm *fsm, store_chat *chat, const Mesh__Ent
     }
 }
 
+void store_names_record_subscriber(const store_fsm *fsm, Store__SubscriberRow *row, const char *name)
+{
+    if (name[0] == '\0') {
+        return;
+    }
+    if (!store_names_is_alias(fsm)) {
+        row->name = (char *)(uintptr_t)name;
+        row->alias = none;
+    } else if (fsm->level >= STORE_GROUP_LEVEL_V1_2 && row->name_version == 0 && row->name[0] == '\0') {
+        row->alias = (char *)(uintptr_t)name;
+    }
+}
+
 char *store_names_member(store_fsm *fsm, mesh_arena *arena, const store_member *member)
 {
     return member->name != NULL ? mesh_arena_strdup(arena, member->name) : store_names_user(fsm, arena, member->user);
+}
+
+char *store_names_listed(store_fsm *fsm, mesh_arena *arena, const store_member *member, int *alias_p)
+{
+    char *name = store_names_member(fsm, arena, member);
+    *alias_p = name[0] == '\0' && member->alias != NULL;
+    return *alias_p ? mesh_arena_strdup(arena, member->alias) : name;
 }
 
 void store_names_fill_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)

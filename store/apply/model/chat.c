@@ -35,6 +35,7 @@ static void chat_free(store_chat *chat)
     for (size_t i = 0; i < chat->n_members; i++) {
         free(chat->members[i]->spans);
         free(chat->members[i]->name);
+        free(chat->members[i]->alias);
         free(chat->members[i]);
     }
     free(chat->members);

@@ -48,6 +48,7 @@ typedef struct store_member {
     uint64_t frozen_read_seq; /* read_seq when the member left or blocked; the peer sees only this value */
     char *name;               /* display name; NULL if unknown */
     uint32_t name_version;    /* version of the profile name; 0 if `name` was copied from the member's messages */
+    char *alias;              /* see store/apply/common/names.h; NULL if there is none */
     bool app;                 /* the member is an API key's user; set it with store_chat_set_app */
     /* True for a channel subscriber. The record is temporary and has no member row
      * (store/apply/channel/subscriber.h). */
@@ -203,7 +204,8 @@ store_member *store_chat_record(const store_chat *chat, const char *user);
 store_member *store_chat_imported_author(const store_chat *chat, const char *user);
 /* Like store_chat_record, but creates a missing record. The caller must save it. */
 store_member *store_chat_ensure_member(store_chat *chat, const char *user);
-void store_member_rename(store_member *member, const char *name);
+void store_member_rename(store_member *member, const char *name);     /* also removes the alias */
+void store_member_set_alias(store_member *member, const char *alias); /* "" removes it */
 /* Returns the index of the first member whose ID sorts after `user`. */
 size_t store_chat_index_after(const store_chat *chat, const char *user);
 /* Adds or re-adds the user as a member from seq onward. Errors: MESH_FULL if the user has already joined

@@ -107,6 +107,13 @@ void store_member_rename(store_member *member, const char *name)
 {
     free(member->name);
     member->name = mesh_strdup(name);
+    store_member_set_alias(member, "");
+}
+
+void store_member_set_alias(store_member *member, const char *alias)
+{
+    free(member->alias);
+    member->alias = alias[0] != '\0' ? mesh_strdup(alias) : NULL;
 }
 
 static void span_add(store_member *member, uint64_t from, uint64_t to)
@@ -257,6 +264,7 @@ void store_chat_save_member(store_chat *chat, store_member *member, store_rows *
     row.frozen_read_seq = member->frozen_read_seq;
     row.name = member->name != NULL ? member->name : row.name;
     row.name_version = member->name_version;
+    row.alias = member->alias != NULL ? member->alias : row.alias;
     row.app = member->app;
     row.imported = member->imported;
     row.posted_ms = member->posted_ms;
@@ -284,6 +292,7 @@ mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice 
     member->frozen_read_seq = row->frozen_read_seq;
     member->name = row->name[0] != '\0' ? mesh_strdup(row->name) : NULL;
     member->name_version = row->name_version;
+    store_member_set_alias(member, row->alias);
     member->app = row->app;
     member->imported = row->imported;
     member->posted_ms = row->posted_ms;

@@ -45,7 +45,7 @@ static void summary_peer(store_fsm *fsm, mesh_arena *arena, const store_chat *ch
     for (size_t i = 0; i < chat->n_members; i++) {
         if (strcmp(chat->members[i]->user, user) != 0 || chat->n_members == 1) {
             summary->peer = mesh_arena_strdup(arena, chat->members[i]->user);
-            summary->peer_name = store_names_member(fsm, arena, chat->members[i]);
+            summary->peer_name = store_names_listed(fsm, arena, chat->members[i], &summary->peer_alias);
         }
     }
 }

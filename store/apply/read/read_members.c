@@ -58,7 +58,7 @@ static void fill_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
         m->role = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ? MESH__ROLE__ROLE_MEMBER : member->role;
         m->read_seq = store_member_visible_read_seq(member, ask->user);
         m->app = member->app;
-        m->name = store_names_member(fsm, arena, member);
+        m->name = store_names_listed(fsm, arena, member, &m->alias);
         m->profile_elsewhere =
             ask->profiles && !store_account_local_profile(fsm, arena, m->user, &m->avatar, &m->metadata);
         list->members[list->n_members++] = m;

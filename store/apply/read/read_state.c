@@ -41,7 +41,7 @@ static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_memb
     Mesh__WhoHas *has = mesh_arena_alloc(arena, sizeof *has);
     mesh__who_has__init(has);
     has->user = mesh_arena_strdup(arena, member->user);
-    has->name = store_names_member(fsm, arena, member);
+    has->name = store_names_listed(fsm, arena, member, &has->alias);
     uint64_t read_seq = store_member_present(member) ? member->read_seq : member->frozen_read_seq;
     bool received = store_member_entitled(member, ask->seq); /* false if it was sent during a block */
     has->delivered = received && member->request % 2 == 0 && mesh_max(member->delivered_seq, read_seq) >= ask->seq;

@@ -212,7 +212,7 @@ static void add_chat(builder *m)
             mesh__member__init(one);
             one->user = (char *)(uintptr_t)member->user;
             one->role = direct ? MESH__ROLE__ROLE_MEMBER : member->role;
-            one->name = store_names_member(m->fsm, m->arena, member);
+            one->name = store_names_listed(m->fsm, m->arena, member, &one->alias);
         }
     }
 }

@@ -707,15 +707,17 @@ final class ChatRules extends Model {
   Toggle get encrypted => readEnum(json['encrypted'], Toggle.values);
 }
 
-/// The state of a stream after a request. A request for a stream that has ended succeeds without effect.
+/// The state of a stream after a request. A piece that arrives after the end is not stored.
 final class StreamStatus extends Model {
-  StreamStatus({StreamState? state, int? pieces})
-    : super(writeFields({'state': state, 'pieces': pieces}));
+  StreamStatus({StreamState? state, int? pieces, bool? patchIgnored})
+    : super(writeFields({'state': state, 'pieces': pieces, 'patch_ignored': patchIgnored}));
   const StreamStatus.fromJson(super.json);
   /// the sender must stop unless this is `open`
   StreamState get state => readEnum(json['state'], StreamState.values);
   /// number of pieces stored
   int get pieces => json['pieces'] as int? ?? 0;
+  /// metadata_patch was not stored, because the stream had been stopped or interrupted
+  bool get patchIgnored => json['patch_ignored'] as bool? ?? false;
 }
 
 /// A new piece in a chat that this connection has in focus. It may be lost. Only for clients with the feature
@@ -1329,6 +1331,7 @@ final class ChatSummary extends Model {
       Json? metadata,
       String? peerAvatar,
       bool? encrypted,
+      bool? peerAlias,
   })
     : super(writeFields({
       'chat': chat,
@@ -1355,6 +1358,7 @@ final class ChatSummary extends Model {
       'metadata': metadata,
       'peer_avatar': peerAvatar,
       'encrypted': encrypted,
+      'peer_alias': peerAlias,
   }));
   const ChatSummary.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1408,10 +1412,12 @@ final class ChatSummary extends Model {
   String get peerAvatar => json['peer_avatar'] as String? ?? '';
   /// the chat is end-to-end encrypted
   bool get encrypted => json['encrypted'] as bool? ?? false;
+  /// the other user has no display name, and peer_name is their last `as_name`
+  bool get peerAlias => json['peer_alias'] as bool? ?? false;
 }
 
 final class Member extends Model {
-  Member({String? user, Role? role, int? readSeq, String? name, bool? app, Json? metadata, String? avatar})
+  Member({String? user, Role? role, int? readSeq, String? name, bool? app, Json? metadata, String? avatar, bool? alias})
     : super(writeFields({
       'user': user,
       'role': role,
@@ -1420,6 +1426,7 @@ final class Member extends Model {
       'app': app,
       'metadata': metadata,
       'avatar': avatar,
+      'alias': alias,
   }));
   const Member.fromJson(super.json);
   String get user => json['user'] as String? ?? '';
@@ -1436,6 +1443,8 @@ final class Member extends Model {
   Json get metadata => json['metadata'] as Json? ?? const {};
   /// the user's avatar
   String get avatar => json['avatar'] as String? ?? '';
+  /// the member has no display name, and `name` is their last `as_name`
+  bool get alias => json['alias'] as bool? ?? false;
 }
 
 final class ChatList extends Model {
@@ -1713,8 +1722,8 @@ final class Presence extends Model {
 
 /// One member's delivery and read receipt for a message.
 final class WhoHas extends Model {
-  WhoHas({String? user, String? name, bool? delivered, bool? read})
-    : super(writeFields({'user': user, 'name': name, 'delivered': delivered, 'read': read}));
+  WhoHas({String? user, String? name, bool? delivered, bool? read, bool? alias})
+    : super(writeFields({'user': user, 'name': name, 'delivered': delivered, 'read': read, 'alias': alias}));
   const WhoHas.fromJson(super.json);
   String get user => json['user'] as String? ?? '';
   /// display name
@@ -1723,6 +1732,8 @@ final class WhoHas extends Model {
   bool get delivered => json['delivered'] as bool? ?? false;
   /// the member has read the message
   bool get read => json['read'] as bool? ?? false;
+  /// the member has no display name, and `name` is their last `as_name`
+  bool get alias => json['alias'] as bool? ?? false;
 }
 
 final class WhoList extends Model {

@@ -196,8 +196,11 @@ internal class ChatRecord(
         }
         if (!isDirect || entry.sender == me || entry.byAdmin) return
         if (summary.peer.isEmpty()) patch("peer" to entry.sender)
-        val hasOwnName = entry.senderName.isNotEmpty() && !entry.senderAlias
-        if (entry.sender == summary.peer && hasOwnName) patch("peer_name" to entry.senderName)
+        // An alias is only a fallback for a user without a name.
+        val renames = !entry.senderAlias || summary.peerAlias || summary.peerName.isEmpty()
+        if (entry.sender == summary.peer && entry.senderName.isNotEmpty() && renames) {
+            patch("peer_name" to entry.senderName, "peer_alias" to entry.senderAlias)
+        }
     }
 
     /** Events and summaries can overtake each other, so a new summary decides. */

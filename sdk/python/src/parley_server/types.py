@@ -773,6 +773,8 @@ class Summary(TypedDict, total=False):
     """The chat is end-to-end encrypted."""
     restriction: Restriction
     """The user's current mute or ban in this chat."""
+    peer_alias: bool
+    """The other user has no display name, and peer_name is their last `as_name`."""
 
 
 _OldMessage = TypedDict("_OldMessage", {"as": str}, total=False)
@@ -1740,6 +1742,8 @@ class Member(TypedDict, total=False):
     """The user's metadata."""
     avatar: str
     """The user's avatar."""
+    alias: bool
+    """The member has no display name, and `name` is their last `as_name`."""
 
 
 class MemberList(TypedDict, total=False):
@@ -2198,11 +2202,13 @@ class StreamAppendArguments(TypedDict, total=False):
 
 
 class StreamStatus(TypedDict, total=False):
-    """The state of a stream after a request. A request for a stream that has ended succeeds without effect."""
+    """The state of a stream after a request. A piece that arrives after the end is not stored."""
     state: Literal["none", "open", "finished", "stopped", "interrupted"]
     """The sender must stop unless this is `open`."""
     pieces: int
     """Number of pieces stored."""
+    patch_ignored: bool
+    """metadata_patch was not stored, because the stream had been stopped or interrupted."""
 
 
 class StreamFinishArguments(TypedDict, total=False):
@@ -2641,6 +2647,8 @@ class WhoHas(TypedDict, total=False):
     """A device of the member has received the message."""
     read: bool
     """The member has read the message."""
+    alias: bool
+    """The member has no display name, and `name` is their last `as_name`."""
 
 
 class WhoList(TypedDict, total=False):

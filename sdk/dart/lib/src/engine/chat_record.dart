@@ -232,8 +232,11 @@ final class ChatRecord {
     }
     if (summary.kind != ChatKind.direct || sender == me || entry.byAdmin) return;
     if (summary.peer.isEmpty) patch({'peer': sender});
-    final hasOwnName = entry.senderName.isNotEmpty && !entry.senderAlias;
-    if (sender == summary.peer && hasOwnName) patch({'peer_name': entry.senderName});
+    // An alias is only a fallback for a user without a name.
+    final renames = !entry.senderAlias || summary.peerAlias || summary.peerName.isEmpty;
+    if (sender == summary.peer && entry.senderName.isNotEmpty && renames) {
+      patch({'peer_name': entry.senderName, 'peer_alias': entry.senderAlias});
+    }
   }
 
   /// Events and summaries can overtake each other, so a new summary has the last word.

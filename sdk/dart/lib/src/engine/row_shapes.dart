@@ -71,7 +71,7 @@ Object _message(Message it) => [
 
 Object _summary(ChatSummary it) => [
   [it.chat, it.name, it.peer, it.peerName, it.peerAvatar, it.memberCount, it.inboxSeq, it.importedMs, it.mentions],
-  [it.unavailable, it.request, it.pinned, it.channel, it.encrypted, it.metadata, it.rules],
+  [it.unavailable, it.request, it.pinned, it.channel, it.encrypted, it.metadata, it.rules, it.peerAlias],
   [it.picture?.seq, it.restriction?.untilMs],
 ];
 

@@ -239,7 +239,11 @@ final class ChatRecord: Unique {
     if kind == .left ? sender == me : kind == .removed && entry.users.contains(me) { patch(["role": Role.none]) }
     guard summary.kind == .direct, sender != me, !entry.byAdmin else { return }
     if summary.peer.isEmpty { patch(["peer": sender]) }
-    if sender == summary.peer, !entry.senderName.isEmpty, !entry.senderAlias { patch(["peer_name": entry.senderName]) }
+    // An alias is only a fallback for a user without a name.
+    let renames = !entry.senderAlias || summary.peerAlias || summary.peerName.isEmpty
+    if sender == summary.peer, !entry.senderName.isEmpty, renames {
+      patch(["peer_name": entry.senderName, "peer_alias": entry.senderAlias])
+    }
   }
 
   private func expireRestriction() {

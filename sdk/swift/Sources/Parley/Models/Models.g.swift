@@ -825,19 +825,22 @@ public struct ChatRules: ParleyModel {
   public var encrypted: RuleSwitch { json.get("encrypted", or: .fallback) }
 }
 
-/// The state of a stream after a request. A request for a stream that has ended succeeds without effect.
+/// The state of a stream after a request. A piece that arrives after the end is not stored.
 public struct StreamStatus: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(state: StreamState? = nil, pieces: Int? = nil) {
+  public init(state: StreamState? = nil, pieces: Int? = nil, patchIgnored: Bool? = nil) {
     json = JSONObject()
     json.set("state", state)
     json.set("pieces", pieces)
+    json.set("patch_ignored", patchIgnored)
   }
   /// the sender must stop unless this is `open`
   public var state: StreamState { json.get("state", or: .fallback) }
   /// number of pieces stored
   public var pieces: Int { json.get("pieces", or: 0) }
+  /// metadata_patch was not stored, because the stream had been stopped or interrupted
+  public var patchIgnored: Bool { json.get("patch_ignored", or: false) }
 }
 
 /// A new piece in a chat that this connection has in focus. It may be lost. Only for clients with the feature
@@ -1519,7 +1522,8 @@ public struct ChatSummary: ParleyModel {
     notify: Notify? = nil,
     metadata: JSONObject? = nil,
     peerAvatar: String? = nil,
-    encrypted: Bool? = nil
+    encrypted: Bool? = nil,
+    peerAlias: Bool? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -1546,6 +1550,7 @@ public struct ChatSummary: ParleyModel {
     json.set("metadata", metadata)
     json.set("peer_avatar", peerAvatar)
     json.set("encrypted", encrypted)
+    json.set("peer_alias", peerAlias)
   }
   public var chat: String { json.get("chat", or: "") }
   /// whether the chat is a group or a direct chat
@@ -1598,6 +1603,8 @@ public struct ChatSummary: ParleyModel {
   public var peerAvatar: String { json.get("peer_avatar", or: "") }
   /// the chat is end-to-end encrypted
   public var encrypted: Bool { json.get("encrypted", or: false) }
+  /// the other user has no display name, and peer_name is their last `as_name`
+  public var peerAlias: Bool { json.get("peer_alias", or: false) }
 }
 
 public struct Member: ParleyModel {
@@ -1610,7 +1617,8 @@ public struct Member: ParleyModel {
     name: String? = nil,
     app: Bool? = nil,
     metadata: JSONObject? = nil,
-    avatar: String? = nil
+    avatar: String? = nil,
+    alias: Bool? = nil
   ) {
     json = JSONObject()
     json.set("user", user)
@@ -1620,6 +1628,7 @@ public struct Member: ParleyModel {
     json.set("app", app)
     json.set("metadata", metadata)
     json.set("avatar", avatar)
+    json.set("alias", alias)
   }
   public var user: String { json.get("user", or: "") }
   /// the member's role
@@ -1635,6 +1644,8 @@ public struct Member: ParleyModel {
   public var metadata: JSONObject { json.get("metadata", or: [:]) }
   /// the user's avatar
   public var avatar: String { json.get("avatar", or: "") }
+  /// the member has no display name, and `name` is their last `as_name`
+  public var alias: Bool { json.get("alias", or: false) }
 }
 
 public struct ChatList: ParleyModel {
@@ -1956,12 +1967,13 @@ public struct Presence: ParleyModel {
 public struct WhoHas: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(user: String? = nil, name: String? = nil, delivered: Bool? = nil, read: Bool? = nil) {
+  public init(user: String? = nil, name: String? = nil, delivered: Bool? = nil, read: Bool? = nil, alias: Bool? = nil) {
     json = JSONObject()
     json.set("user", user)
     json.set("name", name)
     json.set("delivered", delivered)
     json.set("read", read)
+    json.set("alias", alias)
   }
   public var user: String { json.get("user", or: "") }
   /// display name
@@ -1970,6 +1982,8 @@ public struct WhoHas: ParleyModel {
   public var delivered: Bool { json.get("delivered", or: false) }
   /// the member has read the message
   public var read: Bool { json.get("read", or: false) }
+  /// the member has no display name, and `name` is their last `as_name`
+  public var alias: Bool { json.get("alias", or: false) }
 }
 
 public struct WhoList: ParleyModel {
