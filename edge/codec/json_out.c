@@ -158,8 +158,8 @@ static inline bool is_default(const ProtobufCFieldDescriptor *field, const void 
 }
 
 /* Returns true if some fields of this message are written even when their value is 0. Such messages are chat summaries,
- * members, channel notices, and a user's presence settings. A chat marked `unavailable` is an exception: its values are
- * unknown, so they are omitted. */
+ * listed chats, members, channel notices, and a user's presence settings. A chat marked `unavailable` is an exception:
+ * its values are unknown, so they are omitted. */
 static bool writes_zeros(const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *of = message->descriptor;
@@ -167,7 +167,7 @@ static bool writes_zeros(const ProtobufCMessage *message)
         return !((const Client__Summary *)(const void *)message)->unavailable;
     }
     return of == &client__member__descriptor || of == &client__shown__descriptor || of == &client__status__descriptor ||
-           of == &client__channel_notice__descriptor;
+           of == &client__channel_notice__descriptor || of == &client__listed_chat__descriptor;
 }
 
 /* Returns true for the fields that are written even when they are 0, in the messages that writes_zeros selects. Clients

@@ -89,7 +89,7 @@ test('the backend lists the users and chats of its own tenant only', async () =>
   assert.deepEqual((await all('admin', 'user.list')).filter((id) => id !== 'app').sort(), ['ann', 'bob', 'zoe']);
   assert.deepEqual((await all('admin', 'chat.list')).sort(), Object.values(chats).sort());
   const [listed] = (await call('admin', 'chat.list', { kind: 'channel' })).chats;
-  assert.deepEqual([listed.name, listed.member_count, listed.creator], ['News', 2, 'ann']);
+  assert.deepEqual([listed.kind, listed.name, listed.member_count, listed.creator], ['group', 'News', 2, 'ann']);
   assert.deepEqual(listed.metadata, { a: 1 });
   assert.deepEqual(await all('other', 'chat.list'), []);
   for (const after of ['x', '4096.', '1.a b']) await call('admin', 'user.list', { after }, 400);
