@@ -220,12 +220,15 @@ test('signToken keeps a claim, or rejects one that the server would reject', (t)
     assert.throws(() => signToken('secret', 'ann', options), new RegExp(`${Object.keys(options)}: must be`));
 });
 
-test('signToken takes the lifetime from expiresIn', () => {
+test('signToken takes the lifetime from expiresIn, and warns about a string without a unit', (t) => {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
   const lifetimes = [90, '120', '5m', '1.5h', '2 Days'].map((expiresIn) => {
     const { iat, exp } = JSON.parse(Buffer.from(signToken('secret', 'ann', { expiresIn }).split('.')[1], 'base64url'));
     return exp - iat;
   });
   assert.deepEqual(lifetimes, [90, 120, 300, 5400, 172800]);
+  assert.equal(mock.callCount(), 1);
+  assert.match(mock.calls[0].arguments[0], /expiresIn: '120' means seconds/);
 });
 
 test('signToken warns of a claim without effect, and the token works', async (t) => {

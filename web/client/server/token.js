@@ -94,6 +94,10 @@ function checkClaims(options, user) {
   else if (isTime(options.exp) && options.exp < Date.now() / 1000) warn('exp: the token has already expired');
   if (options.expiresIn && (options.expiresInS || isTime(options.exp)))
     warn('expiresIn: has no effect together with exp or expiresInS');
+  if (typeof options.expiresIn === 'string' && /^[\d.]+ *$/.test(options.expiresIn))
+    warn(
+      `expiresIn: '${options.expiresIn}' means seconds here, but milliseconds in jsonwebtoken; add the unit s or ms`,
+    );
   for (const [name, instead] of Object.entries(MISTAKES))
     if (options[name] !== undefined) warn(`${name}: has no effect; use ${instead}`);
   if (typeof options.name === 'string' && !isDisplayName(options.name))
