@@ -76,6 +76,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_TIMER "timer"         /* denied: the message to forward is a disappearing message */
 #define FAULT_DETAIL_STREAMING "streaming" /* denied: the message to edit or forward is an open stream */
 #define FAULT_DETAIL_PIECE "piece"         /* conflict: the piece is neither the next one nor a retry */
+#define FAULT_DETAIL_FINISHED "finished"   /* conflict: the patch is for a stream that has finished */
 #define FAULT_DETAIL_EXPECTED "expected"   /* conflict: the metadata does not match if_metadata */
 #define FAULT_DETAIL_PATCHED "patched"     /* invalid: the metadata would be too large after the patch */
 #define FAULT_DETAIL_EXISTS "exists"       /* conflict: the chat to create exists without the requested timer */

@@ -230,6 +230,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_TIMER, "A disappearing message cannot be forwarded." },
         { FAULT_DETAIL_STREAMING, "A streamed message cannot be edited or forwarded until its stream has ended." },
         { FAULT_DETAIL_NO_STREAM, "Slow mode does not allow streamed messages. Send an ordinary message." },
+        { FAULT_DETAIL_FINISHED, "metadata_patch: the stream has finished; patch the message with message.edit" },
         { FAULT_DETAIL_PIECE, "index: must follow the last acknowledged piece, or repeat it with the same text" },
         { FAULT_DETAIL_UNENCRYPTED, "This chat exists without encryption. Convert it with chat.rules first." },
         { FAULT_DETAIL_ENCRYPT_HISTORY,

@@ -144,6 +144,37 @@ test('a patch is part of its piece, hidden from later members, and adds no webho
   assert.deepEqual([end.metadata, rest.length], [{ source: 'x', tool: 3 }, 1]);
 });
 
+test('a patch after the end is stored, reported or rejected', async () => {
+  const app = (type, fields) => post(server, type, fields, server.token('ann', { app: true }));
+  const chat = await create();
+  const stored = async ({ seq }) => (await ok('bob', 'history', { chat, around: seq, limit: 1 })).messages[0];
+
+  const stream = await start(chat);
+  const { at } = stream;
+  const piece = { ...at, index: 1, text: 'a', metadata_patch: { tool: 1 } };
+  await app('stream.append', piece);
+  await ok('bob', 'stream.stop', at);
+  const late = await app('stream.append', { ...piece, index: 2, metadata_patch: { tool: 2 } });
+  assert.deepEqual([late.state, late.pieces, late.patch_ignored], ['stopped', 1, true]);
+  const finish = () => app('stream.finish', { ...at, metadata_patch: { tool: null, cite: 1 } });
+  for (const request of [finish, finish, () => app('stream.append', piece)]) {
+    const { state, patch_ignored } = await request();
+    assert.deepEqual([state, patch_ignored], ['stopped', undefined]);
+  }
+  const { body, metadata, stream: state } = await stored(at);
+  assert.deepEqual([body, metadata, state], ['a', { cite: 1 }, 'stopped']);
+  await app('message.edit', { ...at, client_msg_id: 'later', metadata_only: true, metadata_patch: { cite: 2 } });
+  assert.equal((await finish()).patch_ignored, true);
+  assert.deepEqual((await stored(at)).metadata, { cite: 2 });
+
+  const finished = await start(chat);
+  await finished.append('b');
+  await ok('ann', 'stream.finish', finished.at);
+  const { name, message } = await app('stream.append', { ...finished.at, index: 2, metadata_patch: { tool: 3 } });
+  assert.deepEqual([name, /message\.edit/.test(message)], ['conflict', true]);
+  assert.equal((await stored(finished.at)).metadata, undefined);
+});
+
 test('a device that catches up gets the final text, whatever its features', async () => {
   const first = await connect('dan', {});
   await server.until('the device is live', () => first.ofType('live').length);

@@ -387,6 +387,25 @@ static mesh_fault change_message(store_fsm *fsm, change *c)
     return fault;
 }
 
+mesh_fault store_apply_change_patch(store_fsm *fsm, store_chat *chat, const store_member *by, Mesh__Entry *message,
+                                    char *patch, Mesh__Entry **edit_p)
+{
+    Mesh__Change request = MESH__CHANGE__INIT;
+    request.op = MESH__CHANGE_OP__CHANGE_EDIT;
+    request.user = message->sender;
+    request.metadata_only = true;
+    request.metadata_patch = patch;
+    change c = { .request = &request, .chat = chat, .by = by, .message = message };
+    c.entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_NONE, message->sender, empty, empty);
+    c.entry->chat = chat->id;
+    mesh_fault fault = change_message(fsm, &c);
+    if (fault == FAULT_NONE) {
+        store_entry_append(fsm, chat, c.entry);
+        *edit_p = c.entry;
+    }
+    return fault;
+}
+
 /* Returns true if the change was denied because the author's time limit has passed, and not because of the role. */
 static bool is_late(const store_fsm *fsm, const change *c)
 {

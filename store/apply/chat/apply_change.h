@@ -12,5 +12,9 @@ size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *us
 /* Deletes a message whose timer has ended, with its row in the due index, or a discarded stream. Returns the deletion,
  * whose sender is the author. */
 Mesh__Entry *store_apply_change_disappear(store_fsm *fsm, store_chat *chat, Mesh__Entry *message);
+/* Patches the metadata of the message for its author `by`, as `message.edit` does. Sets *edit_p to the appended edit.
+ */
+mesh_fault store_apply_change_patch(store_fsm *fsm, store_chat *chat, const store_member *by, Mesh__Entry *message,
+                                    char *patch, Mesh__Entry **edit_p);
 
 #endif

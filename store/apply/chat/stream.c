@@ -28,8 +28,9 @@ typedef struct stream {
     const store_member *by;
     Mesh__Entry *message;
     Mesh__ChatEvent *hint; /* set if the request appended a piece */
-    Mesh__Entry *end;      /* set if the request ended the stream */
+    Mesh__Entry *end;      /* set if the request ended the stream, or patched it after its end */
     char *metadata;        /* the result of the request's patch; NULL if the metadata has not changed */
+    bool patch_ignored;
 } stream;
 
 /* ---- start and end ---- */
@@ -246,6 +247,32 @@ static mesh_fault apply_final_verdict(store_fsm *fsm, stream *s)
     return s->request->index == s->message->pieces + 1 ? next_text(fsm, s, &s->message->body) : FAULT_CONFLICT;
 }
 
+/* ---- after the end ---- */
+
+/* Returns false for a request that loses nothing, such as the retry of a stored one. */
+static bool has_new_patch(store_fsm *fsm, const stream *s)
+{
+    bool repeats = s->request->state == MESH__STREAM_STATE__STREAM_OPEN && s->request->index <= s->message->pieces;
+    if (repeats || s->request->metadata_patch[0] == '\0') {
+        return false;
+    }
+    /* As its own condition, a patch succeeds only if the metadata already has its values. */
+    char *result = s->message->metadata, *patch = s->request->metadata_patch;
+    return store_metadata_patch_apply(fsm->arena, &result, patch, patch, SIZE_MAX) != FAULT_NONE;
+}
+
+/* A reader or a timeout can end a stream at any moment, so that is no error for the sender. The patch of its
+ * `stream.finish` becomes an edit, but only the first one, because a retry must not undo a later edit. */
+static mesh_fault patch_ended(store_fsm *fsm, stream *s)
+{
+    if (s->request->state != MESH__STREAM_STATE__STREAM_OPEN && s->message->edited_ms == MESH_STREAM_FINAL_MS &&
+        !s->message->deleted && s->chat->epoch == 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2) {
+        return store_apply_change_patch(fsm, s->chat, s->by, s->message, s->request->metadata_patch, &s->end);
+    }
+    s->patch_ignored = true;
+    return s->message->stream == MESH__STREAM_STATE__STREAM_FINISHED ? FAULT_CONFLICT : FAULT_NONE;
+}
+
 /* ---- the request ---- */
 
 static mesh_fault find(store_fsm *fsm, stream *s)
@@ -297,7 +324,7 @@ static mesh_fault authorize(store_fsm *fsm, const stream *s)
 static mesh_fault perform(store_fsm *fsm, stream *s)
 {
     if (!mesh_stream_entry_is_open(s->message)) {
-        return FAULT_NONE;
+        return has_new_patch(fsm, s) ? patch_ended(fsm, s) : FAULT_NONE;
     }
     if (s->request->state == MESH__STREAM_STATE__STREAM_OPEN) {
         return store_stream_can_end(fsm, s->message) ? append(fsm, s) : FAULT_BUSY;
@@ -318,6 +345,7 @@ static void respond(store_fsm *fsm, const stream *s, Mesh__Msg *answer)
     mesh__stream_status__init(status);
     status->state = s->message->discarded ? MESH__STREAM_STATE__STREAM_INTERRUPTED : s->message->stream;
     status->pieces = s->message->pieces;
+    status->patch_ignored = s->patch_ignored;
     status->patched_bytes = s->request->metadata_patch[0] != '\0' ? (uint32_t)strlen(s->message->metadata) : 0;
     if (s->end != NULL) {
         store_entry_respond_sent(fsm, s->end, "", false, answer);
@@ -330,7 +358,7 @@ static void respond(store_fsm *fsm, const stream *s, Mesh__Msg *answer)
 
 void store_stream_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    static char piece[] = FAULT_DETAIL_PIECE, slow[] = FAULT_DETAIL_NO_STREAM;
+    static char piece[] = FAULT_DETAIL_PIECE, slow[] = FAULT_DETAIL_NO_STREAM, finished[] = FAULT_DETAIL_FINISHED;
     stream s = { .request = msg->stream_write };
     mesh_fault fault = find(fsm, &s);
     fault = fault == FAULT_NONE ? authorize(fsm, &s) : fault;
@@ -340,7 +368,8 @@ void store_stream_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     store_entry_respond_fault(fsm->arena, answer, fault);
-    answer->fault->detail = fault == FAULT_CONFLICT      ? piece
+    answer->fault->detail = s.patch_ignored              ? finished
+                            : fault == FAULT_CONFLICT    ? piece
                             : fault == FAULT_UNSUPPORTED ? slow
                                                          : store_metadata_patch_detail(fault);
     store_epoch_purge_rejected(fsm, s.request->chat, 0, answer);
