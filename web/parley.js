@@ -484,7 +484,7 @@ export class Parley extends EventTarget {
     this.dispatchEvent(new CustomEvent(type, { detail }));
   }
   #ready() {
-    return this.#driver.online;
+    return this.#driver.session.online;
   }
   /** @param {Frame} frame */
   #write(frame) {
@@ -531,7 +531,7 @@ export class Parley extends EventTarget {
       this.#isTokenUsed = true;
       return this.#token;
     }
-    if (this.#driver.phase === 'token')
+    if (this.#driver.session.phase === 'token')
       this.#driver.update((session) =>
         session.disconnect({ name: 'unauthorized', message: this.#reason || 'the token has expired', code: 200 }),
       );

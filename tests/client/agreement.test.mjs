@@ -1,14 +1,14 @@
 // Runs seeded random operations against a real server. At each checkpoint, two clients are compared field by field with
 // a newly logged-in client: one that was connected throughout, and one that was offline. All three must show the same
-// chats and messages. Even seeds include encrypted chats, and each device has its user's recovery key. Odd seeds also run
+// chats and messages, on the plain and on the offline client. Even seeds include encrypted chats, and each device has its user's recovery key. Odd seeds also run
 // an encrypted group through late first logins, full mailboxes, logouts and stops at any write.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { encryption } from '../../web/client/encryption/node.js';
-import { Client } from '../../web/client/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { sleep, until } from '../lib/cluster.mjs';
 import { sized } from '../lib/size.mjs';
+import { CLIENTS, OFFLINE, PLAIN } from './lib/clients.mjs';
 import { Mishaps } from './lib/encryption/mishaps.mjs';
 import { createGroup, eventuallyReads, recoveryKeyOf, SETTINGS, Site } from './lib/encryption/site.mjs';
 import { Workload } from './lib/workload.mjs';
@@ -58,8 +58,8 @@ function differences(old, fresh, path = '') {
   return [...names].flatMap((name) => differences(old?.[name], fresh?.[name], `${path}/${name}`));
 }
 
-async function enter(user, options) {
-  const client = await real.enter(user, options);
+async function enter(user, options, kind = PLAIN) {
+  const client = await real.enter(user, options, kind.Client);
   if (options.encryption) assert.equal(await client.encryption.loaded(), 'ready');
   return client;
 }
@@ -80,7 +80,7 @@ async function compare(user, options, devices, log) {
 }
 
 // Returns a client that keeps its data in memory while it is closed.
-function deviceWithStorage(user, options) {
+function deviceWithStorage(user, options, { Client } = PLAIN) {
   const rows = new MemoryRows();
   const storage = { get: (keys) => rows.get(keys), range: (...range) => rows.range(...range), close() {} };
   storage.write = (batch) => rows.write(batch);
@@ -96,42 +96,15 @@ async function whileConnected(client, work) {
 
 const withRecoveryKey = (user) => ({ encryption: encryption({ recoveryKey: recoveryKeyOf(user) }) });
 
-test('a message that was deleted for one user stays hidden when its sender deletes it', async (t) => {
-  const clients = [await real.enter('hal'), await real.enter('ida')];
-  t.after(() => Promise.all(clients.map((client) => client.close())));
-  const [hal, ida] = clients;
-  const { chat, seq } = await hal.send({ to: 'ida', body: 'Hello' });
-  await ida.remove(chat, seq, { forMe: true });
-  await hal.remove(chat, seq);
-  await hal.send({ chat, body: 'Bye' });
-  clients.push(await real.enter('ida'));
-  await until('all are current', () => clients.every((client) => client.chat(chat)?.last?.body === 'Bye'));
-  const hidden = async (client) => (await client.history(chat)).messages.find((one) => one.seq === seq).hidden;
-  assert.deepEqual(await Promise.all(clients.map(hidden)), [undefined, true, true]);
-});
-
-test('devices agree on the quotes of an encrypted message that was deleted for one user', async (t) => {
-  const options = withRecoveryKey('ann');
-  const [ann, bob] = [await enter('ann', options), await enter('bob', withRecoveryKey('bob'))];
-  t.after(() => Promise.all([ann.close(), bob.close()]));
-  const offline = deviceWithStorage('ann', options);
-  await whileConnected(offline);
-  const chat = await createGroup(bob, ann);
-  const { seq } = await bob.send({ chat, body: 'quoted' });
-  await bob.send({ chat, body: 'before', replyTo: seq });
-  await ann.remove(chat, seq, { forMe: true });
-  await bob.send({ chat, body: 'after', replyTo: seq });
-  await whileConnected(offline, () => compare('ann', options, { connected: ann, offline }, []));
-});
-
 // Logs in a user and a peer. The user has a second device, which has stored the peer's message and is now offline.
-async function directChat(t, user) {
+async function directChat(t, name, kind) {
+  const user = `${name}-${kind.name}`;
   const options = withRecoveryKey(user);
-  const connected = await enter(user, options);
+  const connected = await enter(user, options, kind);
   const peer = await enter(`${user}-peer`, withRecoveryKey(`${user}-peer`));
   t.after(() => Promise.all([connected.close(), peer.close()]));
   const { chat, seq } = await peer.send({ to: user, body: 'first' });
-  const offline = deviceWithStorage(user, options);
+  const offline = deviceWithStorage(user, options, kind);
   const agree = (devices) => compare(user, options, devices, []);
   await until('the chat arrives', () => connected.chat(chat));
   await whileConnected(offline, () => agree({ connected, offline }));
@@ -142,39 +115,70 @@ async function directChat(t, user) {
   return { connected, offline, peer, chat, seq, agree, block };
 }
 
-test('devices agree on a conversion to encryption during a block', async (t) => {
-  const { connected, offline, peer, chat, agree, block } = await directChat(t, 'eve');
-  await block(true);
-  await peer.encryptChat(chat);
-  await agree({ connected });
-  await block(false);
-  await whileConnected(offline, () => agree({ connected, offline }));
-});
+for (const kind of CLIENTS) {
+  test(`${kind.name} client: a message that was deleted for one user stays hidden when its sender deletes it`, async (t) => {
+    const clients = [await enter(`hal-${kind.name}`, {}, kind), await enter(`ida-${kind.name}`, {}, kind)];
+    t.after(() => Promise.all(clients.map((client) => client.close())));
+    const [hal, ida] = clients;
+    const { chat, seq } = await hal.send({ to: ida.user, body: 'Hello' });
+    await ida.remove(chat, seq, { forMe: true });
+    await hal.remove(chat, seq);
+    await hal.send({ chat, body: 'Bye' });
+    clients.push(await enter(`ida-${kind.name}`, {}, kind));
+    await until('all are current', () => clients.every((client) => client.chat(chat)?.last?.body === 'Bye'));
+    const hidden = async (client) => (await client.history(chat)).messages.find((one) => one.seq === seq).hidden;
+    assert.deepEqual(await Promise.all(clients.map(hidden)), [undefined, true, true]);
+  });
 
-test('after an unblock, devices agree on the changes during the block', async (t) => {
-  const { connected, offline, peer, chat, seq, agree, block } = await directChat(t, 'fay');
-  await block(true);
-  await peer.send({ chat, body: 'reply', replyTo: seq });
-  await peer.edit(chat, seq, 'edited');
-  await peer.react(chat, seq, '👍', true);
-  await peer.pin(chat, seq, true);
-  await agree({ connected });
-  await block(false);
-  await until('the chat list shows the edit', () => connected.chat(chat).last.body === 'edited');
-  await whileConnected(offline, () => agree({ connected, offline }));
-});
+  test(`${kind.name} client: devices agree on the quotes of an encrypted message that was deleted for one user`, async (t) => {
+    const [user, peer] = [`ann-${kind.name}`, `bob-${kind.name}`];
+    const options = withRecoveryKey(user);
+    const [ann, bob] = [await enter(user, options, kind), await enter(peer, withRecoveryKey(peer), kind)];
+    t.after(() => Promise.all([ann.close(), bob.close()]));
+    const offline = deviceWithStorage(user, options, kind);
+    await whileConnected(offline);
+    const chat = await createGroup(bob, ann);
+    const { seq } = await bob.send({ chat, body: 'quoted' });
+    await bob.send({ chat, body: 'before', replyTo: seq });
+    await ann.remove(chat, seq, { forMe: true });
+    await bob.send({ chat, body: 'after', replyTo: seq });
+    await whileConnected(offline, () => compare(user, options, { connected: ann, offline }, []));
+  });
 
-test('after rejoining a direct chat, devices agree on the messages that they read as a former member', async (t) => {
-  const { connected, offline, peer, chat, seq, agree } = await directChat(t, 'gil');
-  await connected.send({ chat, body: 'reply', replyTo: seq });
-  await peer.react(chat, seq, '👍', true);
-  await connected.leave(chat);
-  await until('the user has left', () => connected.chat(chat).role === 'none');
-  await whileConnected(offline, () => agree({ connected, offline }));
-  await connected.send({ to: peer.user, body: 'back' });
-  await until('the user has rejoined', () => connected.chat(chat).role !== 'none');
-  await whileConnected(offline, () => agree({ connected, offline }));
-});
+  test(`${kind.name} client: devices agree on a conversion to encryption during a block`, async (t) => {
+    const { connected, offline, peer, chat, agree, block } = await directChat(t, 'eve', kind);
+    await block(true);
+    await peer.encryptChat(chat);
+    await agree({ connected });
+    await block(false);
+    await whileConnected(offline, () => agree({ connected, offline }));
+  });
+
+  test(`${kind.name} client: after an unblock, devices agree on the changes during the block`, async (t) => {
+    const { connected, offline, peer, chat, seq, agree, block } = await directChat(t, 'fay', kind);
+    await block(true);
+    await peer.send({ chat, body: 'reply', replyTo: seq });
+    await peer.edit(chat, seq, 'edited');
+    await peer.react(chat, seq, '👍', true);
+    await peer.pin(chat, seq, true);
+    await agree({ connected });
+    await block(false);
+    await until('the chat list shows the edit', () => connected.chat(chat).last.body === 'edited');
+    await whileConnected(offline, () => agree({ connected, offline }));
+  });
+
+  test(`${kind.name} client: after rejoining a direct chat, devices agree on the messages that they read as a former member`, async (t) => {
+    const { connected, offline, peer, chat, seq, agree } = await directChat(t, 'gil', kind);
+    await connected.send({ chat, body: 'reply', replyTo: seq });
+    await peer.react(chat, seq, '👍', true);
+    await connected.leave(chat);
+    await until('the user has left', () => connected.chat(chat).role === 'none');
+    await whileConnected(offline, () => agree({ connected, offline }));
+    await connected.send({ to: peer.user, body: 'back' });
+    await until('the user has rejoined', () => connected.chat(chat).role !== 'none');
+    await whileConnected(offline, () => agree({ connected, offline }));
+  });
+}
 
 test('no device sends plaintext to a chat that was converted during a block', async (t) => {
   const site = await Site.up(t);
@@ -200,11 +204,13 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
     const clients = new Map();
     const offline = new Map();
     t.after(() => Promise.all([...clients.values()].map((client) => client.close())));
-    for (const name of ['ann', 'bob', 'cat', 'dan']) {
+    // The four users have each combination of the two clients on their two devices.
+    const kinds = { ann: [PLAIN, PLAIN], bob: [OFFLINE, OFFLINE], cat: [PLAIN, OFFLINE], dan: [OFFLINE, PLAIN] };
+    for (const [name, [first, second]] of Object.entries(kinds)) {
       const user = `${name}-${seed}`;
       await backend('user.set', { user, name: name.toUpperCase() });
-      clients.set(user, await enter(user, optionsOf(user)));
-      offline.set(user, deviceWithStorage(user, optionsOf(user)));
+      clients.set(user, await enter(user, optionsOf(user), first));
+      offline.set(user, deviceWithStorage(user, optionsOf(user), second));
       await whileConnected(offline.get(user));
     }
     const workload = new Workload(seed, clients, backend, encrypts);

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Drafts } from '../../web/app/drafts.js';
 import { sized } from '../lib/size.mjs';
+import { plainTest } from './lib/clients.mjs';
 import { Device } from './lib/device.mjs';
 import { Server } from './lib/server.mjs';
 import { World } from './lib/world.mjs';
@@ -186,7 +187,7 @@ test('a confirmed draft survives a restart that comes before its state update', 
   assert.equal((await page.start()).snapshot().chats[0].draft, 'half a thought');
 });
 
-test('a confirmed draft stays while its state update is minutes late', async () => {
+plainTest('a confirmed draft stays while its state update is minutes late', async () => {
   const { world, server, page } = await openChat();
   server.toldAt = world.time + 300000;
   page.type('half a thought');
@@ -194,7 +195,7 @@ test('a confirmed draft stays while its state update is minutes late', async () 
   assert.equal(page.box, 'half a thought');
 });
 
-test('a draft that another device has reverted is dropped, although no state update reported it', async () => {
+plainTest('a draft that another device has reverted is dropped, although no state update reported it', async () => {
   const { world, server, page } = await openChat();
   await saveAndRevert({ world, server, page });
   await world.run(50000);

@@ -1,6 +1,7 @@
 // Scenario tests for the engine of one device, with a fake server and a virtual clock.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PLAIN, plainTest, SELECTED } from './lib/clients.mjs';
 import { Device } from './lib/device.mjs';
 import { Server } from './lib/server.mjs';
 import { SlowRows, World } from './lib/world.mjs';
@@ -149,7 +150,7 @@ test('a paginated or partly unavailable chat list is completed, even after a cra
   assert.equal(engine.snapshot().chats.filter((chat) => chat.unavailable || chat.last?.body !== 'hi').length, 0);
 });
 
-test('an async message listener delays the next message and the acknowledgement', async () => {
+plainTest('an async message listener delays the next message and the acknowledgement', async () => {
   const { world, server, bob } = await begin();
   const events = [];
   let go;
@@ -169,7 +170,7 @@ test('an async message listener delays the next message and the acknowledgement'
   assert.deepEqual([events, wire.acked], [['a', 'b'], 22]);
 });
 
-test('after a crash, only the message with an unfinished listener is redelivered', async () => {
+plainTest('after a crash, only the message with an unfinished listener is redelivered', async () => {
   const { world, server, bob } = await begin();
   bob.crash();
   for (let i = 21; i <= 60; i++)
@@ -190,7 +191,7 @@ test('after a crash, only the message with an unfinished listener is redelivered
   assert.deepEqual(told, [...seqs.slice(0, 10), ...seqs.slice(9)]);
 });
 
-test('closing stops message delivery and lets the running listener finish', async () => {
+plainTest('closing stops message delivery and lets the running listener finish', async () => {
   const { world, server, bob, engine } = await begin();
   const told = [];
   const answers = [];
@@ -217,7 +218,7 @@ test('closing stops message delivery and lets the running listener finish', asyn
   );
 });
 
-test('closing from inside a listener does not deadlock', async () => {
+plainTest('closing from inside a listener does not deadlock', async () => {
   const { world, server, bob, engine } = await begin();
   let isOver = false;
   bob.hear = (event) => (event === 'message' ? engine.finish().then(() => (isOver = true)) : undefined);
@@ -437,7 +438,8 @@ test('an exhausted daily quota fails queries at once and delays mutations', asyn
     message: 'no more today',
     afterMs: 3600000,
   });
-  assert.deepEqual(await page({ limit: 5 }), [], 'history falls back to local data');
+  const local = SELECTED === PLAIN ? [] : ['20 text 20']; // the offline client shows the chat's last message
+  assert.deepEqual(await page({ limit: 5 }), local, 'history falls back to local data');
   engine.write('chat.create', { kind: 'group', name: 'lunch', members: ['zoe'] }, 'g');
   await world.run(500);
   assert.deepEqual(
@@ -592,7 +594,9 @@ test('messages that the state lists as hidden are deleted, whether they arrive b
   const { world, server, bob, engine, page } = await begin();
   await page({ limit: 5 });
   const changed = [];
-  bob.hear = (event, detail) => event === 'changed' && changed.push([detail.seq, detail.deleted]);
+  bob.hear = (event, detail) => {
+    if (event === 'changed') changed.push([detail.seq, detail.deleted]);
+  };
   for (const wire of server.wires)
     server.say(wire, {
       type: 'state',
@@ -607,4 +611,20 @@ test('messages that the state lists as hidden are deleted, whether they arrive b
   await world.run(1000);
   assert.deepEqual(await page({ limit: 3 }), ['19 text 19', '20 undefined', '21 undefined']);
   assert.equal(engine.snapshot().chats[0].last.deleted, true);
+});
+
+test('a message that is addressed to a user ends the typing indicator of the direct chat', async () => {
+  const { world, server, engine } = await begin();
+  const take = server.take.bind(server);
+  let indicators = 0;
+  server.take = (wire, frame) => {
+    if (frame.type === 'typing') indicators++;
+    take(wire, frame);
+  };
+  engine.screen('tab', { activity: 'active', open: ['d:ann.bob'], watch: [] });
+  engine.typing('d:ann.bob', true);
+  engine.write('send', { to: 'ann', body: 'hello' }, 'hello');
+  engine.typing('d:ann.bob', true);
+  await world.run(1000);
+  assert.equal(indicators, 2);
 });

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { freePort, sleep, until } from '../lib/cluster.mjs';
 import { FileRows } from '../../web/client/storage/file.js';
+import { plainTest } from './lib/clients.mjs';
 import { Real } from './lib/real.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'parley-client-'));
@@ -273,7 +274,7 @@ test('close() sends messages that were not awaited', async () => {
   await quy.close();
 });
 
-test('a bot that is repeatedly closed and restarted answers each message once', async () => {
+plainTest('a bot that is repeatedly closed and restarted answers each message once', async () => {
   const file = join(folder, 'tom.log');
   await (await enter('tom', { file })).close();
   const uma = await enter('uma');

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sized } from '../lib/size.mjs';
+import { CLIENTS } from './lib/clients.mjs';
 import { Device } from './lib/device.mjs';
 import { Server } from './lib/server.mjs';
 import { World } from './lib/world.mjs';
@@ -17,6 +18,7 @@ class Talker extends Device {
   kept = new Set();
   refused = [];
   resets = 0;
+  prefetchChats = 20;
 
   hear(event, detail) {
     const { world, server, engine } = this;
@@ -48,14 +50,14 @@ class Talker extends Device {
   }
 }
 
-async function play(seed) {
+async function play(seed, kind) {
   const world = new World(seed);
   const server = new Server(world);
   const devices = [
     ['ann', 'ann1'],
     ['ann', 'ann2'],
     ['bob', 'bob1'],
-  ].map(([user, name]) => new Talker(world, server, user, name));
+  ].map(([user, name]) => new Talker(world, server, user, name, kind));
   for (const device of devices) await device.start();
   server.trouble = world.pick([0, 0.1, 0.3]);
   for (let step = 0; step < 120; step++) {
@@ -151,11 +153,12 @@ async function check(server, devices) {
   }
 }
 
-test(`delivery is exactly once and in order under random faults: ${seeds} seeds from ${first}`, async () => {
-  for (let seed = first; seed < first + seeds; seed++) {
-    await play(seed).catch((error) => {
-      error.message = `SEED=${seed}: ${error.message}`;
-      throw error;
-    });
-  }
-});
+for (const kind of CLIENTS)
+  test(`${kind.name} client: delivery is exactly once and in order under random faults: ${seeds} seeds from ${first}`, async () => {
+    for (let seed = first; seed < first + seeds; seed++) {
+      await play(seed, kind).catch((error) => {
+        error.message = `SEED=${seed}: ${error.message}`;
+        throw error;
+      });
+    }
+  });

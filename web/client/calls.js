@@ -5,14 +5,16 @@ import { ParleyError } from './errors.js';
 /**
  * @typedef {import('./internal.js').Frame} Frame
  * @typedef {import('./internal.js').OnResponse} OnResponse
+ * @typedef {{answer: OnResponse, attempts?: import('./attempts.js').Attempts, deadline?: number, skipsCold?: boolean}}
+ *   Call A mutation has `attempts`, and a query has a `deadline`.
  */
 
 const CLOSED = { name: 'closed', message: 'the client was closed' };
 
 export class Calls {
+  /** @type {Map<number, Call & {frame: Frame}>} By request key. */
+  waiting = new Map();
   #context;
-  /** @type {Map<number, {answer: OnResponse, deadline: number, skipsCold: boolean}>} By request key. */
-  #waiting = new Map();
   #isClosed = false;
 
   /** @param {import('./internal.js').Context} context */
@@ -23,18 +25,18 @@ export class Calls {
   /**
    * Sends a request, which the session retries until it has a final response.
    * @param {Frame} frame
-   * @param {OnResponse} answer
+   * @param {Call} call
    * @returns {number} The request key.
    */
-  request(frame, answer, deadline = Infinity, skipsCold = false) {
+  request(frame, call) {
     let key = 0;
     if (leaksText(this.#context.cache, frame)) {
-      queueMicrotask(() => answer({ type: 'error', ...WITHHELD }));
+      queueMicrotask(() => call.answer({ type: 'error', ...WITHHELD }));
       return key;
     }
     this.#context.updateSession((session, now) => {
-      key = session.request(frame, now);
-      this.#waiting.set(key, { answer, deadline, skipsCold });
+      key = session.request(frame, now, call.attempts);
+      this.waiting.set(key, { ...call, frame });
     });
     return key;
   }
@@ -54,17 +56,17 @@ export class Calls {
         else done(answer);
       };
       const timer = this.#context.clock.set(() => {
-        this.#forget(key);
+        this.forget(key);
         fail(new ParleyError({ name: 'offline', message: `no response within ${ms} ms` }));
       }, ms);
-      const key = this.request(frame, settle, this.#context.clock.now() + ms, skipsCold);
+      const key = this.request(frame, { answer: settle, deadline: this.#context.clock.now() + ms, skipsCold });
     });
   }
 
   /** @param {number} key @param {Frame} frame The final response. */
   answer(key, frame) {
-    const call = this.#waiting.get(key);
-    this.#waiting.delete(key);
+    const call = this.waiting.get(key);
+    this.waiting.delete(key);
     call?.answer(frame);
   }
 
@@ -75,29 +77,23 @@ export class Calls {
    * @param {Frame} frame
    */
   delayed(key, frame) {
-    const call = this.#waiting.get(key);
-    if (!call || frame.retry !== 'same') return;
+    const call = this.waiting.get(key);
+    if (call?.deadline === undefined || frame.retry !== 'same') return;
     const isSkipped = call.skipsCold && frame.chatLimit === 'cold_storage';
     if (!isSkipped && this.#context.clock.now() + frame.afterMs < call.deadline) return;
-    this.#forget(key);
+    this.forget(key);
     call.answer(frame);
   }
 
-  /** Drops a request and returns true, unless it has been sent. @param {number} key */
-  withdraw(key) {
-    this.#context.updateSession((session) => session.withdraw(key) && this.#waiting.delete(key));
-    return !this.#waiting.has(key);
-  }
-
   /** @param {number} key */
-  #forget(key) {
-    this.#waiting.delete(key);
+  forget(key) {
+    this.waiting.delete(key);
     this.#context.updateSession((session) => session.forget(key));
   }
 
   /** Fails all waiting requests. */
   close() {
     this.#isClosed = true;
-    for (const { answer } of this.#waiting.values()) answer({ type: 'error', ...CLOSED });
+    for (const { answer } of this.waiting.values()) answer({ type: 'error', ...CLOSED });
   }
 }

@@ -242,7 +242,8 @@ export class BaseClient extends RequestMethods {
     } else {
       rows = await this.#platform.rows(this.#storageName, this.#options);
     }
-    const engine = new (this.#platform.Engine ?? Engine)({
+    const { createEngine = (options) => new Engine(options) } = this.#platform;
+    const engine = createEngine({
       url,
       user,
       token,

@@ -13,7 +13,7 @@ const SHARED_LENGTH_MAX = 65536; // A longer frame is sent alone, so that an ack
 const SLEEP_MAX_MS = 3600000; // Longest timer delay to use. Browser timers overflow at 2^31 ms.
 
 export class ConnectionDriver {
-  #session;
+  session;
   #options;
   /** @type {import('./internal.js').Transport | null} */
   #transport = null;
@@ -27,18 +27,8 @@ export class ConnectionDriver {
    * @param {import('./internal.js').DriverOptions} options
    */
   constructor(session, options) {
-    this.#session = session;
+    this.session = session;
     this.#options = options;
-  }
-
-  get online() {
-    return this.#session.online;
-  }
-  get sendMode() {
-    return this.#session.sendMode;
-  }
-  get phase() {
-    return this.#session.phase;
   }
 
   /**
@@ -47,7 +37,7 @@ export class ConnectionDriver {
    */
   update(change) {
     const { clock } = this.#options;
-    const session = this.#session;
+    const session = this.session;
     if (this.#isClosed) return;
     change(session, clock.now());
     if (this.#isActing) return; // re-entrant call: the loop below picks up the new actions
@@ -85,7 +75,7 @@ export class ConnectionDriver {
 
   /** @param {string} text One encoded frame. */
   #write(text) {
-    const ack = text.length <= SHARED_LENGTH_MAX && this.#session.takeAck(this.#options.clock.now());
+    const ack = text.length <= SHARED_LENGTH_MAX && this.session.takeAck(this.#options.clock.now());
     this.#transport?.send(ack ? `${encode(ack)}\n${text}` : text);
   }
 

@@ -3,16 +3,17 @@
 //
 // The engine queues each inbox entry from the session in #inbox. It stores the message and chat rows. Then delivery.js
 // emits the messages, persists the cursor, and only then acknowledges the entry. For outgoing messages, see
-// mutations.js. The engine's parts share one `Context`, which internal.d.ts describes.
+// mutations.js. The engine's parts share one `Context`, which internal.d.ts describes. offline/engine.js adds optional
+// parts to it.
 import { Calls } from './calls.js';
 import { Channels } from './channels/channels.js';
 import { readsLog } from './channels/records.js';
 import { ChatCache, newMe } from './chat_cache.js';
+import { Confirmed } from './confirmed.js';
 import { Delivery } from './delivery.js';
-import { Drafts } from './drafts.js';
 import { decryptResponse, hasPlaintext, NoCipher, removeOwnDevice, WITHHELD } from './encrypted.js';
 import { ParleyError } from './errors.js';
-import { OptimisticUpdates } from './optimistic.js';
+import { withChanges } from './optimistic.js';
 import { restrictionEnd } from './restrictions.js';
 import { deadlineOf, ExpiryTimer } from './expiry.js';
 import { History } from './history.js';
@@ -55,7 +56,6 @@ export class Engine {
   #expiry;
   #listing;
   #history;
-  #optimistic = new OptimisticUpdates();
   #hints;
   #mutations;
   #channels;
@@ -67,7 +67,9 @@ export class Engine {
   #isDraining = false;
   #calls;
   #delivery;
-  #drafts;
+  #confirmed;
+  /** @type {import('./internal.js').Observer[]} */
+  #observers;
   #isClosed = false;
   #isBroken = false;
   #isErased = false;
@@ -87,7 +89,7 @@ export class Engine {
     this.#calls = new Calls(context);
     this.#channels = new Channels(context);
     this.#delivery = new Delivery(context);
-    this.#drafts = new Drafts(context);
+    this.#confirmed = new Confirmed(context);
     this.#hints = new Hints(context);
     this.#history = new History(context);
     this.#listing = new Listing(context);
@@ -97,31 +99,28 @@ export class Engine {
     const parts = {
       calls: this.#calls,
       channels: this.#channels,
+      confirmed: this.#confirmed,
       hints: this.#hints,
       history: this.#history,
       listing: this.#listing,
       mutations: this.#mutations,
     };
-    Object.assign(context, parts);
+    const optional = options.parts?.(/** @type {any} */ (context), this) ?? {};
+    Object.assign(context, parts, optional);
+    this.#observers = [this.#confirmed, ...Object.values(optional)];
   }
 
   /** @returns {import('./internal.js').Services} */
   #services() {
-    const { user, rows, clock, emit, newId, copyFile } = this.#options;
     return {
-      user,
-      rows,
-      clock,
-      emit,
-      newId,
-      copyFile,
+      ...this.#options,
+      emit: this.#emit.bind(this),
       cache: this.#cache,
       messages: this.#messages,
-      optimistic: this.#optimistic,
       expiry: this.#expiry,
       cipher: new NoCipher(this.#cache, this.ask.bind(this)),
       isOnline: this.#isOnline.bind(this),
-      sendMode: () => this.#driver?.sendMode ?? 'none',
+      sendMode: () => this.#driver?.session.sendMode ?? 'none',
       isCurrent: this.#isCurrent.bind(this),
       updateSession: this.#updateSession.bind(this),
       ask: this.ask.bind(this),
@@ -139,8 +138,9 @@ export class Engine {
   }
 
   /** Loads the persisted state and starts connecting. */
-  async start(Kind = Session) {
-    const { rows, user, name, random, clock, newId, encryption } = this.#options;
+  async start() {
+    const { rows, clock, newId, encryption } = this.#options;
+    await this.context.changes?.load();
     const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = '', skewMs = 0] = await rows.get(
       ['device', 'attempt', 'cursor', 'me', 'failed', 'skew'].map((key) => `k/${key}`),
     );
@@ -154,14 +154,24 @@ export class Engine {
     await this.#listing.load();
     this.#mutations.load(await rows.range('o/', 'o0'));
     if (encryption) this.context.cipher = await encryption.attach(this.context, device);
-    const session = new Kind({ user, device, name, random, wall: clock.wall, attempt, cursor });
+    const session = new Session({ ...this.#options, device, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
     this.#updateSession((session, now) => session.connect(now));
     this.#buildIndex();
   }
 
+  /** Runs a method for a Client. @param {string} method @param {any[]} args */
+  async call(method, args) {
+    try {
+      return await /** @type {any} */ (method in this ? this : this.context.methods)[method](...args);
+    } catch (error) {
+      this.context.pages?.readFailed(error);
+      throw error;
+    }
+  }
+
   #isOnline() {
-    return this.#driver?.online ?? false;
+    return this.#driver?.session.online ?? false;
   }
 
   /** @param {string} [id] */
@@ -210,8 +220,8 @@ export class Engine {
     const chats = this.#cache.ids.flatMap((id) => this.#cache.show(id, items) ?? []);
     return {
       connection: this.connection,
-      chats,
-      pending,
+      chats: this.#show('chats', chats),
+      pending: this.#show('pending', pending),
       me: this.#cache.me(items),
       presence: [...this.#hints.presence.values()],
       encryption: this.context.cipher.status,
@@ -226,6 +236,7 @@ export class Engine {
     const keys = ['k/device', 'k/attempt'];
     const values = await this.#options.rows.get(keys).catch(() => []);
     return [
+      ...((await this.context.uploads?.rescue()) ?? []),
       ...keys.map((key, i) => /** @type {import('./internal.js').Put} */ ([key, values[i]])),
       ...this.#mutations.rows,
     ];
@@ -263,7 +274,7 @@ export class Engine {
    * @param {number} end The deadline.
    */
   async #flush(end) {
-    const phase = this.#driver?.phase ?? 'closed';
+    const phase = this.#driver?.session.phase ?? 'closed';
     // A program that only reads local data may never supply a token. So while the session is waiting for a token,
     // keep waiting only if a caller awaits the result of a mutation.
     const isWanted = phase !== 'token' || this.#mutations.isAwaited;
@@ -284,7 +295,7 @@ export class Engine {
     this.context.cipher.close?.();
     this.#streams.clear();
     this.#delivery.close();
-    this.#drafts.close();
+    for (const part of this.#observers) part.close?.();
     this.#calls.close();
     await this.#options.rows.close();
   }
@@ -379,8 +390,10 @@ export class Engine {
   #emitConnection() {
     if (this.#connection.state === 'online' && !this.#delivery.cursor) return;
     this.connection = this.#connection;
-    this.#drafts.setLive(this.connection.live);
-    if (!this.#isErased && !this.#isClosed) this.#options.emit('connection', this.connection);
+    if (this.#isErased || this.#isClosed) return;
+    for (const part of this.#observers) part.connected?.(this.connection);
+    this.#emit('connection', this.connection);
+    this.#updateObservers(this.#cache.ids);
   }
 
   /** @param {Frame} frame */
@@ -467,7 +480,7 @@ export class Engine {
     for (const { chat, kind } of entries) if (kind !== 'text') this.#cache.revise(chat);
     const { changed, stale, gaps } = await this.#messages.applyEntries(entries);
     if (this.#isClosed) return;
-    this.#optimistic.forget((chat, seq) => this.#cache.has(chat, seq));
+    this.#confirmed.dropReported();
     for (const entry of own) this.#mutations.arrived(entry);
     for (const { chat, kind } of entries) if (kind === 'rules' || kind === 'role') this.#mutations.rulesChanged(chat);
     this.#emitUpdates();
@@ -480,7 +493,7 @@ export class Engine {
     if (!(await emitMessages(withFinalText(entries, changed)))) return;
     this.#emitChanged(changed.filter(isNew));
     this.#streams.delivered(entries);
-    for (const chat of gaps) this.#options.emit('gap', { chat });
+    for (const chat of gaps) this.#emit('gap', { chat });
     for (const place of stale) this.#refetch(place);
   }
 
@@ -511,7 +524,8 @@ export class Engine {
     const cursor = { era, inboxSeq, stateSeq: 0 };
     this.#delivery.cursor = cursor;
     await this.#messages.clear([['k/cursor', cursor], ...this.#listing.rows]);
-    this.#options.emit('reset', this.snapshot().chats);
+    this.context.prefetch?.connected();
+    this.#emit('reset', this.snapshot().chats);
     this.#mutations.reset();
     this.#emitUpdates();
     if (this.connection !== this.#connection) this.#emitConnection();
@@ -522,7 +536,7 @@ export class Engine {
   /** @param {import('./internal.js').ChatRecord} chat A direct chat that the user has rejoined or unblocked. */
   async #resumeChat({ id, last }) {
     await this.#messages.discardRejoined(id);
-    this.#options.emit('gap', { chat: id });
+    this.#emit('gap', { chat: id });
     if (last) this.#refetch({ chat: id, seq: last.seq });
   }
 
@@ -547,11 +561,13 @@ export class Engine {
    * @param {M[]} messages
    */
   #withOwn(messages) {
-    return this.#optimistic.show(messages, this.#mutations.items).map((one) => this.#streams.show(one));
+    return withChanges(messages, [...this.#confirmed.items, ...this.#mutations.items]).map((one) =>
+      this.#streams.show(one),
+    );
   }
   /** @param {Message[]} messages */
   #emitChanged(messages) {
-    for (const message of this.#withOwn(messages)) this.#options.emit('changed', message);
+    for (const message of this.#withOwn(messages)) this.#emit('changed', message);
   }
 
   /** Emits events for changed chats and settings. */
@@ -560,21 +576,35 @@ export class Engine {
     for (const chat of chats) this.#expiry.schedule(Math.min(deadlineOf(chat.last), restrictionEnd(chat)));
     this.#mutations.releaseSlowed();
     if (chats.length > 0) this.#streams.chatsChanged();
-    for (const { id } of chats) this.#drafts.chatChanged(id);
-    if (me) this.#options.emit('me', me);
-    if (chats.length > 0) this.#options.emit('chats', chats);
+    if (me) this.#emit('me', me);
+    if (chats.length > 0) this.#emit('chats', chats);
+    this.#updateObservers(chats.map(({ id }) => id));
+  }
+
+  /** @param {string[]} chats */
+  #updateObservers(chats) {
+    if (!this.#isClosed) for (const part of this.#observers) part.update?.(chats);
+  }
+
+  /** @type {import('./internal.js').Emit} */
+  #emit(event, detail) {
+    return this.#options.emit(event, this.#show(event, detail));
+  }
+  /** @template T @param {string} event @param {T} detail @returns {T} */
+  #show(event, detail) {
+    return this.context.overlay?.show(event, detail) ?? detail;
   }
 
   // ---- mutations ----
 
-  /** @param {string} type @param {Record<string, any>} fields @param {string} id @param {any[]} [rows] */
-  write(type, fields, id, rows) {
+  /** @param {string} type @param {Record<string, any>} fields @param {string} id */
+  write(type, fields, id) {
     this.#rejectIfClosed();
-    return this.#mutations.write(type, fields, id, rows);
+    return this.#mutations.write(type, fields, id);
   }
   /** @param {string} id */
   cancel(id) {
-    return this.#mutations.cancel(id);
+    return this.context.changes?.cancel(id) ?? this.#mutations.cancel(id);
   }
 
   // ---- queries ----
@@ -601,7 +631,7 @@ export class Engine {
    */
   async find(chat, seq, skipsCold = false) {
     const found = (await this.#messages.get([{ chat, seq }]))[0] ?? (await this.#history.again(chat, seq, skipsCold));
-    return this.#optimistic.show(found ? [found] : [], []).at(0);
+    return withChanges(found ? [found] : [], this.#confirmed.items).at(0);
   }
 
   /** @param {string} method @param {any[]} args */
@@ -612,13 +642,10 @@ export class Engine {
 
   /** @param {Record<string, any>} fields @returns {Promise<import('./protocol.js').Page>} */
   #fetchPage(fields, skipsCold = false) {
-    const phase = this.#driver?.phase;
-    return this.query(
-      'history',
-      fields,
-      phase === 'online' ? QUERY_TIMEOUT_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS,
-      skipsCold,
-    );
+    const phase = this.#driver?.session.phase;
+    const ms = phase === 'online' ? QUERY_TIMEOUT_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS;
+    const fetch = () => this.query('history', fields, ms, skipsCold);
+    return this.context.pages?.whileReachable(fields.chat, fetch) ?? fetch();
   }
 
   /** @param {string} chat @param {import('./index.js').HistoryOptions} options */
@@ -631,7 +658,8 @@ export class Engine {
       await this.query('chat.get', { chat }, LOCAL_MS).catch(() => {});
     // Emit any chat changes, because storing the page may have updated the chat's last message.
     this.#emitUpdates();
-    return { ...page, messages: this.#withOwn(await this.#streams.refresh(page.messages)) };
+    const shown = { ...page, messages: this.#withOwn(await this.#streams.refresh(page.messages)) };
+    return this.context.pages?.show(chat, options, shown) ?? shown;
   }
 
   /** @param {string} words @param {{chat?: string, limit?: number}} [options] */
@@ -692,7 +720,7 @@ export class Engine {
   // A device that stayed in the key directory would receive keys, and take the place of one that is in use.
   async #logOut() {
     const [device] = await this.#options.rows.get(['e/device']).catch(() => []);
-    if (!device || this.#isClosed || this.#driver?.phase === 'closed') return;
+    if (!device || this.#isClosed || this.#driver?.session.phase === 'closed') return;
     this.#delivery.close();
     this.#mutations.close();
     this.context.cipher.close?.();
@@ -706,13 +734,14 @@ export class Engine {
   /**
    * Deletes all local data and closes the client in every tab. The tabs are notified only after the data is gone, so a
    * page can safely close or reload as soon as it is notified.
+   * @param {(session: Session) => Promise<void>} [eraseRows]
    */
-  async erase() {
+  async erase(eraseRows = () => this.#options.rows.erase()) {
     this.#isErased = true;
     await this.#logOut();
     await this.close();
     await this.context.cipher.erase?.();
-    await this.#options.rows.erase();
-    this.#options.emit('erased', undefined);
+    await eraseRows(/** @type {ConnectionDriver} */ (this.#driver).session);
+    this.#emit('erased', undefined);
   }
 }

@@ -16,6 +16,7 @@ import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Options,
 import type { Calls } from './calls.js';
 import type { Channels } from './channels/channels.js';
 import type { ChatCache } from './chat_cache.js';
+import type { Confirmed } from './confirmed.js';
 import type { Cipher, Provider } from './encryption/internal.js';
 import type { Engine } from './engine.js';
 import type { ExpiryTimer } from './expiry.js';
@@ -24,7 +25,7 @@ import type { History } from './history.js';
 import type { Listing } from './listing.js';
 import type { Messages } from './messages.js';
 import type { Mutations } from './mutations.js';
-import type { OptimisticUpdates } from './optimistic.js';
+import type { Background } from './offline/background.js';
 import type { Session } from './session.js';
 
 /** A JSON value that the client does not type further. */
@@ -172,8 +173,11 @@ export interface OutboxItem extends Pending {
   count?: number;
   /** For `read.all`: the highest `order` of any chat at the time of the call. */
   order?: number;
-  /** With offline/: the request may have left the device. */
+  /** With offline/: stored before the first attempt, so that the next run knows that the server may have the item. */
   tried?: boolean;
+}
+export interface ConfirmedItem extends OutboxItem {
+  sent: NonNullable<Pending['sent']>;
 }
 
 export interface Kept {
@@ -259,7 +263,7 @@ export interface EngineOwner {
 }
 /** The functions that differ between browsers and Node. */
 export interface Platform {
-  Engine?: typeof Engine;
+  createEngine?: (options: EngineOptions) => Engine;
   /** Creates IDs for requests, devices and tabs. */
   newId: () => string;
   /** Resolves when the page is idle. */
@@ -273,22 +277,16 @@ export interface Platform {
 // ---- the engine's context ----
 
 /** The one object that the engine passes to its parts. */
-export interface Context extends Services, Parts {}
+export interface Context extends Services, Parts, Partial<OptionalParts> {}
 
 /** The engine's state and operations. */
-export interface Services extends Pick<EngineOptions, 'user' | 'rows' | 'clock' | 'emit' | 'newId' | 'copyFile'> {
+export interface Services extends EngineOptions {
   cache: ChatCache;
   messages: Messages;
-  optimistic: OptimisticUpdates;
   /** Has the server's time. */
   expiry: ExpiryTimer;
   /** With the option `encryption`, start() replaces it before it connects. */
   cipher: Cipher;
-  /** The hooks of offline/ into the outbox. They wrap the cipher's methods of the same names. */
-  offline?: Pick<Cipher, 'prepare' | 'recover'> & {
-    /** Returns the rows to write while the item's row is deleted. `sent` is the response that confirmed it. */
-    ended(item: OutboxItem, sent?: Pending['sent']): Put[];
-  };
 
   sendMode: () => SendMode;
   isOnline: () => boolean;
@@ -322,16 +320,35 @@ export interface Services extends Pick<EngineOptions, 'user' | 'rows' | 'clock' 
 
 /** What the parts may call on each other. These members are not yet set while their constructors run. */
 export interface Parts {
-  calls: Pick<Calls, 'request' | 'withdraw'>;
+  calls: Pick<Calls, 'request' | 'forget'>;
   channels: Pick<Channels, 'confirmed' | 'expire' | 'focusFields'>;
+  confirmed: Pick<Confirmed, 'drop' | 'items'>;
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again' | 'restOf'>;
   listing: Pick<Listing, 'complete'>;
   mutations: Pick<Mutations, 'isConverting' | 'reset' | 'resume' | 'rulesChanged'>;
 }
 
-/** The context of offline/, which extends these parts. */
-export interface OfflineContext extends Context {
+/** The parts that only the offline client has. The plain client must not import them. Each can be an `Observer`. */
+export interface OptionalParts {
+  gate: import('./offline/gate.js').Gate;
+  uploads: import('./offline/uploads.js').Uploads;
+  changes: import('./offline/changes.js').Changes;
+  overlay: import('./offline/overlay.js').Overlay;
+  pages: import('./offline/pages.js').Pages;
+  prefetch: import('./offline/prefetch.js').Prefetch;
+  methods: import('./offline/methods.js').Methods;
+}
+export interface Observer {
+  /** Runs before the `connection` event. */
+  connected?(connection: Connection): void;
+  /** Runs after the application has seen a change of the connection, of the outbox or of these chats. */
+  update?(chats: string[]): void;
+  close?(): void;
+}
+/** The context as the optional parts see it. */
+export interface OfflineContext extends Services, Parts, OptionalParts {
+  confirmedMs: number;
   calls: Calls;
   listing: Listing;
   mutations: Mutations;
@@ -370,6 +387,14 @@ export interface EngineOptions {
   encryption?: Provider;
   /** Uploads a message's attachment again, for another chat. */
   copyFile: (from: MessageAt, file: Attachment, where: { chat?: string; to?: string }) => Promise<Attachment>;
+
+  /** Creates the optional parts. The context is not complete yet. */
+  parts?: (context: OfflineContext, engine: Engine) => OptionalParts;
+  /** A confirmed change counts as lost if the server has not reported it after this time online. */
+  confirmedMs?: number;
+  /** `cancel()` also drops a request that the server has refused for now, as in slow mode. */
+  cancelsDelayed?: boolean;
+  background?: Background;
 }
 /** How the outbox may send now. `early` is the time between `hello` and `welcome`. */
 export type SendMode = 'none' | 'early' | 'sequential' | 'pipelined';
@@ -383,6 +408,8 @@ export interface SessionOptions {
   attempt?: number;
   cursor?: Cursor | null;
   features?: string[];
+  /** Lengthens the backoff while the user is not active. */
+  background?: Background;
 }
 export interface DriverOptions {
   url: string;

@@ -34,7 +34,6 @@ const SOON_MS = 5000;
 const KEYS_CHANGING = /^(stale_keys|stale_device|waiting|crashed|closed|replaced)$/;
 const KEYS_MISSING = /^(locked|no_keys|identity_changed)$/;
 const HOLD_BASE_MS = 20;
-export const NOT_EXECUTED = /^(out_of_order|busy|rate_limited|disk_full)$/;
 
 // Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leave|role|rules|join|convert|ban))$/;
@@ -69,8 +68,6 @@ export class Mutations {
   #arriving = new Set();
   /** @type {Map<OutboxItem, () => void>} Items that wait for keys -> the function that ends the current pause. */
   #held = new Map();
-  /** @type {WeakSet<OutboxItem>} Followers that are back in the queue, although the server may have stored them. */
-  #inDoubt = new WeakSet();
   /** @type {Map<OutboxItem, (() => void)[]>} Follower -> the cancel() calls that wait for its response. */
   #cancelling = new Map();
   #areFollowersPaused = false;
@@ -176,8 +173,10 @@ export class Mutations {
     if (item?.sent) return Promise.resolve(fields.stream ? { ...item.sent, dup: true } : item.sent);
     if (item?.error) return Promise.reject(new ParleyError(item.error));
     const result = this.#newResult(identity);
-    this.#context.hints.written(fields.chat);
-    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#context.clock.wall() }, rows);
+    const { hints, cache, background, updateSession, clock } = this.#context;
+    hints.written(fields.chat ?? cache.directWith(fields.to));
+    if (background) updateSession(() => background.shorten());
+    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: clock.wall() }, rows);
     return result;
   }
 
@@ -204,8 +203,10 @@ export class Mutations {
       return { name: 'outbox_full', message: `the outbox is full: ${OUTBOX_MAX} requests are pending`, code: 0 };
   }
 
-  /** @param {OutboxItem} item @param {import('./internal.js').Put[]} rows */
-  async #put(item, rows) {
+  /** @param {OutboxItem} item @param {import('./internal.js').Put[]} given */
+  async #put(item, given) {
+    const { uploads, changes } = this.#context;
+    const rows = [...given, ...(uploads?.added(item) ?? []), ...(changes?.replaceWith(item) ?? [])];
     if (item.type === 'read.all') item.order = this.#context.cache.newestOrder;
     if (item.type === 'read') item.count = await this.#countAt(item);
     const chat = item.type === 'read' ? this.#context.cache.get(item.fields.chat) : undefined;
@@ -286,8 +287,8 @@ export class Mutations {
    * @param {OutboxItem} item
    */
   async #request(item, attempt = 0) {
-    const { cipher, persist, cache, offline } = this.#context;
-    const preparing = (offline ?? cipher).prepare(item, async (fields) => {
+    const { cipher, persist, cache, gate } = this.#context;
+    const preparing = (gate ?? cipher).prepare(item, async (fields) => {
       item.fields = fields;
       if (this.#isWanted(item)) await persist({ put: [rowOf(item, item)] });
     });
@@ -353,28 +354,26 @@ export class Mutations {
 
   /** @param {OutboxItem} item @param {Record<string, any>} fields @param {number} attempt */
   #transmit(item, fields, attempt) {
+    const { calls, cipher, uploads } = this.#context;
     const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
     const predecessor = this.outbox.predecessorOf(item);
     let key = 0;
-    key = this.#context.calls.request(
-      { ...fields, type: item.type, ...id, ...(predecessor && { predecessor }) },
-      (frame) => {
-        for (const resume of this.#cancelling.get(item) ?? []) resume();
-        this.#cancelling.delete(item);
-        this.#sending.delete(key);
-        this.#intervals.delete(key);
-        this.#delays.delete(identityOf(item));
-        const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
-        const { offline, cipher } = this.#context;
-        const needsKeys = hasText && (offline ?? cipher).recover?.(fields, frame.name, frame.message);
-        const isTemporary = frame.type === 'error' && (frame.retry ?? 'no') !== 'no';
-        if (isTemporary && !NOT_EXECUTED.test(frame.name)) this.#inDoubt.add(item);
-        if (predecessor && (needsKeys || isTemporary)) return this.#putBack(item);
-        if (needsKeys) this.outbox.stopFollowers(item);
-        if (needsKeys) this.#hold(item, attempt);
-        else this.#finish(item, frame);
-      },
-    );
+    /** @type {import('./internal.js').OnResponse} */
+    const answer = (frame) => {
+      for (const resume of this.#cancelling.get(item) ?? []) resume();
+      this.#cancelling.delete(item);
+      this.#endRequest(key, item);
+      const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
+      const needsKeys =
+        hasText && (cipher.recover?.(fields, frame.name, frame.message) || uploads?.recover(fields, frame.name));
+      const isTemporary = frame.type === 'error' && (frame.retry ?? 'no') !== 'no';
+      if (predecessor && (needsKeys || isTemporary)) return this.#putBack(item);
+      if (needsKeys) this.outbox.stopFollowers(item);
+      if (needsKeys) this.#hold(item, attempt);
+      else this.#finish(item, frame);
+    };
+    const request = { ...fields, type: item.type, ...id, ...(predecessor && { predecessor }) };
+    key = calls.request(request, { answer, attempts: this.outbox.attemptsOf(item) });
     // Record the request key only if the item is still in flight. The session may already have rejected it
     // synchronously.
     if (!this.outbox.isBusy(item)) return;
@@ -383,6 +382,13 @@ export class Mutations {
     if (item.type !== 'send' || fields.epoch || this.#intervals.get(key)) return;
     this.outbox.allowFollower(item);
     this.#sendFollower();
+  }
+
+  /** @param {number} key @param {OutboxItem} item */
+  #endRequest(key, item) {
+    this.#sending.delete(key);
+    this.#intervals.delete(key);
+    this.#delays.delete(identityOf(item));
   }
 
   /**
@@ -501,7 +507,7 @@ export class Mutations {
    * @param {Frame} frame
    */
   #finish(given, frame) {
-    const { cache, optimistic, persist } = this.#context;
+    const { cache, changes, confirmed, persist } = this.#context;
     const item = this.outbox.find(given);
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
@@ -513,12 +519,13 @@ export class Mutations {
     // Otherwise the sent message stays in `pending` until its inbox entry arrives.
     else this.outbox.confirm(item, /** @type {any} */ (answer));
     const addsEntry = item.type !== 'message.react' || !cache.get(item.fields.chat)?.channel;
-    if (isChange(item) && addsEntry && !cache.has(answer.chat, answer.seq))
-      optimistic.confirm({ ...item, sent: /** @type {any} */ (answer) });
+    if (item.type.startsWith('message.') && addsEntry && !cache.has(answer.chat, answer.seq))
+      confirmed.items.push({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#context.clock.wall());
     // Until its state update arrives, a confirmed draft exists only in the chat's row. The next engine must find it.
-    persist({ put: [...this.#endRows(item, answer), ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });
+    const rows = this.#endRows(item, changes?.confirmed(item));
+    persist({ put: [...rows, ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });
     this.#context.channels.confirmed(item, answer);
     this.#settle(item, ({ done }) => done(answer));
     // Mark the affected chats as changed. No `changed` event is emitted for the message, because the optimistic
@@ -528,9 +535,9 @@ export class Mutations {
     this.send();
   }
 
-  /** @param {OutboxItem} item @param {any} [sent] */
-  #endRows(item, sent) {
-    return [rowOf(item), ...(this.#context.offline?.ended(item, sent) ?? [])];
+  /** @param {OutboxItem} item @param {import('./internal.js').Put[]} [rows] Those of offline/changes.js. */
+  #endRows(item, rows = []) {
+    return [rowOf(item), ...(this.#context.uploads?.ended(item) ?? []), ...rows];
   }
 
   /** @param {OutboxItem} item @param {ErrorData} error */
@@ -541,7 +548,8 @@ export class Mutations {
     // The start of a stream has no text to keep, and its caller may still send an ordinary message instead.
     const isText = item.type === 'send' && !item.fields.stream;
     if (!isText) this.outbox.remove(refused);
-    this.#context.persist({ put: isText ? [rowOf(item, refused)] : this.#endRows(refused) });
+    const { changes, persist } = this.#context;
+    persist({ put: isText ? [rowOf(item, refused)] : this.#endRows(refused, changes?.refused(refused)) });
     this.#trimRejected();
     this.#settle(item, ({ fail }) => fail(new ParleyError(error)));
     this.#touch(item);
@@ -589,15 +597,13 @@ export class Mutations {
 
   /** Stops sending an item and returns true, unless the server may have it. @param {OutboxItem} item */
   #withdraw(item) {
-    if (this.#held.has(item)) return true;
-    if (this.#inDoubt.has(item)) return false;
-    if (!this.outbox.isBusy(item)) return true;
+    if (this.outbox.attemptsOf(item).isInDoubt) return false;
+    if (this.#held.has(item) || !this.outbox.isBusy(item)) return true;
     const [key] = [...this.#sending].find(([, one]) => one === item) ?? [];
     if (!key) return Boolean(this.outbox.predecessorOf(item)); // a follower that is still being prepared
-    if (!this.#context.calls.withdraw(key)) return false;
-    this.#sending.delete(key);
-    this.#intervals.delete(key);
-    this.#delays.delete(identityOf(item));
+    if (this.#delays.has(identityOf(item)) && !this.#context.cancelsDelayed) return false;
+    this.#context.calls.forget(key);
+    this.#endRequest(key, item);
     return true;
   }
 
@@ -607,7 +613,7 @@ export class Mutations {
     // cancel(error.id) must spare the other chats' messages.
     const item = open.find(({ error }) => error) ?? open.find((one) => this.#withdraw(one));
     if (!item) {
-      const follower = open.find((one) => this.outbox.isReturning(one) && !this.#inDoubt.has(one));
+      const follower = open.find((one) => this.outbox.isReturning(one));
       if (!follower || this.#isClosed) return false;
       await new Promise((/** @type {import('./internal.js').Resolve} */ resume) => {
         this.#cancelling.set(follower, [...(this.#cancelling.get(follower) ?? []), resume]);

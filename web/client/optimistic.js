@@ -39,41 +39,19 @@ function after(message, { type, fields, atMs }) {
   return now;
 }
 
-export class OptimisticUpdates {
-  /** @type {OutboxItem[]} Confirmed items whose inbox entries have not arrived yet. */
-  #confirmed = [];
-
-  /**
-   * Records an item that the server has confirmed. show() keeps applying the item's change until the item's inbox
-   * entry arrives.
-   * @param {OutboxItem} item The item, with the server's response in `sent`.
-   */
-  confirm(item) {
-    this.#confirmed = [...this.#confirmed, item];
-  }
-  /**
-   * Drops the confirmed items whose entries have arrived.
-   * @param {(chat: string, seq: number) => boolean} has Returns true if the entry has arrived.
-   */
-  forget(has) {
-    if (this.#confirmed.length > 0)
-      this.#confirmed = this.#confirmed.filter(({ sent }) => sent && !has(sent.chat, sent.seq));
-  }
-
-  /**
-   * Returns the messages with the user's changes applied.
-   * @template {Message} M
-   * @param {M[]} messages
-   * @param {OutboxItem[]} items The unconfirmed outbox items.
-   * @returns {M[]}
-   */
-  show(messages, items) {
-    const own = [...this.#confirmed, ...items].filter(isChange);
-    if (own.length === 0) return messages;
-    const isAbout =
-      (/** @type {Message} */ { chat, seq }) =>
-      (/** @type {OutboxItem} */ { fields }) =>
-        fields.chat === chat && fields.seq === seq;
-    return messages.map((message) => /** @type {M} */ (own.filter(isAbout(message)).reduce(after, message)));
-  }
+/**
+ * Returns the messages with the user's changes applied.
+ * @template {Message} M
+ * @param {M[]} messages
+ * @param {OutboxItem[]} items
+ * @returns {M[]}
+ */
+export function withChanges(messages, items) {
+  const own = items.filter(isChange);
+  if (own.length === 0) return messages;
+  const isAbout =
+    (/** @type {Message} */ { chat, seq }) =>
+    (/** @type {OutboxItem} */ { fields }) =>
+      fields.chat === chat && fields.seq === seq;
+  return messages.map((message) => /** @type {M} */ (own.filter(isAbout(message)).reduce(after, message)));
 }

@@ -4,6 +4,7 @@
 // The items of one chat are sent one at a time, so a retried message cannot be overtaken by the next one. The exception
 // is a follower: a message that names the one before it as its predecessor, so that the server keeps the order. Different
 // chats do not block each other. For last-write-wins values (read position, mute, draft), only the newest item is kept.
+import { Attempts } from './attempts.js';
 
 /** @typedef {import('./internal.js').OutboxItem} OutboxItem */
 
@@ -64,6 +65,8 @@ export class Outbox {
   #recent = new Set();
   /** @type {WeakSet<OutboxItem>} Items from an earlier run of the client. */
   #restored = new WeakSet();
+  /** @type {WeakMap<OutboxItem, Attempts>} */
+  #attempts = new WeakMap();
   #directOf;
 
   /** @param {(user: string) => string | undefined} directOf Returns the ID of the direct chat with a user, if known. */
@@ -75,6 +78,14 @@ export class Outbox {
   load(items) {
     this.items = items;
     this.#restored = new WeakSet(items);
+    this.#attempts = new WeakMap(items.map((item) => [item, new Attempts(item.tried)]));
+  }
+
+  /** @param {OutboxItem} item */
+  attemptsOf(item) {
+    const attempts = this.#attempts.get(item) ?? new Attempts();
+    this.#attempts.set(item, attempts);
+    return attempts;
   }
 
   /** @param {Pick<OutboxItem, 'id' | 'fields'>} wanted */

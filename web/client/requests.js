@@ -6,10 +6,11 @@
 import { bytesOf, encode } from './codec.js';
 
 /**
+ * @typedef {import('./attempts.js').Attempts} Attempts
  * @typedef {import('./internal.js').Frame} Frame
  * @typedef {{key: number, frame: Frame, sent: boolean, sentAt: number, at: number, tries: number, bytes: number,
- *   cost: number}} Request `at` is the earliest time to send it. `cost` is its rate limit cost, where an ordinary
- *   message costs 1.
+ *   cost: number, attempts?: Attempts}} Request `at` is the earliest time to send it. `cost` is its rate limit cost,
+ *   where an ordinary message costs 1.
  */
 
 const LATER_MS = 30000; // delay after an error with `retry: later`
@@ -30,6 +31,7 @@ const EARLY_BYTES = 16384; // an edge closes the connection if a much larger fra
 const SLOW_BYTES_PER_MS = 4; // the slowest uplink to allow for
 const DOWNLOAD_MS = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
 const FEW_CHATS = 4; // `heads` for more chats has a large response
+const INTERRUPTED = { type: 'error', name: 'unavailable', retry: 'same' }; // ends a follower when the connection is lost
 const SLOW_RESPONSE = /^(history|chats|search|members|refresh|keys\..*)$/; // `refresh` holds later requests
 
 /**
@@ -86,12 +88,22 @@ export class Requests {
     return this.#refilledAt + (Math.min(cost, this.#burst) - this.#burst) / this.#rate;
   }
 
-  /** @param {number} key @param {Frame} frame */
-  add(key, frame) {
+  /** @param {number} key @param {Frame} frame @param {Attempts} [attempts] */
+  add(key, frame, attempts) {
     const bytes = bytesOf(encode(frame)) + 32;
     const userCount = (frame.members ?? frame.users ?? []).length;
     const cost = 1 + Math.max(0, bytes - COST_BYTES) / COST_BYTES + userCount / COST_USERS;
-    this.#all.set(key, { key, frame: { ...frame, id: key }, sent: false, sentAt: 0, at: 0, tries: 0, bytes, cost });
+    this.#all.set(key, {
+      key,
+      frame: { ...frame, id: key },
+      sent: false,
+      sentAt: 0,
+      at: 0,
+      tries: 0,
+      bytes,
+      cost,
+      attempts,
+    });
   }
   /** @param {number} key */
   has(key) {
@@ -100,11 +112,6 @@ export class Requests {
   /** @param {number} key */
   forget(key) {
     this.#all.delete(key);
-  }
-
-  /** Drops a request if it has never been sent. @param {number} key */
-  withdraw(key) {
-    return this.#all.get(key)?.tries === 0 && this.#all.delete(key);
   }
 
   /** Ends the retry delay of a request at the time `at`. @param {number} key */
@@ -119,15 +126,8 @@ export class Requests {
     for (const request of this.#all.values()) {
       request.sent = false;
       if (request.at < Infinity) request.at = 0; // a held request stays held
-      if (request.frame.predecessor) this.#giveUp(request);
+      if (request.frame.predecessor) this.#end(request, INTERRUPTED);
     }
-  }
-
-  /** Ends a follower. If it was sent, its outcome is unknown. @param {Request} request */
-  #giveUp(request) {
-    const message = 'the server may not have received the request';
-    const error = request.tries > 0 ? { name: 'unavailable', code: 402 } : { name: 'busy', code: 401 };
-    this.#end(request, { type: 'error', ...error, message, retry: 'same' });
   }
 
   /** @param {Request} request @param {Frame} frame */
@@ -187,6 +187,7 @@ export class Requests {
       if (this.#admittedAt(request) > now) return; // later requests wait too, to preserve the order
       this.#refilledAt = Math.max(this.#refilledAt, now) + request.cost / this.#rate;
       Object.assign(request, { sent: true, sentAt: now, tries: request.tries + 1 });
+      request.attempts?.sent();
       this.#act({ do: 'write', frame: request.frame });
       inFlight++;
     }
@@ -215,13 +216,14 @@ export class Requests {
   answer(frame, now) {
     const request = this.#all.get(frame.id ?? 0);
     if (!request) return;
+    if (frame.type === 'error') request.attempts?.failed(frame);
     const retry = frame.type === 'error' ? (frame.retry ?? 'no') : 'no';
     if (retry === 'no' || retry === 'resync') return void this.#end(request, frame);
     const least = retry === 'later' ? LATER_MS : (frame.afterMs ?? 0);
     request.sent = false;
     const wait = frame.chatLimit === 'slow_mode' ? Math.min(least, SLOW_MODE_MS) : least;
     request.at = now + wait + this.#backoff(request.tries);
-    if (request.frame.predecessor) request.tries > 1 ? this.#giveUp(request) : this.#end(request, frame);
+    if (request.frame.predecessor) this.#end(request, frame);
     else if (retry !== 'reauth') this.#act({ do: 'delayed', key: request.key, frame: { ...frame, afterMs: least } });
     // A rate limit of one chat, such as slow mode, does not pause the other requests.
     const isLimited = frame.name === 'rate_limited' && !frame.chatLimit;

@@ -61,6 +61,7 @@ export class Session {
   #name;
   #random;
   #wall;
+  #background;
   #token = '';
   #tokenExpiresAt = Infinity; // token expiry time, on the server's clock
   #skewMs = 0; // the server's time minus this device's time
@@ -115,6 +116,7 @@ export class Session {
     wall,
     attempt = 0,
     cursor = null,
+    background,
     features = ['state', 'edits', 'requests', 'channels', 'streams', 'events', 'previews', 'backlog'],
   }) {
     this.#features = features;
@@ -123,6 +125,7 @@ export class Session {
     this.#name = name;
     this.#random = random;
     this.#wall = wall;
+    this.#background = background;
     this.#attempt = attempt;
     this.#stored = cursor;
     this.#received = cursor && { ...cursor };
@@ -138,6 +141,10 @@ export class Session {
   get sendMode() {
     if (this.online) return this.#requests.features?.includes('pipelining') ? 'pipelined' : 'sequential';
     return this.#phase === 'greeting' && this.#sendsEarly ? 'early' : 'none';
+  }
+  /** What another session needs to log in as this device. */
+  get login() {
+    return { device: this.#device, attempt: this.#attempt, token: this.#token };
   }
   /** Returns the actions queued since the last call. */
   take() {
@@ -175,6 +182,7 @@ export class Session {
    * @param {number} now
    */
   hurry(now) {
+    this.#background?.reset();
     if (this.#phase !== 'waiting' || this.#reconnectAt > now) return;
     this.#failures = 0;
     this.#begin(now);
@@ -203,6 +211,7 @@ export class Session {
   setActivity(activity, now) {
     const isNew = activity !== this.#activity;
     this.#activity = activity;
+    if (this.#background?.activityChanged(activity)) this.connect(now);
     if (!this.online) return;
     if (isNew) this.#ackSharesFrom = now; // the ack's timer may never fire in the background
     if (isNew) this.sendFrame({ type: 'state', state: activity });
@@ -221,21 +230,18 @@ export class Session {
    * Sends a request and retries it until there is a final response.
    * @param {Frame} frame
    * @param {number} now
+   * @param {import('./attempts.js').Attempts} [attempts] Is told about each attempt and each error.
    * @returns {number} The key that identifies the request in `answer` actions and in forget().
    */
-  request(frame, now) {
+  request(frame, now, attempts) {
     const key = this.#nextId++;
-    this.#requests.add(key, frame);
+    this.#requests.add(key, frame, attempts);
     this.#sendRequests(now);
     return key;
   }
   /** @param {number} key */
   forget(key) {
     this.#requests.forget(key);
-  }
-  /** Drops a request if it has never been sent. @param {number} key */
-  withdraw(key) {
-    return this.#requests.withdraw(key);
   }
   /** Holds a request until retryNow(). @param {number} key */
   hold(key) {
@@ -390,7 +396,7 @@ export class Session {
   /** The time at which tick() must be called next. */
   get due() {
     const due = Math.min(this.#dueAt, this.#ackAt);
-    if (!this.online) return due;
+    if (!this.online) return Math.max(due, this.#background?.pausedUntil ?? 0);
     const { quiet, answer } = this.#heartbeat();
     return Math.min(
       due,
@@ -407,10 +413,9 @@ export class Session {
    * @param {number} [buffered] Bytes that the transport has not sent yet. If there are any, the pong timeout triples.
    */
   tick(now, buffered = 0) {
-    if (now >= this.#dueAt) {
-      if (this.#phase === 'waiting') return this.#begin(now);
+    if (this.#phase === 'waiting') return now >= this.due ? this.#begin(now) : undefined;
+    if (now >= this.#dueAt)
       return this.#retry(now, this.#error ?? { name: 'no_answer', message: 'the server does not respond', code: 0 });
-    }
     if (!this.online) return;
     this.#isSending = buffered > 0;
     const { quiet, answer } = this.#heartbeat();
@@ -449,7 +454,8 @@ export class Session {
           : 'connecting';
     if (state === this.#reportedState && !error) return;
     this.#reportedState = state;
-    this.#actions.push({ do: 'connection', state, error, waitMs: this.#waitMs });
+    const waitMs = Math.max(this.#waitMs, this.#background?.stateChanged(state, error) ?? 0);
+    this.#actions.push({ do: 'connection', state, error, waitMs });
   }
 
   /** @param {number} now */

@@ -75,7 +75,7 @@ export class LocalEngine {
   async call(method, args) {
     const engine = this.#engine;
     try {
-      if (engine) return await /** @type {any} */ (engine)[method](...args);
+      if (engine) return await engine.call(method, args);
     } catch (error) {
       if (engine === this.#engine || this.#isClosed) throw error;
     }
@@ -339,7 +339,7 @@ export class SharedEngine {
 /** @param {Engine} engine @param {string} method @param {any[]} args */
 async function invoke(engine, method, args) {
   try {
-    return { value: await /** @type {any} */ (engine)[method](...args) };
+    return { value: await engine.call(method, args) };
   } catch (error) {
     const { name, message, code = 0, afterMs, chatLimit, restriction } = /** @type {ParleyError} */ (error);
     return { error: { name, message, code, afterMs, chatLimit, restriction } };

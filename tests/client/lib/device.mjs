@@ -1,10 +1,10 @@
 // A simulated device: an engine that runs in a World and can crash.
-import { Engine } from '../../../web/client/engine.js';
+import { SELECTED } from './clients.mjs';
 import { SlowRows } from './world.mjs';
 
 export class Device {
-  constructor(world, server, user, name) {
-    Object.assign(this, { world, server, user, name, rows: new SlowRows(world) });
+  constructor(world, server, user, name, kind = SELECTED) {
+    Object.assign(this, { world, server, user, name, kind, rows: new SlowRows(world) });
   }
 
   hear() {} // subclasses and tests override this to receive (event, detail)
@@ -14,7 +14,7 @@ export class Device {
     let engine = null;
     // Events from a crashed engine are dropped.
     const emit = (event, detail) => (this.engine === engine ? this.hear(event, detail) : undefined);
-    engine = new Engine({
+    engine = this.kind.createEngine({
       url: '',
       user,
       token: () => user,
@@ -24,6 +24,7 @@ export class Device {
       random: world.random,
       idle: this.idle,
       keep: this.keep ?? 1000,
+      prefetchChats: this.prefetchChats ?? 0,
       newId: () => this.name,
       emit,
       broken: (error) => {

@@ -1,7 +1,7 @@
 // Runs a real `parley serve` that a test can kill and restart, and creates clients for it.
-import { Client } from '../../../web/client/node.js';
 import { freePort } from '../../lib/cluster.mjs';
 import { Server } from '../../lib/server.mjs';
+import { SELECTED } from './clients.mjs';
 
 export class Real extends Server {
   // Starts a server. `settings` receives the data directory and returns extra settings.
@@ -12,7 +12,7 @@ export class Real extends Server {
   }
 
   // Creates a client that records the body of each received message in `told`.
-  client(user, options = {}, Kind = Client) {
+  client(user, options = {}, Kind = SELECTED.Client) {
     const client = new Kind({ url: this.wsUrl, user, token: () => this.token(user), ...options });
     client.told = [];
     client.on('message', (message) => void client.told.push(message.body ?? message.kind));
@@ -20,8 +20,8 @@ export class Real extends Server {
   }
 
   // Creates a client, connects it and waits until it has caught up.
-  async enter(user, options) {
-    const client = this.client(user, options);
+  async enter(user, options, Kind) {
+    const client = this.client(user, options, Kind);
     await client.connect();
     await client.live();
     return client;

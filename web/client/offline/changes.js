@@ -1,39 +1,26 @@
-// Keeps changes that have left the outbox, in the rows `r/`: rejected ones until the user deals with them, and confirmed
-// ones until the cache has their result. Applies all changes to pins, quotes and each chat's last message.
-import { applyToMessage } from '../chats.js';
-import { CONFIRMED_MS } from '../drafts.js';
+// Stores changes that have left the outbox, in the rows `r/`: rejected ones until the user deals with them, and confirmed
+// ones for as long as confirmed.js has them. A restore can lose a confirmed change, so each has a deadline.
 import { padded } from '../messages.js';
-import { isChange } from '../optimistic.js';
 
 /**
+ * @typedef {import('../internal.js').ConfirmedItem} ConfirmedItem
  * @typedef {import('../internal.js').OutboxItem} OutboxItem
  * @typedef {import('../internal.js').Put} Put
- * @typedef {import('../protocol.js').Message} Message
  */
 
 const REJECTED_MAX = 100;
 
 /** @param {OutboxItem} item */
 const keyOf = ({ n }) => `r/${padded(n)}`;
-/** @param {OutboxItem} item */
-const changesText = ({ type, fields }) =>
-  type === 'message.delete' || (type === 'message.edit' && !fields.metadataOnly);
-
-/** @param {number[]} pins @param {OutboxItem} item */
-function pinsAfter(pins, { type, fields: { seq, off, forMe } }) {
-  if (type === 'message.pin' && !off) return pins.includes(seq) ? pins : [...pins, seq];
-  return type === 'message.pin' || (type === 'message.delete' && !forMe) ? pins.filter((one) => one !== seq) : pins;
-}
 
 export class Changes {
+  /** @type {OutboxItem[]} */
+  rejected = [];
   #context;
-  /** @type {OutboxItem[]} Each has `sent` or `error`. */
-  #kept = [];
   #lastKept = 0;
-  /** @type {Map<OutboxItem, unknown>} */
-  #timers = new Map();
-  /** @type {Map<string, OutboxItem>} The changes that the application's quotes show, by ID. */
-  #quoted = new Map();
+  /** @type {Map<ConfirmedItem, unknown>} */
+  #deadlines = new Map();
+  #isLive = false; // deadlines run only while the client has caught up
 
   /** @param {import('../internal.js').OfflineContext} context */
   constructor(context) {
@@ -41,118 +28,101 @@ export class Changes {
   }
 
   async load() {
-    this.#kept = await this.#context.rows.range('r/', 'r0');
-    this.#lastKept = this.#kept.at(-1)?.n ?? 0;
-    for (const item of this.#kept) if (item.sent && isChange(item)) this.#context.optimistic.confirm(item);
+    const kept = await this.#context.rows.range('r/', 'r0');
+    this.#lastKept = kept.at(-1)?.n ?? 0;
+    this.rejected = kept.filter(({ error }) => error);
+    this.#context.confirmed.items = kept.filter(({ sent }) => sent);
   }
 
-  get rejected() {
-    return this.#kept.filter(({ error }) => error);
-  }
-  get #applied() {
-    return [...this.#kept, ...this.#context.mutations.items].filter(({ error }) => !error);
+  /** Returns the rows to write for an item that the server has confirmed. @param {OutboxItem} item @returns {Put[]} */
+  confirmed(item) {
+    const { cache, confirmed, messages, persist } = this.#context;
+    // The chat's row has the result of a change such as muting. A running resync must write its rows first.
+    if (item.type !== 'send' && !item.type.startsWith('message.'))
+      messages.serialize(() => persist({ put: cache.takeDirtyRows() }));
+    const kept = confirmed.items.find(({ id }) => id === item.id);
+    return kept ? [this.#newRow(kept)] : [];
   }
 
-  /** @param {OutboxItem} item @param {OutboxItem['sent']} sent @returns {Put[]} */
-  ended(item, sent) {
-    const { cache, messages, persist } = this.#context;
-    const { type, fields, error } = item;
-    if (sent && !type.startsWith('message.')) {
-      // The chat's row has the result of a change such as muting. A running resync must write its rows first.
-      if (type !== 'send') messages.serialize(() => persist({ put: cache.takeDirtyRows() }));
-      return [];
+  /** Returns the rows to write for a rejected item. @param {OutboxItem} item @returns {Put[]} */
+  refused(item) {
+    if (item.type === 'send' || item.type === 'read') return [];
+    const kept = { ...item };
+    this.rejected.push(kept);
+    return [this.#newRow(kept), ...this.remove(this.rejected.slice(0, -REJECTED_MAX))];
+  }
+
+  /** @param {OutboxItem} item @returns {Put} */
+  #newRow(item) {
+    item.n = ++this.#lastKept;
+    return [keyOf(item), item];
+  }
+
+  /** @param {import('../index.js').Connection} connection */
+  connected({ live }) {
+    this.#isLive = live;
+    if (!live) this.close();
+  }
+
+  update() {
+    const { cache, clock, confirmed, confirmedMs } = this.#context;
+    for (const item of confirmed.items) {
+      if (cache.has(item.sent.chat, item.sent.seq)) this.#drop(item);
+      else if (this.#isLive && !this.#deadlines.has(item))
+        this.#deadlines.set(
+          item,
+          clock.set(() => this.#giveUp(item), confirmedMs),
+        );
     }
-    const hasEntry = sent && (type !== 'message.react' || !cache.get(fields.chat)?.channel);
-    if (!(hasEntry || error) || type === 'send' || type === 'read') return [];
-    const kept = { ...item, sent, n: ++this.#lastKept };
-    this.#kept.push(kept);
-    return [[keyOf(kept), kept], ...this.remove(this.rejected.slice(0, -REJECTED_MAX))];
   }
 
-  /** @param {OutboxItem[]} items @returns {Put[]} */
+  close() {
+    for (const timer of this.#deadlines.values()) this.#context.clock.clear(timer);
+    this.#deadlines.clear();
+  }
+
+  /** The cache has an entry before the storage does. @param {ConfirmedItem} item */
+  async #drop(item) {
+    const { cache, confirmed, messages, show } = this.#context;
+    await messages.serialize(async () => confirmed.drop(item));
+    cache.touch(item);
+    show();
+  }
+
+  /** @param {ConfirmedItem} item */
+  async #giveUp(item) {
+    await this.#drop(item);
+    this.#context.refetch({ chat: item.fields.chat, seq: item.fields.seq });
+  }
+
+  /** @param {ConfirmedItem} item */
+  dropped(item) {
+    const { clock, messages, persist } = this.#context;
+    clock.clear(this.#deadlines.get(item));
+    this.#deadlines.delete(item);
+    messages.serialize(() => persist({ put: [[keyOf(item), undefined]] }));
+  }
+
+  /** Drops the rejected changes that a new item replaces. @param {OutboxItem} item */
+  replaceWith({ type, fields }) {
+    if (type !== 'draft' && type !== 'device.push') return [];
+    return this.remove(this.rejected.filter((old) => old.type === type && old.fields.chat === fields.chat));
+  }
+
+  /** @param {OutboxItem[]} items Rejected items. @returns {Put[]} */
   remove(items) {
-    this.#kept = this.#kept.filter((item) => !items.includes(item));
+    this.rejected = this.rejected.filter((item) => !items.includes(item));
     return items.map((item) => [keyOf(item), undefined]);
   }
 
-  /** Call this when the connection, the outbox or a chat has changed. @param {boolean} isLive */
-  update(isLive) {
-    const { cache, clock } = this.#context;
-    if (!isLive) this.stopTimers();
-    for (const item of this.#kept) {
-      if (!item.sent) continue;
-      if (cache.has(item.sent.chat, item.sent.seq)) this.#forget(item);
-      else if (isLive && !this.#timers.has(item))
-        this.#timers.set(
-          item,
-          clock.set(() => this.#giveUp(item), CONFIRMED_MS),
-        );
-    }
-    const before = this.#quoted;
-    this.#quoted = new Map(this.#applied.filter(changesText).map((item) => [item.id, item]));
-    for (const [id, item] of [...before, ...this.#quoted])
-      if (before.has(id) !== this.#quoted.has(id)) this.#emitReplies(item);
-  }
-
-  stopTimers() {
-    for (const timer of this.#timers.values()) this.#context.clock.clear(timer);
-    this.#timers.clear();
-  }
-
-  /** @param {OutboxItem} item */
-  #forget(item) {
-    const { clock, persist, messages, optimistic } = this.#context;
-    clock.clear(this.#timers.get(item));
-    this.#timers.delete(item);
-    const put = this.remove([item]);
-    // The cache has an entry before the storage does.
-    return messages.serialize(() => {
-      optimistic.forget((chat, seq) => chat === item.sent?.chat && seq === item.sent.seq);
-      return persist({ put });
-    });
-  }
-
-  /** @param {OutboxItem} item */
-  async #giveUp(item) {
-    const { cache, show, refetch } = this.#context;
-    await this.#forget(item);
-    cache.touch(item);
-    show();
-    refetch({ chat: item.fields.chat, seq: item.fields.seq });
-  }
-
-  /** @param {OutboxItem} item */
-  #emitReplies({ fields: { chat, seq } }) {
-    const { messages, emitChanged } = this.#context;
-    const read = async () => {
-      const replies = await this.#context.rows.range(`q/${chat}/${padded(seq)}`, `q/${chat}/${padded(seq + 1)}`);
-      return messages.get(replies.map((reply) => ({ chat, seq: reply })));
-    };
-    messages.serialize(read).then(emitChanged, this.#context.failed);
-  }
-
-  /** @param {Message} message @returns {Message} */
-  showQuote(message) {
-    const { chat, quote } = message;
-    const { user } = this.#context;
-    let now = message;
-    for (const { type, fields } of quote ? this.#applied.filter(changesText) : []) {
-      if (fields.chat !== chat || fields.seq !== quote?.seq) continue;
-      const entry = { ...message, seq: Infinity, refSeq: fields.seq, sender: user, body: fields.body };
-      const kind = type === 'message.edit' ? 'edited' : 'deleted';
-      now = applyToMessage(now, { ...entry, kind, users: fields.forMe ? [user] : [] }, user);
-    }
-    return now;
-  }
-
-  /** @param {import('../index.js').Chat[]} chats */
-  showChats(chats) {
-    const applied = this.#applied.filter(({ type }) => type.startsWith('message.'));
-    return chats.map((chat) => {
-      const items = applied.filter(({ fields }) => fields.chat === chat.id);
-      if (items.length === 0) return chat;
-      const last = chat.last && this.showQuote(this.#context.optimistic.show([chat.last], items)[0]);
-      return { ...chat, last, pinnedMessages: items.reduce(pinsAfter, chat.pinnedMessages) };
+  /** Drops a rejected change. Returns nothing if there is none with this ID. @param {string} id */
+  cancel(id) {
+    const { mutations, persist } = this.#context;
+    const item = this.rejected.find((one) => one.id === id);
+    if (!item) return;
+    return persist({ put: this.remove([item]) }).then(() => {
+      mutations.notify();
+      return true;
     });
   }
 }

@@ -2,7 +2,7 @@
 import { checkArguments, checkOptions, count, flag, id, invalid, is, list, object, text } from '../arguments.js';
 import { BaseClient } from '../client.js';
 import { toAttachment } from './copies.js';
-import { OfflineEngine } from './engine.js';
+import { createEngine } from './engine.js';
 import { Logouts } from './logout.js';
 
 const PREFETCH_CHATS = 20;
@@ -44,13 +44,8 @@ export class OfflineClient extends BaseClient {
   constructor({ prefetchChats, ...options }, platform) {
     checkOptions({ prefetchChats }, object({ prefetchChats: count }));
     const logouts = new Logouts(() => platform.rows(storageNameOf(this), options), platform.open);
-    class Engine extends OfflineEngine {
-      /** @param {import('../internal.js').EngineOptions} given */
-      constructor(given) {
-        super({ ...given, logouts, put: platform.put, prefetchChats: prefetchChats ?? PREFETCH_CHATS });
-      }
-    }
-    super(options, { ...platform, Engine });
+    const added = { logouts, put: platform.put, prefetchChats: prefetchChats ?? PREFETCH_CHATS };
+    super(options, { ...platform, createEngine: (given) => createEngine({ ...given, ...added }) });
     this.#logouts = logouts;
   }
 

@@ -1,61 +1,88 @@
 // Holds content back until the client has caught up, because its chat may have been encrypted in the meantime.
 import { hasPlaintext, leaksText, WITHHELD } from '../encrypted.js';
+import { withoutCopies } from './copies.js';
+
+/** @typedef {import('../internal.js').OutboxItem} OutboxItem */
+
+const WAITING = { name: 'waiting' }; // makes the outbox prepare the item again later
 
 export class Gate {
-  isLive = false;
   #context;
-  /** @type {Map<number, import('../internal.js').Frame>} The session's requests with plaintext, by key. */
-  #requests = new Map();
-  /** @type {Set<number>} The keys of those that the session must not repeat yet. */
+  #canEncrypt;
+  #isLive = false;
+  #isWaiting = false; // an item has found the gate closed
+  /** @type {Set<number>} The keys of the requests that the session must not repeat yet. */
   #held = new Set();
 
-  /** @param {import('../internal.js').OfflineContext} context */
-  constructor(context) {
+  /** @param {import('../internal.js').OfflineContext} context @param {import('../internal.js').EngineOptions} options */
+  constructor(context, { encryption }) {
     this.#context = context;
-    const { calls } = context;
-    const request = calls.request.bind(calls);
-    const withdraw = calls.withdraw.bind(calls);
-    calls.withdraw = (key) => {
-      const isWithdrawn = withdraw(key);
-      if (isWithdrawn) this.#requests.delete(key);
-      return isWithdrawn;
-    };
-    calls.request = (frame, answer, deadline, skipsCold) => {
-      if (deadline !== undefined || !hasPlaintext(frame)) return request(frame, answer, deadline, skipsCold);
-      let key = 0;
-      let isAnswered = false;
-      key = request(frame, (response) => {
-        isAnswered = true;
-        this.#requests.delete(key);
-        answer(response);
-      });
-      if (!isAnswered) this.#requests.set(key, frame);
-      return key;
-    };
+    this.#canEncrypt = Boolean(encryption);
   }
 
   /** Returns true if the cache knows whether the chat is encrypted. @param {Record<string, any>} where */
   isOpen({ chat, to }) {
     const { cache, listing } = this.#context;
-    if (!this.isLive) return false;
+    if (!this.#isLive) return false;
     const record = cache.get(chat ?? cache.directWith(to));
     return record?.order ? Boolean(record.channel) || !(record.outdated || record.unavailable) : listing.isComplete;
   }
 
-  /** Call this when the connection or a chat has changed. */
+  /**
+   * Like the cipher's prepare(), but first waits for the gate and for the item's uploads.
+   * @param {OutboxItem} item @param {import('../encryption/internal.js').Rewrite} rewrite
+   */
+  async prepare(item, rewrite) {
+    const { cipher, cache, uploads } = this.#context;
+    const isRefused = !this.#canEncrypt && cache.isEncrypted(item.fields);
+    if (isRefused) return cipher.prepare(item, rewrite) ?? item.fields;
+    this.#pass(item);
+    if (!uploads.advance(item)) throw WAITING;
+    const { body } = item.fields;
+    const ready = withoutCopies(item);
+    const fields = await (cipher.prepare(ready, rewrite) ?? ready.fields);
+    if (item.fields.body !== body) throw WAITING;
+    if (!item.tried && item.type !== 'read') {
+      item.tried = true;
+      await rewrite(item.fields);
+    }
+    this.#pass(item);
+    return fields;
+  }
+
+  /** @param {OutboxItem} item */
+  #pass({ type, fields }) {
+    if (!hasPlaintext({ ...fields, type }) || this.isOpen(fields)) return;
+    this.#isWaiting = true;
+    throw WAITING;
+  }
+
+  /** @param {import('../index.js').Connection} connection */
+  connected({ live }) {
+    this.#isLive = live;
+  }
+
   update() {
-    const { updateSession, cache, calls } = this.#context;
-    for (const key of this.isLive ? [] : this.#requests.keys()) {
+    const { updateSession, cache, calls, mutations } = this.#context;
+    for (const [key, { frame, attempts }] of this.#isLive ? [] : calls.waiting) {
+      if (!attempts || !hasPlaintext(frame)) continue; // queries are not held
       this.#held.add(key);
       updateSession((session) => session.hold(key));
     }
     for (const key of this.#held) {
-      const frame = this.#requests.get(key);
+      const frame = calls.waiting.get(key)?.frame;
       if (frame && !this.isOpen(frame)) continue;
       this.#held.delete(key);
       const leaks = frame && leaksText(cache, frame);
       updateSession((session, now) => (leaks ? session.forget(key) : session.retryNow(key, now)));
       if (leaks) calls.answer(key, { type: 'error', ...WITHHELD });
     }
+    if (!this.#isLive || !this.#isWaiting) return;
+    this.#isWaiting = false;
+    mutations.resume();
+  }
+
+  close() {
+    this.#isLive = false;
   }
 }

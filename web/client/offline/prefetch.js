@@ -18,8 +18,8 @@ export class Prefetch {
     this.#size = Math.min(PAGE, keep);
   }
 
-  /** Call this when the connection has changed. */
-  restart() {
+  /** The engine also calls this after a resync. */
+  connected() {
     this.#fetched.clear();
     // The server does not announce each post of a closed channel.
     const channels = this.#top().filter((id) => this.#engine.context.cache.get(id)?.channel);
@@ -27,13 +27,13 @@ export class Prefetch {
   }
 
   /** @param {string[]} changed The list is sorted only if one of these chats needs a page. */
-  async run(changed) {
+  async update(changed) {
     if (this.#isRunning || !changed.some((id) => this.#isNeeded(id))) return;
     this.#isRunning = true;
     const next = () => this.#top().find((id) => this.#isNeeded(id));
     for (let id = next(); id; id = next()) {
       this.#fetched.add(id);
-      await this.#engine.history(id, { limit: this.#size }).catch(() => {}); // the next connection tries again
+      await this.#engine.call('history', [id, { limit: this.#size }]).catch(() => {}); // the next connection tries again
     }
     this.#isRunning = false;
   }

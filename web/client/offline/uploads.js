@@ -3,7 +3,7 @@ import { httpUrlOf } from '../address.js';
 import { isOffline, ParleyError } from '../errors.js';
 import { RETRYABLE, sleep, tryPut } from '../files.js';
 import { rowOf } from '../mutations.js';
-import { filesOf, readBytes } from './copies.js';
+import { deleteCopies, extractCopies, filesOf, readBytes, readCopies } from './copies.js';
 
 /**
  * @typedef {import('../internal.js').LocalFile} LocalFile
@@ -28,19 +28,33 @@ const REF_MS = 23 * 3600000; // the server accepts a ref for 24 hours
 export class Uploads {
   #context;
   #options;
-  #gate;
   /** @type {Map<OutboxItem, Upload>} */
   #uploads = new Map();
 
   /**
    * @param {import('../internal.js').OfflineContext} context
    * @param {import('../internal.js').OfflineOptions} options
-   * @param {import('./gate.js').Gate} gate
    */
-  constructor(context, options, gate) {
+  constructor(context, options) {
     this.#context = context;
     this.#options = options;
-    this.#gate = gate;
+  }
+
+  /** Moves the bytes of a new item's files into rows, and returns these. @param {OutboxItem} item */
+  added(item) {
+    const { fields, rows } = extractCopies(item.fields, this.#context.newId);
+    item.fields = fields;
+    return rows;
+  }
+
+  /** Returns the rows to write when an item leaves the outbox. @param {OutboxItem} item */
+  ended(item) {
+    return deleteCopies(item);
+  }
+
+  /** Returns the rows of all files, as far as a failed storage still has them. */
+  rescue() {
+    return readCopies(this.#context.rows, this.#context.mutations.items).catch(() => []);
   }
 
   /** Returns true if all files are uploaded. Otherwise makes an attempt when possible. @param {OutboxItem} item */
@@ -68,7 +82,9 @@ export class Uploads {
     }
   }
 
-  reconnected() {
+  /** @param {import('../index.js').Connection} connection */
+  connected({ live }) {
+    if (!live) return;
     for (const upload of this.#uploads.values()) {
       upload.failures = 0;
       upload.pause?.abort();
@@ -79,8 +95,13 @@ export class Uploads {
     for (const { running, pause } of this.#uploads.values()) (running ?? pause)?.abort();
   }
 
-  /** Forgets those of these refs that may have expired. Returns true if there were any. @param {string[]} refs */
-  expire(refs) {
+  /**
+   * Forgets those refs of a rejected request that may have expired. Returns true if there were any.
+   * @param {{attachments?: LocalFile[]}} fields @param {string} error
+   */
+  recover({ attachments = [] }, error) {
+    if (error !== 'invalid') return false;
+    const refs = attachments.map(({ ref }) => ref);
     const { mutations, expiry } = this.#context;
     let isExpired = false;
     for (const item of mutations.items) {
@@ -156,7 +177,7 @@ export class Uploads {
    * @param {OutboxItem} item @param {LocalFile} file @param {Upload} upload @param {AbortSignal} signal
    */
   async #attempt({ fields: { chat, to } }, file, upload, signal) {
-    const { rows, cipher, ask, expiry, mutations } = this.#context;
+    const { rows, cipher, ask, expiry, gate, mutations } = this.#context;
     const { encryption, put, url } = this.#options;
     const plain = await readBytes(rows, file);
     if (encryption && !upload.sealed && (await cipher.call('destination', [{ chat, to }])))
@@ -171,7 +192,7 @@ export class Uploads {
         : await ask('upload', { chat, to, contentType, size }, LINK_MS);
     upload.link = link;
     this.update();
-    if (signal.aborted || !this.#gate.isOpen({ chat, to })) return;
+    if (signal.aborted || !gate.isOpen({ chat, to })) return;
     const headers = { 'Content-Type': contentType, ...(link.writeOnce && { 'If-None-Match': '*' }) };
     const response = await tryPut(put, httpUrlOf(url, link.url), bytes, headers, signal, (sent) => {
       upload.sentBytes = sent;
