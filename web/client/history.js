@@ -27,15 +27,18 @@ export class History {
 
   /** @param {string} chat @param {Options} options @returns {Promise<Found>} */
   async page(chat, { before, after, around, limit = 50, thread, messagesOnly }) {
+    // 0 means absent, except that `after: 0` alone is the start of the chat.
+    before ||= undefined;
+    if (before || around) after = undefined;
     const fields = { chat, before, after, around, limit, thread, messagesOnly };
     if (thread) return this.#remote(fields);
     // In some cases, the server is asked first and the local rows are used only while offline. One case is a chat that
     // the user has left: a former member receives no inbox entries, so the local rows may still hold messages that have
     // since been deleted.
     const record = this.#context.cache.get(chat);
-    // True if the newest page is wanted but the local rows lack the chat's last message. The chat list can report a
-    // message before the inbox delivers it.
-    const isBehind = !before && !around && record?.head && (record.last?.seq ?? 0) > record.head;
+    // True if the page ends after the local rows. The chat list or a search can report a message before the inbox
+    // delivers it.
+    const isBehind = record?.head && (around || (before ? before - 1 : (record.last?.seq ?? 0))) > record.head;
     // A channel is also read from the server first. Reactions in a channel create no chat entries, so only the server
     // has the current counts.
     if (messagesOnly || isBehind || record?.channel || record?.role === 'none' || record?.own.left) {
@@ -45,7 +48,10 @@ export class History {
         if (!isOffline(error)) throw error;
       }
     }
-    const found = await (around ? this.#around(chat, around, limit) : this.#range(chat, { before, after, limit }));
+    const end = this.#context.cache.get(chat)?.head || Infinity;
+    const found = await (around
+      ? this.#around(chat, Math.min(around, end), limit)
+      : this.#range(chat, { before: before && Math.min(before, end + 1), after, limit }));
     return messagesOnly ? { ...found, messages: found.messages.filter(isMessage) } : found;
   }
 
@@ -85,7 +91,8 @@ export class History {
   /** @param {string} chat @param {number} seq @param {number} limit @returns {Promise<Found>} */
   async #around(chat, seq, limit) {
     const older = await this.#context.messages.read(chat, { before: seq + 1, limit: Math.ceil(limit / 2) });
-    const newer = await this.#context.messages.read(chat, { after: seq, limit: Math.floor(limit / 2) });
+    // As on the server, newer messages fill the rest of the page.
+    const newer = await this.#context.messages.read(chat, { after: seq, limit: limit - older.messages.length });
     /** @type {Found} */
     const local = { messages: [...older.messages, ...newer.messages], hasMore: older.hasMore, from: 'device' };
     if (older.isComplete && newer.isComplete) return local;
@@ -130,7 +137,7 @@ export class History {
    */
   async search(words, chat, before) {
     const record = this.#context.cache.get(chat);
-    let edge = before ?? (record?.head ? record.from : undefined);
+    let edge = before || (record?.head ? record.from : undefined);
     for (let i = 1; ; i++) {
       const { messages, hasMore } = await this.page(chat, { before: edge, limit: SEARCH_PAGE });
       if (messages.length === 0 && hasMore)

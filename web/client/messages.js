@@ -466,7 +466,7 @@ export class Messages {
       const messages = await this.#collect(id, after + 1, head, limit, 1);
       return {
         messages,
-        hasMore: messages.length === limit && messages[limit - 1].seq < head,
+        hasMore: messages.length === limit && (messages.at(-1)?.seq ?? after) < head,
         isComplete: true,
       };
     }
