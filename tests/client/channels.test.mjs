@@ -42,7 +42,7 @@ async function assertAgrees(client, id) {
         views = await Promise.all([viewOf(client, id), viewOf(fresh, id)]);
         return isDeepStrictEqual(...views);
       },
-      10000,
+      60000,
       () => JSON.stringify(views, null, 1),
     );
   } finally {

@@ -22,7 +22,7 @@ afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())));
 after(() => real.stop());
 
 const newUser = () => `user${++lastUser}`;
-const eventually = (check) => until(String(check), check, 20000);
+const eventually = (check) => until(String(check), check);
 
 async function connect(user, options) {
   const client = await real.enter(user, options);

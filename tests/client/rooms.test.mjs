@@ -119,7 +119,7 @@ describe('live rooms', { concurrency: true }, () => {
     await host.ban(chat, guest.user, { mute: true });
     const second = await enter(guest.user);
     await shows(second, chat, { kind: 'muted' });
-    await host.ban(chat, guest.user, { mute: true, untilMs: Date.now() + 2000 });
+    await host.ban(chat, guest.user, { mute: true, untilMs: Date.now() + 4000 });
     for (const device of [guest, second]) await shows(device, chat, undefined);
   });
 

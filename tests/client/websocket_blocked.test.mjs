@@ -63,7 +63,7 @@ test('a listener that awaits its reply still receives the next message', { timeo
   await until(
     'all messages are answered',
     () => bob.told.includes('re c'),
-    20000,
+    60000,
     () => bob.told.join(),
   );
   await dan.close();

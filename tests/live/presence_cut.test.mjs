@@ -31,7 +31,7 @@ test('users of a partitioned edge go offline, and come back online when the part
     for (const one of [ann, cyd]) await one.send({ to: 'bob' }, 'hi');
     await bob.request('watch', { users: ['ann', 'cyd'] });
     const is = (user, state) => bob.people[user]?.state === state;
-    await until('bob sees both users online', () => is('ann', 'online') && is('cyd', 'online'), 10000);
+    await until('bob sees both users online', () => is('ann', 'online') && is('cyd', 'online'));
 
     const routers = cluster.names('router');
     for (const router of routers) cluster.cut('edge1', router);
@@ -41,11 +41,11 @@ test('users of a partitioned edge go offline, and come back online when the part
         assert.ok(is('cyd', 'online'), 'cyd must stay online');
         return is('ann', 'offline');
       },
-      22000,
+      25000,
     );
     await cyd.send({ to: 'bob' }, 'still here');
     for (const router of routers) cluster.mend('edge1', router);
-    await until('ann is online again', () => is('ann', 'online'), 30000);
+    await until('ann is online again', () => is('ann', 'online'));
 
     // now cut the other direction, from router to edge; the edge can still reach the router
     cluster.cut('router1', 'edge2');

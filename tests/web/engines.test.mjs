@@ -127,7 +127,7 @@ for (const engine of ['Firefox', 'WebKit']) {
     await page.closeTab();
     await page.turnTo(second);
     await real.start();
-    await until('the message is sent', () => bob.told.includes('written without a connection'), 40000);
+    await until('the message is sent', () => bob.told.includes('written without a connection'));
     await page.see('.bubble .body', 'written without a connection');
     const all = [
       'hello',

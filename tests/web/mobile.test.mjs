@@ -76,6 +76,6 @@ test('the jump-to-latest button disappears when the window grows to fit all mess
   await page.locator('#messages').evaluate((box) => (box.scrollTop = 0));
   await page.locator('#newer').waitFor();
   await page.setViewportSize({ width: 1000, height: 1400 });
-  await page.locator('#newer').waitFor({ state: 'hidden', timeout: 10000 });
+  await page.locator('#newer').waitFor({ state: 'hidden' });
   await context.close();
 });

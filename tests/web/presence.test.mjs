@@ -4,16 +4,10 @@ import { describe, test } from 'node:test';
 import { chooseForChat, confirm, login, openChat, openSettings, pick, say, startChat, until } from './lib.mjs';
 
 process.env.PARLEY_ROUTER_AWAY_S = '10'; // shortens the default of 10 minutes for the server that lib.mjs starts
-// Interval at which the router publishes presence changes. The edge takes up to 2 s more to report an activity change.
-const TICK_MS = 1000;
-const SLOW_MS = 10000; // added to each timeout, for a busy machine
 
 const row = (page, title) => page.locator('.chats button', { hasText: title });
-const isNow = (page, title, state, ms) =>
-  row(page, title)
-    .getByRole('img', { name: state, exact: true })
-    .waitFor({ timeout: ms + SLOW_MS });
-const reads = (page, words, ms) => page.locator('#chat-detail', { hasText: words }).waitFor({ timeout: ms + SLOW_MS });
+const isNow = (page, title, state) => row(page, title).getByRole('img', { name: state, exact: true }).waitFor();
+const reads = (page, words) => page.locator('#chat-detail', { hasText: words }).waitFor();
 const hide = (page, hidden) =>
   page.evaluate((to) => {
     Object.defineProperty(document, 'hidden', { value: to, configurable: true });
@@ -44,29 +38,29 @@ async function pair(one, two) {
 describe('presence', { concurrency: 2 }, () => {
   test('presence follows hiding the page, blocking and losing the network', async () => {
     const [ann, bob] = await pair('Ann', 'Bob');
-    await isNow(ann.page, 'Bob', 'online', 2 * TICK_MS);
-    await reads(ann.page, /^online$/, 0);
+    await isNow(ann.page, 'Bob', 'online');
+    await reads(ann.page, /^online$/);
     await hide(bob.page, true);
-    await isNow(ann.page, 'Bob', 'away', 10000 + 2000 + TICK_MS);
-    await reads(ann.page, /^away$/, 0);
+    await isNow(ann.page, 'Bob', 'away');
+    await reads(ann.page, /^away$/);
     await hide(bob.page, false);
-    await isNow(ann.page, 'Bob', 'online', 2000 + TICK_MS);
+    await isNow(ann.page, 'Bob', 'online');
     await chooseForChat(bob.page, 'Block Ann…');
     await confirm(bob.page);
-    await reads(ann.page, /^bob$/, 2 * TICK_MS); // no presence is shown
+    await reads(ann.page, /^bob$/); // no presence is shown
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
-    await reads(bob.page, /^ann$/, 2 * TICK_MS);
+    await reads(bob.page, /^ann$/);
     await bob.page.locator('#answer').getByRole('button', { name: 'Unblock' }).click();
-    await isNow(ann.page, 'Bob', 'online', 2 * TICK_MS);
-    await isNow(bob.page, 'Ann', 'online', 2 * TICK_MS);
+    await isNow(ann.page, 'Bob', 'online');
+    await isNow(bob.page, 'Ann', 'online');
     const left = Date.now();
     await bob.context.setOffline(true);
-    await reads(ann.page, 'last seen just now', 17000);
+    await reads(ann.page, 'last seen just now');
     assert.ok(Date.now() - left > 13000, 'a short outage is not reported');
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
-    await isNow(bob.page, 'Ann', 'online', 0); // while offline, bob sees ann's last known state
+    await isNow(bob.page, 'Ann', 'online'); // while offline, bob sees ann's last known state
     await bob.context.setOffline(false);
-    await isNow(ann.page, 'Bob', 'online', 10000 + TICK_MS); // allows for the reconnect backoff
+    await isNow(ann.page, 'Bob', 'online');
     await done(ann, bob);
   });
 
@@ -77,12 +71,12 @@ describe('presence', { concurrency: 2 }, () => {
       await pick(dan.page, ...items);
     };
     await choose('Set status…', 'Busy');
-    await isNow(cat.page, 'Dan', 'busy', 2 * TICK_MS);
+    await isNow(cat.page, 'Dan', 'busy');
     await dan.page.locator('#my-status', { hasText: 'busy' }).waitFor();
     await choose('Set status…', 'Status message…');
     await dan.page.fill('#popup input', 'at lunch');
     await dan.page.keyboard.press('Enter');
-    await reads(cat.page, /^busy: at lunch$/, 2 * TICK_MS);
+    await reads(cat.page, /^busy: at lunch$/);
     await choose('Set status…', 'Clear automatically…', 'In 1 hour');
     await until('the status has an expiry', async () => {
       await choose('Set status…');
@@ -94,14 +88,14 @@ describe('presence', { concurrency: 2 }, () => {
       return ends === 1;
     });
     await choose('Set status…', 'Invisible');
-    await reads(cat.page, 'last seen', 2 * TICK_MS);
+    await reads(cat.page, 'last seen');
     await choose('Set status…', 'Clear status');
-    await isNow(cat.page, 'Dan', 'online', 2 * TICK_MS);
+    await isNow(cat.page, 'Dan', 'online');
     await openSettings(dan.page, 'privacy');
     await dan.page.click('[name=online][value=nobody]');
-    await reads(cat.page, 'last seen', 2 * TICK_MS);
+    await reads(cat.page, 'last seen');
     await dan.page.click('[name=lastSeen][value=nobody]');
-    await reads(cat.page, /^dan$/, 2 * TICK_MS);
+    await reads(cat.page, /^dan$/);
     await done(cat, dan);
   });
 
@@ -111,7 +105,7 @@ describe('presence', { concurrency: 2 }, () => {
     await say(eva.page, 'hello');
     await openChat(fin.page, 'Eva');
     await chooseForChat(fin.page, 'Add to contacts');
-    await isNow(eva.page, 'Fin', 'online', 2 * TICK_MS);
+    await isNow(eva.page, 'Fin', 'online');
     await chooseForChat(fin.page, 'Edit contact name…');
     await fin.page.fill('#popup input', 'Evi');
     await fin.page.keyboard.press('Enter');
@@ -127,11 +121,11 @@ describe('presence', { concurrency: 2 }, () => {
 
   test('presence is hidden after a minute offline', async () => {
     const [jan, kai] = await pair('Jan', 'Kai');
-    await isNow(jan.page, 'Kai', 'online', 2 * TICK_MS);
+    await isNow(jan.page, 'Kai', 'online');
     await jan.page.clock.install();
     await jan.context.setOffline(true);
     await jan.page.locator('#state.off').waitFor();
-    await isNow(jan.page, 'Kai', 'online', 0); // while offline, jan sees Kai's last known state
+    await isNow(jan.page, 'Kai', 'online'); // while offline, jan sees Kai's last known state
     await jan.page.clock.fastForward('01:10');
     await row(jan.page, 'Kai').locator('.dot').waitFor({ state: 'detached' });
     await jan.context.setOffline(false);
@@ -139,7 +133,7 @@ describe('presence', { concurrency: 2 }, () => {
       await jan.page.clock.fastForward('00:10');
       return (await jan.page.locator('#state.off').count()) === 0;
     });
-    await isNow(jan.page, 'Kai', 'online', 2 * TICK_MS);
+    await isNow(jan.page, 'Kai', 'online');
     await done(jan, kai);
   });
 

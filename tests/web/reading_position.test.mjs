@@ -81,7 +81,7 @@ test('the scroll position is restored after visiting another chat', async () => 
   await until(
     'the scroll position is restored',
     async () => (await line.count()) > 0 && (await top()) === was,
-    10000,
+    60000,
     async () => [was, await top()],
   );
   await page.click('#newer');

@@ -18,7 +18,7 @@ const PLACES = [
 const find = (program) => PLACES.map((place) => join(place, program)).find(existsSync);
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf'; // the key of an element reference, as defined by WebDriver
 const ANSWER_MS = 60000;
-const START_MS = 20000; // timeout for starting a browser; WebKit sometimes hangs and must be restarted
+const WEBKIT_START_MS = 20000; // WebKit sometimes hangs at startup, and must then be restarted
 const STARTS = 4;
 const ENTER = '\ue007';
 
@@ -165,7 +165,7 @@ export class Browser {
       'POST',
       '/session',
       { capabilities: { alwaysMatch: { ...capabilities(language), proxy } } },
-      START_MS,
+      engine === 'WebKit' ? WEBKIT_START_MS : ANSWER_MS,
     );
     this.url += `/session/${sessionId}`;
     this.version = `${got.browserName} ${got.browserVersion}`;
@@ -196,20 +196,16 @@ export class Browser {
   }
   // Performs an action on an element, retrying until the element exists and is interactable.
   #act(selector, action, fields) {
-    return until(
-      `${selector}: ${action}`,
-      async () => {
-        const element = await this.evaluate((one) => deep.one(one), selector).catch(() => null);
-        return (
-          element &&
-          this.ask('POST', `/element/${element[ELEMENT]}/${action}`, fields).then(
-            () => true,
-            () => false,
-          )
-        );
-      },
-      30000,
-    );
+    return until(`${selector}: ${action}`, async () => {
+      const element = await this.evaluate((one) => deep.one(one), selector).catch(() => null);
+      return (
+        element &&
+        this.ask('POST', `/element/${element[ELEMENT]}/${action}`, fields).then(
+          () => true,
+          () => false,
+        )
+      );
+    });
   }
   click(selector) {
     return this.#act(selector, 'click');
@@ -222,7 +218,7 @@ export class Browser {
   see(selector, text = '') {
     const isThere = (one, words) =>
       deep.all(one).some((element) => element.textContent.includes(words) && element.getClientRects().length > 0);
-    return until(`${selector} says "${text}"`, () => this.evaluate(isThere, selector, text).catch(() => false), 30000);
+    return until(`${selector} says "${text}"`, () => this.evaluate(isThere, selector, text).catch(() => false));
   }
   texts(selector) {
     return this.evaluate((one) => deep.all(one).map(({ textContent }) => textContent), selector);

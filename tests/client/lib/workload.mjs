@@ -147,7 +147,7 @@ export class Workload {
       });
     }
     await this.#backend('user.erase', { user });
-    await until('the erasure is done', async () => (await this.#backend('user.erased', { user })).done, 30000);
+    await until('the erasure is done', async () => (await this.#backend('user.erased', { user })).done);
     this.log.push(`${user} erased`);
   }
 }
