@@ -9,7 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { PERMISSIONS, authenticationError, credentials, expectedErrors } from './authorization/credentials.mjs';
 import { Fixture, SECRET, TENANT_SECRET } from './authorization/fixture.mjs';
-import { rows } from './authorization/requests.mjs';
+import { phases, rows } from './authorization/requests.mjs';
 import { Server } from './authorization/server.mjs';
 import { AUTH_ID, transports } from './authorization/transports.mjs';
 
@@ -208,8 +208,11 @@ class Column {
     );
     await this.#checkUnchanged('denied requests');
 
-    if (credential.audited && isPost) await this.#sendAudited(allowed);
-    else await this.#send(allowed, { parallel: transport.get });
+    for (const phase of phases) {
+      const list = phase.filter((row) => allowed.includes(row));
+      if (credential.audited && isPost) await this.#sendAudited(list);
+      else await this.#send(list, { parallel: transport.get });
+    }
     if (this.effective.foreign && allowed.length > 0) await this.#checkUnchanged('requests in another tenant');
     if (!fixture.mayRead && allowed.length > 0) await this.#checkOwnView();
     return !allowed.some((row) => row.stores);

@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../lib/client.mjs';
+import { until } from '../lib/cluster.mjs';
 import { PERMISSIONS } from './authorization/credentials.mjs';
 import { Fixture } from './authorization/fixture.mjs';
 import { rows } from './authorization/requests.mjs';
@@ -27,11 +28,14 @@ const post = async (type, fields, sub = f.user) => (await server.post(f.token({ 
 const chats = {};
 let f;
 
-async function connect(user) {
+function newClient(user) {
   const address = () => ({ host: '127.0.0.1', port: server.port });
-  const client = new Client({ address, token: (sub) => f.token({ sub }), tails: () => '' }, user);
-  client.start();
-  await client.ready();
+  return new Client({ address, token: (sub) => f.token({ sub }), tails: () => '' }, user);
+}
+
+async function connect(user) {
+  const client = newClient(user);
+  await client.start();
   return client;
 }
 
@@ -129,7 +133,9 @@ test('a repeated ban deletes the messages that were sent after the first one end
   for (let round = 0; round < 2; round++) {
     while ((await post('send', { chat, body: 'spam' }, 'spammer')).name === 'denied') await sleep(50);
     const ban = { chat, user: 'spammer', mute: true, delete_messages: true };
-    await measure(() => post('chat.ban', { ...ban, until_ms: Date.now() + 1500 }));
+    // After a pause, until_ms can be in the past, which is invalid.
+    const isBanned = async () => (await post('chat.ban', { ...ban, until_ms: Date.now() + 1500 })).name !== 'invalid';
+    await measure(() => until('the ban is accepted', isBanned));
     assert.doesNotMatch(JSON.stringify(await post('history', { chat })), /"spam"/);
   }
 });
@@ -203,8 +209,18 @@ test('concurrent expensive requests stop at the allowance, and block neither mes
 });
 
 test('a login pays for the long messages in its chat list', async () => {
-  await server.restart({ EDGE_RATE: 1, EDGE_BURST: BURST });
-  (await connect(f.user)).stop();
+  // If a login takes over 2 s, the edge repeats its attach request. The repetition waits until the user has paid for the
+  // first chat list, which takes minutes at this rate. Only a restart clears that debt.
+  await until('a login needs only one attach request', async () => {
+    await server.restart({ EDGE_RATE: 1, EDGE_BURST: BURST });
+    const client = newClient(f.user);
+    client.start().catch(() => {}); // stop() rejects an unfinished login
+    const isDelayed = async () => /^parley_store_work_limited_total\S* [1-9]/m.test(await server.metrics());
+    await until('the login ends or is delayed', () => client.state === 'ready' || isDelayed());
+    const isReady = client.state === 'ready';
+    client.stop();
+    return isReady;
+  });
   assert.equal((await transport('WebSocket').exchange(server, { token: f.token() }, [])).closed, 4103);
 });
 

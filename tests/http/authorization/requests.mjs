@@ -24,6 +24,7 @@
 //   reveals    the response to a member contains the text SECRET (fixture.mjs)
 //   error      the error that an authorized caller receives
 //   slow       it is public and hashes a password, so only some credentials send it
+//   barrier    it and the later rows change what earlier rows need, so they must not overtake a retry of those rows
 import { PASSWORD } from './fixture.mjs';
 
 const row = (name, response, fields, ...properties) =>
@@ -117,7 +118,7 @@ export const rows = [
   row('keys.restore', 'keys.restore', () => ({ sessions: ['s'] }), OWN_KEYS, { get: true }),
 
   // This has no effect for a member. It comes before the other writes, so that the chat's last entry is a secret.
-  row('chat.join', 'chat', inChat(), MANAGE, AFTER_REMOVAL, UNBANNED, { stores: false }),
+  row('chat.join', 'chat', inChat(), MANAGE, AFTER_REMOVAL, UNBANNED, { stores: false, barrier: true }),
 
   // Messages
   row('send a system message', 'ack', inChat({ body: 'notice', system: true }), {
@@ -197,19 +198,6 @@ export const rows = [
   row('chat.uninvite', 'done', inChat({ invite_id: '0123456789abcdef' }), MANAGE, MEMBERS, STAFF, { stores: false }),
   row('chat.peek', 'chat', inChat(), READ, AFTER_REMOVAL, UNBANNED, VIEWERS, { get: false }),
   row('chat.join with a wrong link', 'chat', wrongLink, MANAGE, AFTER_REMOVAL, { stores: false }),
-  row('chat.ban', 'ack', (f) => ({ chat: f.chat, user: f.guest }), MANAGE, MEMBERS, STAFF),
-  row(
-    'chat.ban with off for oneself',
-    'ack',
-    (f) => ({ chat: f.chat, user: f.user, off: true }),
-    MANAGE,
-    MEMBERS,
-    STAFF,
-    UNMUTED,
-    { stores: false },
-  ),
-  row('chat.bans', 'bans', inChat(), READ, MEMBERS, STAFF),
-  row('chat.remove', 'ack', (f) => ({ chat: f.chat, members: [f.member] }), MANAGE, MEMBERS, STAFF),
   row(
     'chat.import',
     'chat.import',
@@ -225,7 +213,20 @@ export const rows = [
   }),
   row('history of a channel', 'page', (f) => ({ chat: f.channel }), READ, AFTER_REMOVAL),
 
-  // Deletions
+  // Removals and deletions
+  row('chat.ban', 'ack', (f) => ({ chat: f.chat, user: f.guest }), MANAGE, MEMBERS, STAFF, { barrier: true }),
+  row(
+    'chat.ban with off for oneself',
+    'ack',
+    (f) => ({ chat: f.chat, user: f.user, off: true }),
+    MANAGE,
+    MEMBERS,
+    STAFF,
+    UNMUTED,
+    { stores: false },
+  ),
+  row('chat.bans', 'bans', inChat(), READ, MEMBERS, STAFF),
+  row('chat.remove', 'ack', (f) => ({ chat: f.chat, members: [f.member] }), MANAGE, MEMBERS, STAFF),
   row('message.delete with for_me', 'ack', at('early', { for_me: true }), SEND, PAST_MEMBERS),
   row('message.delete with for_me of a late message', 'ack', at('late', { for_me: true }), SEND, AFTER_REMOVAL),
   row('message.delete with for_me beyond the end', 'ack', inChat({ seq: 1000, for_me: true }), SEND, {
@@ -266,3 +267,10 @@ export const rows = [
   row('account.password', 'done', (f) => ({ password: f.password, new_password: PASSWORD }), ACCOUNT),
   row('account.delete', 'done', (f) => ({ password: f.password }), ACCOUNT),
 ];
+
+// The rows, split before each barrier.
+export const phases = [[]];
+for (const row of rows) {
+  if (row.barrier) phases.push([]);
+  phases.at(-1).push(row);
+}

@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { untilFinal } from '../../lib/api.mjs';
 import { freePort, tempDir } from '../../lib/cluster.mjs';
 import { newKeyPair } from '../../lib/crypto.mjs';
 import { startServer } from '../../lib/server.mjs';
@@ -16,7 +17,8 @@ export const OTHER_TENANT = 'other';
 export class Server {
   keys = new Map(); // API keys by the name of their credential
   #backendKeys = {}; // API keys with all permissions, by tenant
-  #agent = new Agent({ keepAlive: true });
+  // The edge closes a connection that is idle for 65 s, and a request that crosses that close would be reset.
+  #agent = new Agent({ keepAlive: true, timeout: 30000 });
   #server;
   #adminPort;
 
@@ -73,8 +75,12 @@ export class Server {
     return this.#server.restart(settings);
   }
 
-  async metrics() {
-    return (await request(this.#adminPort, '/metrics')).text;
+  // A page omits the nodes that were too slow to respond, so wait for one that has the store.
+  metrics() {
+    return this.#server.until('the metrics include the store', async () => {
+      const { text } = await request(this.#adminPort, '/metrics');
+      return /^parley_store_work_total/m.test(text) && text;
+    });
   }
 
   command(...args) {
@@ -126,9 +132,16 @@ export class Server {
     });
   }
 
-  async post(token, type, fields) {
-    const { status, text } = await this.request(`/v1/${type}`, { token, method: 'POST', body: JSON.stringify(fields) });
-    return { status, frame: JSON.parse(text) };
+  // Like server.call(), but with node:http, which takes much less CPU time than fetch() for this many requests.
+  call(path, options) {
+    return untilFinal(path, async () => {
+      const { status, text } = await this.request(path, options);
+      return { status, frame: JSON.parse(text) };
+    });
+  }
+
+  post(token, type, fields) {
+    return this.call(`/v1/${type}`, { token, method: 'POST', body: JSON.stringify(fields) });
   }
 
   // Sends a request with an API key that has all permissions. It must succeed, or fail with the tolerated error.

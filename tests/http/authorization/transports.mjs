@@ -6,11 +6,16 @@
 // HTTP status of an ended session. A transport with `refresh` first opens the session with tokens.initialToken.
 //
 // An HTTP transport has call(server, token, request), which resolves with { status, frame }.
+//
+// Every transport repeats a request after a temporary failure, and leaves that response out of its result.
 import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import WebSocket from 'ws';
+import { isTemporary } from '../../lib/api.mjs';
 
 export const AUTH_ID = 1;
 const TIMEOUT_MS = 60000;
+const RETRY_MS = 100;
 
 let devices = 0;
 const hello = (more) => ({
@@ -28,15 +33,21 @@ const decode = (text) =>
     .map((line) => JSON.parse(line));
 const isLive = (frames) => frames.some(({ type }) => type === 'live');
 const areAnswered = (requests, frames) => requests.every(({ id }) => frames.some((frame) => frame.id === id));
+const toRepeat = (requests, frame) => frame.id && isTemporary(frame) && requests.find(({ id }) => id === frame.id);
 
 class Socket {
   frames = [];
+  #sent = [];
   #wake = () => {};
 
   constructor(port) {
     this.ws = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, 'parley.v1.json');
     this.ws.on('message', (data) => {
-      this.frames.push(...decode(String(data)));
+      for (const frame of decode(String(data))) {
+        const request = toRepeat(this.#sent, frame);
+        if (request) setTimeout(() => this.ws.send(encode([request])), RETRY_MS);
+        else this.frames.push(frame);
+      }
       this.#wake();
     });
     this.ws.on('close', (code) => {
@@ -48,6 +59,7 @@ class Socket {
 
   // Sends the frames in one message, and waits until isDone(frames) or the socket closes.
   send(frames, isDone) {
+    this.#sent.push(...frames);
     this.ws.send(encode(frames));
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => reject(new Error(`timeout; received ${encode(this.frames)}`)), TIMEOUT_MS);
@@ -78,17 +90,21 @@ async function poll(server, { token }, requests) {
   const first = hello();
   const frames = [];
   const end = Date.now() + TIMEOUT_MS;
-  for (let attempt = 1, pending = requests, cursor, last; Date.now() < end; attempt++, pending = []) {
+  for (let attempt = 1, pending = requests, cursor, last; Date.now() < end; attempt++) {
     const body = encode([{ ...first, attempt, cursor, last }, ...pending]);
     const { status, text } = await server.request('/v1/poll', { token, method: 'POST', body });
+    pending = [];
     for (const frame of decode(text)) {
-      frames.push(frame);
+      const request = toRepeat(requests, frame);
+      if (request) pending.push(request);
+      else frames.push(frame);
       if (frame.type === 'polled') last = { session: frame.session, answer: frame.answer };
       else if (frame.type === 'state') cursor = { ...cursor, state_seq: frame.state_seq };
       else if (frame.era) cursor = { ...cursor, era: frame.era, inbox_seq: frame.inbox_seq };
     }
     if (status !== 200) return { frames, closed: status };
     if (isLive(frames) && areAnswered(requests, frames)) return { frames };
+    if (pending.length > 0) await sleep(RETRY_MS);
   }
   throw new Error(`timeout; received ${encode(frames)}`);
 }
@@ -115,11 +131,10 @@ async function events(server, { token }) {
 
 // Sends a request by GET. Omits lists, objects and the field `token`, which a query string cannot hold. No request type
 // that allows GET needs them.
-async function get(server, token, { type, ...fields }) {
+function get(server, token, { type, ...fields }) {
   const fits = ([name, value]) => name !== 'token' && value !== undefined && typeof value !== 'object';
   const query = new URLSearchParams(Object.entries(fields).filter(fits));
-  const { status, text } = await server.request(`/v1/${type}?${query}`, { token });
-  return { status, frame: JSON.parse(text) };
+  return server.call(`/v1/${type}?${query}`, { token });
 }
 
 const WEBSOCKET = { session: true, closeCodes: { unauthorized: 4300, banned: 4300, token_expired: 4301 } };
