@@ -29,11 +29,9 @@ before(async () => {
 after(() => real.stop());
 
 async function backend(type, fields) {
-  const headers = { Authorization: `Bearer ${key}` };
-  const response = await fetch(`${real.url}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) });
-  const answer = await response.json();
-  assert.notEqual(answer.type, 'error', `${type}: ${answer.message}`);
-  return answer;
+  const { frame } = await real.call(key, type, fields);
+  assert.notEqual(frame.type, 'error', `${type}: ${frame.message}`);
+  return frame;
 }
 
 // Returns everything that a client shows: the chat list in order, each chat, and each chat's messages.

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { encryption } from '../../web/client/encryption/node.js';
 import { Client } from '../../web/client/node.js';
 import { Cluster, until } from '../lib/cluster.mjs';
@@ -34,13 +35,9 @@ after(async () => {
 
 // Sends a request, retries it as a client would, and checks that it succeeds or fails with `error`.
 async function call(user, type, fields, error = undefined) {
-  const request = {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${user === KEY ? key : server.token(user)}` },
-    body: JSON.stringify({ client_msg_id: `r${requests++}`, ...fields }),
-  };
-  const response = await until(`${type} is handled`, async () => {
-    const frame = await (await fetch(`http://127.0.0.1:${server.port}/v1/${type}`, request)).json();
+  const body = { client_msg_id: `r${requests++}`, ...fields };
+  const response = await until(`${type} is within the rate limit`, async () => {
+    const { frame } = await callApi(server, user === KEY ? key : server.token(user), type, body);
     return frame.retry !== 'same' && frame;
   });
   assert.equal(response.type === 'error' ? response.name : undefined, error, `${type}: ${response.message}`);

@@ -2,15 +2,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { until } from '../lib/cluster.mjs';
 import { createGroup, deliver, deviceOf, readHistory, Site } from './lib/encryption/site.mjs';
 
 // Uses HTTP, because a session can have only one device.
 async function changeDirectory({ server }, user, fields) {
-  const headers = { Authorization: `Bearer ${server.token(user)}` };
-  const post = (type, body) =>
-    fetch(`http://127.0.0.1:${server.port}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(body) });
-  const { members } = await (await post('keys.query', {})).json();
+  const post = (type, body) => callApi(server, server.token(user), type, body);
+  const { members } = (await post('keys.query', {})).frame;
   assert.equal((await post('keys.set', { previous: members[0].version, ...fields })).status, 200);
 }
 const evictAll = (site, user) =>

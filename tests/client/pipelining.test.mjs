@@ -11,13 +11,9 @@ test('pipelined messages', async (t) => {
   const server = await Real.up();
   t.after(() => server.stop());
   const send = async (user, to, id, predecessor) => {
-    const response = await fetch(`${server.url}/v1/send`, {
-      method: 'POST',
-      headers: { Authorization: `Bearer ${server.token(user)}` },
-      body: JSON.stringify({ to, client_msg_id: id, body: id, predecessor }),
-    });
-    const { name, seq, dup } = await response.json();
-    return response.ok ? `${dup ? 'duplicate' : 'stored'} ${seq}` : `${response.status} ${name}`;
+    const message = { to, client_msg_id: id, body: id, predecessor };
+    const { status, frame } = await server.call(server.token(user), 'send', message);
+    return status === 200 ? `${frame.dup ? 'duplicate' : 'stored'} ${frame.seq}` : `${status} ${frame.name}`;
   };
 
   await t.test('the predecessor must be a stored message of the same sender and chat', async () => {

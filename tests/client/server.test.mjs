@@ -51,14 +51,14 @@ const limited = (afterMs) => (response) =>
     .end(JSON.stringify({ type: 'error', name: 'rate_limited', code: 400, retry: 'same', after_ms: afterMs }));
 
 test('the generated types match the OpenAPI document', async () => {
-  for (const [name, text] of Object.entries(generate(await (await fetch(`${real.url}/v1/openapi.json`)).json()))) {
+  for (const [name, text] of Object.entries(generate((await real.call(null, 'openapi.json')).frame))) {
     const stored = readFileSync(new URL(`../../web/client/server/generated/${name}`, import.meta.url), 'utf8');
     assert.ok(stored === text, `${name} is out of date; run make generate`);
   }
 });
 
 test('the generated files of the Python SDK match the OpenAPI document', async () => {
-  for (const [name, text] of Object.entries(python.generate(await (await fetch(`${real.url}/v1/openapi.json`)).json())))
+  for (const [name, text] of Object.entries(python.generate((await real.call(null, 'openapi.json')).frame)))
     assert.ok(
       readFileSync(new URL(name, python.PACKAGE), 'utf8') === text,
       `${name} is out of date; run make generate`,
@@ -67,14 +67,9 @@ test('the generated files of the Python SDK match the OpenAPI document', async (
 
 test('the server accepts a signed token and applies its claims', async () => {
   const secret = readFileSync(`${real.data}/token.key`, 'utf8');
-  const send = (token) =>
-    fetch(`${real.url}/v1/send`, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${token}` },
-      body: '{"to":"tom","client_msg_id":"1","body":"hi"}',
-    });
+  const send = (token) => real.call(token, 'send', { to: 'tom', client_msg_id: '1', body: 'hi' });
   const token = signToken(secret, 'tia', { name: 'Tía', expiresInS: 60 });
-  const { chat } = await (await send(token)).json();
+  const { chat } = (await send(token)).frame;
   assert.equal((await backend.call('history', { as: 'tom', chat })).messages.at(-1).senderName, 'Tía');
   const { iat, exp } = JSON.parse(Buffer.from(token.split('.')[1], 'base64url'));
   assert.equal(exp - iat, 60);
@@ -255,8 +250,7 @@ test('signToken warns of a claim without effect, and the token works', async (t)
     assert.match(mock.calls[0].arguments[0], new RegExp(`${Object.keys(options)[0] ?? 'options'}: `));
     const { sub, iat, exp } = JSON.parse(Buffer.from(token.split('.')[1], 'base64url'));
     assert.deepEqual([sub, exp - iat], ['ann', 3600]);
-    const response = await fetch(`${real.url}/v1/chats`, { headers: { authorization: `Bearer ${token}` } });
-    assert.equal((await response.json()).type, 'chats');
+    assert.equal((await real.call(token, 'chats')).frame.type, 'chats');
   }
 });
 

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
+import { untilFinal } from '../lib/api.mjs';
 import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
@@ -19,9 +20,12 @@ after(() => server.stop());
 async function post(type, fields, token, at = server.url) {
   const args = ['-s', '-w', '\n%{http_code}', `${at}/v1/${type}`, '-d', JSON.stringify(fields)];
   if (token) args.push('-H', `Authorization: Bearer ${token}`);
-  const { stdout } = await promisify(execFile)('curl', args);
-  const [frame, status] = stdout.trim().split(/\n+/);
-  return { ...JSON.parse(frame), status: Number(status) };
+  const { status, frame } = await untilFinal(type, async () => {
+    const { stdout } = await promisify(execFile)('curl', args);
+    const [json, code] = stdout.trim().split(/\n+/);
+    return { status: Number(code), frame: JSON.parse(json) };
+  });
+  return { ...frame, status };
 }
 
 const create = (user, password, fields) => post('account.create', { user, password, device: 'phone', ...fields });
@@ -64,7 +68,7 @@ describe('tokens and account management', { concurrency: true }, () => {
     await until('the token is revoked', async () => (await post('ping', {}, first.token)).status === 401);
     const next = await enter(createCode(), 'd');
     assert.equal((await post('ping', {}, next.token)).type, 'pong');
-    assert.deepEqual(await (await fetch(`${server.url}/v1/about`)).json(), { type: 'about', accounts: true });
+    assert.deepEqual((await server.call(null, 'about')).frame, { type: 'about', accounts: true });
   });
 
   test('logout and a password change revoke earlier tokens', async () => {

@@ -3,19 +3,16 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, environment, parley, until } from '../lib/cluster.mjs';
 
 const keys = {};
 let cluster;
 
 async function call(who, type, fields = {}) {
-  const { host, port } = cluster.address();
-  const response = await fetch(`http://${host}:${port}/v1/${type}`, {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${keys[who] ?? cluster.token(who)}` },
-    body: JSON.stringify({ client_msg_id: randomUUID(), ...fields }),
-  });
-  return { status: response.status, ...(await response.json()) };
+  const token = keys[who] ?? cluster.token(who);
+  const { status, frame } = await callApi(cluster, token, type, { client_msg_id: randomUUID(), ...fields });
+  return { status, ...frame };
 }
 async function ok(...args) {
   const response = await call(...args);

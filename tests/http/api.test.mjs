@@ -15,6 +15,7 @@ import EventSource2 from 'eventsource';
 import { EventSource as EventSource3 } from 'eventsource3';
 import { EventSource as EventSource4 } from 'eventsource4';
 import Ajv from 'ajv/dist/2020.js';
+import { untilFinal } from '../lib/api.mjs';
 import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
@@ -36,13 +37,20 @@ before(async () => {
 after(() => server.stop());
 
 const as = (user) => ({ Authorization: `Bearer ${tokens[user]}` });
+// These tests check the raw response, so they use node:http instead of server.call().
+const retried = (path, options) =>
+  untilFinal(path, async () => {
+    const response = await request(port, `/v1/${path}`, options);
+    const isFrame = response.headers['content-type']?.startsWith('application/json');
+    return { ...response, frame: isFrame ? JSON.parse(response.text) : {} };
+  });
 const post = (user, type, fields, headers = {}) =>
-  request(port, `/v1/${type}`, {
+  retried(type, {
     method: 'POST',
     headers: { ...as(user), ...headers },
     body: typeof fields === 'string' ? fields : JSON.stringify(fields),
   });
-const get = (user, path, headers = {}) => request(port, `/v1/${path}`, { headers: { ...as(user), ...headers } });
+const get = (user, path, headers = {}) => retried(path, { headers: { ...as(user), ...headers } });
 const frame = (response) => JSON.parse(response.text);
 
 // Converts a line of documented output to a RegExp, in which … matches anything.

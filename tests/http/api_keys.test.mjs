@@ -8,7 +8,6 @@ import { SignJWT } from 'jose';
 import { until } from '../lib/cluster.mjs';
 import '../lib/crypto.mjs';
 import { startServer } from '../lib/server.mjs';
-import { request } from '../lib/poller.mjs';
 
 const keys = {};
 let server, file;
@@ -35,12 +34,8 @@ before(async () => {
 after(() => server.stop());
 
 const call = async (key, type, fields, query = '') => {
-  const response = await request(server.port, `/v1/${type}${query}`, {
-    method: fields ? 'POST' : 'GET',
-    headers: { Authorization: `Bearer ${key}` },
-    body: fields && JSON.stringify(fields),
-  });
-  return { status: response.status, ...JSON.parse(response.text) };
+  const { status, frame } = await server.call(key, type + query, fields);
+  return { status, ...frame };
 };
 const callOk = async (...args) => {
   const response = await call(...args);

@@ -30,12 +30,8 @@ after(() => server.stop());
 
 // Sends a POST request, or a GET request if there are no fields. `after` in the result is the Retry-After header.
 async function call(key, type, fields) {
-  const response = await fetch(`${server.url}/v1/${type}`, {
-    method: fields ? 'POST' : 'GET',
-    headers: { Authorization: `Bearer ${key}` },
-    body: fields && JSON.stringify(fields),
-  });
-  return { status: response.status, after: response.headers.get('retry-after'), ...(await response.json()) };
+  const { status, headers, frame } = await server.call(key, type, fields);
+  return { status, after: headers.get('retry-after'), ...frame };
 }
 async function callOk(...args) {
   const response = await call(...args);

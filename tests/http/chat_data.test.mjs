@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Poller } from '../lib/poller.mjs';
 
@@ -38,25 +39,19 @@ after(() => server.stop());
 // `user` selects the credential: a user ID for that user's token, ADMIN for the admin key, or null for the ordinary API
 // key.
 function post(user, type, fields) {
-  return fetch(`http://127.0.0.1:${server.port}/v1/${type}`, {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${user === ADMIN ? adminKey : user ? server.token(user) : key}` },
-    body: JSON.stringify({ client_msg_id: `r${requests++}`, ...fields }),
-  });
+  const token = user === ADMIN ? adminKey : user ? server.token(user) : key;
+  return callApi(server, token, type, { client_msg_id: `r${requests++}`, ...fields });
 }
 async function call(user, type, fields, status = 200) {
   const response = await post(user, type, fields);
-  const text = await response.text();
-  assert.equal(response.status, status, text);
-  return { text, ...JSON.parse(text) };
+  assert.equal(response.status, status, response.text);
+  return { text: response.text, ...response.frame };
 }
 const create = (chat, fields) => call(null, 'chat.create', { chat, members: ['ann', 'bob'], ...fields });
 const last = async (chat, seq) => (await call('bob', 'history', { chat })).messages.find((one) => one.seq === seq);
 
 test('metadata keeps every digit of a large integer', async () => {
-  const headers = { Authorization: `Bearer ${key}` };
-  const raw = async (type, body) =>
-    (await fetch(`http://127.0.0.1:${server.port}/v1/${type}`, { method: 'POST', headers, body })).text();
+  const raw = async (type, body) => (await callApi(server, key, type, body)).text;
   const id = 2n ** 64n - 1n;
   const metadata = String.raw`"metadata":{"id":${id},"more":[-${id}0,"${id}",0.1,"\"\\u0000"]}`;
   await raw('chat.create', `{"chat":"large","name":"Large","client_msg_id":"large",${metadata}}`);

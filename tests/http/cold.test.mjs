@@ -45,7 +45,7 @@ async function assertOnlyOldPagesFail(ann, chat, id) {
   const { status, frame } = await ann.once('history', { chat, before: 50 });
   assert.equal(status, 503);
   assert.match(JSON.stringify(frame), /"unavailable"/);
-  assert.equal((await ann.once('send', { chat, client_msg_id: id, body: id })).status, 200);
+  await ann.call('send', { chat, client_msg_id: id, body: id });
   assert.equal((await ann.once('chats')).frame.chats.length, 1);
 }
 

@@ -7,6 +7,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, environment, until } from '../lib/cluster.mjs';
 
 const TYPE = 'application/vnd.parley.encrypted';
@@ -58,12 +59,10 @@ after(async () => {
 
 function call(user, type, fields) {
   const id = /^(send|message\.|chat\.(create|rules|add|remove|leave|join|ban|convert|role|invite))/.test(type);
-  const body = JSON.stringify({ ...(id && { client_msg_id: randomUUID() }), ...fields });
-  const headers = { Authorization: `Bearer ${credentials[user] ?? cluster.token(user)}` };
-  return until(`${type} gets a final response`, async () => {
-    const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, { method: 'POST', headers, body });
-    const frame = { ...(await response.json()), status: response.status };
-    return frame.retry !== 'same' && frame;
+  const body = { ...(id && { client_msg_id: randomUUID() }), ...fields };
+  return until(`${type} is within the rate limit`, async () => {
+    const { status, frame } = await callApi(cluster, credentials[user] ?? cluster.token(user), type, body);
+    return frame.retry !== 'same' && { ...frame, status };
   });
 }
 

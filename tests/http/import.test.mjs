@@ -41,14 +41,7 @@ after(async () => {
 });
 
 async function call(type, fields, key = keys.admin) {
-  const body = JSON.stringify({ client_msg_id: `r${requests++}`, ...fields });
-  let result;
-  await until(`${type} is not busy`, async () => {
-    const options = { method: 'POST', headers: { Authorization: `Bearer ${key}` }, body };
-    result = await (await fetch(`${server.url}/v1/${type}`, options)).json();
-    return result.name !== 'busy';
-  });
-  return result;
+  return (await server.call(key, type, { client_msg_id: `r${requests++}`, ...fields })).frame;
 }
 async function ok(...args) {
   const result = await call(...args);

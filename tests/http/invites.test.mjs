@@ -24,12 +24,8 @@ after(() => server.stop());
 const HAS_ID = ['send', 'chat.create', 'chat.add', 'chat.rules', 'chat.join', 'chat.ban'];
 
 async function call(user, type, fields) {
-  const response = await fetch(`${server.url}/v1/${type}`, {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${tokens[user] ?? keys[user]}` },
-    body: JSON.stringify({ ...(HAS_ID.includes(type) && { client_msg_id: randomUUID() }), ...fields }),
-  });
-  return response.json();
+  const body = { ...(HAS_ID.includes(type) && { client_msg_id: randomUUID() }), ...fields };
+  return (await server.call(tokens[user] ?? keys[user], type, body)).frame;
 }
 
 async function ok(...args) {
@@ -143,8 +139,7 @@ test('a ban from the tenant revokes only the links of the banned user', async ()
 });
 
 test('a valid link shows the name and size of its chat without a token, and nothing else', async () => {
-  const preview = async (fields) =>
-    (await fetch(`${server.url}/v1/chat.preview`, { method: 'POST', body: JSON.stringify(fields) })).json();
+  const preview = async (fields) => (await server.call(null, 'chat.preview', fields)).frame;
   const { chat } = await ok('other', 'chat.create', { name: 'News', channel: true, members: ['zoe'] });
   await ok('other', 'chat.rules', { chat, read: 'anyone', join: 'anyone' });
   await ok('other', 'send', { chat, body: 'for users only' });

@@ -27,8 +27,7 @@ const mint = (kid, claims) =>
     .setProtectedHeader({ alg: 'ES256', kid })
     .setExpirationTime('1h')
     .sign(keys[kid].privateKey);
-const statusWithKey = async (kid, claims) =>
-  (await fetch(`${server.url}/v1/chats`, { headers: { Authorization: `Bearer ${await mint(kid, claims)}` } })).status;
+const statusWithKey = async (kid, claims) => (await server.call(await mint(kid, claims), 'chats')).status;
 
 async function start(t, settings) {
   server = await startServer({

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fakeTime } from '../lib/fake_time.mjs';
-import { request } from '../lib/poller.mjs';
 import { startServer } from '../lib/server.mjs';
 
 test('an expired ref or ban is rejected only in a new request', async (t) => {
@@ -13,9 +12,7 @@ test('an expired ref or ban is rejected only in a new request', async (t) => {
   await server.reload('api_keys_read');
   /** @param {string} type @param {object} fields */
   async function call(type, fields) {
-    const options = { method: 'POST', headers: { Authorization: `Bearer ${key}` } };
-    const body = JSON.stringify({ chat: 'late', ...fields });
-    const response = JSON.parse((await request(server.port, `/v1/${type}`, { ...options, body })).text);
+    const response = (await server.call(key, type, { chat: 'late', ...fields })).frame;
     return response.messages?.[0] ?? response;
   }
   await call('chat.create', { client_msg_id: 'create', name: 'Late', members: ['bob'] });

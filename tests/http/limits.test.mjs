@@ -83,12 +83,8 @@ test('tenant limits are reloaded on SIGHUP and do not affect other tenants', asy
   const plain = readFileSync(conf, 'utf8');
   let n = 0;
   const send = async (token, to) => {
-    const response = await request(own.port, '/v1/send', {
-      method: 'POST',
-      headers: { Authorization: `Bearer ${token}` },
-      body: JSON.stringify({ to, client_msg_id: `m${++n}`, body: 'hi' }),
-    });
-    return { status: response.status, ...JSON.parse(response.text) };
+    const { status, frame } = await own.call(token, 'send', { to, client_msg_id: `m${++n}`, body: 'hi' });
+    return { status, ...frame };
   };
   const setLimits = (lines) => {
     writeFileSync(conf, `${plain}tenant\n    acme\n${lines.map((line) => `        ${line}\n`).join('')}`);

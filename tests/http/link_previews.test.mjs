@@ -75,9 +75,7 @@ test('the backend adds, replaces and removes a preview, and keeps other metadata
   t.after(() => backend.kill());
   await Promise.all([once(backend.stdout, 'data'), server.restart()]);
 
-  const headers = { authorization: `Bearer ${server.token('ann')}` };
-  const call = async (type, fields) =>
-    (await fetch(`${server.url}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) })).json();
+  const call = async (type, fields) => (await server.call(server.token('ann'), type, fields)).frame;
   const write = (type, fields) => call(type, { ...fields, client_msg_id: randomUUID() });
   const { chat, seq } = await write('send', { to: 'bob', body: `See ${site.url}/a.`, metadata: { order: 'pending' } });
   const metadata = async () => (await call('history', { chat })).messages.find((one) => one.seq === seq).metadata;

@@ -20,14 +20,9 @@ before(async () => {
 after(() => server.stop());
 
 async function call(caller, type, fields = {}, status = 200) {
-  const response = await fetch(`${server.url}/v1/${type}`, {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${keys[caller]}` },
-    body: JSON.stringify(fields),
-  });
-  const body = await response.json();
-  assert.equal(response.status, status, JSON.stringify(body));
-  return body;
+  const response = await server.call(keys[caller], type, fields);
+  assert.equal(response.status, status, response.text);
+  return response.frame;
 }
 const write = (caller, type, fields) => call(caller, type, { client_msg_id: `m${sent++}`, ...fields });
 

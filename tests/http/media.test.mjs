@@ -7,6 +7,7 @@ import net from 'node:net';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, environment, freePort, parley, run, sleep, tempDir, until } from '../lib/cluster.mjs';
 import { longId } from '../lib/long_id.mjs';
 import { startServer } from '../lib/server.mjs';
@@ -26,13 +27,9 @@ async function serve(settings) {
   return server;
 }
 
-const call = async (server, user, type, fields) => {
-  const response = await fetch(`${server.url}/v1/${type}`, {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${server.token(user)}` },
-    body: JSON.stringify(fields),
-  });
-  return { status: response.status, ...(await response.json()) };
+const call = async (server, user, type, fields, options) => {
+  const { status, frame } = await callApi(server, server.token(user), type, fields, options);
+  return { status, ...frame };
 };
 const curl = (...words) =>
   execFileSync('curl', ['-s', '-S', '--max-time', '60', ...words], { encoding: 'buffer', maxBuffer: 1 << 28 });
@@ -479,7 +476,7 @@ test('two edges can clean one bucket at the same time', async (t) => {
   writeFileSync(cluster.env.edge.MEDIA_S3_KEY_FILE, `${bucket.key.accessKeyId}\n${bucket.key.secretAccessKey}\n`);
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
-  const filled = await fill(bucket, { url: `http://127.0.0.1:${cluster.port}`, token: (user) => cluster.token(user) });
+  const filled = await fill(bucket, cluster);
   await Promise.all(cluster.names('edge').map((name) => cluster.term(name)));
   cluster.env.edge.MEDIA_S3_CLEAN = 1;
   for (const name of cluster.names('edge')) cluster.start(name);
@@ -499,7 +496,7 @@ test('while S3 is down, a message with an attachment is not acknowledged and not
     client_msg_id: 'again',
     attachments: [{ ref: up.ref, content_type: 'image/png', size: 3 }],
   };
-  assert.equal((await call(server, 'ann', 'send', message)).name, 'unavailable');
+  assert.equal((await call(server, 'ann', 'send', message, { retry: false })).name, 'unavailable');
   assert.equal(
     (await call(server, 'ann', 'send', { to: 'bob', client_msg_id: 'text', body: 'without a file' })).type,
     'ack',
@@ -531,16 +528,8 @@ test('temporary S3 credentials are reloaded, and references stay valid', async (
   const put = await fetch(up.url, { method: 'PUT', body: 'cat', headers: { 'Content-Type': 'image/png' } });
   assert.equal(put.status, 200);
   renew();
-  let sent;
-  await server.until('the reference marker is written with the new credentials', async () => {
-    await sleep(200); // stays below the rate limit
-    sent = await call(server, 'ann', 'send', {
-      to: 'bob',
-      client_msg_id: 'a',
-      attachments: [{ ref: up.ref, ...file }],
-    });
-    return sent.name !== 'unavailable';
-  });
+  const message = { to: 'bob', client_msg_id: 'a', attachments: [{ ref: up.ref, ...file }] };
+  const sent = await call(server, 'ann', 'send', message); // unavailable until the edge has the new credentials
   assert.equal(sent.type, 'ack', JSON.stringify(sent));
   const url = await link(server, 'bob', { chat: sent.chat, seq: sent.seq, ref: up.ref });
   assert.equal(await (await fetch(url)).text(), 'cat');

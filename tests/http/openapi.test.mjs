@@ -14,7 +14,7 @@ let server, openapi, asyncapi;
 
 before(async () => {
   server = await startServer({ settings: { EDGE_STRICT_FIELDS: 'on' } });
-  const load = async (name) => (await fetch(`${server.url}/v1/${name}.json`)).json();
+  const load = async (name) => (await server.call(null, `${name}.json`)).frame;
   [openapi, asyncapi] = await Promise.all([load('openapi'), load('asyncapi')]);
 });
 
@@ -93,7 +93,7 @@ test('integers that can exceed 31 bits have the format int64', () => {
   assert.equal(History.properties.limit.format, undefined);
 });
 
-const get = (path) => fetch(`${server.url}${path}`, { headers: { Authorization: `Bearer ${server.token('ann')}` } });
+const call = (type, fields) => server.call(server.token('ann'), type, fields);
 
 test('the schemas reject an empty ID where the server does', () => {
   const { components, paths } = openapi;
@@ -107,13 +107,10 @@ test('the schemas reject an empty ID where the server does', () => {
 });
 
 test('a query holds an array as a repeated parameter', async () => {
-  const headers = { Authorization: `Bearer ${server.token('ann')}` };
   const ids = [];
-  for (const client_msg_id of ['first', 'second']) {
-    const body = JSON.stringify({ client_msg_id, members: ['bob'] });
-    ids.push((await (await fetch(`${server.url}/v1/chat.create`, { method: 'POST', headers, body })).json()).chat);
-  }
-  const heads = async (query) => (await (await get(`/v1/heads?${query}`)).json()).chats.map(({ chat }) => chat).sort();
+  for (const client_msg_id of ['first', 'second'])
+    ids.push((await call('chat.create', { client_msg_id, members: ['bob'] })).frame.chat);
+  const heads = async (query) => (await call(`heads?${query}`)).frame.chats.map(({ chat }) => chat).sort();
   assert.deepEqual(await heads(`chats=${ids[0]}`), [ids[0]]);
   assert.deepEqual(await heads(`chats=${ids[0]}&strict=true&chats=${ids[1]}`), ids.sort());
 });
@@ -122,7 +119,11 @@ test('the query parameters that need POST are deprecated', async () => {
   for (const [path, operations] of Object.entries(openapi.paths)) {
     for (const { name, schema, deprecated = false } of operations.get?.parameters ?? []) {
       if (!['array', 'object'].includes(schema?.type)) continue;
-      assert.equal(/use POST/.test(await (await get(`${path}?${name}=x`)).text()), deprecated, `${path} ${name}`);
+      assert.equal(
+        /use POST/.test((await call(`${path.slice('/v1/'.length)}?${name}=x`)).text),
+        deprecated,
+        `${path} ${name}`,
+      );
     }
   }
 });
@@ -163,26 +164,28 @@ test('the validation of recorded traffic finds missing and undeclared fields', (
 });
 
 test('a number that is too large is reported as such', async () => {
-  const headers = { Authorization: `Bearer ${server.token('ann')}` };
   for (const number of ['99999999999999999999', '-99999999999999999999', '1e400']) {
-    const response = await fetch(`${server.url}/v1/chats`, { method: 'POST', headers, body: `{"before":${number}}` });
+    const { frame } = await call('chats', `{"before":${number}}`);
     assert.match(
-      (await response.json()).message,
+      frame.message,
       number === '1e400' ? /number near byte \d+ is too large/ : /before must be an integer from 0 to/,
     );
   }
 });
 
 test('edge.strict_fields rejects unknown fields unless the request opts out', async () => {
-  const headers = { Authorization: `Bearer ${server.token('ann')}` };
   const send = async (fields) => {
-    const body = JSON.stringify({ to: 'bob', client_msg_id: 'm', body: 'hi', colour: 'red', ...fields });
-    const response = await fetch(`${server.url}/v1/send`, { method: 'POST', headers, body });
-    const { ignored_fields, dup } = await response.json();
-    return [response.status, ignored_fields, dup];
+    const { status, frame } = await call('send', {
+      to: 'bob',
+      client_msg_id: 'm',
+      body: 'hi',
+      colour: 'red',
+      ...fields,
+    });
+    return [status, frame.ignored_fields, frame.dup];
   };
   assert.deepEqual(await send({ strict: false }), [200, ['colour'], undefined]);
   assert.deepEqual(await send({ client_msg_id: 'n' }), [400, ['colour'], undefined]);
   assert.deepEqual(await send({ client_msg_id: 'n', colour: undefined }), [200, undefined, undefined]);
-  assert.equal((await fetch(`${server.url}/v1/chats?limt=1`, { headers })).status, 400);
+  assert.equal((await call('chats?limt=1')).status, 400);
 });

@@ -7,6 +7,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, environment, until, within } from '../lib/cluster.mjs';
 import { Connection } from '../lib/connection.mjs';
 import { Poller } from '../lib/poller.mjs';
@@ -84,12 +85,9 @@ after(async () => {
 });
 
 async function call(credential, type, fields = {}) {
-  const response = await fetch(`${url}/v1/${type}`, {
-    method: 'POST',
-    headers: credential ? { Authorization: `Bearer ${credential}` } : {},
-    body: JSON.stringify({ ...(HAS_ID.test(type) && { client_msg_id: randomUUID() }), ...fields }),
-  });
-  return { ...(await response.json()), status: response.status };
+  const body = { ...(HAS_ID.test(type) && { client_msg_id: randomUUID() }), ...fields };
+  const { status, frame } = await callApi(cluster, credential, type, body);
+  return { ...frame, status };
 }
 
 async function ok(...args) {
@@ -319,7 +317,8 @@ test('a ban ends at until_ms, and outlasts an erasure without its reason', async
   await ok(keys.shop, 'user.erase', { user: 'tim' });
   const [{ ts_ms, ...ban }] = (await ok(keys.shop, 'user.bans')).bans;
   assert.deepEqual(ban, { user: 'tim', until_ms: Date.UTC(2100, 0, 1) });
-  await ok(keys.shop, 'user.ban', { user: 'tim', until_ms: Date.now() + 1000 });
+  const shorten = () => call(keys.shop, 'user.ban', { user: 'tim', until_ms: Date.now() + 1000 });
+  await until('until_ms is still in the future on arrival', async () => (await shorten()).status === 200);
   await until('the ban ends', async () => (await call(token('tim', { iat: seconds() + 5 }), 'chats')).status === 200);
   assert.equal((await ok(keys.shop, 'user.bans')).bans, undefined);
 });

@@ -31,17 +31,8 @@ before(async () => {
 
 after(() => server.stop());
 
-// Retries as a client would, because the largest requests can time out on a busy machine.
-function post(token, type, fields) {
-  const request = {
-    method: 'POST',
-    headers: token ? { Authorization: `Bearer ${token}` } : {},
-    body: JSON.stringify({ client_msg_id: randomUUID(), ...fields }),
-  };
-  return server.until(`${type} is handled`, async () => {
-    const response = await (await fetch(`${server.url}/v1/${type}`, request)).json();
-    return response.name !== 'unavailable' && response;
-  });
+async function post(token, type, fields) {
+  return (await server.call(token, type, { client_msg_id: randomUUID(), ...fields })).frame;
 }
 async function must(token, type, fields) {
   const response = await post(token, type, fields);
@@ -60,10 +51,8 @@ test('user IDs of identity providers are accepted and returned unchanged', async
     await as('bob', 'contact.add', { user });
     await as('bob', 'block', { user });
     await must(key, 'user.export', { user });
-    const card = await fetch(`${server.url}/v1/card?user=${encodeURIComponent(user)}`, {
-      headers: { Authorization: `Bearer ${key}` },
-    });
-    assert.equal((await card.json()).user, user);
+    const card = await server.call(key, `card?user=${encodeURIComponent(user)}`);
+    assert.equal(card.frame.user, user);
   }
   const sorted = [...USERS].sort();
   assert.deepEqual((await as('bob', 'blocks', { after: sorted[0] })).users, sorted.slice(1));

@@ -23,12 +23,7 @@ before(async () => {
 after(() => server.stop());
 
 async function call(user, type, fields) {
-  const response = await fetch(`${server.url}/v1/${type}`, {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${keys[user] ?? server.token(user)}` },
-    body: JSON.stringify({ client_msg_id: randomUUID(), ...fields }),
-  });
-  return response.json();
+  return (await server.call(keys[user] ?? server.token(user), type, { client_msg_id: randomUUID(), ...fields })).frame;
 }
 
 async function ok(...args) {
@@ -156,8 +151,7 @@ test('a search neither skips nor repeats chats that receive messages between its
   for (const after of ['0.0.', '5-abc-1.0.', `5-${'a'.repeat(808)}-1.0.`, '5-1.0.', '0--0.0.'])
     assert.equal((await call('lea', 'search', { query: 'kiwi', after })).name, 'invalid', after);
   const longest = `5-${'a'.repeat(800)}-1.0.`;
-  const headers = { Authorization: `Bearer ${server.token('lea')}` };
-  assert.equal((await fetch(`${server.url}/v1/search?query=kiwi&after=${longest}`, { headers })).status, 200);
+  assert.equal((await server.call(server.token('lea'), `search?query=kiwi&after=${longest}`)).status, 200);
 });
 
 test('one request scans a bounded amount, and the rate limit of searches does not block messages', async () => {

@@ -29,8 +29,8 @@ const mint = (kid, claims = {}, header = {}) =>
 
 // Resolves with 'accepted' or with the error message.
 async function tryToken(token) {
-  const response = await fetch(`${server.url}/v1/chats`, { headers: { Authorization: `Bearer ${token}` } });
-  return response.ok ? 'accepted' : (await response.json()).message;
+  const { status, frame } = await server.call(token, 'chats');
+  return status === 200 ? 'accepted' : frame.message;
 }
 
 // Opens a WebSocket session and sends `hello` with ID 1. `closed` is the close code, or null while it is open.

@@ -9,6 +9,7 @@ import { join, resolve } from 'node:path';
 import { after, before, test } from 'node:test';
 import Ajv from 'ajv/dist/2020.js';
 import { Webhook } from 'standardwebhooks';
+import { callApi } from '../lib/api.mjs';
 import { Client } from '../lib/client.mjs';
 import { Cluster, freePort, run, sleep, until } from '../lib/cluster.mjs';
 import { longId } from '../lib/long_id.mjs';
@@ -30,12 +31,10 @@ const failures = {
   garbage: (to) => to.socket.end('not HTTP\r\n\r\n'),
 };
 
-const sendAs = (token, body) =>
-  fetch(`http://127.0.0.1:${cluster.port}/v1/send`, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${token}` },
-    body: JSON.stringify({ to: 'kim', client_msg_id: randomBytes(8).toString('hex'), body }),
-  }).then((response) => response.json());
+async function sendAs(token, body) {
+  const message = { to: 'kim', client_msg_id: randomBytes(8).toString('hex'), body };
+  return (await callApi(cluster, token, 'send', message)).frame;
+}
 
 class Backend {
   secret = first;
@@ -369,15 +368,11 @@ test('an event that is too large for the backend arrives truncated, and its chat
 
 test('the moderation webhook also applies to the HTTP API', async () => {
   const call = (body) =>
-    fetch(`http://127.0.0.1:${cluster.port}/v1/send`, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${cluster.token('ann')}` },
-      body: JSON.stringify({ to: 'kim', client_msg_id: `http-${body}`, body }),
-    });
+    callApi(cluster, cluster.token('ann'), 'send', { to: 'kim', client_msg_id: `http-${body}`, body });
   assert.equal((await call('damn')).status, 200);
   const refused = await call('spam');
   assert.equal(refused.status, 403);
-  const { name, message } = await refused.json();
+  const { name, message } = refused.frame;
   assert.deepEqual([name, message], ['refused', 'Be kind.']);
 });
 
@@ -386,19 +381,14 @@ test('the example bot replies once to an event that is delivered twice', async (
     encoding: 'utf8',
     stdio: 'pipe',
   }).trim();
-  const post = (type, fields) =>
-    fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${key}` },
-      body: JSON.stringify(fields),
-    });
-  await until('the edge accepts the API key', async () => (await post('ping', {})).ok);
+  const post = (type, fields) => callApi(cluster, key, type, fields);
+  await until('the edge accepts the API key', async () => (await post('ping', {})).status === 200);
   const sent = [];
   const api = async (type, fields) => {
     const response = await until('the request is accepted', async () =>
-      [await post(type, fields)].find(({ status }) => ![429, 503].includes(status)),
+      [await post(type, fields)].find(({ status }) => status !== 429),
     );
-    sent.push(await response.json());
+    sent.push(response.frame);
   };
   const [code] = /^async function reply.*?^}/ms.exec(readFileSync('docs/guides/example-backend.md', 'utf8'));
   const reply = new Function('api', `return ${code}`)(api);
@@ -467,7 +457,7 @@ test('the backend receives an undelivered event for an offline recipient', async
 });
 
 test('all webhook requests match /v1/openapi.json', async () => {
-  const document = await (await fetch(`http://127.0.0.1:${cluster.port}/v1/openapi.json`)).json();
+  const document = (await callApi(cluster, null, 'openapi.json')).frame;
   const ajv = new Ajv({ strict: false, formats: { int64: true } });
   ajv.addSchema(document, 'api');
   const fits = (name, calls) => {

@@ -25,7 +25,7 @@ export function within(promise, ms) {
 }
 export const now = () => performance.now();
 
-const LONG_MS = 60000; // long enough for a heavily loaded machine
+export const LONG_MS = 60000; // long enough for a heavily loaded machine
 
 // Polls check() until it returns a truthy value, and returns that value. On timeout, the error includes details(). Pass
 // a shorter `ms` only to test a documented time limit; otherwise a busy machine causes false failures.

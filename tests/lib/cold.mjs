@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { callApi } from './api.mjs';
 import { Cluster, parley, until } from './cluster.mjs';
 
 export const IRC_LOGS = ['2004-12-25', '2017-07-15'].map((day) => `tests/data/ubuntu-irc/${day}.train-c.txt`);
@@ -61,23 +62,18 @@ export const ircLines = () =>
 // The HTTP API with one token or API key. It keeps no messages, so it sees what a new device sees.
 export class Api {
   constructor(site, credential) {
-    this.url = `http://127.0.0.1:${site.port}/v1`;
-    this.headers = { Authorization: `Bearer ${credential}` };
+    this.site = site;
+    this.credential = credential;
   }
 
-  async once(type, fields = {}) {
-    const response = await fetch(`${this.url}/${type}`, {
-      method: 'POST',
-      headers: this.headers,
-      body: JSON.stringify(fields),
-    });
-    return { status: response.status, frame: await response.json() };
+  once(type, fields = {}) {
+    return callApi(this.site, this.credential, type, fields, { retry: false });
   }
 
-  // Retries while the server is unavailable, as clients do.
+  // Retries temporary failures and rate limit errors, as clients do.
   call(type, fields = {}) {
     return until(`${type} succeeds`, async () => {
-      const { status, frame } = await this.once(type, fields);
+      const { status, frame } = await callApi(this.site, this.credential, type, fields);
       assert.ok([200, 429, 503].includes(status), JSON.stringify(frame));
       return status === 200 && frame;
     });

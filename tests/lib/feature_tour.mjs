@@ -2,6 +2,7 @@
 // them. When a fix changes rows from a new level on, add the requests that it affects here.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { callApi } from './api.mjs';
 import { until } from './cluster.mjs';
 
 // `phase` makes the names of the users unique.
@@ -10,12 +11,10 @@ export async function tourFeatures(cluster, phase) {
 
   // Returns the response, which may be a permanent error. Use it where the versions respond differently.
   function attempt(user, type, fields, claims) {
-    const body = JSON.stringify({ client_msg_id: randomUUID(), ...fields });
-    const headers = { Authorization: `Bearer ${cluster.token(user, claims)}` };
-    return until(`${type} gets a final response`, async () => {
-      const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, { method: 'POST', headers, body });
-      const json = await response.json();
-      return response.status !== 429 && response.status !== 503 && json;
+    const body = { client_msg_id: randomUUID(), ...fields };
+    return until(`${type} is within the rate limit`, async () => {
+      const { status, frame } = await callApi(cluster, cluster.token(user, claims), type, body);
+      return status !== 429 && status !== 503 && frame;
     });
   }
   async function call(user, type, fields) {

@@ -8,6 +8,7 @@ import { createServer } from 'node:http';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Client } from '../lib/client.mjs';
 import { Cluster, parley, run, tempDir, until } from '../lib/cluster.mjs';
 import { Api, attempt } from '../lib/cold.mjs';
@@ -47,9 +48,8 @@ const fileOf = (media) => below(media).find((path) => /\/[0-9a-f]{32,}$/.test(pa
 
 const url = (path) => `http://127.0.0.1:${cluster.port}${path}`;
 async function post(type, token, fields) {
-  const headers = { connection: 'close', ...(token && { authorization: `Bearer ${token}` }) };
-  const response = await fetch(url(`/v1/${type}`), { method: 'POST', headers, body: JSON.stringify(fields) });
-  return { status: response.status, ...(await response.json()) };
+  const { status, frame } = await callApi(cluster, token, type, fields, { headers: { connection: 'close' } });
+  return { status, ...frame };
 }
 async function start() {
   for (const name of cluster.names()) cluster.start(name);

@@ -62,13 +62,7 @@ test('a read-only backup is checked and restored, and leaves no temporary files'
 
   const restored = await startServer({ data: join(cwd, 'new') });
   t.after(() => restored.stop());
-  const headers = { authorization: `Bearer ${restored.token('bob')}` };
-  const response = await fetch(`${restored.url}/v1/history`, {
-    method: 'POST',
-    headers,
-    body: JSON.stringify({ chat }),
-  });
-  assert.match(await response.text(), /keep this/);
+  assert.match((await restored.call(restored.token('bob'), 'history', { chat })).text, /keep this/);
 
   const shard = join(dir, 'shard-0');
   const table = fs.readdirSync(shard).find((name) => name.endsWith('.ldb'));

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, parley, until } from '../lib/cluster.mjs';
 import { Connection } from '../lib/connection.mjs';
 import { Poller, request } from '../lib/poller.mjs';
@@ -20,17 +21,10 @@ const postsOf = ({ frames }) => frames.filter((frame) => frame.type === 'posts')
 const bodiesOf = (client) => postsOf(client).flatMap((event) => (event.messages ?? []).map(({ body }) => body));
 const receives = (client, body) => until(`the post "${body}"`, () => bodiesOf(client).includes(body));
 
-// Sends an HTTP request, and repeats it while the cluster is unavailable.
 async function call(user, type, fields) {
-  const body = JSON.stringify(
-    ['heads', 'chats', 'chat.notify', 'settings'].includes(type) ? fields : { client_msg_id: randomUUID(), ...fields },
-  );
-  let response;
-  await until(type, async () => {
-    response = await request(cluster.port, `/v1/${type}`, { method: 'POST', headers: authorization(user), body });
-    return response.status !== 503;
-  });
-  return JSON.parse(response.text);
+  const hasId = !['heads', 'chats', 'chat.notify', 'settings'].includes(type);
+  const body = { ...(hasId && { client_msg_id: randomUUID() }), ...fields };
+  return (await callApi(cluster, cluster.token(user), type, body, { headers: { connection: 'close' } })).frame;
 }
 
 async function post(body, to = chat) {

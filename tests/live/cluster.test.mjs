@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Client } from '../lib/client.mjs';
 import { Cluster, freePort, get, parley, tempDir, until } from '../lib/cluster.mjs';
 
@@ -45,11 +46,7 @@ test('up prints the URL and one-time login links, start restarts a killed edge, 
   assert.ok(up.out.includes(`http://127.0.0.1:${cluster.port}/`), up.out);
   const code = /^ *ann +http\S+#code=(\S+)$/m.exec(up.out)?.[1];
   assert.ok(code, up.out);
-  const enter = (id) =>
-    fetch(`http://127.0.0.1:${cluster.port}/v1/account.code`, {
-      method: 'POST',
-      body: JSON.stringify({ code, client_msg_id: id }),
-    }).then((answer) => answer.json());
+  const enter = async (id) => (await callApi(cluster, null, 'account.code', { code, client_msg_id: id })).frame;
   const { token } = await enter('first');
   assert.equal((await enter('second')).name, 'conflict');
   assert.equal((await get(cluster.port, '/healthz')).status, 200);

@@ -43,12 +43,10 @@ async function catchUp(cursor, entries = 0) {
   return bob;
 }
 
-async function countMessages() {
-  const headers = { Authorization: `Bearer ${server.token('bob')}`, 'Content-Type': 'application/json' };
-  const body = JSON.stringify({ chat, limit: 100 });
-  const response = await fetch(`${server.url}/v1/history`, { method: 'POST', headers, body });
-  assert.equal(response.status, 200);
-  return (await response.json()).messages.length;
+async function countMessages(options) {
+  const { status, frame } = await server.call(server.token('bob'), 'history', { chat, limit: 100 }, options);
+  assert.equal(status, 200);
+  return frame.messages.length;
 }
 
 function salvage() {
@@ -159,7 +157,7 @@ test('parley serve starts if no file can be written, says that reads fail too, a
   wrap.push('sh', '-c', 'trap "" XFSZ; exec "$@"', 'sh', 'prlimit', '--fsize=0:');
   await server.start();
   await server.logged('warning: the disk is full, so the database cannot be opened and all requests fail');
-  await assert.rejects(countMessages(), { actual: 503 });
+  await assert.rejects(countMessages({ retry: false }), { actual: 503 });
   assert.equal(spawnSync('prlimit', ['--pid', `${server.child.pid}`, '--fsize=unlimited:']).status, 0);
   await server.until('history is served', () => countMessages().catch(() => false));
 });

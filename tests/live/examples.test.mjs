@@ -213,8 +213,7 @@ test('the curl examples in the backend API guide work', async (t) => {
   const base = own.url;
   const apiKey = own.command('key', 'make', 'backend', '--rights', 'read,send,manage,as,users,export,erase');
   own.child.kill('SIGHUP');
-  const headers = { authorization: `Bearer ${apiKey}` };
-  await until('the edge has loaded the key', async () => (await fetch(`${base}/v1/ping`, { headers })).ok);
+  await until('the edge has loaded the key', async () => (await own.call(apiKey, 'ping')).status === 200);
   assert.equal(runCurlExamples('guides/backend-api.md', { URL: base, KEY: apiKey }), 9);
 });
 

@@ -1,6 +1,7 @@
 // Tests the `keys.*` requests over HTTP, with opaque keys, on a cluster of two shards.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 
 let cluster;
@@ -13,12 +14,7 @@ before(async () => {
 after(() => cluster.stop());
 
 async function attempt(user, type, fields = {}) {
-  const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${cluster.token(user)}` },
-    body: JSON.stringify(fields),
-  });
-  return response.json();
+  return (await callApi(cluster, cluster.token(user), type, fields)).frame;
 }
 async function call(...request) {
   const response = await attempt(...request);

@@ -38,12 +38,10 @@ function sign(key, header) {
   return `${signed}.${createHmac('sha256', key).update(signed).digest('base64url')}`;
 }
 async function send(server, token, id) {
-  const body = JSON.stringify({ to: 'bob', body: 'hello', client_msg_id: id });
-  const headers = { authorization: `Bearer ${token}`, connection: 'close' };
-  const response = await fetch(`${server.url}/v1/send`, { method: 'POST', headers, body });
-  const text = await response.text();
-  assert.equal(response.status, 200, text);
-  return JSON.parse(text);
+  const message = { to: 'bob', body: 'hello', client_msg_id: id };
+  const { status, text, frame } = await server.call(token, 'send', message, { headers: { connection: 'close' } });
+  assert.equal(status, 200, text);
+  return frame;
 }
 
 for (const [form, convert] of Object.entries(FORMS)) {

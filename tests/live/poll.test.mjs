@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
 import { Client } from '../lib/client.mjs';
-import { Poller, request } from '../lib/poller.mjs';
+import { Poller } from '../lib/poller.mjs';
 
 let cluster;
 
@@ -16,13 +17,8 @@ after(async () => {
   await cluster?.stop();
 });
 
-const post = (user, type, fields, options = {}) =>
-  request(cluster.port, `/v1/${type}`, {
-    method: 'POST',
-    body: JSON.stringify(fields),
-    headers: { Authorization: `Bearer ${cluster.token(user)}` },
-    ...options,
-  });
+const post = (user, type, fields, retry = true) =>
+  callApi(cluster, cluster.token(user), type, fields, { retry, headers: { connection: 'close' } });
 
 test('a session continues across polls, and a lost response is repeated', async () => {
   const agent = new http.Agent({ keepAlive: true, maxSockets: 1 }); // one connection, so always the same edge
@@ -107,9 +103,11 @@ test('no message is lost or duplicated when edges, routers and the store are kil
     for (let i = 0; talking; i++) {
       const client_msg_id = `a-${i}`;
       for (;;) {
-        const { status } = await post('ann', 'send', { to: 'bob', client_msg_id, body: client_msg_id }).catch(() => ({
-          status: 0,
-        }));
+        const { status } = await post('ann', 'send', { to: 'bob', client_msg_id, body: client_msg_id }, false).catch(
+          () => ({
+            status: 0,
+          }),
+        );
         if (status === 200) break;
         assert.ok([0, 409, 429, 503].includes(status), `status ${status}`);
         await sleep(50);

@@ -3,10 +3,10 @@
 // session with its router and store) per response.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Client } from '../../web/client/node.js';
 import { Cluster, freePort, now, parley, run, sleep, until } from '../lib/cluster.mjs';
 import { Gateway } from '../lib/gateway.mjs';
-import { request } from '../lib/poller.mjs';
 
 // Starts a cluster behind a gateway. Each test needs its own cluster, because the poll and attach counters cover all
 // clients.
@@ -29,11 +29,9 @@ async function startCluster(t) {
 }
 
 async function write(cluster, to, n) {
-  const headers = { Authorization: `Bearer ${cluster.token('ann')}` };
-  const { status, text } = await request(cluster.port, '/v1/send', {
-    method: 'POST',
-    headers,
-    body: JSON.stringify({ to, client_msg_id: `${to}-${n}`, body: `n${n}.` }),
+  const message = { to, client_msg_id: `${to}-${n}`, body: `n${n}.` };
+  const { status, text } = await callApi(cluster, cluster.token('ann'), 'send', message, {
+    headers: { connection: 'close' },
   });
   assert.equal(status, 200, text);
 }

@@ -6,12 +6,12 @@
 // they run concurrently, each on its own cluster.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
 import { Client } from '../lib/client.mjs';
 import { Cluster, now, sleep, until } from '../lib/cluster.mjs';
-import { request } from '../lib/poller.mjs';
 
 const AWAY_S = 10;
-const SLACK_MS = 2000; // added to each time limit, for a busy machine
+const SLACK_MS = 5000; // added to each time limit, for a busy machine; the simulation tests check the exact limits
 
 class Fixture {
   #clients = [];
@@ -27,18 +27,14 @@ class Fixture {
     // Each user writes to bob, which allows bob to see that user's presence. They use HTTP, which does not bring the
     // sender online.
     for (const user of ['ann', 'cyd', 'eve']) {
-      const { status, text } = await request(this.cluster.port, '/v1/send', {
-        method: 'POST',
-        headers: { Authorization: `Bearer ${this.cluster.token(user)}` },
-        body: JSON.stringify({ to: 'bob', client_msg_id: 'hi', body: 'hi' }),
-      });
+      const message = { to: 'bob', client_msg_id: 'hi', body: 'hi' };
+      const { status, text } = await callApi(this.cluster, this.cluster.token(user), 'send', message);
       assert.equal(status, 200, text);
     }
     await this.bob.request('watch', { users: ['ann', 'cyd', 'eve', 'nobody'] });
     await until(
       'bob sees cyd online and an unknown user offline',
       () => this.isShown('cyd', 'online') && this.isShown('nobody', 'offline'),
-      5000 + SLACK_MS,
     );
   }
 
@@ -66,7 +62,7 @@ class Fixture {
   // Connects a device and waits until bob sees its user online.
   async comeOnline(edge, user = 'ann') {
     const client = await this.deviceAt(edge, user);
-    await until(`bob sees ${user} online`, () => this.isShown(user, 'online'), 5000 + SLACK_MS);
+    await until(`bob sees ${user} online`, () => this.isShown(user, 'online'));
     return client;
   }
 
@@ -87,9 +83,9 @@ class Fixture {
 
 async function goesAwayAndOffline(fixture, ann) {
   ann.connection.send('{"type":"state","state":"away"}');
-  await until('ann is away', () => fixture.isShown('ann', 'away'), AWAY_S * 1000 + SLACK_MS);
+  await until('ann is away', () => fixture.isShown('ann', 'away'));
   ann.connection.send('{"type":"state","state":"active"}');
-  await until('ann is online again', () => fixture.isShown('ann', 'online'), 3000 + SLACK_MS);
+  await until('ann is online again', () => fixture.isShown('ann', 'online'));
   ann.stop();
   assert.ok((await fixture.offlineWithin(17000)) > 13000, 'the grace period must hide a reconnect');
   const minutes = (Date.now() - fixture.bob.people.ann.last_seen_ms) / 60000;

@@ -56,13 +56,8 @@ class PolicyServer extends Server {
   reload = () => super.reload('on=keys result=done');
 
   async post(type, fields, token) {
-    const headers = token ? { Authorization: `Bearer ${token}` } : {};
-    const response = await fetch(`${this.url}/v1/${type}`, {
-      method: 'POST',
-      headers,
-      body: JSON.stringify(fields),
-    });
-    return { ...(await response.json()), status: response.status };
+    const { status, frame } = await this.call(token, type, fields);
+    return { ...frame, status };
   }
 
   exchange = (code, fields) => this.post('account.code', { code, client_msg_id: 'first', ...fields });

@@ -32,9 +32,7 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
     const link = await SlowLink.open(server.port);
     t.after(() => Promise.all([link.close(), server.stop()]));
     const body = Array.from({ length: 10000 }, (_, i) => `grüße ${i}`).join('');
-    const headers = { Authorization: `Bearer ${server.token('ann')}` };
-    const call = async (type, fields) =>
-      (await fetch(`${server.url}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) })).json();
+    const call = async (type, fields) => (await server.call(server.token('ann'), type, fields)).frame;
     await call('send', { to: 'bob', client_msg_id: 'a', body });
     // Only the 20 newest chats are prefetched, so the long message is downloaded once.
     const newer = Array.from({ length: 20 }, (_, i) => `user${i}`);

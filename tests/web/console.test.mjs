@@ -5,23 +5,16 @@ import { after, test } from 'node:test';
 import { increases, parseMetrics, quantile, scaleTop, sum, sumByNode, verdictOf } from '../../web/console/figures.js';
 import { run } from '../lib/cluster.mjs';
 import { findings } from './axe.mjs';
-import { base, browser, data, hang, parley, token, until } from './lib.mjs';
+import { browser, call, data, hang, parley, token, until } from './lib.mjs';
 
 const MARKUP = '<img src=x onerror=alert(1)> "quoted" \\ مرحبا\nsecond line';
 let child, url, page;
 
 after(() => child?.kill());
 
-async function call(user, request, body) {
-  const headers = { Authorization: `Bearer ${token(user)}`, 'Content-Type': 'application/json' };
-  const response = await fetch(`${base}/v1/${request}`, { method: 'POST', headers, body: JSON.stringify(body) });
-  assert.equal(response.status, 200, await response.clone().text());
-  return response.json();
-}
-
 async function report(body, reason) {
-  const { chat, seq } = await call('ann', 'send', { to: 'bob', body, client_msg_id: randomUUID() });
-  await call('bob', 'report', { chat, seq, reason });
+  const { chat, seq } = await call(token('ann'), 'send', { to: 'bob', body, client_msg_id: randomUUID() });
+  await call(token('bob'), 'report', { chat, seq, reason });
   return `default/${chat} ${seq}`;
 }
 
@@ -111,10 +104,10 @@ test('reported messages are listed as text, newest first', async () => {
 });
 
 test('a report shows the version that was reported after an edit', async () => {
-  const { chat, seq } = await call('ann', 'send', { to: 'bob', body: 'harmless', client_msg_id: randomUUID() });
-  await call('bob', 'report', { chat, seq });
-  await call('ann', 'message.edit', { chat, seq, body: MARKUP, client_msg_id: randomUUID() });
-  await call('bob', 'report', { chat, seq });
+  const { chat, seq } = await call(token('ann'), 'send', { to: 'bob', body: 'harmless', client_msg_id: randomUUID() });
+  await call(token('bob'), 'report', { chat, seq });
+  await call(token('ann'), 'message.edit', { chat, seq, body: MARKUP, client_msg_id: randomUUID() });
+  await call(token('bob'), 'report', { chat, seq });
   await page.press('#refresh', 'Enter');
   await shows(page, '#reports', 'harmless');
   assert.deepEqual(await page.locator('#reports > li:first-child blockquote').allTextContents(), ['harmless', MARKUP]);

@@ -9,6 +9,7 @@ import { findings } from './axe.mjs';
 import {
   base,
   bubble,
+  call,
   choose,
   chooseForChat,
   closeSettings,
@@ -271,11 +272,7 @@ test('encrypted chats', async (t) => {
   });
 
   await step('a logout leaves no key in the browser, and removes its device', async () => {
-    const countDevices = async () => {
-      const headers = { Authorization: `Bearer ${token('bob', 'Bob')}` };
-      const response = await fetch(`${base}/v1/keys.query`, { method: 'POST', headers, body: '{}' });
-      return (await response.json()).members[0].devices.length;
-    };
+    const countDevices = async () => (await call(token('bob', 'Bob'), 'keys.query', {})).members[0].devices.length;
     const before = await countDevices();
     await bob.click('#my-menu');
     await pick(bob, 'Log out');
@@ -285,7 +282,6 @@ test('encrypted chats', async (t) => {
     await until(
       'all databases are deleted',
       async () => (await bob.evaluate(() => indexedDB.databases())).length === 0,
-      10000,
     );
   });
 

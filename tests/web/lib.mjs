@@ -1,11 +1,12 @@
 // Fixtures for the browser tests. Starts one `parley serve` and one Chromium per test file, and provides helpers that
 // log users in and drive the UI. The PARLEY environment variable selects the server binary.
+import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
-import { parley, tempDir, until } from '../lib/cluster.mjs';
+import { LONG_MS, parley, tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { defineDeep } from './deep.mjs';
 
@@ -42,12 +43,20 @@ export const hang = (isHung) => server.child.kill(isHung ? 'SIGSTOP' : 'SIGCONT'
 /** Signs a JWT as `parley token` does, without starting a process. */
 export const token = (user, name) => server.token(user, { name });
 
+/** Sends a request to the HTTP API, and returns its response frame. The request must succeed. */
+export async function call(credential, type, fields) {
+  const { status, text, frame } = await server.call(credential, type, fields);
+  assert.equal(status, 200, text);
+  return frame;
+}
+
 /**
  * Logs a user in, in a new browser context, and waits until the app is online. `prepare` runs before the app loads.
  * The service worker downloads the whole app a second time, so it is blocked unless `options` allows it.
  */
 export async function login(user, name, options = {}, prepare = async () => {}) {
   const context = await browser.newContext({ serviceWorkers: 'block', ...options });
+  context.setDefaultTimeout(LONG_MS);
   await context.addInitScript(defineDeep);
   const page = await context.newPage();
   await prepare(page);
@@ -64,7 +73,7 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   await until(
     `${name} is online`,
     () => state.count(),
-    60000,
+    LONG_MS,
     () => [...page.problems, ...seen, 'pending requests:', ...open].join('\n'),
   );
   return { context, page };

@@ -2,19 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { base, bubble, confirm, enterPerson, login, openChat, pick, say, token, until } from './lib.mjs';
+import { base, bubble, call, confirm, enterPerson, login, openChat, pick, say, token, until } from './lib.mjs';
 
 process.env.PARLEY_EDGE_USER_SEARCH = '1';
 
 const title = (page, text) => page.locator('#chat-title').getByText(text, { exact: true }).waitFor();
 const chatCount = (page) => page.evaluate(async () => (await import('/app/model.js')).model.client.chats.length);
-async function call(user, name, path, body) {
-  const headers = { Authorization: `Bearer ${token(user, name)}` };
-  const response = await fetch(`${base}/v1/${path}`, { method: 'POST', headers, body: JSON.stringify(body) });
-  assert.equal(response.status, 200, await response.clone().text());
-  return response.json();
-}
-const register = (user, name) => call(user, name, 'profile', { name });
+const register = (user, name) => call(token(user, name), 'profile', { name });
 async function openNew(page, item) {
   await page.click('#new-menu');
   await pick(page, item);
@@ -93,8 +87,8 @@ test('starting chats', async (t) => {
 
   await t.test('a pasted invite link opens in the app, and members of unopened groups are suggested', async () => {
     const group = { kind: 'group', name: 'Choir', members: ['tenor.7'], client_msg_id: 'choir' };
-    const { chat } = await call('bob', 'Robert Miller', 'chat.create', group);
-    const { invite } = await call('bob', 'Robert Miller', 'chat.invite', { chat });
+    const { chat } = await call(token('bob', 'Robert Miller'), 'chat.create', group);
+    const { invite } = await call(token('bob', 'Robert Miller'), 'chat.invite', { chat });
     await enterPerson(page, `${base}/#invite=${invite}`);
     await confirm(page);
     await title(page, 'Choir');

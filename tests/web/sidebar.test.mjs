@@ -7,6 +7,7 @@ import {
   base,
   browser,
   bubble,
+  call,
   chooseSetting,
   closeSettings,
   confirm,
@@ -17,14 +18,8 @@ import {
   until,
 } from './lib.mjs';
 
-async function asBob(type, fields) {
-  const response = await fetch(`${base}/v1/${type}`, {
-    method: 'POST',
-    headers: { Authorization: `Bearer ${token('bob', 'Bob Gardner')}` },
-    body: JSON.stringify({ client_msg_id: randomUUID(), ...fields }),
-  });
-  assert.equal(response.status, 200, await response.clone().text());
-  return response.json();
+function asBob(type, fields) {
+  return call(token('bob', 'Bob Gardner'), type, { client_msg_id: randomUUID(), ...fields });
 }
 const create = async (name, fields) => (await asBob('chat.create', { name, members: ['ann'], ...fields })).chat;
 const title = (page, text) => page.locator('#chat-title').getByText(text, { exact: true }).waitFor();

@@ -19,8 +19,7 @@ let real, key, project;
 before(async () => {
   real = await Real.up();
   key = real.command('key', 'make', 'test', '--rights', 'read,send');
-  const headers = { authorization: `Bearer ${key}` };
-  await until('the key is loaded', async () => (await fetch(`${real.url}/v1/chats`, { headers })).ok);
+  await until('the key is loaded', async () => (await real.call(key, 'chats')).status === 200);
   project = `${real.data}/project`;
   cpSync(path('../../../web/client'), `${project}/node_modules/@parley/client`, { recursive: true });
   cpSync(path('program.mjs'), `${project}/program.mjs`);

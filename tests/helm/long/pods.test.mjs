@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
+import { callApi } from '../../lib/api.mjs';
 import { parley, signToken, sleep, tempDir, until, within } from '../../lib/cluster.mjs';
 import { isolate } from '../../lib/isolate.mjs';
 import { tool } from '../chart.mjs';
@@ -26,11 +27,12 @@ async function install(t, name, values, secrets) {
 }
 
 async function request(release, type, fields) {
-  const headers = { authorization: `Bearer ${signToken(backend, 'ann')}`, connection: 'close' };
-  const response = await fetch(`${release.url}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) });
-  const text = await response.text();
-  assert.ok(response.ok, text);
-  return JSON.parse(text);
+  const { hostname: host, port } = new URL(release.url);
+  const target = { address: () => ({ host, port }) };
+  const options = { headers: { connection: 'close' } };
+  const { status, text, frame } = await callApi(target, signToken(backend, 'ann'), type, fields, options);
+  assert.equal(status, 200, text);
+  return frame;
 }
 
 // Repeats a command until it succeeds, and returns its output.

@@ -30,8 +30,7 @@ test('Schemathesis finds no difference between the server and its OpenAPI docume
   const server = await startServer({ settings });
   t.after(() => server.stop());
   const key = server.command('key', 'make', 'backend', '--rights', RIGHTS);
-  const headers = { Authorization: `Bearer ${key}` };
-  await server.until('the key is valid', async () => (await fetch(`${server.url}/v1/chats`, { headers })).ok);
+  await server.until('the key is valid', async () => (await server.call(key, 'chats')).status === 200);
 
   const schemathesis = run(program, ['--config-file', config, 'run', `${server.url}/v1/openapi.json`], {
     cwd: tempDir('schemathesis'),
