@@ -205,6 +205,7 @@ test('concurrent expensive requests stop at the allowance, and block neither mes
     const sent = await post('send', { chat: chats.bans, body: 'x' });
     assert.equal(sent.type, 'ack', `${name}: ${JSON.stringify(sent)}`);
     assert.notEqual((await post(type, fields(f, 0), f.peer)).name, 'rate_limited', name);
+    await settled(); // a restart would repeat unfinished background work
   }
 });
 
