@@ -3,13 +3,16 @@
 import http from 'node:http';
 import { now, sleep } from './cluster.mjs';
 
-// Sends one HTTP request. Resolves with { status, headers, text }, or rejects on a connection error.
+// Sends one HTTP request. Resolves with { status, headers, bytes, text }, or rejects on a connection error.
 export function request(port, path, { method = 'GET', headers = {}, body, agent = false, ms = 60000 } = {}) {
   return new Promise((done, fail) => {
     const asked = http.request({ host: '127.0.0.1', port, path, method, headers, agent, timeout: ms }, (answer) => {
-      let text = '';
-      answer.setEncoding('utf8').on('data', (piece) => (text += piece));
-      answer.on('error', fail).on('end', () => done({ status: answer.statusCode, headers: answer.headers, text }));
+      const pieces = [];
+      answer.on('data', (piece) => pieces.push(piece));
+      answer.on('error', fail).on('end', () => {
+        const bytes = Buffer.concat(pieces);
+        done({ status: answer.statusCode, headers: answer.headers, bytes, text: String(bytes) });
+      });
     });
     asked.on('timeout', () => asked.destroy(new Error('request timeout')));
     asked.on('error', fail);

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { frame, handshake, OP, Raw } from './ws.mjs';
 
-const varint = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...varint(n >>> 7)]);
-const sized = (bytes) => [...varint(bytes.length), ...bytes];
+export const varint = (n) => (n < 128 ? [n] : [(n % 128) + 128, ...varint(Math.floor(n / 128))]);
+export const sized = (bytes) => [...varint(bytes.length), ...bytes];
 const field = (number, bytes) => [...varint((number << 3) | 2), ...sized(bytes)];
 
-class Reader {
+export class Reader {
   constructor(bytes) {
     this.rest = bytes;
   }

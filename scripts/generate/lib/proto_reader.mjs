@@ -1,7 +1,8 @@
 // Reads the messages and enums of a protobuf schema, with their comments, for the code generators.
 
 /**
- * @typedef {{name: string, type: string, repeated: boolean, required: boolean, doc: string}} Member A field or an enum value.
+ * @typedef {{name: string, number: number, type: string, repeated: boolean, required: boolean, doc: string}} Member
+ *   A field or an enum value.
  * @typedef {{name: string, isEnum: boolean, doc: string, members: Member[]}} Definition
  */
 
@@ -11,7 +12,7 @@ const DEFINITION = new RegExp(
   'gm',
 );
 const MEMBER = new RegExp(
-  `${COMMENT_ABOVE} *(?<repeated>repeated )?(?:(?<type>\\w+) )?(?<name>\\w+) = \\d+; *(?<beside>//.*)?`,
+  `${COMMENT_ABOVE} *(?<repeated>repeated )?(?:(?<type>\\w+) )?(?<name>\\w+) = (?<number>\\d+); *(?<beside>//.*)?`,
   'gm',
 );
 
@@ -36,6 +37,7 @@ export function parseProto(schema) {
     const always = new RegExp(`^// - ${name}: (.*)`, 'm').exec(schema)?.[1].split(' ') ?? [];
     const members = [...body.matchAll(MEMBER)].map(({ groups: member }) => ({
       name: isEnum ? member.name.slice(prefix.length).toLowerCase() : member.name,
+      number: Number(member.number),
       type: /^(if_)?metadata(_patch)?$/.test(member.name) && member.type === 'string' ? 'Metadata' : member.type,
       repeated: Boolean(member.repeated),
       required: always.includes(member.name),

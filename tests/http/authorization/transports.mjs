@@ -1,9 +1,10 @@
-// The transports of the authorization matrix.
+// The transports of the authorization matrix and of transport_parity.test.mjs.
 //
 // A session transport has exchange(server, tokens, requests), which authenticates with tokens.token and sends the
 // requests. It resolves with { frames, closed } once all requests are answered or the session has ended. `frames` holds
 // every received frame, including the authentication response, which has the ID AUTH_ID. `closed` is the close code or
 // HTTP status of an ended session. A transport with `refresh` first opens the session with tokens.initialToken.
+// webSocket() and longPoll() also add the fields in tokens.hello to `hello`.
 //
 // An HTTP transport has call(server, token, request), which resolves with { status, frame }.
 //
@@ -12,6 +13,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import WebSocket from 'ws';
 import { isTemporary } from '../../lib/api.mjs';
+import { json } from '../../lib/frame_codecs.mjs';
 
 export const AUTH_ID = 1;
 const TIMEOUT_MS = 60000;
@@ -25,12 +27,6 @@ const hello = (more) => ({
   features: ['state', 'edits', 'requests'],
   ...more,
 });
-const encode = (frames) => frames.map((frame) => JSON.stringify(frame)).join('\n');
-const decode = (text) =>
-  text
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line));
 const isLive = (frames) => frames.some(({ type }) => type === 'live');
 const areAnswered = (requests, frames) => requests.every(({ id }) => frames.some((frame) => frame.id === id));
 const toRepeat = (requests, frame) => frame.id && isTemporary(frame) && requests.find(({ id }) => id === frame.id);
@@ -40,12 +36,13 @@ class Socket {
   #sent = [];
   #wake = () => {};
 
-  constructor(port) {
-    this.ws = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, 'parley.v1.json');
+  constructor(port, codec) {
+    this.codec = codec;
+    this.ws = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, codec.subprotocol);
     this.ws.on('message', (data) => {
-      for (const frame of decode(String(data))) {
+      for (const frame of codec.decode(data)) {
         const request = toRepeat(this.#sent, frame);
-        if (request) setTimeout(() => this.ws.send(encode([request])), RETRY_MS);
+        if (request) setTimeout(() => this.ws.send(codec.encode([request])), RETRY_MS);
         else this.frames.push(frame);
       }
       this.#wake();
@@ -60,9 +57,9 @@ class Socket {
   // Sends the frames in one message, and waits until isDone(frames) or the socket closes.
   send(frames, isDone) {
     this.#sent.push(...frames);
-    this.ws.send(encode(frames));
+    this.ws.send(this.codec.encode(frames));
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`timeout; received ${encode(this.frames)}`)), TIMEOUT_MS);
+      const timer = setTimeout(() => reject(new Error(`timeout; received ${json.encode(this.frames)}`)), TIMEOUT_MS);
       this.#wake = () => {
         if (!this.closed && !isDone(this.frames)) return;
         clearTimeout(timer);
@@ -73,28 +70,31 @@ class Socket {
   }
 }
 
-const onSocket = (talk) => async (server, tokens, requests) => {
-  const socket = new Socket(server.port);
-  try {
-    await once(socket.ws, 'open');
-    await talk(socket, tokens, requests);
-    return { frames: socket.frames, closed: socket.closed };
-  } finally {
-    socket.ws.terminate();
-  }
-};
+const onSocket =
+  (talk, codec = json) =>
+  async (server, tokens, requests) => {
+    const socket = new Socket(server.port, codec);
+    try {
+      await once(socket.ws, 'open');
+      await talk(socket, tokens, requests);
+      return { frames: socket.frames, closed: socket.closed };
+    } finally {
+      socket.ws.terminate();
+    }
+  };
 
 // Sends the requests by long polling. They all go into the first poll, after `hello`. Further polls collect the
 // remaining responses.
-async function poll(server, { token }, requests) {
-  const first = hello();
+async function poll(codec, server, { token, hello: fields }, requests) {
+  const first = hello(fields);
+  const headers = { 'Content-Type': codec.contentType };
   const frames = [];
   const end = Date.now() + TIMEOUT_MS;
-  for (let attempt = 1, pending = requests, cursor, last; Date.now() < end; attempt++) {
-    const body = encode([{ ...first, attempt, cursor, last }, ...pending]);
-    const { status, text } = await server.request('/v1/poll', { token, method: 'POST', body });
+  for (let attempt = 1, pending = requests, cursor = first.cursor, last; Date.now() < end; attempt++) {
+    const body = codec.encode([{ ...first, attempt, cursor, last }, ...pending]);
+    const { status, bytes } = await server.request('/v1/poll', { token, method: 'POST', headers, body });
     pending = [];
-    for (const frame of decode(text)) {
+    for (const frame of codec.decode(bytes)) {
       const request = toRepeat(requests, frame);
       if (request) pending.push(request);
       else frames.push(frame);
@@ -106,7 +106,7 @@ async function poll(server, { token }, requests) {
     if (isLive(frames) && areAnswered(requests, frames)) return { frames };
     if (pending.length > 0) await sleep(RETRY_MS);
   }
-  throw new Error(`timeout; received ${encode(frames)}`);
+  throw new Error(`timeout; received ${json.encode(frames)}`);
 }
 
 // Reads server-sent events, a transport that cannot carry requests. Reads twice: first without a cursor, which yields a
@@ -117,7 +117,7 @@ async function events(server, { token }) {
   const readUntilLive = async (id) => {
     for (const from = frames.length; !isLive(frames.slice(from)); ) {
       const { status, text } = await server.request(path, { token, headers: id && { 'Last-Event-ID': id } });
-      frames.push(...[...text.matchAll(/^(?:data: )?(\{.*)$/gm)].map(([, json]) => JSON.parse(json)));
+      frames.push(...[...text.matchAll(/^(?:data: )?(\{[^\n]*)/gm)].map(([, json]) => JSON.parse(json)));
       if (status !== 200) return { closed: status };
       id = text.match(/^id: (.*)$/m)[1];
     }
@@ -140,17 +140,17 @@ function get(server, token, { type, ...fields }) {
 const WEBSOCKET = { session: true, closeCodes: { unauthorized: 4300, banned: 4300, token_expired: 4301 } };
 const HTTP_SESSION = { session: true, closeCodes: { unauthorized: 401, banned: 401, token_expired: 401 } };
 
+export const webSocket = (codec) =>
+  onSocket(async (socket, { token, hello: fields }, requests) => {
+    await socket.send([hello({ token, ...fields })], isLive);
+    await socket.send(requests, (frames) => areAnswered(requests, frames));
+  }, codec);
+export const longPoll = (codec) => (server, tokens, requests) => poll(codec, server, tokens, requests);
+
 export const transports = [
   { name: 'SSE', ...HTTP_SESSION, receiveOnly: true, exchange: events },
   { name: 'HTTP GET', get: true, call: get },
-  {
-    name: 'WebSocket',
-    ...WEBSOCKET,
-    exchange: onSocket(async (socket, { token }, requests) => {
-      await socket.send([hello({ token })], isLive);
-      await socket.send(requests, (frames) => areAnswered(requests, frames));
-    }),
-  },
+  { name: 'WebSocket', ...WEBSOCKET, exchange: webSocket(json) },
   {
     name: 'pipelined behind hello',
     ...WEBSOCKET,
@@ -158,7 +158,7 @@ export const transports = [
       socket.send([hello({ token }), ...requests], (frames) => isLive(frames) && areAnswered(requests, frames)),
     ),
   },
-  { name: 'poll', ...HTTP_SESSION, exchange: poll },
+  { name: 'poll', ...HTTP_SESSION, exchange: longPoll(json) },
   {
     name: 'pipelined behind refresh',
     ...WEBSOCKET,
