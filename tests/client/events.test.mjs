@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Listeners } from '../../web/client/listeners.js';
 import { until } from '../lib/cluster.mjs';
+import { CLIENTS } from './lib/clients.mjs';
 import { Real } from './lib/real.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'parley-client-'));
@@ -68,18 +69,19 @@ test('the last event for a message has its current content, even if it changed w
   assert.deepEqual([shown.get(edited.seq).body, shown.get(deleted.seq).deleted], ['new', true]);
 });
 
-test('a loop over once() misses no message of a burst', async () => {
-  const [cat, dan] = await Promise.all([enter('cat'), enter('dan')]);
-  const got = [];
-  const reading = (async () => {
-    while (got.length < 50) got.push((await dan.once('message')).body);
-  })();
-  const written = Array.from({ length: 50 }, (_, i) => `${i}`);
-  await Promise.all(written.map((body) => cat.send({ to: 'dan', body })));
-  await reading;
-  assert.deepEqual(got, written);
-  await Promise.all([cat.close(), dan.close()]);
-});
+for (const { name, Client } of CLIENTS)
+  test(`${name} client: a loop over once() misses no message of a burst`, async (t) => {
+    const [cat, dan] = await Promise.all(['cat', 'dan'].map((user) => real.enter(`${user}-${name}`, {}, Client)));
+    t.after(() => Promise.all([cat.close(), dan.close()]));
+    const got = [];
+    const reading = (async () => {
+      while (got.length < 50) got.push((await dan.once('message')).body);
+    })();
+    const written = Array.from({ length: 50 }, (_, i) => `${i}`);
+    await Promise.all(written.map((body) => cat.send({ to: dan.user, body })));
+    await reading;
+    assert.deepEqual(got, written);
+  });
 
 test('a message listener can send a question and await the reply', async () => {
   const [eve, bot] = await Promise.all([enter('eve'), enter('bot')]);

@@ -363,6 +363,8 @@ export interface LocalFile extends Partial<Attachment> {
 export interface OfflineOptions extends EngineOptions {
   put: PutFile;
   prefetchChats: number;
+  /** True while a call of `once('message')` waits. */
+  isMessageAwaited: () => boolean;
   logouts: import('./offline/logout.js').Logouts;
 }
 export interface EngineOptions {

@@ -9,7 +9,8 @@ export const PLAIN = { name: 'plain', Client: PlainClient, createEngine: (option
 export const OFFLINE = {
   name: 'offline',
   Client: OfflineClient,
-  createEngine: (options) => createEngine({ logouts: { finish: async () => 'done' }, ...options }),
+  createEngine: (options) =>
+    createEngine({ logouts: { finish: async () => 'done' }, isMessageAwaited: () => false, ...options }),
 };
 export const CLIENTS = [PLAIN, OFFLINE];
 export const SELECTED = process.env.CLIENT === 'offline' ? OFFLINE : PLAIN;

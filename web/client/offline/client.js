@@ -37,6 +37,7 @@ function ignoreClosed(error) {
 
 export class OfflineClient extends BaseClient {
   #logouts;
+  #onceCalls = 0; // calls of once() that wait for a message
   /** @type {Promise<import('./index.js').LogoutResult> | undefined} */
   #loggingOut;
 
@@ -44,9 +45,20 @@ export class OfflineClient extends BaseClient {
   constructor({ prefetchChats, ...options }, platform) {
     checkOptions({ prefetchChats }, object({ prefetchChats: count }));
     const logouts = new Logouts(() => platform.rows(storageNameOf(this), options), platform.open);
-    const added = { logouts, put: platform.put, prefetchChats: prefetchChats ?? PREFETCH_CHATS };
+    const isMessageAwaited = () => this.#onceCalls > 0;
+    const added = { logouts, isMessageAwaited, put: platform.put, prefetchChats: prefetchChats ?? PREFETCH_CHATS };
     super(options, { ...platform, createEngine: (given) => createEngine({ ...given, ...added }) });
     this.#logouts = logouts;
+  }
+
+  /** @param {keyof import('../index.js').Events} event @param {(detail: any) => unknown} [listener] */
+  once(event, listener) {
+    const result = super.once(event, listener);
+    if (event !== 'message' || listener !== undefined) return result;
+    const end = () => this.#onceCalls--;
+    this.#onceCalls++;
+    result.then(end, end);
+    return result;
   }
 
   logout() {

@@ -30,13 +30,15 @@ export function createEngine(options) {
     }
   }
   /**
-   * Returns no promise for the engine to wait for. A listener that awaits a send would keep the client from catching up,
-   * and so the gate from opening.
+   * Keeps the engine from waiting for listeners. One that awaits a send would keep the client from catching up, and so
+   * the gate from opening. A loop over once() gets one timer tick to subscribe again, as in the plain client.
    * @type {import('../internal.js').Emit}
    */
   function emit(event, detail) {
+    const isAwaited = event === 'message' && options.isMessageAwaited();
     const listening = /** @type {Promise<unknown[]> | undefined} */ (options.emit(event, detail));
     if (event === 'message') listening?.then((errors) => errors.forEach(report));
+    if (isAwaited) return new Promise((done) => options.clock.set(() => done([]), 0));
   }
   /** @type {Engine} */
   const engine = new Engine({
