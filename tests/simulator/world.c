@@ -2,6 +2,7 @@
 #include "tests/simulator/impl.h"
 
 #include <assert.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -315,8 +316,33 @@ void sim_disk_wipe_at(sim *s, const char *store)
     sim_trace(s, "%s: has a new disk", n->name);
 }
 
+/* Secrets, such as those of invite links, come from libsodium and reach the rows, so they need a seed too. */
+static mesh_rand secrets;
+
+static uint32_t next_secret(void)
+{
+    return (uint32_t)mesh_rand_next(&secrets);
+}
+
+static void fill_secret(void *bytes, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        ((uint8_t *)bytes)[i] = (uint8_t)next_secret();
+    }
+}
+
+static void seed_secrets(uint64_t seed)
+{
+    static randombytes_implementation seeded = { .random = next_secret, .buf = fill_secret };
+    randombytes_set_implementation(&seeded);
+    int rc = sodium_init(); /* the first call consumes random bytes */
+    assert(rc >= 0);
+    secrets.state = seed;
+}
+
 sim *sim_new(sim_conf conf)
 {
+    seed_secrets(conf.seed);
     mesh_log_level(MESH_WARN); /* session log lines would drown out the trace */
     sim *s = mesh_alloc(sizeof *s);
     s->conf = conf;
