@@ -59,7 +59,7 @@ export class Delivery {
       const current = withoutExpired(entry, this.#context.expiry.now); // a slow listener may have delayed it
       const waits = !entry.notice && isDisplayed(entry) ? this.#context.emit('message', current) : undefined;
       if (waits) {
-        this.#hasAsyncListener = true;
+        this.#hasAsyncListener = !this.#context.detachesListeners;
         this.listening = Promise.resolve(waits);
         const errors = /** @type {unknown[] | undefined} */ (await this.listening);
         this.listening = undefined;

@@ -396,6 +396,8 @@ export interface EngineOptions {
   confirmedMs?: number;
   /** `cancel()` also drops a request that the server has refused for now, as in slow mode. */
   cancelsDelayed?: boolean;
+  /** `emit` only pauses, and never waits for a listener. Closing therefore does not stop the inbox. */
+  detachesListeners?: boolean;
   background?: Background;
 }
 /** How the outbox may send now. `early` is the time between `hello` and `welcome`. */

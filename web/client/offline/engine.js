@@ -48,6 +48,7 @@ export function createEngine(options) {
     broken: (error) => options.broken(error instanceof Damaged ? REOPEN : error),
     confirmedMs: CONFIRMED_MS,
     cancelsDelayed: true,
+    detachesListeners: true,
     background: new Background(options),
     parts: (context, engine) => ({
       gate: new Gate(context, options),
