@@ -7,8 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Listeners } from '../../web/client/listeners.js';
+import { padded } from '../../web/client/messages.js';
+import { MemoryRows } from '../../web/client/storage/memory.js';
 import { until } from '../lib/cluster.mjs';
-import { CLIENTS } from './lib/clients.mjs';
+import { CLIENTS, OFFLINE } from './lib/clients.mjs';
 import { Real } from './lib/real.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'parley-client-'));
@@ -82,6 +84,41 @@ for (const { name, Client } of CLIENTS)
     await reading;
     assert.deepEqual(got, written);
   });
+
+test('offline client: close() sends a reply to a message that once() took from the backlog', async (t) => {
+  const options = { file: join(folder, 'backlog.json') };
+  const [sender, first] = await Promise.all([enter('asks'), real.enter('answers', options, OFFLINE.Client)]);
+  await first.close();
+  const { chat } = await sender.send({ to: 'answers', body: 'question' });
+  await sender.close();
+  const reader = real.client('answers', options, OFFLINE.Client);
+  t.after(() => reader.close());
+  const question = reader.once('message');
+  await reader.connect();
+  await question;
+  const [{ seq }] = await Promise.all([reader.send({ chat, body: 'reply' }), reader.close()]);
+  assert.equal(seq, 2);
+});
+
+test('offline client: confirmed changes from before a crash are dropped without an event for each', async (t) => {
+  const rows = new MemoryRows();
+  const options = { storage: () => rows, prefetchChats: 0 };
+  const first = await real.enter('crashed', options, OFFLINE.Client);
+  const { chat, seq } = await first.send({ to: 'crashed', body: 'note' });
+  await until('the message is stored', () => first.pending.length === 0);
+  await first.close();
+  const change = { type: 'message.react', atMs: 1, fields: { chat, seq, reaction: 'x' }, sent: { chat, seq } };
+  const put = Array.from({ length: 40 }, (_, i) => [`r/${padded(i + 1)}`, { ...change, id: `c${i}`, n: i + 1 }]);
+  await rows.write({ put });
+
+  const client = real.client('crashed', options, OFFLINE.Client);
+  t.after(() => client.close());
+  let events = 0;
+  client.on('chats', () => events++);
+  await client.connect();
+  await until('the rows are deleted', async () => (await rows.range('r/', 'r0')).length === 0);
+  assert.ok(events < put.length, `${events} events`);
+});
 
 test('a message listener can send a question and await the reply', async () => {
   const [eve, bot] = await Promise.all([enter('eve'), enter('bot')]);

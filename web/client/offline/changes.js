@@ -20,6 +20,8 @@ export class Changes {
   #lastKept = 0;
   /** @type {Map<ConfirmedItem, unknown>} */
   #deadlines = new Map();
+  /** @type {WeakSet<ConfirmedItem>} */
+  #dropping = new WeakSet();
   #isLive = false; // deadlines run only while the client has caught up
 
   /** @param {import('../internal.js').OfflineContext} context */
@@ -67,6 +69,7 @@ export class Changes {
   update() {
     const { cache, clock, confirmed, confirmedMs } = this.#context;
     for (const item of confirmed.items) {
+      if (this.#dropping.has(item)) continue;
       if (cache.has(item.sent.chat, item.sent.seq)) this.#drop(item);
       else if (this.#isLive && !this.#deadlines.has(item))
         this.#deadlines.set(
@@ -82,17 +85,19 @@ export class Changes {
   }
 
   /** The cache has an entry before the storage does. @param {ConfirmedItem} item */
-  async #drop(item) {
-    const { cache, confirmed, messages, show } = this.#context;
-    await messages.serialize(async () => confirmed.drop(item));
-    cache.touch(item);
-    show();
+  #drop(item) {
+    const { confirmed, messages } = this.#context;
+    this.#dropping.add(item);
+    return messages.serialize(async () => confirmed.drop(item));
   }
 
   /** @param {ConfirmedItem} item */
   async #giveUp(item) {
+    const { cache, refetch, show } = this.#context;
     await this.#drop(item);
-    this.#context.refetch({ chat: item.fields.chat, seq: item.fields.seq });
+    cache.touch(item);
+    show();
+    refetch({ chat: item.fields.chat, seq: item.fields.seq });
   }
 
   /** @param {ConfirmedItem} item */
