@@ -36,16 +36,19 @@ for (const { name, Client } of CLIENTS) {
     for (const page of PAGES) expected.set(page, outline(await client.request('history', { chat, ...page })));
     for (const position of ['before', 'around'])
       expected.set({ [position]: 4, after: 0 }, outline(await client.request('history', { chat, [position]: 4 })));
-    async function compare() {
-      for (const [page, wanted] of expected)
+    async function compare(pages) {
+      for (const [page, wanted] of pages)
         assert.deepEqual({ page, ...outline(await client.history(chat, page)) }, { page, ...wanted });
     }
-    await compare();
+    await compare(expected);
 
     await client.close();
     isReachable = false;
     await client.connect();
     await until('the client is offline', () => client.connection.state === 'offline');
-    await compare();
+    // The device cannot know what lies beyond its copy, and must not return other messages instead.
+    await compare([...expected].filter(([{ before = 0, around = 0 }]) => before <= LAST + 1 && around <= LAST));
+    assert.deepEqual(outline(await client.history(chat, { before: LAST + 9, limit: 3 })), { seqs: [], hasMore: true });
+    await assert.rejects(client.history(chat, { around: LAST + 9, limit: 3 }), { name: 'offline' });
   });
 }

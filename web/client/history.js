@@ -48,10 +48,7 @@ export class History {
         if (!isOffline(error)) throw error;
       }
     }
-    const end = this.#context.cache.get(chat)?.head || Infinity;
-    const found = await (around
-      ? this.#around(chat, Math.min(around, end), limit)
-      : this.#range(chat, { before: before && Math.min(before, end + 1), after, limit }));
+    const found = await (around ? this.#around(chat, around, limit) : this.#range(chat, { before, after, limit }));
     return messagesOnly ? { ...found, messages: found.messages.filter(isMessage) } : found;
   }
 
