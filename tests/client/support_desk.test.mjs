@@ -207,6 +207,6 @@ test('asName is marked as an alias wherever it is repeated, and is the title of 
   await becomes(() => bob.chat(chat).last.quote?.senderAlias, true);
   await call('send', { chat, as: 'shop', forward: { chat, seq } });
   await becomes(() => bob.chat(chat).last.forwarded?.senderAlias, true);
-  const { title, peerAlias, last } = bob.chat(chat);
-  assert.deepEqual([title, peerAlias, last.senderAlias], ['Amy', true, undefined]);
+  await becomes(() => [bob.chat(chat).title, bob.chat(chat).peerAlias], ['Amy', true]);
+  assert.equal(bob.chat(chat).last.senderAlias, undefined);
 });

@@ -271,11 +271,11 @@ function applyPeer(chat, { sender, senderName, senderAlias, erased, byAdmin }, m
   // The entries of a direct chat may lack the other user's ID and name, so fetch the chat's summary if it has not
   // been loaded yet.
   if (chat.memberCount === 0 && chat.role !== 'none') chat.outdated = true;
-  // An alias is only a fallback for a user without a name.
-  const renames = senderName && (!senderAlias || chat.peerAlias || !chat.peerName);
-  if (sender !== chat.peer || !(erased || renames)) return;
-  chat.peerName = erased ? '' : (senderName ?? '');
-  chat.peerAlias = senderAlias;
+  if (sender !== chat.peer) return;
+  if (erased) chat.peerName = '';
+  else if (senderName && !senderAlias) Object.assign(chat, { peerName: senderName, peerAlias: false });
+  // A new alias becomes the title only if the user still has no name, which the summary reports.
+  else if (senderName && senderName !== chat.peerName && (chat.peerAlias || !chat.peerName)) chat.outdated = true;
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */

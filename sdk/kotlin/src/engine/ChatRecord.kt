@@ -196,10 +196,12 @@ internal class ChatRecord(
         }
         if (!isDirect || entry.sender == me || entry.byAdmin) return
         if (summary.peer.isEmpty()) patch("peer" to entry.sender)
-        // An alias is only a fallback for a user without a name.
-        val renames = !entry.senderAlias || summary.peerAlias || summary.peerName.isEmpty()
-        if (entry.sender == summary.peer && entry.senderName.isNotEmpty() && renames) {
-            patch("peer_name" to entry.senderName, "peer_alias" to entry.senderAlias)
+        if (entry.sender != summary.peer || entry.senderName.isEmpty()) return
+        if (!entry.senderAlias) {
+            patch("peer_name" to entry.senderName, "peer_alias" to false)
+        } else if (entry.senderName != summary.peerName && (summary.peerAlias || summary.peerName.isEmpty())) {
+            // A new alias becomes the title only if the user still has no name, which the summary reports.
+            outdate()
         }
     }
 

@@ -232,10 +232,12 @@ final class ChatRecord {
     }
     if (summary.kind != ChatKind.direct || sender == me || entry.byAdmin) return;
     if (summary.peer.isEmpty) patch({'peer': sender});
-    // An alias is only a fallback for a user without a name.
-    final renames = !entry.senderAlias || summary.peerAlias || summary.peerName.isEmpty;
-    if (sender == summary.peer && entry.senderName.isNotEmpty && renames) {
-      patch({'peer_name': entry.senderName, 'peer_alias': entry.senderAlias});
+    if (sender != summary.peer || entry.senderName.isEmpty) return;
+    if (!entry.senderAlias) {
+      patch({'peer_name': entry.senderName, 'peer_alias': false});
+    } else if (entry.senderName != summary.peerName && (summary.peerAlias || summary.peerName.isEmpty)) {
+      // A new alias becomes the title only if the user still has no name, which the summary reports.
+      outdate();
     }
   }
 

@@ -239,10 +239,12 @@ final class ChatRecord: Unique {
     if kind == .left ? sender == me : kind == .removed && entry.users.contains(me) { patch(["role": Role.none]) }
     guard summary.kind == .direct, sender != me, !entry.byAdmin else { return }
     if summary.peer.isEmpty { patch(["peer": sender]) }
-    // An alias is only a fallback for a user without a name.
-    let renames = !entry.senderAlias || summary.peerAlias || summary.peerName.isEmpty
-    if sender == summary.peer, !entry.senderName.isEmpty, renames {
-      patch(["peer_name": entry.senderName, "peer_alias": entry.senderAlias])
+    guard sender == summary.peer, !entry.senderName.isEmpty else { return }
+    if !entry.senderAlias {
+      patch(["peer_name": entry.senderName, "peer_alias": false])
+    } else if entry.senderName != summary.peerName, summary.peerAlias || summary.peerName.isEmpty {
+      // A new alias becomes the title only if the user still has no name, which the summary reports.
+      outdate()
     }
   }
 
