@@ -298,10 +298,11 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
         if (chat == NULL) {
             continue;
         }
-        set_slow(q, chat->user, answer->interrupted);
+        mesh_ms took = now.mono - (chat->due - STORE_WEBHOOKS_TIMEOUT_MS);
+        set_slow(q, chat->user, answer->interrupted || took >= STORE_WEBHOOKS_SLOW_MS);
         if (answer->ok) {
             recover(q);
-            note_answer(q, now.mono - (chat->due - STORE_WEBHOOKS_TIMEOUT_MS), now);
+            note_answer(q, took, now);
             mesh_stats_add(h->fsm->stats, STORE_M_HOOK_EVENTS, chat->events);
             move(q, chat, HOOK_TO_LOG, 0);
             chat->failures = 0;
@@ -383,7 +384,7 @@ static uint64_t user_of(const Mesh__HookJob *job)
     return mesh_suspects_id(job->n_entries > 0 ? job->entries[0]->sender : job->news[0]->user);
 }
 
-/* Returns true if the user's requests time out, and already occupy a quarter of the concurrency. With the half for
+/* Returns true if the user's requests are slow, and already occupy a quarter of the concurrency. With the half for
  * retries, that leaves a quarter for other users, however many chats this user writes to. */
 static bool exceeds_share(const store_webhooks *h, const hook_queue *q, uint64_t user)
 {

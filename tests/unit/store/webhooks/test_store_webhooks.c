@@ -445,7 +445,7 @@ static size_t collect_jobs(harness *r, const Mesh__Msg **jobs, size_t n)
     return n;
 }
 
-TEST(user_whose_events_time_out_in_many_chats_leaves_room_for_others)
+static void expect_room_for_others(bool times_out)
 {
     enum { CHATS = 60 };
     harness *r = fixture_with_webhook("message");
@@ -458,12 +458,17 @@ TEST(user_whose_events_time_out_in_many_chats_leaves_room_for_others)
     }
     size_t n = collect_jobs(r, jobs, 0), done = 0;
     assert_int_equal(n, concurrency); /* a user without timeouts has no limit */
-    while (done < concurrency) {
-        time_out(r, jobs[done++]);
+    fixture_sleep(r, times_out ? 0 : 2000);
+    for (; done < concurrency; done++) {
+        if (times_out) {
+            time_out(r, jobs[done]);
+        } else {
+            fixture_respond_webhook(r, jobs[done], true, "");
+        }
     }
     fixture_sleep(r, 2 * STORE_WEBHOOKS_BACKOFF_MS);
     n = collect_jobs(r, jobs, n);
-    assert_int_equal(ask_state(r)->refused, concurrency);
+    assert_int_equal(ask_state(r)->refused, times_out ? concurrency : 0);
     fixture_send_direct(r, "ann", "bob", "hi");
     const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_string_equal(job->hook_job->entries[0]->sender, "default/ann");
@@ -471,9 +476,19 @@ TEST(user_whose_events_time_out_in_many_chats_leaves_room_for_others)
     for (; done < n; n = collect_jobs(r, jobs, n)) {
         fixture_respond_webhook(r, jobs[done++], true, "");
     }
-    assert_int_equal(done, concurrency + CHATS);
+    assert_int_equal(done, (times_out ? concurrency : 0) + CHATS);
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
+}
+
+TEST(user_whose_events_time_out_in_many_chats_leaves_room_for_others)
+{
+    expect_room_for_others(true);
+}
+
+TEST(user_whose_events_are_slow_in_many_chats_leaves_room_for_others)
+{
+    expect_room_for_others(false);
 }
 
 /* After days of failures, only one request per hour probes the webhook, however many chats are waiting. */
