@@ -286,12 +286,13 @@ test('as_name names one message, and lists fall back to it for a member without 
     await send({ body: 'named', as_name: 'Alias 2' });
     const { seq } = await send({ stream: true, as_name: 'Alias 3' });
     await call(null, 'stream.append', { chat, as: 'desk', seq, index: 1, text: 'streamed' });
+    await send({ body: 'meanwhile', as_name: 'Alias 4' });
     await call(null, 'stream.finish', { chat, as: 'desk', seq });
     const { messages } = await call('bob', 'history', { chat });
     const names = messages.filter(({ kind }) => kind === 'text').map((message) => message.sender_name);
-    assert.deepEqual(names, ['Alias 1', undefined, 'Alias 2', 'Alias 3']);
+    assert.deepEqual(names, ['Alias 1', undefined, 'Alias 2', 'Alias 3', 'Alias 4']);
     const desk = (await call(null, 'members', { chat })).members.find(({ user }) => user === 'desk');
-    assert.deepEqual([desk.name, desk.alias], ['Alias 3', true]);
+    assert.deepEqual([desk.name, desk.alias], ['Alias 4', true]);
   }
 });
 

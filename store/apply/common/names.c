@@ -39,12 +39,11 @@ static void record_alias(store_fsm *fsm, store_chat *chat, store_member *member,
 void store_names_record_sender(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
 {
     store_member *member = store_chat_member(chat, entry->sender);
-    if (member != NULL && entry->sender_alias) {
-        record_alias(fsm, chat, member, entry->sender_name);
-        return;
-    }
     /* The end of a stream repeats the name of its start, which may be an alias. */
     bool repeats = fsm->level >= STORE_GROUP_LEVEL_V1_1 && entry->edited_ms == MESH_STREAM_FINAL_MS;
+    if (member != NULL && entry->sender_alias && !repeats) {
+        record_alias(fsm, chat, member, entry->sender_name);
+    }
     const char *name = repeats || store_names_is_alias(fsm) ? "" : entry->sender_name;
     if (member != NULL && member->name_version == 0 && name[0] != '\0' &&
         (member->name == NULL || strcmp(member->name, name) != 0)) {
