@@ -157,10 +157,11 @@ test('a patch after the end is stored, reported or rejected', async () => {
   const late = await app('stream.append', { ...piece, index: 2, metadata_patch: { tool: 2 } });
   assert.deepEqual([late.state, late.pieces, late.patch_ignored], ['stopped', 1, true]);
   const finish = () => app('stream.finish', { ...at, metadata_patch: { tool: null, cite: 1 } });
-  for (const request of [finish, finish, () => app('stream.append', piece)]) {
-    const { state, patch_ignored } = await request();
+  for (const _ of ['first', 'retry']) {
+    const { state, patch_ignored } = await finish();
     assert.deepEqual([state, patch_ignored], ['stopped', undefined]);
   }
+  assert.equal((await app('stream.append', piece)).patch_ignored, true);
   const { body, metadata, stream: state } = await stored(at);
   assert.deepEqual([body, metadata, state], ['a', { cite: 1 }, 'stopped']);
   await app('message.edit', { ...at, client_msg_id: 'later', metadata_only: true, metadata_patch: { cite: 2 } });
@@ -173,6 +174,9 @@ test('a patch after the end is stored, reported or rejected', async () => {
   const { name, message } = await app('stream.append', { ...finished.at, index: 2, metadata_patch: { tool: 3 } });
   assert.deepEqual([name, /message\.edit/.test(message)], ['conflict', true]);
   assert.equal((await stored(finished.at)).metadata, undefined);
+  await app('message.edit', { ...finished.at, client_msg_id: 'edit', metadata_only: true, metadata_patch: { a: 2 } });
+  const retry = await app('stream.finish', { ...finished.at, metadata_patch: { a: 1 } });
+  assert.deepEqual([retry.state, retry.patch_ignored], ['finished', true]);
 });
 
 test('a device that catches up gets the final text, whatever its features', async () => {

@@ -309,7 +309,7 @@ export interface StreamStatus {
   state?: StreamState;
   /** number of pieces stored */
   pieces?: number;
-  /** metadata_patch was not stored, because the stream had been stopped or interrupted */
+  /** this request did not apply its metadata_patch, because the stream had ended */
   patchIgnored?: boolean;
 }
 
@@ -622,7 +622,7 @@ export interface Message<M = Metadata> {
    * attachment is the new avatar, and `off` means that the avatar was removed.
    */
   name?: string;
-  /** set in entries of the kinds created and added */
+  /** in entries of the kinds created and added; absent for a group */
   chatKind?: ChatKind;
   /** position in the user's inbox; set only on pushed entries */
   inboxSeq?: number;

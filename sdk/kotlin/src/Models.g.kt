@@ -870,7 +870,7 @@ class StreamStatus(json: Json) : Model(json) {
     val state: StreamState get() = json.choice("state", StreamState.entries)
     /** number of pieces stored */
     val pieces: Long get() = json.long("pieces")
-    /** metadata_patch was not stored, because the stream had been stopped or interrupted */
+    /** this request did not apply its metadata_patch, because the stream had ended */
     val patchIgnored: Boolean get() = json.bool("patch_ignored")
 }
 
@@ -1542,7 +1542,7 @@ class Message(json: Json) : Model(json) {
      * an attachment is the new avatar, and `off` means that the avatar was removed.
      */
     val name: String get() = json.string("name")
-    /** set in entries of the kinds created and added */
+    /** in entries of the kinds created and added; absent for a group */
     val chatKind: ChatKind get() = json.choice("chat_kind", ChatKind.entries)
     /** position in the user's inbox; set only on pushed entries */
     val inboxSeq: Long get() = json.long("inbox_seq")

@@ -249,28 +249,31 @@ static mesh_fault apply_final_verdict(store_fsm *fsm, stream *s)
 
 /* ---- after the end ---- */
 
-/* Returns false for a request that loses nothing, such as the retry of a stored one. */
-static bool has_new_patch(store_fsm *fsm, const stream *s)
+/* As its own condition, a patch succeeds only if the metadata already has its values. */
+static bool would_patch(store_fsm *fsm, const stream *s)
 {
-    bool repeats = s->request->state == MESH__STREAM_STATE__STREAM_OPEN && s->request->index <= s->message->pieces;
-    if (repeats || s->request->metadata_patch[0] == '\0') {
-        return false;
-    }
-    /* As its own condition, a patch succeeds only if the metadata already has its values. */
     char *result = s->message->metadata, *patch = s->request->metadata_patch;
-    return store_metadata_patch_apply(fsm->arena, &result, patch, patch, SIZE_MAX) != FAULT_NONE;
+    return patch[0] != '\0' && store_metadata_patch_apply(fsm->arena, &result, patch, patch, SIZE_MAX) != FAULT_NONE;
 }
 
-/* A reader or a timeout can end a stream at any moment, so that is no error for the sender. The patch of its
- * `stream.finish` becomes an edit, but only the first one, because a retry must not undo a later edit. */
+/* A reader or a timeout can end a stream at any moment, and a request may be a retry, so neither is an error. The patch
+ * of `stream.finish` becomes an edit, but only the first one, because a retry must not undo a later edit. */
 static mesh_fault patch_ended(store_fsm *fsm, stream *s)
 {
-    if (s->request->state != MESH__STREAM_STATE__STREAM_OPEN && s->message->edited_ms == MESH_STREAM_FINAL_MS &&
-        !s->message->deleted && s->chat->epoch == 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2) {
-        return store_apply_change_patch(fsm, s->chat, s->by, s->message, s->request->metadata_patch, &s->end);
-    }
+    bool appends = s->request->state == MESH__STREAM_STATE__STREAM_OPEN;
     s->patch_ignored = true;
-    return s->message->stream == MESH__STREAM_STATE__STREAM_FINISHED ? FAULT_CONFLICT : FAULT_NONE;
+    if (s->chat->epoch != 0) {
+        return FAULT_NONE; /* an error would start a purge, which replicas of release 1.1 would not start */
+    }
+    if (appends) {
+        bool is_new = s->request->index > s->message->pieces;
+        return is_new && s->message->stream == MESH__STREAM_STATE__STREAM_FINISHED ? FAULT_CONFLICT : FAULT_NONE;
+    }
+    if (s->message->edited_ms != MESH_STREAM_FINAL_MS || s->message->deleted || fsm->level < STORE_GROUP_LEVEL_V1_2) {
+        return FAULT_NONE;
+    }
+    s->patch_ignored = false;
+    return store_apply_change_patch(fsm, s->chat, s->by, s->message, s->request->metadata_patch, &s->end);
 }
 
 /* ---- the request ---- */
@@ -324,7 +327,7 @@ static mesh_fault authorize(store_fsm *fsm, const stream *s)
 static mesh_fault perform(store_fsm *fsm, stream *s)
 {
     if (!mesh_stream_entry_is_open(s->message)) {
-        return has_new_patch(fsm, s) ? patch_ended(fsm, s) : FAULT_NONE;
+        return would_patch(fsm, s) ? patch_ended(fsm, s) : FAULT_NONE;
     }
     if (s->request->state == MESH__STREAM_STATE__STREAM_OPEN) {
         return store_stream_can_end(fsm, s->message) ? append(fsm, s) : FAULT_BUSY;

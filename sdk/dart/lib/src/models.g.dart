@@ -716,7 +716,7 @@ final class StreamStatus extends Model {
   StreamState get state => readEnum(json['state'], StreamState.values);
   /// number of pieces stored
   int get pieces => json['pieces'] as int? ?? 0;
-  /// metadata_patch was not stored, because the stream had been stopped or interrupted
+  /// this request did not apply its metadata_patch, because the stream had ended
   bool get patchIgnored => json['patch_ignored'] as bool? ?? false;
 }
 
@@ -1176,7 +1176,7 @@ final class Message extends Model {
   /// For the kinds created, added and renamed: the chat's name. A `renamed` entry also reports avatar changes: an
   /// attachment is the new avatar, and `off` means that the avatar was removed.
   String get name => json['name'] as String? ?? '';
-  /// set in entries of the kinds created and added
+  /// in entries of the kinds created and added; absent for a group
   ChatKind get chatKind => readEnum(json['chat_kind'], ChatKind.values);
   /// position in the user's inbox; set only on pushed entries
   int get inboxSeq => json['inbox_seq'] as int? ?? 0;

@@ -632,7 +632,7 @@ class Message(TypedDict, total=False):
     name: str
     """For the kinds created, added and renamed: the chat's name. A `renamed` entry also reports avatar changes: an attachment is the new avatar, and `off` means that the avatar was removed."""
     chat_kind: Literal["group", "direct"]
-    """Set in entries of the kinds created and added."""
+    """In entries of the kinds created and added; absent for a group."""
     inbox_seq: int
     """Position in the user's inbox; set only on pushed entries."""
     era: str
@@ -2208,7 +2208,7 @@ class StreamStatus(TypedDict, total=False):
     pieces: int
     """Number of pieces stored."""
     patch_ignored: bool
-    """metadata_patch was not stored, because the stream had been stopped or interrupted."""
+    """This request did not apply its metadata_patch, because the stream had ended."""
 
 
 class StreamFinishArguments(TypedDict, total=False):

@@ -839,7 +839,7 @@ public struct StreamStatus: ParleyModel {
   public var state: StreamState { json.get("state", or: .fallback) }
   /// number of pieces stored
   public var pieces: Int { json.get("pieces", or: 0) }
-  /// metadata_patch was not stored, because the stream had been stopped or interrupted
+  /// this request did not apply its metadata_patch, because the stream had ended
   public var patchIgnored: Bool { json.get("patch_ignored", or: false) }
 }
 
@@ -1361,7 +1361,7 @@ public struct Message: ParleyModel {
   /// For the kinds created, added and renamed: the chat's name. A `renamed` entry also reports avatar changes: an
   /// attachment is the new avatar, and `off` means that the avatar was removed.
   public var name: String { json.get("name", or: "") }
-  /// set in entries of the kinds created and added
+  /// in entries of the kinds created and added; absent for a group
   public var chatKind: ChatKind { json.get("chat_kind", or: .fallback) }
   /// position in the user's inbox; set only on pushed entries
   public var inboxSeq: Int { json.get("inbox_seq", or: 0) }
