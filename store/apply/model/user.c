@@ -52,6 +52,7 @@ static void user_free(store_user *user)
     store_revoked_tokens_free(user);
     free(user->tail);
     free(user->erasing);
+    free(user->queued_steps);
     free(user->name);
     free(user->id);
     free(user);
@@ -159,6 +160,11 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     user->seen_ms = row->seen_ms;
     user->hidden_from_ms = row->hidden_from_ms;
     user->hidden_until_ms = row->hidden_until_ms;
+    user->scan_steps = row->scan_steps;
+    user->n_queued_steps = row->n_queued_steps;
+    if (row->n_queued_steps > 0) {
+        user->queued_steps = mesh_memdup(row->queued_steps, row->n_queued_steps * sizeof *row->queued_steps);
+    }
     user->n_rules = row->n_rule_days;
     if (row->n_rule_days > STORE_USER_RULES || row->n_rule_until_ms != row->n_rule_days ||
         (row->n_rule_from_ms != 0 && row->n_rule_from_ms != row->n_rule_days)) {
@@ -314,6 +320,9 @@ void store_user_save(const store_user *user, store_rows *rows)
     row.seen_ms = user->seen_ms;
     row.hidden_from_ms = user->hidden_from_ms;
     row.hidden_until_ms = user->hidden_until_ms;
+    row.scan_steps = user->scan_steps;
+    row.queued_steps = user->queued_steps;
+    row.n_queued_steps = user->n_queued_steps;
     row.n_rule_days = row.n_rule_until_ms = row.n_rule_from_ms = user->n_rules;
     row.rule_days = (uint32_t *)(uintptr_t)user->rule_days;
     row.rule_until_ms = (uint64_t *)(uintptr_t)user->rule_until_ms;

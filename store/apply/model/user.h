@@ -25,6 +25,9 @@
 #define STORE_USER_INVITED_MAX 4000
 /* maximum distinct chat retention periods tracked per inbox; see store/apply/user/inbox_retention.h */
 #define STORE_USER_RULES 4
+/* Maximum scans of a user's chats that are protected from duplicate notices. Danger: this value affects how log entries
+ * are applied. */
+#define STORE_USER_SCANS 256
 #define STORE_USER_BLOCKS_MAX 10000 /* maximum users ever blocked by one user; more fail with FAULT_INVALID */
 /* Limits on current contacts, and on current plus removed ones. Removed contacts are kept so that devices learn of the
  * removal. Exceeding either limit fails with FAULT_INVALID. */
@@ -132,6 +135,9 @@ typedef struct store_user {
     uint32_t rule_days[STORE_USER_RULES];
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
+    uint64_t scan_steps; /* these three are described in UserRow */
+    uint64_t *queued_steps;
+    size_t n_queued_steps;
     store_erasing *erasing; /* NULL if the user was never erased; see store/apply/user/erase.h */
     /* Inbox entries up to this position need no push notification, because the user was active on a device that has
      * since been deleted. */

@@ -1,10 +1,14 @@
 /* Sends an update to each of a user's chats: a read receipt, a delivery receipt, the user's setting for hiding read
  * receipts, the user's new name, changed keys, or a ban. One Raft log entry handles one batch of chats. It then queues
  * a notice in the outbox, addressed to the same user, and that notice starts the next batch. The outbox is durable, so
- * the scan resumes after any crash. */
+ * the scan resumes after any crash.
+ *
+ * The outbox can deliver that notice twice. Each copy would continue the scan to its end, and under overload the copies
+ * would multiply. From STORE_GROUP_LEVEL_V1_2 on, the user's row therefore lists the steps that have yet to run. */
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
@@ -70,11 +74,37 @@ static uint64_t estimate_work(const store_user *user, const Mesh__Sweep *sweep)
            mesh_min(chats, sweep->upto - sweep->from) * STORE_WORK_NOTICE;
 }
 
-static void queue_continuation(store_fsm *fsm, const store_user *user, const Mesh__Sweep *sweep, char *after)
+/* Returns the number for a new step, or 0 if the step cannot be recorded. */
+static uint64_t record_step(store_fsm *fsm, store_user *user)
+{
+    if (fsm->level < STORE_GROUP_LEVEL_V1_2 || user->is_placeholder || user->n_queued_steps >= STORE_USER_SCANS) {
+        return 0;
+    }
+    user->queued_steps = mesh_realloc(user->queued_steps, (user->n_queued_steps + 1) * sizeof *user->queued_steps);
+    user->queued_steps[user->n_queued_steps++] = ++user->scan_steps;
+    store_user_save(user, fsm->rows);
+    return user->scan_steps;
+}
+
+/* Returns false if the step has already run. */
+static bool take_step(store_fsm *fsm, store_user *user, uint64_t step)
+{
+    for (size_t i = 0; i < user->n_queued_steps; i++) {
+        if (user->queued_steps[i] == step) {
+            user->queued_steps[i] = user->queued_steps[--user->n_queued_steps];
+            store_user_save(user, fsm->rows);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void queue_continuation(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, char *after)
 {
     Mesh__Sweep rest = *sweep;
     Mesh__Marks marks = MESH__MARKS__INIT;
     rest.after = after;
+    rest.step = record_step(fsm, user);
     marks.to = user->id;
     marks.sweep = &rest;
     store_notice_enqueue(fsm, &marks);
@@ -85,6 +115,9 @@ static void queue_continuation(store_fsm *fsm, const store_user *user, const Mes
 
 void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
 {
+    if (sweep->step != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2 && !take_step(fsm, user, sweep->step)) {
+        return;
+    }
     char chat[STORE_KEY_MAX + 1]; /* the last chat examined */
     size_t notified = 0, rows = 0;
     uint64_t prepaid_until = store_fsm_work(fsm) + (uint64_t)STORE_SCAN_CHATS * STORE_WORK_NOTICE;

@@ -115,6 +115,35 @@ TEST(read_all_resumes_after_a_restart)
     pair_destroy(c.p);
 }
 
+/* Returns the number of deliveries that a change of bob's name takes. */
+static unsigned rename_bob(const cast *c, char *name, unsigned lost_confirmations)
+{
+    Mesh__Profile profile = MESH__PROFILE__INIT;
+    MESH_MSG(msg, PROFILE, profile, &profile);
+    msg.key = profile.user = fixture_qualify(c->bobs, c->bob);
+    profile.name = name;
+    c->p->deliveries = 0;
+    c->p->lost = lost_confirmations;
+    ASSERT_KIND(fixture_call(c->bobs, &msg), DONE);
+    pair_settle(c->p);
+    return c->p->deliveries;
+}
+
+TEST(repeated_delivery_does_not_fork_a_scan)
+{
+    enum { LOST = 6 };
+    cast c = cast_new();
+    for (unsigned i = 0; i < STORE_SCAN_CHATS * 9 / 2; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "u%u", i);
+        fixture_send_direct(pair_of(c.p, fixture_direct(c.anns, name, c.bob)), name, c.bob, "hello");
+    }
+    pair_settle(c.p);
+    unsigned needed = rename_bob(&c, (char[]){ "Bob" }, 0);
+    assert_int_equal(rename_bob(&c, (char[]){ "Robert" }, LOST), needed + LOST);
+    pair_destroy(c.p);
+}
+
 /* Changes bob's name, with a limit of one token. */
 static Mesh__Msg *paid_write(const cast *c)
 {
