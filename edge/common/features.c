@@ -11,11 +11,18 @@ static const struct feature {
     unsigned bits;  /* what a client enables by listing the name; 0 if only the server announces it */
     uint32_t level; /* the cluster level from which `welcome` lists the name */
 } table[] = {
-    { "state", EDGE_FEATURE_STATE, 0 },       { "edits", EDGE_FEATURE_EDITS, 0 },
-    { "requests", EDGE_FEATURE_REQUESTS, 0 }, { "channels", EDGE_FEATURE_CHANNELS | EDGE_FEATURE_EDITS, 0 },
-    { "events", EDGE_FEATURE_EVENTS, 0 },     { "streams", EDGE_FEATURE_STREAMS | EDGE_FEATURE_EDITS, 0 },
-    { "previews", EDGE_FEATURE_PREVIEWS, 0 }, { "backlog", EDGE_FEATURE_BACKLOG, 0 },
-    { "deflate", EDGE_FEATURE_DEFLATE, 0 },   { "pipelining", 0, STORE_GROUP_LEVEL_V1_1 }, /* `predecessor` in `send` */
+    /* clang-format off */
+    { "state", EDGE_FEATURE_STATE, 0 },
+    { "edits", EDGE_FEATURE_EDITS, 0 },
+    { "requests", EDGE_FEATURE_REQUESTS, 0 },
+    { "channels", EDGE_FEATURE_CHANNELS | EDGE_FEATURE_EDITS, 0 },
+    { "events", EDGE_FEATURE_EVENTS, 0 },
+    { "streams", EDGE_FEATURE_STREAMS | EDGE_FEATURE_EDITS, 0 },
+    { "previews", EDGE_FEATURE_PREVIEWS, 0 },
+    { "backlog", EDGE_FEATURE_BACKLOG, 0 },
+    { "deflate", EDGE_FEATURE_DEFLATE, 0 },
+    { "pipelining", 0, STORE_GROUP_LEVEL_V1_1 },
+    /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)
 
