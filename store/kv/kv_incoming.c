@@ -136,7 +136,10 @@ mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slic
         }
         leveldb_writebatch_put(in->group, (const char *)key.data, key.size, (const char *)value.data, value.size);
     }
-    leveldb_writebatch_put(in->group, (const char *)note_key, sizeof note_key, (const char *)note.data, note.size);
+    /* Without the note, each table has its own key range, and LevelDB moves it between levels without rewriting it. */
+    if (store_omap_compare(note, mesh_buf_slice(&in->note)) != 0) {
+        leveldb_writebatch_put(in->group, (const char *)note_key, sizeof note_key, (const char *)note.data, note.size);
+    }
     mesh_err err = write_group(in);
     if (err == MESH_OK) {
         keep(&in->note, note);
