@@ -1,16 +1,30 @@
 // Runs the model and its tool for one reply. Yields the text, and metadata patches for the page to render.
 import { search } from './articles.mjs';
+import { BUDGET_MIN, fit, shorten, sizeOf } from './budget.mjs';
 
 /**
  * @typedef {{id: string, type: string, function: {name: string, arguments: string}}} ToolCall
- * @typedef {{role: string, content: string, tool_calls?: ToolCall[], tool_call_id?: string}} Turn
+ * @typedef {{role: string, content: string, reasoning_content?: string, tool_calls?: ToolCall[], tool_call_id?: string}} Turn
  * @typedef {{messages: Turn[], tools: object[], tool_choice?: string}} Request
- * @typedef {(request: Request, signal: AbortSignal) => AsyncIterable<string | ToolCall>} Model
+ * @typedef {object} Part One step of a model's reply.
+ * @property {string} [text]
+ * @property {string} [reasoning]
+ * @property {boolean} [sendBack] The model needs this reasoning again with the results of its tool calls.
+ * @property {boolean} [retract] The text so far was reasoning.
+ * @property {ToolCall} [call]
+ * @typedef {(request: Request, signal: AbortSignal) => AsyncIterable<Part>} Model
  * @typedef {{title: string, url: string}} Source
- * @typedef {{search?: {query: string, done: boolean}, sources?: Source[], failed?: boolean}} ReplyMetadata
+ * @typedef {{reasoning?: string, search?: {query: string, done: boolean}, sources?: Source[], failed?: boolean}} ReplyMetadata
+ * @typedef {string | {metadataPatch: ReplyMetadata} | typeof START_OVER} Piece
  */
 
-const ROUNDS_MAX = 5; // requests to the model per reply
+/** Asks for a new, empty message, because a stream cannot take text back. */
+export const START_OVER = Symbol('start over');
+
+const ROUNDS_MAX = 5; // turns of the model per reply
+const HISTORY_BYTES = 32_000; // about 8,000 tokens
+const REASONING_BYTES = 3000; // a message's metadata holds 8,192 bytes
+const REASONING_MS = 500; // minimum interval between updates, each of which repeats the whole reasoning
 const QUERY_MAX = 100;
 const PROMPT = `You are the assistant of Nimbus, a hosting service. Search the help center for questions about Nimbus.
 Answer in Markdown. After a statement from an article, add that article's "citation" unchanged.`;
@@ -43,37 +57,111 @@ async function* runTool(call, site, sources) {
   return found;
 }
 
+/** Servers have no common error for a full context, so this includes every rejected request. */
+const mayBeTooLong = ({ status, message }) =>
+  [400, 413, 422].includes(status) || /context|length|tokens|too (long|large)/i.test(message);
+
+/** Shows the model's reasoning in the reply's metadata. */
+class Reasoning {
+  #text = '';
+  #shown = '';
+  #shownAt = 0;
+
+  /** @param {string} text */
+  *add(text) {
+    this.#text += text;
+    if (Date.now() - this.#shownAt >= REASONING_MS) yield* this.flush();
+  }
+
+  *flush() {
+    if (this.#text === this.#shown || !this.#text.trim()) return;
+    [this.#shown, this.#shownAt] = [this.#text, Date.now()];
+    const printable = this.#text.replace(/(?!\n)[\p{Cc}\p{Cs}]/gu, ' ').trim();
+    yield { metadataPatch: { reasoning: shorten(printable, REASONING_BYTES) } };
+  }
+}
+
+/** The requests to the model for one reply. */
+class Conversation {
+  /** @type {Turn[]} The tool calls and results of this reply. */
+  steps = [];
+  #budget = HISTORY_BYTES;
+  #reasoning = new Reasoning();
+
+  /** @param {Model} model @param {Turn[]} history @param {AbortSignal} signal */
+  constructor(model, history, signal) {
+    this.model = model;
+    this.history = history;
+    this.signal = signal;
+  }
+
+  /** Halves the history until the model accepts it, because no API tells its context size. @param {boolean} isLast */
+  async *#request(isLast) {
+    const tools = [{ type: 'function', function: SEARCH }];
+    for (let hasStarted = false; ; ) {
+      const history = fit(this.history, this.#budget);
+      const messages = [{ role: 'system', content: PROMPT }, ...history, ...this.steps];
+      try {
+        for await (const part of this.model(
+          { messages, tools, tool_choice: isLast ? 'none' : undefined },
+          this.signal,
+        )) {
+          hasStarted ||= Boolean(part.text || part.reasoning);
+          yield part;
+        }
+        return;
+      } catch (error) {
+        this.#budget = sizeOf(history) / 2;
+        if (hasStarted || this.#budget < BUDGET_MIN || !mayBeTooLong(error)) throw error;
+      }
+    }
+  }
+
+  /** Streams and returns the model's next turn. @param {boolean} isLast @returns {AsyncGenerator<Piece, Turn>} */
+  async *nextTurn(isLast) {
+    /** @type {Turn} */
+    const turn = { role: 'assistant', content: '', tool_calls: [] };
+    for await (const { text, reasoning, sendBack, retract, call } of this.#request(isLast)) {
+      if (sendBack) turn.reasoning_content = (turn.reasoning_content ?? '') + reasoning;
+      if (reasoning) yield* this.#reasoning.add(reasoning);
+      if (call) turn.tool_calls.push(call);
+      if (text) {
+        turn.content += text;
+        yield* this.#reasoning.flush();
+        yield text;
+      }
+      if (retract) {
+        turn.content = '';
+        yield START_OVER;
+        yield* this.steps.filter((step) => step.tool_calls && step.content).map(({ content }) => `${content}\n\n`);
+      }
+    }
+    yield* this.#reasoning.flush();
+    return turn;
+  }
+}
+
 /**
  * @param {Model} model
  * @param {string} site The origin of the help center.
  * @param {Turn[]} history
  * @param {AbortSignal} signal Aborts when the user stops the reply.
- * @returns {AsyncGenerator<string | {metadataPatch: ReplyMetadata}>}
+ * @returns {AsyncGenerator<Piece>}
  */
 export async function* answer(model, site, history, signal) {
-  const messages = [{ role: 'system', content: PROMPT }, ...history];
-  const tools = [{ type: 'function', function: SEARCH }];
+  const conversation = new Conversation(model, history, signal);
   const sources = [];
   try {
     for (let round = 1; round <= ROUNDS_MAX; round++) {
-      const turn = { role: 'assistant', content: '', tool_calls: [] };
-      const request = { messages, tools, tool_choice: round === ROUNDS_MAX ? 'none' : undefined };
-      for await (const part of model(request, signal)) {
-        if (typeof part === 'string') {
-          turn.content += part;
-          yield part;
-        } else turn.tool_calls.push(part);
-      }
+      const turn = yield* conversation.nextTurn(round === ROUNDS_MAX);
       if (turn.tool_calls.length === 0 && turn.content) return;
       if (turn.tool_calls.length === 0) break;
       if (turn.content) yield '\n\n';
-      messages.push(turn);
-      for (const call of turn.tool_calls)
-        messages.push({
-          role: 'tool',
-          tool_call_id: call.id,
-          content: JSON.stringify(yield* runTool(call, site, sources)),
-        });
+      conversation.steps.push(turn);
+      for (const call of turn.tool_calls) {
+        const content = JSON.stringify(yield* runTool(call, site, sources));
+        conversation.steps.push({ role: 'tool', tool_call_id: call.id, content });
+      }
     }
     throw new Error('it gave no answer');
   } catch (error) {

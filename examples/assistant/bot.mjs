@@ -1,10 +1,11 @@
 // Ensures that the last question of each chat has a reply. The chat's history is the bot's only state, so a new
 // question, a repeated webhook, a regeneration and a restart all run the same code.
+import { START_OVER } from './answer.mjs';
 
 /** @typedef {import('./answer.mjs').Turn} Turn */
 
 export const BOT = 'app'; // the default user of an API key
-const HISTORY_MAX = 40; // messages that the model receives
+const HISTORY_MAX = 40; // messages that are read; answer.mjs limits their size
 const RETRY_MS = 5000;
 const RETRIES = 3;
 
@@ -61,19 +62,62 @@ export class Bot {
     return messages;
   }
 
-  /** @param {string} chat @param {string} user */
-  async #reply(chat, user) {
+  /** Deletes unfinished replies, and returns the other messages. @param {string} chat @param {string} user */
+  async #cleanHistory(chat, user) {
     const history = await this.#history(chat, user);
     for (const { seq } of history.filter((message) => !isComplete(message)))
       await this.#parley.call('message.delete', { chat, seq });
-    const kept = history.filter(isComplete).sort((a, b) => position(a) - position(b));
-    const question = kept.at(-1);
+    return history.filter(isComplete).sort((a, b) => position(a) - position(b));
+  }
+
+  /** @param {string} chat @param {string} user */
+  async #reply(chat, user) {
+    const history = await this.#cleanHistory(chat, user);
+    const question = history.at(-1);
     if (!question || question.sender === BOT) return;
-    await this.#parley.stream(
-      { chat, clientMsgId: `re-${question.seq}`, contentType: 'text/markdown', metadata: { question: question.seq } },
-      (signal) => this.#answer(turnsOf(kept), signal),
-      { restart: true }, // skips the IDs of the deleted replies
-    );
+    const stop = new AbortController();
+    const pieces = this.#answer(turnsOf(history), stop.signal);
+    const message = {
+      chat,
+      clientMsgId: `re-${question.seq}`,
+      contentType: 'text/markdown',
+      metadata: { question: question.seq },
+    };
+    const patches = {};
+    try {
+      for (let startsOver = true; startsOver; ) startsOver = await this.#stream(message, user, pieces, patches);
+    } finally {
+      stop.abort();
+    }
+  }
+
+  /**
+   * Streams one message. Returns true if the answer starts over, which deletes that message.
+   * @param {{chat: string}} message
+   * @param {string} user
+   * @param {AsyncIterator<import('./answer.mjs').Piece>} pieces Stays open for the next message.
+   * @param {object} patches Collects the metadata patches for the next message.
+   */
+  async #stream(message, user, pieces, patches) {
+    let startsOver = false;
+    const discard = () => this.#cleanHistory(message.chat, user);
+    async function* untilStartOver() {
+      if (Object.keys(patches).length > 0) yield { metadataPatch: patches };
+      for (let next = await pieces.next(); !next.done; next = await pieces.next()) {
+        if (next.value === START_OVER) {
+          startsOver = true;
+          await discard();
+          return;
+        }
+        if (typeof next.value === 'object') Object.assign(patches, next.value.metadataPatch);
+        yield next.value;
+      }
+    }
+    // `restart` skips the IDs of the deleted replies.
+    await this.#parley.stream(message, untilStartOver, { restart: true }).catch((error) => {
+      if (!startsOver || error.name !== 'not_found') throw error;
+    });
+    return startsOver;
   }
 }
 

@@ -1,5 +1,6 @@
 // A streaming client for the Chat Completions API of OpenAI and compatible servers.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { normalize } from './deltas.mjs';
 
 const ATTEMPTS = 3;
 const WAIT_MAX_S = 20;
@@ -12,31 +13,33 @@ async function post(url, init) {
     const { status, headers } = response;
     const reason = (await response.text()).slice(0, 500);
     if (attempt === ATTEMPTS || (status !== 429 && status < 500))
-      throw new Error(`${url}: status ${status}: ${reason}`);
+      throw Object.assign(new Error(`${url}: status ${status}: ${reason}`), { status });
     const waitS = Number(headers.get('retry-after')) || attempt;
     await sleep(1000 * Math.min(waitS, WAIT_MAX_S), undefined, { signal: init.signal });
   }
 }
 
-/** Yields the data of each server-sent event. A network chunk can end inside a line or a character. */
-async function* events(body) {
+/** A network chunk can end inside a line or a character. */
+async function* linesOf(body) {
   const decoder = new TextDecoder();
-  const dataOf = (lines) => lines.flatMap((line) => /^data: *(\S.*)/s.exec(line.trimEnd())?.[1] ?? []);
   let rest = '';
   for await (const bytes of body) {
     const lines = (rest + decoder.decode(bytes, { stream: true })).split('\n');
     rest = lines.pop();
-    yield* dataOf(lines);
+    yield* lines;
   }
-  yield* dataOf([rest]);
+  yield rest;
 }
 
-/** Adds a fragment to its tool call. Some servers send whole calls without an index. */
-function addFragment(calls, { index = undefined, function: part = undefined, ...rest }) {
-  index ??= calls.length - (rest.id ? 0 : 1);
-  calls[index] ??= { id: `call_${index}`, type: 'function', ...rest, function: { name: '', arguments: '' } };
-  calls[index].function.name ||= part?.name;
-  calls[index].function.arguments += part?.arguments ?? '';
+/** Yields each server-sent event. Some versions of llama.cpp name the field `error` instead of `data`. */
+async function* eventsOf(body) {
+  let type = 'message';
+  for await (const line of linesOf(body)) {
+    const [, field, data] = /^(event|data|error): *(\S.*)/s.exec(line.trimEnd()) ?? [];
+    if (field === 'event') type = data;
+    else if (field) yield { type: field === 'error' ? field : type, data };
+    else if (!line.trim()) type = 'message';
+  }
 }
 
 /**
@@ -48,24 +51,9 @@ function addFragment(calls, { index = undefined, function: part = undefined, ...
 export function openAiModel(baseUrl, model, key) {
   const url = baseUrl.replace(/(\/chat\/completions)?\/*$/, '/chat/completions');
   const headers = { 'Content-Type': 'application/json', ...(key && { Authorization: `Bearer ${key}` }) };
+  const habits = {};
   return async function* (request, signal) {
     const { body } = await post(url, { headers, signal, body: JSON.stringify({ ...request, model, stream: true }) });
-    const calls = [];
-    let isComplete = false;
-    for await (const data of events(body)) {
-      if (data === '[DONE]') {
-        isComplete = true;
-        break;
-      }
-      const { error, choices } = JSON.parse(data);
-      if (error) throw new Error(error.message ?? error);
-      const { delta, finish_reason: reason } = choices?.[0] ?? {};
-      if (delta?.content) yield delta.content;
-      for (const fragment of delta?.tool_calls ?? []) addFragment(calls, fragment);
-      if (reason === 'length' || reason === 'content_filter') throw new Error(`finish_reason is ${reason}`);
-      isComplete ||= Boolean(reason);
-    }
-    if (!isComplete) throw new Error(`${url} did not send a complete event stream`);
-    yield* calls.filter(Boolean);
+    yield* normalize(eventsOf(body), habits);
   };
 }

@@ -8,16 +8,13 @@ const NOTHING = 'I am a **scripted model**, and only know the help center. Ask m
 export async function* scriptedModel({ messages }, signal) {
   const { role, content } = messages.at(-1);
   if (role === 'user') {
-    yield {
-      id: 'call_1',
-      type: 'function',
-      function: { name: 'search_help', arguments: JSON.stringify({ query: content }) },
-    };
+    const search = { name: 'search_help', arguments: JSON.stringify({ query: content }) };
+    yield { call: { id: 'call_1', type: 'function', function: search } };
     return;
   }
   const recite = ({ title, text, citation }) => `## ${title}\n\n${text} ${citation}`;
   for (const word of (JSON.parse(content).map(recite).join('\n\n') || NOTHING).split(/(?= )/)) {
-    yield word;
+    yield { text: word };
     await sleep(WORD_MS, undefined, { signal });
   }
 }

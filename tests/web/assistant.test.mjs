@@ -213,6 +213,62 @@ test("the endpoint's temporary errors are retried, and others are logged and off
   await button(ann, 'Regenerate').waitFor();
 });
 
+test('reasoning is shown apart from the answer, and returns to the model only with its tool call', async () => {
+  const first = await newChat('Why?');
+  await first.delta({ content: null, reasoning_content: 'Let me <b>see</b>.' });
+  await ann.getByText('Let me <b>see</b>.').waitFor();
+  await ann.getByText('Thinking…').waitFor();
+  assert.deepEqual(await findings(ann), []);
+  await first.delta({ tool_calls: [{ function: { name: 'search_help', arguments: '{"query":"dns"}' } }] });
+  await first.end('', 'tool_calls');
+  const second = await nextRequest();
+  assert.equal(second.body.messages[2].reasoning_content, 'Let me <b>see</b>.');
+  await second.delta({ content: [{ type: 'text', text: `<think>${'"\u0001很'.repeat(9000)} Found it.` }] });
+  await second.end('</think>\n\nBecause.');
+  await shows(ann, 'Why?', 'Because.');
+  await ann.getByText('Found it.').waitFor({ state: 'hidden' });
+  await ann.getByText('Reasoning', { exact: true }).click();
+  await ann.getByText('Found it.').waitFor();
+  const third = await ask(ann, 'Sure?');
+  assert.deepEqual(third.turns, ['Why?', 'Because.', 'Sure?']);
+  await third.end('Yes.');
+  await shows(ann, 'Why?', 'Because.', 'Sure?', 'Yes.');
+});
+
+test('reasoning without an opening tag is taken back, and the rest of the reply remains', async () => {
+  const first = await newChat('Plans?');
+  await first.say('One moment.');
+  await first.delta({ tool_calls: [{ function: { name: 'search_help', arguments: '{"query":"plans"}' } }] });
+  await first.end('', 'tool_calls');
+  const second = await nextRequest();
+  await second.say('Hmm, which?');
+  await ann.getByText('Hmm, which?').waitFor();
+  await second.end('</think>Pro.');
+  await button(ann, 'Regenerate').waitFor();
+  const bodies = await ann.locator('.bubble:visible .body').allTextContents();
+  assert.match(bodies.join('|'), /^Plans\?\|One moment\.\s*Pro\.$/);
+  await ann.getByRole('link', { name: '1. Plans and pricing' }).waitFor();
+  assert.equal(await ann.textContent('.reasoning p'), 'Hmm, which?');
+  await (await ask(ann, 'Thanks')).end('Welcome.'); // a reply without the tag ends the habit
+  await ann.getByText('Welcome.').first().waitFor();
+});
+
+test('a paste that exceeds the context is shortened, and so is the history after it', async () => {
+  async function answerInSmallContext(request, text) {
+    while (Buffer.byteLength(JSON.stringify(request.body.messages)) > 3000) {
+      request.fail(400, 'Bad request');
+      request = await nextRequest();
+    }
+    await request.end(text);
+    await ann.locator('.body', { hasText: text }).waitFor();
+    return request.turns.join('|');
+  }
+  const first = await newChat(`My log: ${'错误 '.repeat(6000)}What failed?`);
+  assert.ok(Buffer.byteLength(first.turns[0]) <= 32000);
+  assert.match(await answerInSmallContext(first, 'The disk.'), /^My log: [^\ufffd]+omitted[^\ufffd]+What failed\?$/);
+  assert.match(await answerInSmallContext(await ask(ann, 'Fix?'), 'Replace it.'), /failed\?\|The disk\.\|Fix\?$/);
+});
+
 test('a bot that is killed in mid-reply replaces that reply, and repeats no other', async () => {
   await (await newChat('Still there?')).say('Half');
   await shows(ann, 'Still there?', 'Half');

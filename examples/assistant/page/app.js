@@ -30,12 +30,12 @@ function onClick(button, action) {
 }
 
 /**
- * Renders the tool's status, the sources and the buttons below a reply.
+ * Renders the reasoning, the tool's status, the sources and the buttons below a reply.
  * @param {import('@parley/client').Message<ReplyMetadata>} message
  * @param {Element} [previous]
  */
 function renderExtra(message, previous) {
-  const { sender, seq, stream, metadata: { search, sources = [], failed } = {} } = message;
+  const { sender, seq, stream, metadata: { reasoning = '', search, sources = [], failed } = {} } = message;
   if (sender !== bot) return undefined; // users can set metadata too
   const node = previous ?? document.importNode(document.querySelector('template').content.firstElementChild, true);
   const isSearching = stream === 'open' && search?.done === false;
@@ -44,6 +44,7 @@ function renderExtra(message, previous) {
   node.querySelector('.search').textContent = search
     ? `${isSearching ? 'Searching' : 'Searched'} for “${search.query}”`
     : '';
+  renderReasoning(node.querySelector('details'), reasoning, Boolean(reasoning) && stream === 'open' && !message.body);
   node.querySelector('ol').replaceChildren(...sources.map(renderSource));
   node.querySelector('.failed').toggleAttribute('hidden', !failed);
   const [copy, regenerate] = node.querySelectorAll('button');
@@ -54,6 +55,18 @@ function renderExtra(message, previous) {
   regenerate.hidden = stream === 'open';
   onClick(regenerate, () => api('regenerate', { chat: chat.chat, seq }));
   return node;
+}
+
+/**
+ * The reasoning is open until the answer starts, unless the reader toggles it.
+ * @param {HTMLDetailsElement} details @param {string} text @param {boolean} isThinking
+ */
+function renderReasoning(details, text, isThinking) {
+  const [summary, paragraph] = details.children;
+  const title = isThinking ? 'Thinking…' : 'Reasoning';
+  details.hidden = !text;
+  if (summary.textContent !== title) [summary.textContent, details.open] = [title, isThinking];
+  if (paragraph.textContent !== text) paragraph.textContent = text;
 }
 
 /** @param {import('../answer.mjs').Source} source @param {number} index */

@@ -1,0 +1,129 @@
+// Tests how examples/assistant reads the streams of OpenAI-compatible servers, and how it limits the history.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { after, before, test } from 'node:test';
+import { BUDGET_MIN, fit, sizeOf } from '../../examples/assistant/budget.mjs';
+import { openAiModel } from '../../examples/assistant/openai.mjs';
+
+let stream = '';
+const mock = createServer((_, response) => response.end(stream));
+before(() => once(mock.listen(0, '127.0.0.1'), 'listening'));
+after(() => {
+  mock.close();
+  mock.closeAllConnections();
+});
+
+const newModel = () => openAiModel(`http://127.0.0.1:${mock.address().port}/v1`, 'mock');
+const eventOf = (delta) => (typeof delta === 'string' ? delta : `data: ${JSON.stringify({ choices: [{ delta }] })}`);
+
+/** Returns what the model makes of these deltas. A string is sent as a raw event. */
+async function read(deltas, model = newModel()) {
+  stream = [...deltas, 'data: [DONE]'].map((delta) => `${eventOf(delta)}\n\n`).join('');
+  const reply = { text: '', reasoning: '', calls: [], retracted: false };
+  for await (const { text = '', reasoning = '', call, retract } of model({ messages: [], tools: [] })) {
+    reply.text = retract ? '' : reply.text + text;
+    reply.reasoning += reasoning;
+    reply.retracted ||= Boolean(retract);
+    if (call) reply.calls.push(call);
+  }
+  return reply;
+}
+const split = (text, size) => text.match(new RegExp(`.{1,${size}}`, 'gs')).map((content) => ({ content }));
+
+test('reasoning is read from each field that servers use, and content from strings and blocks', async () => {
+  const { text, reasoning } = await read([
+    { role: 'assistant', content: null, tool_calls: null, reasoning_content: 'a' },
+    { reasoning: 'b' },
+    { reasoning: 'c', reasoning_content: 'c' },
+    {
+      content: [
+        { type: 'thinking', thinking: [{ type: 'text', text: 'd' }] },
+        { type: 'text', text: '\n1' },
+      ],
+    },
+    'event: ping\ndata: alive',
+    null,
+    { content: [{ type: 'image_url', image_url: {} }, '2', null] },
+    { content: '3' },
+  ]);
+  assert.deepEqual([reasoning, text], ['abcd', '123']);
+});
+
+test('think tags are found wherever the pieces end', async () => {
+  for (const [content, reasoning, text = content] of [
+    ['\n<think>a < b</think>\n\nYes <', 'a < b', 'Yes <'],
+    ['a < b</think>\n\nYes', 'a < b', 'Yes'],
+    ['</think>Yes', '', 'Yes'],
+    ['<think>a</think> <think>b</think>Yes', 'ab', 'Yes'],
+    ['<think>unfinished</th', 'unfinished</th', ''],
+    ['<think>a</think>End with </think>.', 'a', 'End with </think>.'],
+    ['End with `</think>`.', ''],
+    ['Use <think> and </think>.', ''],
+    ['<thing> </thin', ''],
+  ])
+    for (const size of [1, 3, 5, 100]) {
+      const reply = await read(split(content, size));
+      assert.deepEqual([reply.reasoning, reply.text], [reasoning, text], `${content} in pieces of ${size}`);
+    }
+});
+
+test('only the first reply without an opening tag shows its reasoning as text', async () => {
+  const model = newModel();
+  const replies = [];
+  for (const content of ['Hmm</think>One', 'Hmm</think>Two', 'Three'])
+    replies.push(await read(split(content, 2), model));
+  assert.deepEqual(
+    replies.map(({ text, retracted }) => `${text} ${retracted}`),
+    ['One true', 'Two false', 'Three false'],
+  );
+});
+
+test('two tool calls stay apart, whatever their index and ID are', async () => {
+  const part = (index, id, name, json) => ({ tool_calls: [{ index, id, function: { name, arguments: json } }] });
+  const [a, b, none] = ['{"q":"a"}', '{"q":"b"}', undefined];
+  for (const [form, deltas] of Object.entries({
+    'one index': [part(0, 'x', 'f', a), part(0, 'y', 'f', b)],
+    'one index and one ID': [part(0, 'x', 'f', a), part(0, 'x', 'f', b)],
+    'neither index nor ID': [part(none, none, 'f', a), part(null, null, 'f', ''), part(none, '', null, b)],
+    'one name': [part(0, 'x', 'f', a), part(0, none, none, b)],
+    'interleaved by ID': [part(0, 'x', 'f'), part(0, 'y', 'f'), part(0, 'x', '', a), part(none, 'y', '', b)],
+    'interleaved by index': [part(1, 'x', 'f'), part(2, 'y', 'f'), part(1, none, '', a), part(2, none, '', b)],
+    'a repeated name': [part(0, 'x', 'f', '{"q":'), part(0, 'x', 'f', '"a"}'), part(0, 'x', 'f'), part(1, 'y', 'f', b)],
+    'an ID per fragment': [part(0, 'x', 'f', '{"q":'), part(0, 'z', '', '"a"}'), part(1, 'y', 'f', b)],
+    'parsed arguments': [part(0, 'x', 'f', { q: 'a' }), part(0, 'y', 'f', { q: 'b' })],
+  })) {
+    const { calls } = await read(deltas);
+    assert.deepEqual(
+      calls.map((call) => call.function.name + call.function.arguments),
+      [`f${a}`, `f${b}`],
+      form,
+    );
+    assert.ok(calls[0].id && calls[1].id && calls[0].id !== calls[1].id, form);
+  }
+});
+
+test('an error inside the stream fails the reply', async () => {
+  for (const event of [
+    'data: {"error":{"message":"No memory"}}',
+    'data: {"error":"No memory","choices":[{"delta":{},"error":null}]}',
+    'data: {"object":"error","message":"No memory"}',
+    'data: {"choices":[{"error":{"message":"No memory"}}]}',
+    'event: error\ndata: No memory',
+    'error: {"message":"No memory"}',
+  ])
+    await assert.rejects(read([{ content: 'A' }, event]), /No memory/, event);
+});
+
+test('the history fits every budget, starts with the user and ends with the question', () => {
+  const contents = ['Hi', '🎉'.repeat(3000), 'x'.repeat(90000), 'Long.', `${'很'.repeat(700)} Why?`];
+  const turns = contents.map((content, i) => ({ role: i % 2 ? 'assistant' : 'user', content }));
+  for (let budget = BUDGET_MIN; budget < 120000; budget *= 1.3) {
+    const kept = fit(turns, budget);
+    assert.ok(sizeOf(kept) <= budget);
+    assert.equal(kept[0].role, 'user');
+    assert.match(kept.at(-1).content, /^很.*Why\?$/s);
+    assert.doesNotMatch(JSON.stringify(kept), /\ufffd/);
+  }
+  assert.deepEqual(fit(turns, sizeOf(turns)), turns);
+});
