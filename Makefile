@@ -161,15 +161,11 @@ build/web/index.html: $(shell find web -name node_modules -prune -o -name build 
     $(wildcard scripts/web/*)
 	@scripts/web/page.sh
 
-build/web-bundled/index.html: tests/web/bundle.mjs build/web/index.html
-	$(call show,GEN) node $< $(@D) || { rm -f $@; exit 1; }
-
 build-unit: $(UNIT)
 build-simulation: $(SIMULATION)
 build-random: $(RANDOM_T)
 build-live build-http build-web build-client build-sdk: $(B)/parley page
 build-live: libparley
-build-web: build/web-bundled/index.html
 build-push: $(B)/parley $(B)/tests/push/stand
 
 # ---- tests: they run under ASan and UBSan unless MODE is set on the command line ----
@@ -228,7 +224,7 @@ driver-%: always
 
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, bare Debian, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
-LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-web long-random long-fuzz long-bench \
+LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz long-bench \
     long-upgrade long-dist long-docs long-helm long-openapi long-debian12 long-debian13
 check-long:
 	$(MAKE) -j1 -k $(LONG)
@@ -261,10 +257,6 @@ long-valgrind:
 long-tests:
 	FULL_SIZE=1 NODE_JOBS=1 scripts/test.sh asan build/asan long/stream_failover \
 	    $$(git grep -lE 'lib/size.mjs|test_sized' tests/unit tests/simulation '*.test.mjs')
-
-# The browser tests again, with the web app's modules in separate files, as it ships.
-long-web:
-	UNBUNDLED=1 $(MAKE) web
 
 # The long tests with real processes mostly wait, so the random tests run at the same time.
 long-random: check-build

@@ -3,14 +3,13 @@
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
+import { BUNDLE_OPTIONS, eagerModules, SHARED } from './bundling.mjs';
 
 const ENTRY = 'app/elements/script.js';
 const TEXTS = 'app/texts/en.js';
 const ARABIC = 'app/texts/ar.js';
 const ICONS = 'lib/icons.js';
 const PLACEHOLDER = JSON.stringify('??');
-/** These libraries are large, so the script shares the web app's files. */
-const SHARED = ['lib/emoji.js', 'lib/markdown.js', 'client/encryption/libraries.js'];
 
 const [packages, out] = process.argv.slice(2).map((path) => realpathSync(path));
 const esbuild = createRequire(`${packages}/`)('esbuild');
@@ -26,16 +25,11 @@ const pathOf = (/** @type {string} */ file) => JSON.stringify(join(out, file));
  */
 const bundle = (external, options) =>
   esbuild.build({
+    ...BUNDLE_OPTIONS,
     entryPoints: { index: ENTRY },
     absWorkingDir: out,
     outdir: 'ui',
     external: external.map((file) => `./${file}`),
-    bundle: true,
-    splitting: true,
-    format: 'esm',
-    minify: true,
-    charset: 'utf8',
-    ignoreAnnotations: true, // `sideEffects` in the repository's package.json describes only the SDK
     ...options,
   });
 
@@ -46,10 +40,7 @@ const { outputFiles, metafile } = await bundle([...SHARED, TEXTS, ARABIC, ICONS]
 });
 const code = outputFiles.map(({ text }) => text).join('\n');
 const words = wordsOf(code);
-const eager = new Set([ENTRY]);
-for (const file of eager)
-  for (const { path, kind, external } of metafile.inputs[file].imports)
-    if (kind === 'import-statement' && !external) eager.add(path);
+const eager = eagerModules(metafile, ENTRY);
 
 const isEager = ({ path }) => Object.keys(metafile.outputs[relative(out, path)].inputs).some((file) => eager.has(file));
 const eagerWords = wordsOf(outputFiles.map((file) => (isEager(file) ? file.text : '')).join('\n'));

@@ -1,4 +1,4 @@
-// Adds the libraries, icons and styles to the built web app, and writes its preload list. page.sh runs it.
+// Adds the libraries, icons and styles to the built web app. page.sh runs it.
 // usage: node page-libraries.mjs PACKAGES_DIRECTORY OUTPUT_DIRECTORY
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -58,43 +58,6 @@ async function addEncryption() {
   writeFileSync(join(folder, `${wasm}+gzip`), gzipSync(bytes));
 }
 
-/**
- * Adds preload links for the modules that main.js imports statically, so that the browser fetches them in parallel.
- * Modules that are loaded with import() are not preloaded.
- */
-async function addPreloads() {
-  const { metafile } = await esbuild.build({
-    entryPoints: ['app/main.js'],
-    absWorkingDir: out,
-    bundle: true,
-    format: 'esm',
-    write: false,
-    metafile: true,
-    logLevel: 'error',
-  });
-  const eager = new Set(['app/main.js']);
-  for (const file of eager)
-    for (const { path, kind } of metafile.inputs[file].imports) if (kind === 'import-statement') eager.add(path);
-  const links = [...eager].sort().map((file) => `  <link rel="modulepreload" href="${file}">\n`);
-  const page = read(out, 'index.html').replace(/^ *<script type="module"/m, (script) => links.join('') + script);
-  writeFileSync(join(out, 'index.html'), page);
-}
-
-const COMMENTS = /^ *\/\*\*.*?\*\/|\/\*\* @[^\n]*?\*\/ ?|(?:^ *|(?<=[;,{(]) )\/\/ [^\n]*/gms;
-const compile = async (code) => (await esbuild.transform(code, { minifyWhitespace: true })).code;
-
-/** Blanks a module's comments. The line numbers in stack traces still match the source. */
-async function removeComments(file) {
-  const source = read(out, file);
-  const code = source.replace(COMMENTS, (comment) => comment.replace(/.+/g, ''));
-  if ((await compile(code)) !== (await compile(source)))
-    throw new Error(`${file}: a string contains text that looks like a comment; escape one of its slashes`);
-  writeFileSync(join(out, file), code);
-}
-
-const files = readdirSync(out, { recursive: true, encoding: 'utf8' });
-await Promise.all(files.filter((file) => /^(app|client)\/.*\.js$/.test(file)).map(removeComments));
 mkdirSync(join(out, 'lib'), { recursive: true });
 await addLibraries();
 await addEncryption();
-await addPreloads();

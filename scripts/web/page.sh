@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the web app into build/web, from where edges serve it. It copies web/app/ and web/client/ without bundling, and adds
-# the libraries pinned in web/app/package-lock.json. `make` runs this script. Only the first run needs the network.
+# Builds the web app into build/web, from where edges serve it. It bundles web/app/ and web/client/ with the libraries
+# pinned in web/app/package-lock.json. `make` runs this script. Only the first run needs the network.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 packages=build/page
@@ -38,19 +38,23 @@ cp "$packages/node_modules/lit-html/LICENSE" "$new/lit/LICENSE.txt"
 
 node scripts/web/page-libraries.mjs "$packages" "$new"
 node scripts/web/page-elements.mjs "$packages" "$new"
+node scripts/web/page-app.mjs "$packages" "$new"
+rm -r "$new"/lit/{*.js,directives} "$new"/lib/{icons,styles}.js # the bundles contain them
 
 # After a rollback, release 0.1.0 may load this directory. It accepts 256 files, and skips the precompressed ones. It has
 # neither the elements' script nor encrypted chats.
 gzip -9 --no-name --suffix +gzip "$new"/ui/*.js "$new"/client/encryption/{libraries,worker,device/*}.js
-rm "$new"/app/elements/script.js "$new"/client/storage/{file,pid_file}.js # for the bundle, and for Node
+rm "$new"/client/storage/{file,pid_file}.js # for Node
 find "$new"/{app,client} \( -name '*.d.ts' -o -name '*.md' -o -name 'node*.js' -o -name package.json \) -delete
 find "$new/app" -name '*.css' -printf 'app/%P\n' | while read -r file; do
     grep -qF "$file" "$new/index.html" || rm "$new/$file" # lib/styles.js contains it
 done
+find "$new" -type d -empty -delete
 
 # Prepend the manifest for the offline cache (a version, and the hash of each file) to the service worker. It omits the
-# precompressed files, which the app loads only for encrypted chats.
-mapfile -t kept < <(cd "$new" && find app client lib lit -regextype egrep -regex '.*\.(js|json|css|svg|png)' | sort)
+# libraries for encrypted chats, and the entry points for tests.
+mapfile -t kept < <(cd "$new" && find app lib -regextype egrep \
+    -regex '.*(-[A-Z0-9]{8}\.js|\.css|\.png|\.svg)|app/(boot|main)\.js|lib/(emoji|markdown)\.js' | sort)
 node - "$new" index.html icon.svg manifest.webmanifest "${kept[@]}" <<'END'
 const { createHash } = require('node:crypto');
 const { readFileSync, writeFileSync } = require('node:fs');

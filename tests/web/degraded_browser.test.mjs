@@ -14,12 +14,12 @@ test('a failed script load causes one reload, and then shows an error', async ()
   const context = await browser.newContext({ serviceWorkers: 'block' });
   const page = await context.newPage();
   const address = `${base}/#token=${token('ann', 'Ann')}`;
-  await page.route('**/client/codec.js', (route) => route.abort(), { times: 1 });
+  await page.route('**/app/chunk-*.js', (route) => route.abort(), { times: 1 });
   await page.goto(address);
   await online(page);
   assert.equal(await page.locator('#late').count(), 0);
 
-  await page.route('**/client/codec.js', (route) => route.abort());
+  await page.route('**/app/chunk-*.js', (route) => route.abort());
   await page.goto('about:blank');
   // Counts page loads. One load can request the script twice: for its preload link, and again for the import.
   let loads = 0;
@@ -28,7 +28,7 @@ test('a failed script load causes one reload, and then shows an error', async ()
   await until('the page has reloaded', () => loads === 2);
   const button = page.getByRole('button', { name: 'Reload' });
   await page.locator('#late', { hasText: 'Couldn’t load the app.' }).waitFor();
-  await page.unroute('**/client/codec.js');
+  await page.unroute('**/app/chunk-*.js');
   await button.click();
   await online(page);
   await context.close();

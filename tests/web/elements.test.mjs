@@ -151,21 +151,20 @@ test("typing works in more chats than a connection keeps open, and runs none of 
   });
   await see('#a .body', 'in keys');
   await run(async () => {
-    const { openChat } = await import('/client/open_chats.js');
-    window.releases = Array.from({ length: 8 }, (_, i) => openChat(own, `g:other${i}`, 1000));
+    for (let i = 0; i < 8; i++) add(`other${i}`, { client: own, chat: await group(`other ${i}`) });
   });
+  await see('#other7 .body', 'in other 7');
   for (const key of ['/', 'ArrowLeft', 'Escape']) await page.press('#a #text', key);
-  await run(() => releases.map((release) => release()));
   assert.deepEqual(await run(() => keys), ['Escape']);
 });
 
-test('a client without encryption is not offered it, and keeps the users that its hooks watch', async () => {
-  await run(async () => {
-    const { watchUsers } = await import('/client/watched_users.js');
+test('a client without encryption is not offered it, and keeps the users that other elements watch', async () => {
+  await run(() => {
     own.watch = (users) => (window.watched = users);
-    watchUsers(own, ['cid']);
-    add('a', { client: own, peer: 'bea' });
+    add('b', { client: own, peer: 'cid' });
   });
+  await until('the first peer is watched', () => run(() => window.watched?.includes('cid')));
+  await run(() => void add('a', { client: own, peer: 'bea' }));
   await page.click('#a #chat-menu');
   await see('#a #popup', 'Search');
   assert.doesNotMatch(await page.textContent('#a #popup'), /encryption/);

@@ -101,7 +101,7 @@ test('encrypted chats', async (t) => {
     await say(ann, 'in the clear');
     await openChat(bob, 'Ann');
     await exchange(bob, 'so it is', ann);
-    assert.doesNotMatch(requests.join(), /\.wasm|encryption\/(libraries|worker|ui)\.js/);
+    assert.doesNotMatch(requests.join(), /\.wasm|encryption\/(libraries|worker)\.js|app\/ui-/);
     assert.equal(await bob.getByText(/recovery key|locked|Not encrypted/).count(), 0);
   });
 

@@ -11,10 +11,9 @@ export const problems = [];
 
 /** Runs in the page. `own` and `peer` are the clients of Abe and Bea, and `add()` inserts an element. */
 async function setUp(tokens) {
-  const { Client } = await import('/client/index.js');
-  const ui = await import('/app/elements/index.js');
+  const ui = await import('/ui/index.js');
   const connect = async (user) => {
-    const client = new Client({ url: location.origin, user, token: () => tokens[user], file: null });
+    const client = new ui.Client({ url: location.origin, user, token: () => tokens[user], file: null });
     await client.connect();
     await client.live();
     return client;

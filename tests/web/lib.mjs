@@ -1,9 +1,10 @@
 // Fixtures for the browser tests. Starts one `parley serve` and one Chromium per test file, and provides helpers that
 // log users in and drive the UI. The PARLEY environment variable selects the server binary.
+//
+// Code in a page can import the app's modules that EXPOSED in scripts/web/page-app.mjs lists, such as /app/model.js.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { resolve } from 'node:path';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
 import { LONG_MS, parley, tempDir, until } from '../lib/cluster.mjs';
@@ -52,7 +53,7 @@ export async function call(credential, type, fields) {
 
 /**
  * Logs a user in, in a new browser context, and waits until the app is online. `prepare` runs before the app loads.
- * The service worker downloads the whole app a second time, so it is blocked unless `options` allows it.
+ * The service worker downloads all parts of the app, so it is blocked unless `options` allows it.
  */
 export async function login(user, name, options = {}, prepare = async () => {}) {
   const context = await browser.newContext({ serviceWorkers: 'block', ...options });
@@ -172,13 +173,8 @@ export async function pick(page, ...items) {
   for (const name of items) await item('menuitem', name).or(item('menuitemcheckbox', name)).click();
 }
 
-// These files test how the app loads, or import parts of it. The others use the copy of bundle.mjs, unless
-// UNBUNDLED is set, as in `make check-long`.
-const isUnbundled =
-  process.env.UNBUNDLED || /\/(degraded_browser|elements\w*|embedding|engines|offline)\.test/.test(process.argv[1]);
-
 before(async () => {
-  server = await startServer({ data, settings: isUnbundled ? {} : { EDGE_WEB_DIR: resolve('build/web-bundled') } });
+  server = await startServer({ data });
   server.child.stderr.pipe(process.stderr); // puts the server's log next to a failure in the test output
   base = server.url;
   browser = await chromium.launch({

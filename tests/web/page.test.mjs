@@ -342,6 +342,7 @@ test('the first load stays within its budget', async () => {
   const { page, context } = await login('lightweight', 'Light', {}, (fresh) =>
     fresh.on('response', (response) => sizes.push(Number(response.headers()['content-length']))),
   );
+  assert.ok(sizes.length <= 20, `${sizes.length} requests`);
   await startChat(page, 'lightweight');
   await say(page, 'hello');
   await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor();

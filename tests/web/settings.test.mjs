@@ -89,7 +89,7 @@ test('the settings and the look', async (t) => {
     assert.doesNotMatch((await page.locator('#root, .frame').allTextContents()).join(), /[‹›×\u2190-\u2bff]/);
     const masks = await page.$$eval('.icon', (all) => all.map((one) => getComputedStyle(one).maskImage));
     assert.ok(masks.length > 5 && masks.every((mask) => mask.startsWith('url("data:image/svg+xml')));
-    assert.doesNotMatch(readFileSync('build/web/index.html', 'utf8'), /settings\/screen\.js/, 'the screen is lazy');
+    assert.doesNotMatch(readFileSync('build/web/index.html', 'utf8'), /app\/screen-/, 'the screen is lazy');
   });
 
   await t.test('one notice says that the app is offline, and the settings still work', async () => {

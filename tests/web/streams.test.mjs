@@ -54,7 +54,7 @@ test('Markdown loads on demand, renders while it streams, and loses its markup i
   const bot = await connectBot(t, context);
   await bot.send({ to: 'bea', body: '# **Plain**' });
   await openChat(page, '# Plain');
-  assert.doesNotMatch(requests.join(), /document\.js/);
+  assert.doesNotMatch(requests.join(), /app\/document-/);
 
   const pieces = startStream(bot, { to: 'bea', contentType: 'text/markdown; charset=utf-8' });
   pieces.write(`### Plans\n[Prices](${base}/prices) ![Chart](${base}/chart.png) **so f`);

@@ -95,11 +95,16 @@ async function start(login) {
     .catch(() => {}); // Ignore a failed registration: service workers need HTTPS or localhost.
 }
 
-model.dom.add(document);
-document.adoptedStyleSheets = [styles()]; // the shell uses the same controls as the elements
-await setTranslations(selectLanguage([browserStorage.getItem('language') ?? '', ...navigator.languages]));
-Object.assign(document.documentElement, { lang: language, dir: direction });
-const { login, problem } = await findLogin();
-if (login) start(login);
-else showForm(start, { problem });
-addEventListener('hashchange', () => /^#(token|code)=/.test(location.hash) && location.reload());
+async function main() {
+  model.dom.add(document);
+  document.adoptedStyleSheets = [styles()]; // the shell uses the same controls as the elements
+  await setTranslations(selectLanguage([browserStorage.getItem('language') ?? '', ...navigator.languages]));
+  Object.assign(document.documentElement, { lang: language, dir: direction });
+  const { login, problem } = await findLogin();
+  if (login) start(login);
+  else showForm(start, { problem });
+  addEventListener('hashchange', () => /^#(token|code)=/.test(location.hash) && location.reload());
+}
+
+// Do not await this. In the bundle, the lazy parts import this module, so they would wait for each other.
+main();

@@ -1,0 +1,27 @@
+// What the bundles of the web app (page-app.mjs) and of the elements (page-elements.mjs) have in common.
+
+/** These libraries are large, so both bundles load them from the same files. */
+export const SHARED = ['lib/emoji.js', 'lib/markdown.js', 'client/encryption/libraries.js'];
+
+/** Options of esbuild. */
+export const BUNDLE_OPTIONS = {
+  bundle: true,
+  splitting: true,
+  format: 'esm',
+  minify: true,
+  charset: 'utf8',
+  ignoreAnnotations: true, // `sideEffects` in the repository's package.json describes only the SDK
+};
+
+/**
+ * Returns the modules that load with an entry point, as opposed to those that wait for an import().
+ * @param {{inputs: Record<string, {imports: {path: string, kind: string, external?: boolean}[]}>}} metafile
+ * @param {string} entry
+ */
+export function eagerModules(metafile, entry) {
+  const eager = new Set([entry]);
+  for (const file of eager)
+    for (const { path, kind, external } of metafile.inputs[file].imports)
+      if (kind === 'import-statement' && !external) eager.add(path);
+  return eager;
+}
