@@ -5,6 +5,7 @@
 #include <string.h>
 #include <utf8proc.h>
 
+#define RULES 1u /* raise this with any change to the tables or rules below, so that search indexes are rebuilt */
 #define DECOMPOSED_MAX 32 /* code points; the longest decomposition in Unicode has 18 */
 /* Sorting moves a combining mark by at most this many positions. This is the limit for stream-safe text in UAX #15. */
 #define REORDER_MAX 30
@@ -69,6 +70,13 @@ static int compare_variant(const void *key, const void *element)
 
 #define LOOK_UP(point, table, compare)                                                                                 \
     bsearch(&(point), table, sizeof(table) / sizeof *(table), sizeof *(table), compare)
+
+uint32_t mesh_text_fold_version(void)
+{
+    char *rest;
+    unsigned long major = strtoul(utf8proc_unicode_version(), &rest, 10), minor = strtoul(rest + 1, NULL, 10);
+    return RULES << 16 | (uint32_t)(major << 8 | minor);
+}
 
 int32_t mesh_text_fold_next(mesh_slice text, size_t *at)
 {
@@ -186,6 +194,11 @@ bool mesh_text_fold_is_separator(int32_t point)
     return is_in(point, "ZPC") && utf8proc_category(point) != UTF8PROC_CATEGORY_CN;
 }
 
+bool mesh_text_fold_is_unspaced(int32_t point)
+{
+    return LOOK_UP(point, NO_SPACES, compare_range) != NULL;
+}
+
 static size_t script_of(int32_t point)
 {
     size_t script = 0;
@@ -206,5 +219,5 @@ bool mesh_text_fold_is_boundary(int32_t before, int32_t after)
         return !is_ascii_alphanumeric(before) || !is_ascii_alphanumeric(after);
     }
     return !is_in(before, "LNM") || !is_in(after, "LNM") || script_of(before) != script_of(after) ||
-           LOOK_UP(before, NO_SPACES, compare_range) != NULL || LOOK_UP(after, NO_SPACES, compare_range) != NULL;
+           mesh_text_fold_is_unspaced(before) || mesh_text_fold_is_unspaced(after);
 }

@@ -1,7 +1,7 @@
 /* Handler for `search`. The store runs a search as a history read with a filter. It scans only a few entries per
  * read, so that a search does not delay other requests for long. The edge sends these reads one after another. It
- * responds when the page is full, when it has sent EDGE_SEARCH_READS_MAX reads, or when the user's search rate limit
- * is reached. The response has a cursor to continue from.
+ * responds when the page is full, when the reads have scanned EDGE_SEARCH_ENTRIES_MAX entries, or when the user's
+ * search rate limit is reached. The response has a cursor to continue from.
  *
  * A search of all chats follows the order of the user's chat list. A cursor has the form "INBOX_SEQ.BEFORE.CHAT":
  * - The search continues in the chat CHAT, with the entries whose seq is below BEFORE. CHAT is empty if the search
@@ -25,10 +25,15 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/id.h"
+#include "mesh/num.h"
 #include "mesh/version.h"
 
-#define EDGE_SEARCH_QUERY_MAX 256 /* bytes */
-#define EDGE_SEARCH_READS_MAX 40  /* store reads per request */
+#define EDGE_SEARCH_QUERY_MAX 256    /* bytes */
+#define EDGE_SEARCH_ENTRIES_MAX 5120 /* entries per request, without the blocks that the search index rules out */
+#define READ_ENTRIES 128             /* the most that a store scans in one read */
+#define READ_ENTRIES_MIN 32 /* a read counts as at least this many entries, which limits the reads per request */
+#define BLOCKS_PER_ENTRY 2  /* skipping this many blocks costs as much as scanning one entry */
+#define LIST_CHATS 40       /* chats per read of the user's chat list */
 #define LIMIT_DEFAULT 20
 #define STATE_BYTES 32768 /* a page ends early when its messages exceed about this size */
 #define HASH_DIGITS ((size_t)8)
@@ -98,7 +103,7 @@ static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
     list.before = state->inbox_seq;
     list.moved_since = state->second_pass ? state->head : 0;
     list.after = state->last_chat;
-    list.limit = EDGE_SEARCH_READS_MAX;
+    list.limit = LIST_CHATS;
     if (state->n_chats > 0) {
         key = history.chat = state->chats[0]->chat;
         history.before = state->before;
@@ -232,6 +237,20 @@ static bool is_skipped(const Mesh__SearchState *state, const Mesh__Fault *fault)
     return state->all_chats && state->n_chats > 0 && (fault->code == FAULT_NOT_FOUND || fault->code == FAULT_DENIED);
 }
 
+/* Counts a finished read towards the request's limit, and charges for it. Anything but a page is a full read. */
+static void count_read(const edge_ctx *ctx, Mesh__SearchState *state, const Mesh__Msg *response)
+{
+    const Mesh__Page *page = response->body_case == MESH__MSG__BODY_PAGE ? response->page : NULL;
+    uint64_t entries =
+        READ_ENTRIES - (page != NULL ? mesh_min(page->unused_entries, READ_ENTRIES - READ_ENTRIES_MIN) : 0);
+    uint64_t work = mesh_min(entries + (page != NULL ? page->skipped_blocks / BLOCKS_PER_ENTRY : 0), READ_ENTRIES);
+    state->scanned += (uint32_t)entries;
+    if (state->reads > 1) {
+        edge_rate_user_charge_search(ctx->turn, ctx->core, ctx->session,
+                                     (int64_t)work * EDGE_TOKEN_BUCKET_REQUEST / READ_ENTRIES);
+    }
+}
+
 static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     ProtobufCMessage *message;
@@ -240,6 +259,7 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
         return true;
     }
     Mesh__SearchState *state = (Mesh__SearchState *)message;
+    count_read(ctx, state, response);
     if (response->body_case == MESH__MSG__BODY_PAGE) {
         take_page(ctx, state, response->page);
     } else if (response->body_case == MESH__MSG__BODY_USER_CHAT_PAGE) {
@@ -261,8 +281,9 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
         return false;
     }
     advance_second_pass(state);
-    if (is_finished(state) || state->n_found >= state->limit || state->reads == EDGE_SEARCH_READS_MAX ||
-        mesh_wire_size(state) > STATE_BYTES || !read_next(ctx, state)) {
+    if (is_finished(state) || state->n_found >= state->limit ||
+        state->scanned + READ_ENTRIES > EDGE_SEARCH_ENTRIES_MAX || mesh_wire_size(state) > STATE_BYTES ||
+        !read_next(ctx, state)) {
         respond(ctx, state);
     }
     return true;

@@ -284,13 +284,23 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
 
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms)
 {
-    int64_t cost = (int64_t)(first ? EDGE_COST_SEARCH : 1) * EDGE_TOKEN_BUCKET_REQUEST;
-    if (!edge_token_bucket_take(&rate_of(turn, core, s)->searches, core->rate, core->burst, cost, turn->now.mono,
-                                after_ms)) {
+    edge_token_bucket *bucket = &rate_of(turn, core, s)->searches;
+    /* The debt must stay above the bucket's floor, below which reads would be free. */
+    int64_t debt = core->burst > EDGE_SEARCH_DEBT ? EDGE_SEARCH_DEBT : core->burst - 1;
+    int64_t need = (first ? EDGE_COST_SEARCH : -debt) * EDGE_TOKEN_BUCKET_REQUEST;
+    if (!edge_token_bucket_has(bucket, core->rate, core->burst, need, turn->now.mono, after_ms)) {
         return false;
     }
-    edge_rate_tenant_charge(s, cost);
+    if (first) {
+        edge_rate_user_charge_search(turn, core, s, need);
+    }
     return true;
+}
+
+void edge_rate_user_charge_search(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t cost)
+{
+    edge_token_bucket_charge(&rate_of(turn, core, s)->searches, core->burst, cost);
+    edge_rate_tenant_charge(s, cost);
 }
 
 bool edge_rate_user_compress(const mesh_turn *turn, edge_core *core, const edge_session *s, size_t size)

@@ -44,8 +44,11 @@
  * guessing. */
 #define EDGE_COST_GUESS 20
 /* A search request's first query to a store counts as this many messages against the rate limit. Each further query
- * counts as one message. */
+ * counts as at most one message. */
 #define EDGE_COST_SEARCH 5
+/* A search request that has started may overdraw its bucket by this many messages, which is the cost of a whole page.
+ * Otherwise a client that continues at once would pay EDGE_COST_SEARCH for every single read. */
+#define EDGE_SEARCH_DEBT 40
 /* Cost of a user's custom event, in messages. A user can therefore send events at half the rate of messages. */
 #define EDGE_COST_EVENT 2
 /* For an API key that is not acting for another user, this many custom events cost as much as one message. */
@@ -53,10 +56,12 @@
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
-/* Charges one store read of a search to the user's search bucket. That bucket is separate, so searches never block
- * messages. API keys are charged too. `first` is true for the first read of a request. Over the limit, sets *after_ms
- * and returns false. */
+/* Checks the user's search bucket before one store read. That bucket is separate, so searches never block messages. It
+ * also limits API keys. The `first` read of a request is charged now. Over the limit, sets *after_ms and returns false.
+ */
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms);
+/* Charges that bucket for a further read, once its response has shown the cost. */
+void edge_rate_user_charge_search(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t cost);
 /* Charges the compression of `size` bytes to a bucket that limits nothing else. Returns false over the limit. */
 bool edge_rate_user_compress(const mesh_turn *turn, edge_core *core, const edge_session *s, size_t size);
 /* Charges a custom event to the user's event bucket. Over the limit, sets *after_ms and returns false. */

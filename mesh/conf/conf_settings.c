@@ -251,6 +251,9 @@ const mesh_setting mesh_conf_settings[] = {
     INT("store.forget_mib_s", STORE, LOCAL, "64", 0, 100000,
         "Maximum rate at which a store rewrites its files to purge deleted text, in MiB per second. It takes "
         "precedence over store.forget_s. 0 means unlimited."),
+    { "store.search_index", STORE, 0, MESH_SETTING_SWITCH, "on", 0, 0,
+      "With on, stores keep an index that lets a search skip most messages. It takes at most 14 bytes per message. "
+      "With off, they remove it." },
     { "store.group_presence", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, the members of a group with at most 10 members see each other's presence." },
     INT("store.last_seen_step_s", ROUTER | STORE, 0, "60", 1, 86400,

@@ -10,6 +10,7 @@
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_rules.h"
+#include "store/apply/common/search_index.h"
 
 /* ---- validation ---- */
 
@@ -268,6 +269,10 @@ static bool recall(store_fsm *fsm, store_chat *chat, const Mesh__ColdRecall *ask
     }
     if (!ask->lost && !restore_entries(fsm, chat, row, (mesh_slice){ ask->sealed.data, ask->sealed.len })) {
         return false;
+    }
+    if (ask->lost) { /* a cold block is no longer than a block of the search index */
+        store_search_index_changed(fsm, chat, row->first_seq);
+        store_search_index_changed(fsm, chat, row->last_seq);
     }
     store_rows_remove(fsm->rows, &key);
     store_cold_cache_remove(fsm->cold_cache, row);

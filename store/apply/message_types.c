@@ -31,6 +31,7 @@
 #include "store/apply/chat/webhook_undelivered.h"
 #include "store/apply/common/due_index.h"
 #include "store/apply/common/retention_clock.h"
+#include "store/apply/common/search_index.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/key_requests.h"
 #include "store/apply/last_backup.h"
@@ -494,6 +495,8 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_COLD_SWEEP] = {
         .apply = store_apply_cold_sweep, .validate = store_apply_cold_validate_sweep, .level = STORE_GROUP_LEVEL_V1,
         .body_level = store_apply_cold_sweep_level },
+    [MESH__MSG__BODY_SEARCH_FILTER] = {
+        .apply = store_search_index_apply, .validate = store_search_index_validate, .level = STORE_GROUP_LEVEL_V1_2 },
     [MESH__MSG__BODY_OWNER_ADOPT] = {
         .apply = store_ownership_adopt, .validate = store_ownership_validate, .level = STORE_GROUP_LEVEL_V1_1 },
     [MESH__MSG__BODY_EXPIRE] = {

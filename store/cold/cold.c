@@ -136,6 +136,12 @@ void store_cold_after_read(store_cold *cold, mesh_time now, const Mesh__Msg *msg
     }
 }
 
+bool store_cold_prefetch(store_cold *cold, mesh_time now, const char *chat, uint64_t first_seq)
+{
+    cold->cx.now = now;
+    return cold->cx.conf->enabled && store_cold_fetch_want(cold->fetcher, chat, first_seq, STORE_COLD_READ, NULL);
+}
+
 void store_cold_after_write(store_cold *cold, mesh_time now, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     if (msg->body_case == MESH__MSG__BODY_COLD_RECALL) {

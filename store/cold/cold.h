@@ -21,6 +21,9 @@ void store_cold_destroy(store_cold **cold_p);
 void store_cold_after_read(store_cold *cold, mesh_time now, const Mesh__Msg *msg, Mesh__Msg *answer);
 void store_cold_after_write(store_cold *cold, mesh_time now, const Mesh__Msg *msg, Mesh__Msg *answer);
 void store_cold_after_entry(store_cold *cold); /* call after applying a log entry of this leader */
+/* Fetches the block that starts at first_seq into the cache, for background work. The caller repeats the call until the
+ * block is there. Returns false if it cannot be read now. */
+bool store_cold_prefetch(store_cold *cold, mesh_time now, const char *chat, uint64_t first_seq);
 /* Starts an operator's command, or reports its progress. `answer` borrows from arena and from `cold`. */
 void store_cold_command(store_cold *cold, mesh_time now, const Mesh__ColdCommand *command, mesh_arena *arena,
                         Mesh__Msg *answer);

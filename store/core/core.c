@@ -391,6 +391,7 @@ void store_core_destroy(store_core **core_p)
     store_pusher_destroy(&core->pusher);
     store_webhooks_destroy(&core->hooks);
     store_retention_scan_destroy(&core->expiry);
+    store_search_indexer_destroy(&core->indexer);
     store_cold_destroy(&core->cold);
     store_leases_destroy(&core->leases);
     store_fsm_destroy(&core->fsm);
@@ -526,6 +527,7 @@ static void count(store_core *core)
     store_pusher_count(core->pusher, core->now);
     store_webhooks_count(core->hooks, core->now);
     store_cold_count(core->cold);
+    mesh_stats_set(core->stats, STORE_M_SEARCH_BACKLOG, core->leads ? store_search_indexer_backlog(core->indexer) : 0);
     store_snapshot_count(core);
 }
 

@@ -1,4 +1,5 @@
-/* Connects cold storage (store/cold/cold.h) to the Raft log, to operators and to the owner of the core. */
+/* Connects cold storage (store/cold/cold.h) to the Raft log, to the search indexer, to operators and to the owner of
+ * the core. */
 #include "store/core/core_state.h"
 
 static void log_message(void *core, const Mesh__Msg *msg)
@@ -10,6 +11,8 @@ void store_core_cold_reset(store_core *core, uint64_t seed)
 {
     store_cold_destroy(&core->cold);
     core->cold = store_cold_new(core->fsm, &core->cold_conf, seed, core->now, log_message, core);
+    store_search_indexer_destroy(&core->indexer);
+    core->indexer = store_search_indexer_new(core->fsm, core->cold, log_message, core);
 }
 
 void store_core_cold_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)

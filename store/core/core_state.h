@@ -18,6 +18,7 @@
 #include "store/leader/due_schedule.h"
 #include "store/leader/leases.h"
 #include "store/leader/retention_scan.h"
+#include "store/leader/search_indexer.h"
 #include "store/leader/slot_move.h"
 #include "store/outbox/outbox.h"
 #include "store/push/pusher.h"
@@ -114,6 +115,7 @@ struct store_core {
     store_webhooks *hooks;
     store_retention_scan *expiry;
     store_cold *cold;
+    store_search_indexer *indexer;
     store_channel_passes passes;
     store_due_schedule due;
     const mesh_peer_levels *peers;

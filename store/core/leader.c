@@ -214,6 +214,9 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     if (msg->body_case == MESH__MSG__BODY_CHANNEL_PASS) {
         store_channel_passes_applied(&core->passes);
     }
+    if (msg->body_case == MESH__MSG__BODY_SEARCH_FILTER) {
+        store_search_indexer_applied(core->indexer);
+    }
     if (msg->body_case == MESH__MSG__BODY_DUE) {
         store_due_schedule_applied(&core->due);
     }
@@ -253,6 +256,7 @@ static void applied_own(store_core *core, uint64_t index)
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
     store_cold_after_entry(core->cold);
+    store_search_indexer_after_entry(core->indexer, core->now);
     if (core->fsm->entry.slots_changed) {
         store_pusher_scan(core->pusher);
         store_webhooks_scan(core->hooks);
@@ -375,6 +379,12 @@ static mesh_ms log_due(store_core *core)
     return store_due_schedule_deadline(&core->due, core->now);
 }
 
+static mesh_ms log_search_filters(store_core *core)
+{
+    return store_kv_full(core->kv) || !core->enough_space ? MESH_NEVER
+                                                          : store_search_indexer_turn(core->indexer, core->now);
+}
+
 /* Appends no-op entries to the Raft log while background work on inboxes remains (store/apply/user/inbox_sweep.h). That
  * work advances only when a Raft log entry is applied, so it would otherwise never finish on an idle shard. Returns the
  * next deadline. */
@@ -475,6 +485,7 @@ mesh_ms store_leader_turn(store_core *core)
         next = mesh_earlier(next, log_sweep(core));
         next = mesh_earlier(next, log_due(core));
         next = mesh_earlier(next, log_passes(core));
+        next = mesh_earlier(next, log_search_filters(core));
         next = mesh_earlier(next, store_cold_turn(core->cold, core->now, core->enough_space));
         if (core->done_since != MESH_NEVER) {
             next = mesh_earlier(next, core->done_since + DONE_WAIT_MS);

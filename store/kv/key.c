@@ -478,6 +478,16 @@ void store_key_pass(store_key *key, mesh_slot slot, const char *chat)
     one(key, STORE_TABLE_PASS, slot, chat);
 }
 
+void store_key_search_filter(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq)
+{
+    numbered(key, STORE_TABLE_SEARCH_FILTER, slot, chat, first_seq);
+}
+
+void store_key_search_filters(store_key *key, mesh_slot slot, const char *chat)
+{
+    prefix(key, STORE_TABLE_SEARCH_FILTER, slot, chat);
+}
+
 void store_key_cold_block(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq)
 {
     numbered(key, STORE_TABLE_COLD_BLOCK, slot, chat, first_seq);

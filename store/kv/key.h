@@ -41,6 +41,8 @@ void store_key_fences(store_key *key);
 void store_key_chat(store_key *key, mesh_slot slot, const char *chat);
 void store_key_entry(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_entries(store_key *key, mesh_slot slot, const char *chat);
+void store_key_search_filter(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq);
+void store_key_search_filters(store_key *key, mesh_slot slot, const char *chat);
 void store_key_dedupe(store_key *key, mesh_slot slot, const char *chat, const char *sender, const char *client_msg_id);
 void store_key_member(store_key *key, mesh_slot slot, const char *chat, const char *user);
 void store_key_members(store_key *key, mesh_slot slot, const char *chat);

@@ -53,6 +53,7 @@
     X(COPY,           'X',   STAYS,   COPIED,  0,   true)       \
     X(COPY_LONG,      'Y',   STAYS,   COPIED,  0,   false)      \
     X(COLD_SWEEP,     'Z',   MOVES,   NO_TEXT, 0,   false)      \
+    X(SEARCH_FILTER,  '_',   MOVES,   TEXT,    14,  false)      \
     X(TOKEN,          'a',   MOVES,   NO_TEXT, 0,   false)      \
     X(BLOCKER,        'b',   MOVES,   NO_TEXT, 0,   false)      \
     X(CHAT,           'c',   MOVES,   TEXT,    0,   false)      \

@@ -26,6 +26,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/common/search_index.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/user/chat_quota.h"
@@ -109,6 +110,7 @@ static void rewrite_message(store_fsm *fsm, change *c)
     store_notices_changing(fsm, c->chat, c->message, c->entry);
     store_entry_resolve_update_copy(fsm->arena, c->message, &now);
     store_entry_save(fsm, c->chat, c->message);
+    store_search_index_changed(fsm, c->chat, c->message->seq);
     store_entry_resolve_pending(fsm, c->chat, &now);
     if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
         c->copies = store_inbox_legacy_changed(fsm, c->chat, c->entry, c->message->shared);

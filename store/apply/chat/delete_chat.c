@@ -235,8 +235,8 @@ static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
         if (key.data[0] == STORE_TABLE_BAN && fsm->level >= STORE_GROUP_LEVEL_V1) {
             notify_banned(s, store_key_rest(store_key_slice(&key), prefix));
         }
-        if (key.data[0] == STORE_TABLE_COLD_BLOCK) {
-            fsm->entry.needs_purge = true; /* the row holds the block's key */
+        if (key.data[0] == STORE_TABLE_COLD_BLOCK || key.data[0] == STORE_TABLE_SEARCH_FILTER) {
+            fsm->entry.needs_purge = true; /* the row holds a block's key, or traces of its words */
         }
         size_t size = key.size + scan.value.size;
         store_rows_remove(fsm->rows, &key);

@@ -16,6 +16,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/retention_rules.h"
+#include "store/apply/common/search_index.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_retention.h"
@@ -131,6 +132,7 @@ static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entr
     }
     drop_thread_row(fsm, chat, entry);
     store_deleted_index_expire(fsm, chat, entry);
+    store_search_index_expire(fsm, chat, entry->seq);
     chat->expired_seq = entry->seq;
     chat->expired_count = entry->count;
     mesh_stats_add(fsm->stats, STORE_M_EXPIRED, 1);

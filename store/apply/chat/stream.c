@@ -18,6 +18,7 @@
 #include "store/apply/common/due_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/search_index.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/model/permissions.h"
 
@@ -94,6 +95,7 @@ static Mesh__Entry *end(store_fsm *fsm, store_chat *chat, Mesh__Entry *message, 
     message->edited_seq = chat->head_seq + 1;
     message->expires_ms = store_disappear_start(fsm, chat, message->seq, timer_s);
     store_entry_save(fsm, chat, message);
+    store_search_index_changed(fsm, chat, message->seq);
     store_entry_resolve_pending(fsm, chat, message);
 
     Mesh__Entry *edit = append_edit(fsm, chat, message, false);

@@ -14,6 +14,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
+#include "store/apply/common/search_index.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/fsm_state.h"
@@ -363,6 +364,7 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     store_retention_rules_copy_to_entry(fsm, chat, entry);
     entry->shared = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && chat->n_members >= STORE_COPY_USERS;
     store_entry_save(fsm, chat, entry);
+    store_search_index_appended(fsm, chat);
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
         chat->last_seq = entry->seq;
         chat->last_by = store_chat_member(chat, entry->sender);

@@ -43,6 +43,9 @@ enum store_metric {
     STORE_M_READS,
     STORE_M_LIST_ROWS,
     STORE_M_SEARCH_ROWS,
+    STORE_M_SEARCH_FILTERS,
+    STORE_M_SEARCH_SKIPPED,
+    STORE_M_SEARCH_BACKLOG,
     STORE_M_FAULTS_1, /* by error code group */
     STORE_M_FAULTS_2,
     STORE_M_FAULTS_3,

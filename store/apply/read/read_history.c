@@ -23,8 +23,10 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
+#include "store/apply/model/metrics.h"
 #include "store/apply/read/message_finder.h"
 #include "store/apply/read/read.h"
+#include "store/apply/read/search_filter.h"
 #include "store/apply/read/search_text.h"
 
 #define DEFAULT_ROWS 50
@@ -32,6 +34,7 @@
  * runs. */
 #define STORE_SEARCH_ENTRIES 128
 #define STORE_SEARCH_BYTES 32768
+#define STORE_SEARCH_BLOCKS 256 /* likewise, the blocks that it skips with the search index */
 /* A message is always searched whole. Beyond STORE_SEARCH_BYTES, this many bytes or comparisons are one unit of work.
  */
 #define SEARCH_BYTES_PER_UNIT 16
@@ -348,14 +351,8 @@ static mesh_err fill_messages(view v, const Mesh__History *history, Mesh__Page *
  * text in v->bytes, because folding can make a text many times longer. */
 static bool is_match(view *v, store_search_text *search, const Mesh__Entry *entry)
 {
-    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted || mesh_content_is_ciphertext(entry)) {
+    if (!store_search_text_set_entry(search, entry)) {
         return false;
-    }
-    store_search_text_clear(search);
-    store_search_text_add(search, (mesh_slice){ entry->body.data, entry->body.len });
-    for (size_t i = 0; i < entry->n_attachments; i++) {
-        const char *name = entry->attachments[i]->name;
-        store_search_text_add(search, (mesh_slice){ (const uint8_t *)name, strlen(name) });
     }
     v->bytes += search->text.size;
     return store_search_text_matches(search);
@@ -392,19 +389,65 @@ static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mes
     return err;
 }
 
+typedef struct filters { /* reads a chat's search index, from the newest block down */
+    store_search_filter_query query;
+    uint32_t format;
+    store_scan scan;
+    uint64_t tested; /* first seq of the last block that was looked up */
+} filters;
+
+static bool is_excluded(const view *v, filters *f, uint64_t first_seq)
+{
+    if (f->scan.valid && store_key_number(f->scan.key) == first_seq + STORE_SEARCH_INDEX_ENTRIES) {
+        store_scan_prev(&f->scan);
+    } else {
+        store_key key;
+        store_key_search_filter(&key, v->chat->slot, v->chat->id, first_seq);
+        store_scan_seek_back(&f->scan, store_key_slice(&key));
+    }
+    if (!f->scan.valid || store_key_number(f->scan.key) != first_seq) {
+        return false;
+    }
+    mesh_arena_reset(v->fsm->row_arena);
+    const Store__SearchFilterRow *row =
+        store_scan_unpack(&f->scan, &store__search_filter_row__descriptor, v->fsm->row_arena);
+    return row != NULL && row->format == f->format && row->bits.len > 0 &&
+           store_search_filter_excludes(&f->query, first_seq, (mesh_slice){ row->bits.data, row->bits.len });
+}
+
+/* Returns the last visible seq up to `seq` that the search index does not rule out, or at which the read must stop. */
+static uint64_t skip_blocks(const view *v, filters *f, uint64_t seq, Mesh__Page *page)
+{
+    seq = shown_upto(v, seq);
+    while (seq != 0 && store_search_index_block_of(seq) != f->tested && page->skipped_blocks < STORE_SEARCH_BLOCKS) {
+        f->tested = store_search_index_block_of(seq);
+        if (store_search_index_covers(v->chat, f->tested) && is_excluded(v, f, f->tested)) {
+            page->skipped_blocks++;
+            seq = shown_upto(v, f->tested - 1);
+        }
+    }
+    return seq;
+}
+
+static bool has_budget(const view *v, const store_search_text *search, const Mesh__Page *page, size_t scanned)
+{
+    return scanned < STORE_SEARCH_ENTRIES && page->skipped_blocks < STORE_SEARCH_BLOCKS &&
+           v->bytes < STORE_SEARCH_BYTES && search->comparisons < SEARCH_COMPARISONS &&
+           v->quoted_bytes < STORE_QUOTED_BYTES;
+}
+
 /* Scans the visible entries below history->before, newest first. */
-static mesh_err search_entries(view *v, store_search_text *search, const Mesh__History *history, Mesh__Page *page)
+static mesh_err search_entries(view *v, store_search_text *search, filters *f, const Mesh__History *history,
+                               Mesh__Page *page)
 {
     size_t limit = history->limit == 0 ? DEFAULT_ROWS : mesh_min(history->limit, STORE_SEARCH_ENTRIES);
     page->entries = mesh_arena_alloc(v->arena, limit * sizeof *page->entries);
     store_entry_cursor cursor = store_entry_cursor_open(v->fsm, v->chat);
-    uint64_t seq = shown_upto(v, history->before > 0 ? history->before - 1 : UINT64_MAX);
+    uint64_t seq = skip_blocks(v, f, history->before > 0 ? history->before - 1 : UINT64_MAX, page);
     mesh_err err = MESH_OK;
     uint64_t misses = v->fsm->cold_misses;
-    for (size_t n = 0; err == MESH_OK && seq != 0 && page->n_entries < limit && n < STORE_SEARCH_ENTRIES &&
-                       v->bytes < STORE_SEARCH_BYTES && search->comparisons < SEARCH_COMPARISONS &&
-                       v->quoted_bytes < STORE_QUOTED_BYTES;
-         n++) {
+    size_t n = 0;
+    for (; err == MESH_OK && seq != 0 && page->n_entries < limit && has_budget(v, search, page, n); n++) {
         v->on_cold = v->skips_cold ? STORE_ON_COLD_SKIP : n > 0 ? STORE_ON_COLD_END_PAGE : STORE_ON_COLD_FAIL;
         uint64_t at = store_entry_cursor_seek(&cursor, seq, false);
         if (at == seq && !cursor.uncached) {
@@ -420,8 +463,12 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
         }
         /* Continue with the entry before seq. If the data is damaged and the entry with this seq is missing, the
          * iterator has found an earlier entry, so continue with that one. */
-        seq = shown_upto(v, at == seq ? seq - 1 : at);
+        seq = skip_blocks(v, f, at == seq ? seq - 1 : at, page);
     }
+    /* Long messages count as several entries. */
+    size_t used = mesh_max(n, mesh_max(v->bytes, v->quoted_bytes) * STORE_SEARCH_ENTRIES / STORE_SEARCH_BYTES);
+    used = mesh_max(used, search->comparisons * STORE_SEARCH_ENTRIES / SEARCH_COMPARISONS);
+    page->unused_entries = (uint32_t)(STORE_SEARCH_ENTRIES - mesh_min(used, STORE_SEARCH_ENTRIES));
     err = store_entry_cursor_close(&cursor, err);
     page->next_before = seq != 0 ? seq + 1 : 0;
     return err;
@@ -431,8 +478,16 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
 static mesh_err fill_matches(view *v, const Mesh__History *history, Mesh__Page *page)
 {
     store_search_text search;
-    mesh_err err =
-        store_search_text_init(&search, history->query) ? search_entries(v, &search, history, page) : MESH_MALFORMED;
+    store_key prefix;
+    store_key_search_filters(&prefix, v->chat->slot, v->chat->id);
+    filters f = { .format = store_search_filter_format(), .scan = store_scan_prefix(v->fsm->kv, &prefix) };
+    mesh_err err = MESH_MALFORMED;
+    if (store_search_text_init(&search, history->query)) {
+        store_search_filter_query_init(&f.query, &search);
+        err = search_entries(v, &search, &f, history, page);
+    }
+    err = store_scan_close(&f.scan, err);
+    mesh_stats_add(v->fsm->stats, STORE_M_SEARCH_SKIPPED, page->skipped_blocks);
     size_t effort = v->bytes + search.comparisons;
     store_kv_work(v->fsm->kv)->done += (effort - mesh_min(effort, STORE_SEARCH_BYTES)) / SEARCH_BYTES_PER_UNIT;
     store_search_text_fini(&search);

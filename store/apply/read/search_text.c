@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "mesh/msg/content_check.h"
 #include "mesh/text_fold.h"
 
-/* The zero-width non-joiner separates the parts of a Persian word, but users often leave it out. */
-#define NON_JOINER 0x200c
+#define NON_JOINER MESH_TEXT_FOLD_NON_JOINER
 #define QUICK_BYTES 8
 #define PART_END "\xff" /* not UTF-8, so no term matches it */
 
@@ -203,6 +203,20 @@ void store_search_text_add(store_search_text *search, mesh_slice part)
 {
     mesh_text_fold_put(part, &search->points, &search->text);
     mesh_buf_puts(&search->text, PART_END);
+}
+
+bool store_search_text_set_entry(store_search_text *search, const Mesh__Entry *entry)
+{
+    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted || mesh_content_is_ciphertext(entry)) {
+        return false;
+    }
+    store_search_text_clear(search);
+    store_search_text_add(search, (mesh_slice){ entry->body.data, entry->body.len });
+    for (size_t i = 0; i < entry->n_attachments; i++) {
+        const char *name = entry->attachments[i]->name;
+        store_search_text_add(search, (mesh_slice){ (const uint8_t *)name, strlen(name) });
+    }
+    return true;
 }
 
 /* Returns true if the text continues with `wanted` at *at. Moves *at past the part that it has compared. */

@@ -1,13 +1,14 @@
 /* Matches messages and names against a search query, by the rules of docs/guides/search.md. web/client/matching.js
  * implements the same rules, and both are tested against tests/data/search_examples.json.
  *
- * Danger: use this module only to serve reads. Its results depend on the version of utf8proc, so replicas would diverge
- * if it affected how a log entry is applied. */
+ * Danger: this module's results depend on the version of utf8proc, so replicas would diverge if it affected how a log
+ * entry is applied. A rule that lets more texts match may also need other keys in store/apply/read/search_filter.c. */
 #ifndef STORE_SEARCH_TEXT_H
 #define STORE_SEARCH_TEXT_H
 
 #include <stdbool.h>
 
+#include "mesh.pb-c.h"
 #include "mesh/buf.h"
 
 #define STORE_SEARCH_TERMS_MAX 16 /* words, URLs and phrases per query */
@@ -32,6 +33,8 @@ void store_search_text_fini(store_search_text *search);
 
 void store_search_text_clear(store_search_text *search);                /* starts a new text */
 void store_search_text_add(store_search_text *search, mesh_slice part); /* no term spans two parts */
+/* Starts a new text with the message's body and file names. Returns false if no search can find the entry. */
+bool store_search_text_set_entry(store_search_text *search, const Mesh__Entry *entry);
 bool store_search_text_matches(store_search_text *search);
 
 #endif

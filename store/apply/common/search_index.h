@@ -1,0 +1,37 @@
+/* The rows of the search index (docs/internals/search-index.md): one for each full block of a chat's entries.
+ *
+ * Applying a log entry never reads or computes a filter's bits, because they depend on the version of a library. The
+ * leader builds each filter and logs it (store/leader/search_indexer.h). A change of text removes the filter of its
+ * block and counts the change, so that a filter that was built before the change is rejected. */
+#ifndef STORE_SEARCH_INDEX_H
+#define STORE_SEARCH_INDEX_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_SEARCH_INDEX_ENTRIES 128                             /* per block */
+#define STORE_SEARCH_INDEX_BYTES (13 * STORE_SEARCH_INDEX_ENTRIES) /* maximum size of a filter */
+
+typedef struct store_search_block { /* a block that the current log entry has filled or changed */
+    struct store_search_block *next;
+    const char *chat;
+    uint64_t first_seq;
+} store_search_block;
+
+/* Returns the first seq of the block that contains seq, which must not be 0. */
+uint64_t store_search_index_block_of(uint64_t seq);
+/* Returns true if the block may have a row: it is full, and none of its entries has expired. */
+bool store_search_index_covers(const store_chat *chat, uint64_t first_seq);
+/* Returns the block's row, or an empty one. It borrows from fsm->row_arena. An unreadable row sets fsm->error. */
+Store__SearchFilterRow store_search_index_load(store_fsm *fsm, const store_chat *chat, uint64_t first_seq);
+
+void store_search_index_appended(store_fsm *fsm, const store_chat *chat); /* call after each new entry */
+/* Call when the entry's text or file names have changed or are gone, and when its stream has ended. */
+void store_search_index_changed(store_fsm *fsm, const store_chat *chat, uint64_t seq);
+/* Call before chat->expired_seq rises to seq. */
+void store_search_index_expire(store_fsm *fsm, const store_chat *chat, uint64_t seq);
+
+bool store_search_index_validate(const Mesh__Msg *msg);
+store_fsm_handler store_search_index_apply; /* handles a SearchFilter */
+
+#endif

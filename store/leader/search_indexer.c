@@ -1,0 +1,343 @@
+/* Chooses the next block from the queue or the pass, and reads its entries into a filter. */
+#include "store/leader/search_indexer.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+
+#include "mesh/alloc.h"
+#include "mesh/msg/stream_entry.h"
+#include "mesh/num.h"
+#include "mesh/version.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/read/entry_cursor.h"
+#include "store/apply/read/search_filter.h"
+
+/* The effort of a step is counted in bytes of text. The other operations count as the sizes below. */
+#define STEP_EFFORT 65536
+#define ENTRY_EFFORT 64
+#define BLOCK_EFFORT 512
+#define CHAT_EFFORT 1024
+/* A block gets no filter while one of its messages disappears this soon, because each would cause a rebuild. */
+#define SETTLED_MS (24 * 3600 * 1000)
+
+typedef struct queued_block {
+    STAILQ_ENTRY(queued_block) link;
+    mesh_ms due;
+    uint64_t first_seq;
+    char chat[];
+} queued_block;
+
+typedef struct pass {
+    bool running;
+    mesh_ms due;      /* of the next pass; MESH_NEVER if none is needed */
+    store_key cursor; /* the next chat's row; empty after the last chat */
+    char chat[MESH_QID_MAX + 1];
+    uint64_t first_seq; /* the next block of `chat`, from the newest down; 0 if none is left */
+} pass;
+
+typedef struct build {
+    uint64_t seq; /* the next entry to read; 0 if no filter is being built */
+    uint64_t changes;
+    char chat[MESH_QID_MAX + 1];
+    store_search_filter filter;
+} build;
+
+struct store_search_indexer {
+    store_fsm *fsm;
+    store_cold *cold;
+    store_cold_logger *log;
+    void *log_arg;
+    bool enabled;
+    STAILQ_HEAD(, queued_block) queue;
+    const queued_block *newest;
+    size_t n_queued;
+    pass pass;
+    build build;
+    store_search_text text;
+    size_t logged; /* filters that are in the log but not applied yet */
+    mesh_time now;
+    mesh_ms step_at;
+    size_t effort; /* of the current step */
+    bool has_built;
+};
+
+store_search_indexer *store_search_indexer_new(store_fsm *fsm, store_cold *cold, store_cold_logger *log, void *log_arg)
+{
+    store_search_indexer *x = mesh_alloc(sizeof *x);
+    *x = (store_search_indexer){ .fsm = fsm, .cold = cold, .log = log, .log_arg = log_arg };
+    x->enabled = mesh_conf_int(fsm->conf, "store.search_index") != 0;
+    STAILQ_INIT(&x->queue);
+    return x;
+}
+
+static void dequeue(store_search_indexer *x)
+{
+    queued_block *block = STAILQ_FIRST(&x->queue);
+    STAILQ_REMOVE_HEAD(&x->queue, link);
+    x->n_queued--;
+    free(block);
+}
+
+void store_search_indexer_destroy(store_search_indexer **indexer_p)
+{
+    store_search_indexer *x = *indexer_p;
+    if (x == NULL) {
+        return;
+    }
+    while (x->n_queued > 0) {
+        dequeue(x);
+    }
+    store_search_text_fini(&x->text);
+    free(x);
+    *indexer_p = NULL;
+}
+
+/* ---- building a filter ---- */
+
+/* Returns the chat if this shard serves it and its block may have a filter, and otherwise NULL. */
+static const store_chat *chat_of(store_search_indexer *x, const char *id, uint64_t first_seq)
+{
+    store_chat *chat;
+    mesh_err err = store_fsm_owns_id(x->fsm, id) ? store_chats_get(x->fsm->chats, id, &chat) : MESH_NOT_FOUND;
+    x->fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? x->fsm->error : MESH_CORRUPT;
+    return err == MESH_OK && store_search_index_covers(chat, first_seq) ? chat : NULL;
+}
+
+/* Logs the filter, or its removal if `bits` is empty. */
+static void log_filter(store_search_indexer *x, mesh_slice bits)
+{
+    Mesh__SearchFilter filter = MESH__SEARCH_FILTER__INIT;
+    filter.first_seq = x->build.filter.first_seq;
+    filter.changes = x->build.changes;
+    filter.format = bits.size > 0 ? store_search_filter_format() : 0;
+    filter.bits = (ProtobufCBinaryData){ bits.size, (uint8_t *)(uintptr_t)bits.data };
+    MESH_MSG(msg, SEARCH_FILTER, search_filter, &filter);
+    msg.key = x->build.chat;
+    x->log(x->log_arg, &msg);
+    x->logged++;
+    x->build.seq = 0;
+}
+
+/* Starts to build the block's filter, unless it is current. Returns false if the block cannot have one. */
+static bool visit(store_search_indexer *x, const char *id, uint64_t first_seq)
+{
+    x->effort += BLOCK_EFFORT;
+    const store_chat *chat = chat_of(x, id, first_seq);
+    if (chat == NULL) {
+        return false;
+    }
+    const Store__SearchFilterRow row = store_search_index_load(x->fsm, chat, first_seq);
+    if (row.format != (x->enabled ? store_search_filter_format() : 0)) {
+        x->build = (build){ .seq = first_seq, .changes = row.changes, .filter.first_seq = first_seq };
+        snprintf(x->build.chat, sizeof x->build.chat, "%s", id);
+        if (!x->enabled) {
+            log_filter(x, (mesh_slice){ 0 });
+        }
+    }
+    return true;
+}
+
+/* Returns false if the entry's text is about to change. That change will queue the block again. */
+static bool add_entry(store_search_indexer *x, mesh_slice value)
+{
+    mesh_arena_reset(x->fsm->row_arena);
+    const Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, x->fsm->row_arena);
+    if (entry == NULL) {
+        x->fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    x->effort += ENTRY_EFFORT + value.size / 4;
+    if (!store_search_text_set_entry(&x->text, entry)) {
+        return true;
+    }
+    store_search_filter_add(&x->build.filter, mesh_buf_slice(&x->text.text));
+    x->effort += x->text.text.size;
+    bool disappears_soon = entry->expires_ms != 0 && entry->expires_ms < (uint64_t)x->now.wall + SETTLED_MS;
+    return !mesh_stream_entry_is_open(entry) && !disappears_soon;
+}
+
+static void schedule_pass(store_search_indexer *x, mesh_ms delay)
+{
+    x->pass.due = mesh_earlier(x->pass.due, x->now.mono + delay);
+}
+
+/* Ends the step while the block is fetched. Returns false if it cannot be. */
+static bool await_cold_block(store_search_indexer *x, uint64_t first_seq)
+{
+    if (!store_cold_prefetch(x->cold, x->now, x->build.chat, first_seq)) {
+        schedule_pass(x, STORE_SEARCH_INDEXER_RETRY_MS);
+        return false;
+    }
+    x->effort = STEP_EFFORT;
+    return true;
+}
+
+/* Reads entries until the filter is complete or the step is over. Returns false to abandon the filter. */
+static bool read_entries(store_search_indexer *x, const store_chat *chat, uint64_t end)
+{
+    build *b = &x->build;
+    bool ok = true;
+    store_entry_cursor cursor = store_entry_cursor_open(x->fsm, chat);
+    while (ok && b->seq < end && x->effort < STEP_EFFORT) {
+        uint64_t seq = store_entry_cursor_seek(&cursor, b->seq, true);
+        if (seq == 0 || seq >= end) { /* the remaining entries were dropped as lost */
+            b->seq = end;
+        } else if (cursor.uncached) {
+            ok = await_cold_block(x, cursor.block.from);
+        } else {
+            ok = add_entry(x, cursor.value);
+            b->seq = seq + 1;
+        }
+    }
+    if (store_entry_cursor_close(&cursor, MESH_OK) != MESH_OK) {
+        x->fsm->error = MESH_CORRUPT;
+    }
+    return ok && x->fsm->error == MESH_OK;
+}
+
+static void continue_build(store_search_indexer *x)
+{
+    build *b = &x->build;
+    const uint64_t end = b->filter.first_seq + STORE_SEARCH_INDEX_ENTRIES;
+    const store_chat *chat = chat_of(x, b->chat, b->filter.first_seq);
+    x->has_built = true;
+    if (chat == NULL || !read_entries(x, chat, end)) {
+        b->seq = 0;
+    } else if (b->seq == end) {
+        log_filter(x, store_search_filter_finish(&b->filter));
+        mesh_stats_add(x->fsm->stats, STORE_M_SEARCH_FILTERS, 1);
+    }
+}
+
+/* ---- the pass ---- */
+
+/* Moves to the next chat. It reads only the last seq, because most chats are too short to be worth loading. */
+static void enter_next_chat(store_search_indexer *x)
+{
+    pass *p = &x->pass;
+    store_key entries;
+    uint64_t head_seq = 0;
+    x->effort += CHAT_EFFORT;
+    store_scan scan = store_scan_resume(x->fsm->kv, STORE_TABLE_CHAT, &p->cursor, 1);
+    while (store_scan_next(&scan)) {
+        snprintf(p->chat, sizeof p->chat, "%.*s", (int)(scan.key.size - STORE_KEY_SLOT),
+                 (const char *)scan.key.data + STORE_KEY_SLOT);
+        store_key_entries(&entries, mesh_id_slot(x->fsm->hash_key, p->chat), p->chat);
+        if (store_scan_last_number(x->fsm->kv, &entries, &head_seq) != MESH_OK) {
+            x->fsm->error = MESH_CORRUPT;
+        }
+    }
+    store_fsm_close_scan(x->fsm, &scan);
+    bool has_block = head_seq >= STORE_SEARCH_INDEX_ENTRIES;
+    p->first_seq = has_block ? store_search_index_block_of(head_seq + 1 - STORE_SEARCH_INDEX_ENTRIES) : 0;
+}
+
+static void continue_pass(store_search_indexer *x)
+{
+    pass *p = &x->pass;
+    if (!p->running) {
+        *p = (pass){ .running = true, .due = MESH_NEVER };
+        enter_next_chat(x);
+    } else if (p->first_seq != 0) {
+        bool has_older = visit(x, p->chat, p->first_seq) && p->first_seq > 1;
+        p->first_seq = has_older ? p->first_seq - STORE_SEARCH_INDEX_ENTRIES : 0;
+    } else if (p->cursor.size > 0) {
+        enter_next_chat(x);
+    } else {
+        p->running = false;
+    }
+}
+
+/* ---- scheduling ---- */
+
+static void enqueue(store_search_indexer *x, const store_search_block *block)
+{
+    if (x->n_queued > 0 && x->newest->first_seq == block->first_seq && strcmp(x->newest->chat, block->chat) == 0) {
+        return;
+    }
+    if (x->n_queued == STORE_SEARCH_INDEXER_QUEUE_MAX) {
+        schedule_pass(x, STORE_SEARCH_INDEXER_DELAY_MS);
+        return;
+    }
+    size_t size = strlen(block->chat) + 1;
+    queued_block *queued = mesh_alloc(sizeof *queued + size);
+    queued->due = x->now.mono + STORE_SEARCH_INDEXER_DELAY_MS;
+    queued->first_seq = block->first_seq;
+    memcpy(queued->chat, block->chat, size);
+    STAILQ_INSERT_TAIL(&x->queue, queued, link);
+    x->newest = queued;
+    x->n_queued++;
+}
+
+static bool has_level(const store_search_indexer *x)
+{
+    return x->fsm->level >= STORE_GROUP_LEVEL_V1_2;
+}
+
+void store_search_indexer_after_entry(store_search_indexer *x, mesh_time now)
+{
+    x->now = now;
+    const store_search_block *block = x->enabled && has_level(x) ? x->fsm->entry.search_blocks : NULL;
+    for (; block != NULL; block = block->next) {
+        enqueue(x, block);
+    }
+    if (x->fsm->entry.slots_changed) {
+        schedule_pass(x, STORE_SEARCH_INDEXER_DELAY_MS);
+    }
+}
+
+void store_search_indexer_applied(store_search_indexer *x)
+{
+    x->logged--;
+}
+
+static mesh_ms queue_due(const store_search_indexer *x)
+{
+    return x->n_queued > 0 ? STAILQ_FIRST(&x->queue)->due : MESH_NEVER;
+}
+
+static mesh_ms work_due(const store_search_indexer *x)
+{
+    return x->build.seq != 0 || x->pass.running ? 0 : mesh_earlier(queue_due(x), x->pass.due);
+}
+
+static void step(store_search_indexer *x)
+{
+    x->effort = 0;
+    x->has_built = false;
+    while (x->effort < STEP_EFFORT && work_due(x) <= x->now.mono && x->fsm->error == MESH_OK) {
+        if (x->build.seq != 0) {
+            continue_build(x);
+        } else if (queue_due(x) <= x->now.mono) {
+            visit(x, STAILQ_FIRST(&x->queue)->chat, STAILQ_FIRST(&x->queue)->first_seq);
+            dequeue(x);
+        } else {
+            continue_pass(x);
+        }
+    }
+    store_fsm_evict(x->fsm);
+    x->step_at = x->now.mono + (x->has_built ? STORE_SEARCH_INDEXER_STEP_MS : STORE_SEARCH_INDEXER_IDLE_STEP_MS);
+}
+
+/* No timer is needed while a filter is in the log, or below the level: the entry that ends the wait causes a turn. */
+static mesh_ms deadline(const store_search_indexer *x)
+{
+    return x->logged > 0 || !has_level(x) ? MESH_NEVER : mesh_later(work_due(x), x->step_at);
+}
+
+mesh_ms store_search_indexer_turn(store_search_indexer *x, mesh_time now)
+{
+    x->now = now;
+    if (deadline(x) <= now.mono) {
+        step(x);
+    }
+    return deadline(x);
+}
+
+size_t store_search_indexer_backlog(const store_search_indexer *x)
+{
+    bool has_pass = x->pass.running || x->pass.due != MESH_NEVER;
+    return x->n_queued + x->logged + (x->build.seq != 0 ? 1 : 0) + (has_pass ? 1 : 0);
+}

@@ -1,0 +1,501 @@
+/* The search index in a whole cluster. Searches are compared with a plain scan of the user's history, and the stored
+ * filters with those of the chat's current text. */
+#include "mesh/alloc.h"
+#include "mesh/text_fold.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/read/search_filter.h"
+#include "store/core/core_state.h"
+#include "tests/simulation/scenario.h"
+#include "tests/simulator/cold.h"
+#include "tests/simulator/impl.h"
+
+#define BLOCK STORE_SEARCH_INDEX_ENTRIES
+#define WORDS 600 /* so many that most blocks lack a given one */
+#define TEXT_MAX 128
+#define ENTRIES_MAX 2048
+
+typedef struct world {
+    sim *s;
+    sim_bucket *bucket;
+    sim_client *ann, *bob;
+    const char *chat;
+    char qid[100];
+    uint64_t head;
+} world;
+
+typedef struct history { /* the messages that one user sees, by seq */
+    const Client__Message *at[ENTRIES_MAX];
+    uint64_t first, last;
+} history;
+
+static void append_word(char text[TEXT_MAX], unsigned n)
+{
+    static const char *const han[] = { "山", "田", "太", "郎", "会", "议", "明", "天", "东", "京" };
+    size_t at = strlen(text);
+    if (n % 3 == 0) {
+        snprintf(text + at, TEXT_MAX - at, "%s%s%s", han[n / 100], han[n / 10 % 10], han[n % 10]);
+    } else {
+        snprintf(text + at, TEXT_MAX - at, n % 3 == 1 ? " W%ué " : " сло%u ", n);
+    }
+}
+
+static const char *random_text(const world *w, char text[TEXT_MAX])
+{
+    text[0] = '\0';
+    append_word(text, (unsigned)sim_random(w->s, WORDS));
+    append_word(text, (unsigned)sim_random(w->s, WORDS));
+    return text;
+}
+
+static const sim_op *answered(const sim_op *op)
+{
+    WITHIN(op->by->s, 60000, op->state != OP_WAITING);
+    return op;
+}
+
+static uint64_t post(world *w, sim_client *by, const char *text)
+{
+    return w->head = scenario_acked(w->s, sim_post(by, w->chat, text), 60000)->seq;
+}
+
+static void fill_to(world *w, uint64_t seq)
+{
+    char text[TEXT_MAX];
+    while (w->head < seq) {
+        post(w, w->head % 4 == 0 ? w->bob : w->ann, random_text(w, text));
+    }
+}
+
+static world start(sim_conf conf, uint32_t disappear_s)
+{
+    conf.edges = conf.routers = 1;
+    conf.no_readers = true;
+    conf.bucket = sim_bucket_new(conf.seed);
+    world w = { .s = sim_new(conf), .bucket = conf.bucket };
+    w.ann = scenario_connect(w.s, "ann", "phone", "edge1");
+    w.bob = scenario_connect(w.s, "bob", "phone", "edge1");
+    w.chat = scenario_acked(w.s, sim_create_timed(w.ann, "a group", "bob", false, disappear_s), 1000)->chat;
+    snprintf(w.qid, sizeof w.qid, "default/%s", w.chat);
+    return w;
+}
+
+static void end(world *w)
+{
+    sim_settle(w->s);
+    sim_check_replicas(w->s);
+    assert_string_equal(sim_violations(w->s), "");
+    sim_destroy(&w->s);
+    sim_bucket_destroy(&w->bucket);
+}
+
+static store_core *leader(const world *w)
+{
+    WITHIN(w->s, 20000, sim_leader(w->s, sim_shard(w->s, w->qid)) != NULL);
+    return sim_store_at(w->s, sim_leader(w->s, sim_shard(w->s, w->qid)));
+}
+
+static uint64_t metric(const world *w, unsigned which)
+{
+    return mesh_stats_get(store_core_stats(leader(w)), which);
+}
+
+static void wait_for_index(const world *w)
+{
+    while (metric(w, STORE_M_SEARCH_BACKLOG) > 0) {
+        assert_true(sim_now(w->s) < SIM_EPOCH_MS + 2 * STORE_SEARCH_INDEXER_RETRY_MS);
+        sim_run(w->s, 500);
+    }
+}
+
+static void restart_with_index(const world *w, const char *value)
+{
+    assert_int_equal(mesh_conf_set(w->s->mesh, "store.search_index", value), MESH_OK);
+    sim_kill(w->s, "store1");
+    sim_start(w->s, "store1");
+    sim_run(w->s, 3000);
+}
+
+static void pass_days(const world *w, unsigned days)
+{
+    sim_bye(w->ann); /* their tokens would expire */
+    sim_bye(w->bob);
+    sim_age(w->s, days);
+    sim_hello(w->ann, NULL);
+    sim_hello(w->bob, NULL);
+    sim_run(w->s, 3000);
+}
+
+/* ---- the two comparisons ---- */
+
+static history *read_history(const world *w, sim_client *c)
+{
+    history *h = mesh_alloc(sizeof *h);
+    for (bool more = true; more;) {
+        Client__History ask = CLIENT__HISTORY__INIT;
+        Client__Request request = CLIENT__REQUEST__INIT;
+        ask.chat = (char *)w->chat;
+        ask.before = h->first;
+        ask.limit = 200;
+        request.body_case = CLIENT__REQUEST__BODY_HISTORY;
+        request.history = &ask;
+        const Client__Page *page = answered(sim_ask(c, &request, true))->answer->page;
+        for (size_t i = page->n_messages; i-- > 0;) {
+            h->first = page->messages[i]->seq;
+            h->last = h->last != 0 ? h->last : h->first;
+            assert_true(h->first < ENTRIES_MAX);
+            h->at[h->first] = page->messages[i];
+        }
+        more = page->has_more;
+    }
+    return h;
+}
+
+/* Makes the entry's text the current text of `search`. Returns false if it is no message. */
+static bool load_text(store_search_text *search, const Client__Message *message)
+{
+    store_search_text_clear(search);
+    if (message == NULL || message->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT || message->deleted) {
+        return false;
+    }
+    store_search_text_add(search, (mesh_slice){ (const uint8_t *)message->body, strlen(message->body) });
+    return true;
+}
+
+static const sim_op *search(const world *w, const char *query, const char *after, bool retries)
+{
+    Client__Search words = CLIENT__SEARCH__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    words.query = (char *)query;
+    words.chat = (char *)w->chat;
+    words.after = (char *)after;
+    request.body_case = CLIENT__REQUEST__BODY_SEARCH;
+    request.search = &words;
+    return answered(sim_ask(w->ann, &request, retries));
+}
+
+/* `expected` lists the seqs of the results, each followed by a space. */
+static void assert_finds(const world *w, const char *query, const char *expected)
+{
+    mesh_buf found = { 0 };
+    const char *after = "";
+    do {
+        const sim_op *op = search(w, query, after, true);
+        assert_int_equal(op->state, OP_DONE);
+        for (size_t i = 0; i < op->answer->search->n_messages; i++) {
+            mesh_buf_printf(&found, "%u ", (unsigned)op->answer->search->messages[i]->seq);
+        }
+        after = op->answer->search->next;
+    } while (after[0] != '\0');
+    mesh_buf_put(&found, "", 1);
+    assert_string_equal(found.data, expected);
+    mesh_buf_fini(&found);
+}
+
+static void compare_search(const world *w, const history *h, const char *query)
+{
+    store_search_text plain;
+    mesh_buf expected = { 0 };
+    if (store_search_text_init(&plain, query)) {
+        for (uint64_t seq = h->last; seq >= h->first; seq--) {
+            if (load_text(&plain, h->at[seq]) && store_search_text_matches(&plain)) {
+                mesh_buf_printf(&expected, "%u ", (unsigned)seq);
+            }
+        }
+        mesh_buf_put(&expected, "", 1);
+        assert_finds(w, query, (const char *)expected.data);
+    }
+    store_search_text_fini(&plain);
+    mesh_buf_fini(&expected);
+}
+
+/* Checks that every stored filter is exactly that of the current text (P10), and returns their number. */
+static unsigned check_filters(const world *w)
+{
+    history *h = read_history(w, w->ann);
+    store_search_text text = { 0 };
+    mesh_arena *arena = mesh_arena_new();
+    unsigned n = 0;
+    store_scan scan = store_scan_table(leader(w)->kv, STORE_TABLE_SEARCH_FILTER);
+    while (store_scan_next(&scan)) {
+        const Store__SearchFilterRow *row = store_scan_unpack(&scan, &store__search_filter_row__descriptor, arena);
+        store_search_filter filter = { .first_seq = store_key_number(scan.key) };
+        assert_true(filter.first_seq >= h->first);
+        for (uint64_t seq = filter.first_seq; seq < filter.first_seq + BLOCK; seq++) {
+            load_text(&text, h->at[seq]);
+            store_search_filter_add(&filter, mesh_buf_slice(&text.text));
+        }
+        const mesh_slice bits = store_search_filter_finish(&filter);
+        assert_int_equal(row->bits.len, row->format != 0 ? bits.size : 0);
+        assert_memory_equal(row->bits.data, bits.data, row->bits.len);
+        n += row->format != 0 ? 1 : 0;
+    }
+    assert_int_equal(store_scan_close(&scan, MESH_OK), MESH_OK);
+    mesh_arena_destroy(&arena);
+    store_search_text_fini(&text);
+    free(h);
+    return n;
+}
+
+/* ---- streams ---- */
+
+static uint64_t open_stream(world *w)
+{
+    char id[32];
+    Client__Send send = CLIENT__SEND__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    snprintf(id, sizeof id, "stream%u", (unsigned)w->head);
+    send.chat = (char *)w->chat;
+    send.client_msg_id = id;
+    send.stream = true;
+    request.body_case = CLIENT__REQUEST__BODY_SEND;
+    request.send = &send;
+    return w->head = scenario_acked(w->s, sim_ask(w->ann, &request, true), 60000)->seq;
+}
+
+static void append_piece(const world *w, uint64_t seq, const char *text)
+{
+    Client__StreamAppend piece = CLIENT__STREAM_APPEND__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    piece.chat = (char *)w->chat;
+    piece.seq = seq;
+    piece.index = 1;
+    piece.text = (char *)text;
+    request.body_case = CLIENT__REQUEST__BODY_STREAM_APPEND;
+    request.stream_append = &piece;
+    assert_int_equal(answered(sim_ask(w->ann, &request, true))->state, OP_DONE);
+}
+
+/* ---- random histories ---- */
+
+static void change_at_random(world *w)
+{
+    char text[TEXT_MAX], store[32];
+    const uint64_t seq = 1 + sim_random(w->s, w->head), choice = sim_random(w->s, 12);
+    if (choice < 6) {
+        answered(sim_change_message(w->ann, choice < 4 ? SIM_EDIT : SIM_DELETE, w->chat, seq, random_text(w, text)));
+    } else if (choice < 8) {
+        const uint64_t stream = open_stream(w);
+        fill_to(w, w->head + sim_random(w->s, BLOCK));
+        sim_run(w->s, 2 * STORE_SEARCH_INDEXER_DELAY_MS);
+        append_piece(w, stream, random_text(w, text));
+        sim_run(w->s, 35000); /* the stream ends by itself */
+    } else if (choice == 8) {
+        sim_settle(w->s);
+        sim_cold_offload_all(w->s);
+    } else if (choice == 9) {
+        sim_move_slot(w->s, sim_slot(w->s, w->qid), 1 - sim_shard(w->s, w->qid));
+    } else if (choice == 10) {
+        scenario_leader(w->s, sim_shard(w->s, w->qid), store);
+        sim_kill(w->s, store);
+        sim_start(w->s, store);
+    } else {
+        fill_to(w, w->head + sim_random(w->s, BLOCK));
+    }
+    sim_run(w->s, (mesh_ms)sim_random(w->s, 2 * STORE_SEARCH_INDEXER_DELAY_MS));
+}
+
+static void compare_searches(const world *w)
+{
+    history *h = read_history(w, w->ann);
+    for (unsigned i = 0; i < 12; i++) {
+        char query[TEXT_MAX];
+        const Client__Message *some = h->at[h->first + sim_random(w->s, h->last - h->first + 1)];
+        /* The body of an edit is the newest text of an old message. */
+        const Client__Message *source = i == 0 ? h->at[h->last] : some;
+        snprintf(query, sizeof query, i % 3 == 1 ? "\"%s\"" : "%s", source->body);
+        compare_search(w, h, i % 3 == 2 ? random_text(w, query) : query);
+    }
+    free(h);
+}
+
+TEST(search_equals_a_plain_scan_through_changes_offloads_slot_moves_and_crashes)
+{
+    uint64_t skipped = 0;
+    for (uint64_t seed = 1; seed <= 4; seed++) {
+        world w = start((sim_conf){ .seed = seed, .shards = 2, .replicas = seed % 2 ? 1 : 3, .keep_days = 3 }, 0);
+        fill_to(&w, BLOCK + sim_random(w.s, BLOCK));
+        pass_days(&w, 2);
+        fill_to(&w, 4 * BLOCK);
+        for (unsigned round = 0; round < 16; round++) {
+            change_at_random(&w);
+            if (round == 10) {
+                sim_settle(w.s);
+                pass_days(&w, 2);
+                sim_run(w.s, 60000); /* the first entries expire */
+            }
+            compare_searches(&w);
+            check_filters(&w);
+            skipped += metric(&w, STORE_M_SEARCH_SKIPPED);
+        }
+        sim_settle(w.s);
+        wait_for_index(&w);
+        history *h = read_history(&w, w.ann);
+        assert_true(h->first > BLOCK);
+        assert_int_equal(check_filters(&w), h->last / BLOCK - (h->first + BLOCK - 2) / BLOCK);
+        free(h);
+        end(&w);
+    }
+    assert_true(skipped > 1000);
+}
+
+/* ---- single cases ---- */
+
+TEST(filter_that_was_built_before_an_edit_is_rejected)
+{
+    for (mesh_ms early = 0; early < 60; early += 10) {
+        world w = start((sim_conf){ .seed = 5, .replicas = 3 }, 0);
+        fill_to(&w, BLOCK);
+        sim_disk_slow(w.s, 30); /* the edit is still uncommitted when the leader builds the filter */
+        sim_run(w.s, STORE_SEARCH_INDEXER_DELAY_MS - early);
+        scenario_acked(w.s, sim_change_message(w.ann, SIM_EDIT, w.chat, 3, "quokka"), 5000);
+        sim_run(w.s, STORE_SEARCH_INDEXER_DELAY_MS / 2);
+        assert_finds(&w, "quokka", "3 ");
+        wait_for_index(&w);
+        assert_int_equal(check_filters(&w), 1);
+        end(&w);
+    }
+}
+
+TEST(block_with_an_open_stream_is_indexed_when_the_stream_ends)
+{
+    world w = start((sim_conf){ .seed = 6 }, 0);
+    const uint64_t seq = open_stream(&w);
+    fill_to(&w, BLOCK);
+    wait_for_index(&w);
+    append_piece(&w, seq, "quokka");
+    assert_finds(&w, "quokka", "2 ");
+    assert_int_equal(check_filters(&w), 0);
+    sim_run(w.s, 35000);
+    assert_int_equal(check_filters(&w), 1);
+    end(&w);
+}
+
+TEST(disappearing_messages_leave_no_trace_and_cause_no_rebuilds)
+{
+    world w = start((sim_conf){ .seed = 7 }, 3 * 24 * 3600);
+    fill_to(&w, BLOCK / 2);
+    sim_run(w.s, 30000);
+    fill_to(&w, BLOCK);
+    wait_for_index(&w);
+    assert_int_equal(check_filters(&w), 1);
+    pass_days(&w, 2);
+    sim_pass_hours(w.s, 23);
+    sim_run(w.s, 3600 * 1000 + 60000);
+    assert_int_equal(check_filters(&w), 1);
+    assert_int_equal(metric(&w, STORE_M_SEARCH_FILTERS), 2);
+    end(&w);
+}
+
+TEST(erasure_and_chat_deletion_remove_the_words_from_the_index)
+{
+    world w = start((sim_conf){ .seed = 8 }, 0);
+    fill_to(&w, 2 * BLOCK + 1);
+    wait_for_index(&w);
+    sim_cold_offload_all(w.s);
+    sim_disconnect_user(w.s, "bob");
+    assert_true(sim_erase(w.s, "default/bob"));
+    WITHIN(w.s, 60000, sim_erased(w.s, "default/bob"));
+    wait_for_index(&w);
+    assert_int_equal(check_filters(&w), 2);
+
+    Client__ChatDelete ask = CLIENT__CHAT_DELETE__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    ask.chat = (char *)w.chat;
+    ask.client_msg_id = (char *)"delete";
+    request.body_case = CLIENT__REQUEST__BODY_CHAT_DELETE;
+    request.chat_delete = &ask;
+    scenario_acked(w.s, sim_ask(w.ann, &request, true), 5000);
+    sim_run(w.s, 5000);
+    store_scan scan = store_scan_table(leader(&w)->kv, STORE_TABLE_SEARCH_FILTER);
+    assert_false(store_scan_next(&scan));
+    assert_int_equal(store_scan_close(&scan, MESH_OK), MESH_OK);
+    end(&w);
+}
+
+TEST(cold_history_is_indexed_after_an_outage_and_only_blocks_that_may_match_are_fetched)
+{
+    world w = start((sim_conf){ .seed = 9 }, 0);
+    restart_with_index(&w, "off");
+    fill_to(&w, 2 * BLOCK + 9);
+    post(&w, w.ann, "quokka");
+    fill_to(&w, 6 * BLOCK);
+    sim_run(w.s, 1000);
+    sim_cold_offload_all(w.s);
+    assert_int_equal(check_filters(&w), 0);
+
+    w.bucket->faults.failing = 100;
+    restart_with_index(&w, "on");
+    w.bucket->faults.failing = 0;
+    sim_run(w.s, 10000);
+    assert_int_equal(metric(&w, STORE_M_SEARCH_BACKLOG), 1);
+    assert_finds(&w, "quokka", "266 ");
+    wait_for_index(&w);
+    assert_int_equal(check_filters(&w), 6);
+
+    restart_with_index(&w, "on"); /* empties the cache of cold blocks */
+    const unsigned gets = w.bucket->jobs[STORE_COLD_GET];
+    assert_finds(&w, "quokka", "266 ");
+    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets + 2); /* the filter's entries are in two cold blocks */
+    assert_int_equal(metric(&w, STORE_M_SEARCH_FILTERS), 0);
+
+    restart_with_index(&w, "off");
+    assert_int_equal(check_filters(&w), 0);
+    assert_finds(&w, "quokka", "266 ");
+    end(&w);
+}
+
+TEST(history_from_before_finalize_is_indexed_after_it)
+{
+    world w = start((sim_conf){ .seed = 10, .has_operator = true, .old_node = "router1", .old_level = 11 }, 0);
+    fill_to(&w, 2 * BLOCK);
+    scenario_acked(w.s, sim_change_message(w.ann, SIM_EDIT, w.chat, 3, "quokka"), 5000);
+    sim_run(w.s, 5000);
+    store_scan scan = store_scan_table(leader(&w)->kv, STORE_TABLE_SEARCH_FILTER);
+    assert_false(store_scan_next(&scan));
+    assert_int_equal(store_scan_close(&scan, MESH_OK), MESH_OK);
+    assert_int_equal(metric(&w, STORE_M_LEVEL), 11);
+    sim_kill(w.s, "router1");
+    sim_upgrade(w.s, "router1");
+    sim_start(w.s, "router1");
+    sim_finalize(w.s, 1000);
+    wait_for_index(&w);
+    assert_int_equal(check_filters(&w), 2);
+    end(&w);
+}
+
+/* Repeats the first page of a search for `ms`, as fast as the server allows. Returns the entries that the pages cover.
+ */
+static uint64_t entries_searched(const world *w, mesh_ms ms)
+{
+    uint64_t entries = 0;
+    for (const mesh_ms until = sim_now(w->s) + ms; sim_now(w->s) < until;) {
+        const sim_op *op = search(w, "quokka", "", false);
+        if (op->state == OP_DONE) {
+            const char *next = op->answer->search->next;
+            entries += w->head + 1 - (next[0] != '\0' ? strtoull(strchr(next, '.') + 1, NULL, 10) : 1);
+        } else {
+            assert_int_equal(op->code, FAULT_RATE_LIMITED);
+            sim_run(w->s, op->answer->error->after_ms);
+        }
+    }
+    return entries;
+}
+
+TEST(empty_bucket_still_yields_whole_pages_and_skipped_blocks_cost_little)
+{
+    world w = start((sim_conf){ .seed = 11 }, 0);
+    fill_to(&w, 42 * BLOCK);
+    wait_for_index(&w);
+    assert_string_equal(search(&w, "quokka", "", true)->answer->search->next, "");
+
+    restart_with_index(&w, "off");
+    assert_int_equal(mesh_conf_set(w.s->mesh, "edge.burst", "50"), MESH_OK);
+    assert_int_equal(mesh_conf_set(w.s->mesh, "edge.rate", "100"), MESH_OK);
+    sim_kill(w.s, "edge1");
+    sim_start(w.s, "edge1");
+    sim_run(w.s, 10000);
+    assert_int_equal(entries_searched(&w, 1), 5120);
+    entries_searched(&w, 2000); /* empties the bucket */
+    assert_in_range(entries_searched(&w, 10000) / 10, 11000, 12800);
+    end(&w);
+}
