@@ -93,7 +93,7 @@ size_plan size_model_plan(const size_input *in, const size_costs *costs)
     p.cold_message_bytes = SIZE_COLD_MESSAGE_BYTES + fmax(0, in->body - SIZE_COLD_BODY_BYTES);
     p.cold_bytes = p.cold_stored * p.cold_message_bytes;
     p.copy_bytes = (p.stored - p.cold_stored) * p.message_bytes + p.cold_stored * SIZE_COLD_INDEX_BYTES +
-                   in->users * costs->disk_user_bytes;
+                   p.stored * in->search_bytes + in->users * costs->disk_user_bytes;
     p.disk_bytes = p.copy_bytes * in->replicas;
     count_nodes(in, costs, &p);
     add_resources(in, costs, &p);

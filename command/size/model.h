@@ -18,6 +18,7 @@ typedef struct size_input {
     double recipients, body; /* mean number of recipients of a message; mean body size in bytes */
     double days;             /* length of the history */
     double cold_days;        /* age at which messages move to cold storage; 0 for never */
+    double search_bytes;     /* of search index per message, whether that is local or cold */
     double rate, stored;     /* if not 0, these replace the peak rate and the number of stored messages */
     double replicas;
     double edges, routers, shards; /* if not 0, these replace the calculated counts */

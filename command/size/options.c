@@ -24,6 +24,8 @@ static const number_option numbers[] = {
     { "days", "N", "days of history to keep (default: 365)", AT(days), 365, 0, 36500, false },
     { "cold-days", "N", "the setting cold.after_days; 0 plans without cold storage (default: 35)", AT(cold_days), 35, 0,
       36500, true },
+    { "search-bytes", "BYTES", "search index per message; 0 if store.search_index is off (default: 13.5)",
+      AT(search_bytes), 13.5, 0, 14, false },
     { "rate", "N", "messages per second at the peak (default: calculated)", AT(rate), 0, 1, 1e9, false },
     { "stored", "N", "messages in the history, none of them in cold storage (default: calculated)", AT(stored), 0, 1,
       1e16, true },

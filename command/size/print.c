@@ -44,6 +44,9 @@ static void put_workload(const size_input *in, const size_costs *costs, const si
     if (p->cold_stored > 0) {
         mesh_buf_printf(out, " + %s cold x %s", COUNT(p->cold_stored), BYTES(SIZE_COLD_INDEX_BYTES));
     }
+    if (in->search_bytes > 0) {
+        mesh_buf_printf(out, " + %s indexed x %s", COUNT(p->stored), BYTES(in->search_bytes));
+    }
     mesh_buf_printf(out, " + %s users x %s = %s; x %g replicas = %s\n", COUNT(in->users), BYTES(costs->disk_user_bytes),
                     BYTES(p->copy_bytes), in->replicas, BYTES(p->disk_bytes));
 }

@@ -81,7 +81,7 @@ static bool search_on(void *arg)
         Client__Search search = CLIENT__SEARCH__INIT;
         Client__Request request = CLIENT__REQUEST__INIT;
         search.chat = s->chat;
-        search.query = (char *)"cafe never";
+        search.query = (char *)"\"nine cafe\""; /* the search index cannot rule this out */
         request.body_case = CLIENT__REQUEST__BODY_SEARCH;
         request.search = &search;
         driver_request(s->d, searcher(s, s->searches), &request);

@@ -74,7 +74,7 @@ TEST(cpu_does_not_fall_as_the_rate_rises)
 
 TEST(each_count_follows_its_tighter_limit)
 {
-    const size_plan p = plan_for("--users 50e6 --days 1825 --cold-days 0");
+    const size_plan p = plan_for("--users 50e6 --days 1825 --cold-days 0 --search-bytes 0");
     assert_near(p.peak_rate, 115740.74);
     assert_near(p.tiers[SIZE_EDGE].nodes, 209);   /* 12.5 million sockets at 60,000 each */
     assert_near(p.tiers[SIZE_ROUTER].nodes, 39);  /* 3,000 messages a second each */
@@ -85,12 +85,19 @@ TEST(each_count_follows_its_tighter_limit)
     assert_near(plan_for("--users 50e6 --days 1 --recipients 2").tiers[SIZE_LEADER].nodes, 78);
 }
 
+TEST(search_index_counts_for_local_and_cold_messages)
+{
+    const size_plan p = plan_for("--users 1e6 --days 100");
+    assert_near(p.copy_bytes - plan_for("--users 1e6 --days 100 --search-bytes 0").copy_bytes, 4e9 * 13.5);
+    assert_true(prints("--users 1e6 --days 100", "4G indexed x 13.5 B"));
+}
+
 TEST(old_messages_leave_only_their_index_on_the_stores)
 {
-    const size_plan p = plan_for("--users 50e6 --days 1825");
+    const size_plan p = plan_for("--users 50e6 --days 1825 --search-bytes 0");
     assert_near(p.copy_bytes, 2e9 * (35 * 200 + 1790 * SIZE_COLD_INDEX_BYTES) + 50e9);
     assert_near(p.cold_bytes, 2e9 * 1790 * (SIZE_COLD_MESSAGE_BYTES + 80 - SIZE_COLD_BODY_BYTES));
-    assert_true(prints("--users 50e6 --days 1825", "of 229 machines"));
+    assert_true(prints("--users 50e6 --days 1825 --search-bytes 0", "of 229 machines"));
     assert_false(prints("--users 50e6 --days 35", "cold"));
     assert_false(parse("--users 1 --cold-days 34", &(size_options){ 0 }));
 }
