@@ -50,7 +50,7 @@ struct store_search_indexer {
     store_cold_logger *log;
     void *log_arg;
     bool enabled;
-    STAILQ_HEAD(, queued_block) queue;
+    STAILQ_HEAD(block_queue, queued_block) queue;
     const queued_block *newest;
     size_t n_queued;
     pass pass;

@@ -22,7 +22,7 @@ const SMALL_BUFFERS = { STORE_WRITE_BUFFER_MIB: 1, STORE_BLOCK_CACHE_MIB: 1 };
 const lines = ircLines();
 const hash = (text) => createHash('sha256').update(text).digest();
 const sum = (numbers) => numbers.reduce((a, b) => a + b, 0);
-const serve = (data) => startServer({ data, settings: UNLIMITED });
+const serve = (data) => startServer({ data, settings: { ...UNLIMITED, STORE_SEARCH_INDEX: 'off' } });
 
 async function importChat(api, name) {
   const { chat } = await api.call('chat.create', { client_msg_id: name, kind: 'group', name, members: MEMBERS });

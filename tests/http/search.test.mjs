@@ -123,7 +123,7 @@ test('a search of all chats pages through direct chats, groups and channels in l
   const rank = (body) => order.indexOf(chats[body.split(' ')[1]]);
   expected.sort((a, b) => rank(a) - rank(b));
   for (const limit of [3, 50]) assert.deepEqual(await bodies('hal', { query: 'fig', limit }), expected);
-  assert.equal((await pages('hal', { query: 'nothing' })).length, 2);
+  assert.equal((await pages('hal', { query: 'nothing' })).length, 1); // short chats count as less than a full read
 });
 
 test('a search neither skips nor repeats chats that receive messages between its pages', async () => {

@@ -252,7 +252,7 @@ static void use_recent_messages(const world *w)
 TEST(hanging_cold_store_affects_only_old_pages)
 {
     enum { BLOCKS = STORE_COLD_FETCHES_MAX + 4 };
-    world w = start((sim_conf){ .seed = 8, .replicas = 3 }, 0);
+    world w = start((sim_conf){ .seed = 8, .replicas = 3, .no_search_index = true }, 0);
     for (unsigned i = 0; i < BLOCKS; i++) {
         add_segment(&w);
     }
@@ -284,7 +284,7 @@ TEST(hanging_cold_store_affects_only_old_pages)
 TEST(slow_fetches_of_one_user_leave_room_for_others)
 {
     enum { BLOCKS = STORE_COLD_FETCHES_MAX + 4 };
-    world w = start((sim_conf){ .seed = 8 }, 0);
+    world w = start((sim_conf){ .seed = 8, .no_search_index = true }, 0);
     for (unsigned i = 0; i < BLOCKS; i++) {
         add_segment(&w);
     }

@@ -208,7 +208,7 @@ static void compare_search(const world *w, const history *h, const char *query)
     mesh_buf_fini(&expected);
 }
 
-/* Checks that every stored filter is exactly that of the current text (P10), and returns their number. */
+/* Checks that every stored filter is exactly that of the current text, and returns their number. */
 static unsigned check_filters(const world *w)
 {
     history *h = read_history(w, w->ann);
@@ -414,8 +414,7 @@ TEST(erasure_and_chat_deletion_remove_the_words_from_the_index)
 
 TEST(cold_history_is_indexed_after_an_outage_and_only_blocks_that_may_match_are_fetched)
 {
-    world w = start((sim_conf){ .seed = 9 }, 0);
-    restart_with_index(&w, "off");
+    world w = start((sim_conf){ .seed = 9, .no_search_index = true }, 0);
     fill_to(&w, 2 * BLOCK + 9);
     post(&w, w.ann, "quokka");
     fill_to(&w, 6 * BLOCK);

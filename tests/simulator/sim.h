@@ -69,6 +69,7 @@ typedef struct sim_conf {
     bool archives;          /* add an archiver (tests/simulator/archive.h) */
     const char *old_node;   /* a node that states old_level until sim_upgrade is called */
     uint32_t old_level;     /* 0 means STORE_GROUP_LEVEL_MIN */
+    bool no_search_index;   /* building it would fetch cold blocks */
     sim_bucket *bucket;     /* the cold store (tests/simulator/cold.h), or NULL */
 } sim_conf;
 

@@ -118,7 +118,7 @@ TEST(memory_stops_growing_when_the_buffers_are_full)
 
 TEST(longer_bodies_need_more_disk)
 {
-    assert_near(plan_for("--users 1 --stored 1000 --size 180 --replicas 1").disk_bytes, 1000 * 300.0 + 1000);
+    assert_near(plan_for("--users 1 --stored 1000 --size 180 --replicas 1").disk_bytes, 1000 * 313.5 + 1000);
 }
 
 TEST(small_replicated_cluster_survives_the_loss_of_a_machine)
@@ -141,9 +141,9 @@ TEST(output_shows_the_arithmetic_and_warns_of_limits)
 
 TEST(output_warns_if_a_replica_does_not_fit_on_a_machine)
 {
-    assert_true(
-        prints("--users 1e6 --machine-disk 1000 --cold-days 0", "A replica needs 974 GB of disk, but may use 600 GB"));
-    assert_true(prints("--users 1e7 --shards 1 --cold-days 0", "A replica needs 29.2 TB"));
+    assert_true(prints("--users 1e6 --machine-disk 1000 --cold-days 0 --search-bytes 0",
+                       "A replica needs 974 GB of disk, but may use 600 GB"));
+    assert_true(prints("--users 1e7 --shards 1 --cold-days 0 --search-bytes 0", "A replica needs 29.2 TB"));
     assert_false(prints("--users 1e6 --machine-disk 1000 --shard-gb 600 --cold-days 0", "warning"));
 }
 

@@ -16,18 +16,18 @@ static void assert_tables(store_tables_set set, const char *expected)
 
 TEST(slot_moves_and_deletes_its_tables_in_key_order)
 {
-    assert_tables(STORE_TABLES_MOVED, "ABCDFHIJKLMNPQRSTUWZabcdhijklmnpqrtuvwyz");
-    assert_tables(STORE_TABLES_SLOT_DELETED, "ABCDFHIJKLMNPQRSTUWZabcdhijklmnpqrtuvwyz~");
+    assert_tables(STORE_TABLES_MOVED, "ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz");
+    assert_tables(STORE_TABLES_SLOT_DELETED, "ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz~");
 }
 
 TEST(chat_deletion_keeps_its_order)
 {
-    assert_tables(STORE_TABLES_CHAT_DELETED, "SmdnrtWRBPUCD");
+    assert_tables(STORE_TABLES_CHAT_DELETED, "SmdnrtWRBPUCD_");
 }
 
 TEST(purge_covers_the_tables_with_text)
 {
-    assert_tables(STORE_TABLES_TEXT, "CHJLMSXYchikmnopqrxz");
+    assert_tables(STORE_TABLES_TEXT, "CHJLMSXY_chikmnopqrxz");
     assert_tables(STORE_TABLES_COPIED, "XY");
 }
 
