@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "edge/net/tls.h"
 #include "edge/net/tls_client.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
@@ -279,6 +278,11 @@ void edge_listener_destroy(edge_listener **listener_p)
 int edge_listener_port(const edge_listener *l)
 {
     return l->port;
+}
+
+edge_tls *edge_listener_tls(const edge_listener *l)
+{
+    return l->tls;
 }
 
 bool edge_listener_accepts(const edge_listener *l)

@@ -14,6 +14,7 @@
 #define EDGE_LISTENER_H
 
 #include "edge/http/http_conn.h"
+#include "edge/net/tls.h"
 
 #define EDGE_LISTENER_BACKLOG 4096
 #define EDGE_LISTENER_BUDGET 256 /* maximum accepts per event, so that new sockets cannot starve existing ones */
@@ -44,7 +45,8 @@ MESH_MUST mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_
 void edge_listener_destroy(edge_listener **listener_p);
 
 int edge_listener_port(const edge_listener *listener);
-bool edge_listener_accepts(const edge_listener *listener); /* false if full, out of descriptors or stopped */
+edge_tls *edge_listener_tls(const edge_listener *listener); /* borrowed; NULL if TLS is disabled */
+bool edge_listener_accepts(const edge_listener *listener);  /* false if full, out of descriptors or stopped */
 void edge_listener_stop(edge_listener *listener); /* Closes the port. Open HTTP connections are served to completion. */
 void edge_listener_reload(edge_listener *listener); /* reloads the TLS certificate */
 /* Sends the response to an API request. Takes ownership of reply->body. */

@@ -451,6 +451,7 @@ static mesh_err start_sockets(serve *s)
         err = edge_listener_new(&conf, &s->handler, s, &s->listener);
     }
     if (err == MESH_OK) {
+        edge_ws_set_tls(s->ws, edge_listener_tls(s->listener));
         edge_reload_set_listener(s->reload, s->listener);
         char url[192];
         snprintf(url, sizeof url, strchr(conf.host, ':') ? "http%s://[%s]:%d/" : "http%s://%s:%d/",

@@ -1,6 +1,7 @@
 /* Loads, validates and reloads the edge's TLS certificate, and passes accepted sockets to the TLS relay. */
 #include "edge/net/tls.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>
@@ -343,9 +344,15 @@ mesh_err edge_tls_accept(edge_tls *tls, int fd, unsigned how, int *plain_p)
         close(pair[1]);
         return MESH_FULL;
     }
-    edge_tls_relay_add(tls->relay, ssl, fd, pair[0], how);
+    edge_tls_relay_add(tls->relay, ssl, fd, pair, how);
     *plain_p = pair[1];
     return MESH_OK;
+}
+
+bool edge_tls_write(edge_tls *tls, int plain, mesh_slice bytes)
+{
+    assert(bytes.size > 0 && bytes.size <= EDGE_TLS_WRITE_MAX);
+    return edge_tls_relay_write(tls->relay, plain, bytes);
 }
 
 void edge_tls_print_stats(edge_tls *tls, const char *node, mesh_buf *out)

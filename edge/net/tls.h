@@ -3,7 +3,8 @@
  * libwebsockets can adopt a descriptor but not an established TLS connection. A separate thread therefore terminates
  * TLS (edge/net/tls_relay.h) and relays plaintext to the event loop over a Unix socket pair. The HTTP and WebSocket
  * code is the same with and without TLS, and a burst of handshakes does not block the loop. The cost is EDGE_TLS_FILES
- * descriptors per client.
+ * descriptors per client. The socket pair also costs more CPU time than the encryption, so short WebSocket messages
+ * bypass it on their way to the client (edge_tls_write).
  *
  * Loopback clients, such as health checks, `parley chat` or a proxy, may use plain HTTP on the same port. Other clients
  * that send plain HTTP get an error that asks for TLS.
@@ -13,12 +14,15 @@
 #ifndef EDGE_TLS_H
 #define EDGE_TLS_H
 
+#include <stdbool.h>
+
 #include "mesh/buf.h"
 #include "mesh/clock.h"
 #include "mesh/err.h"
 
 #define EDGE_TLS_FILES 3          /* descriptors per client: its socket and the socket pair */
 #define EDGE_TLS_SPARE_FILES 2000 /* descriptors reserved for closed connections that are still flushing */
+#define EDGE_TLS_WRITE_MAX 16384  /* bytes per edge_tls_write: one TLS record */
 #define EDGE_TLS_CHECK_MS 10000   /* interval between checks for changed certificate files */
 #define EDGE_TLS_RETRY_MS 60000   /* retry interval after a failed load, which may have been transient */
 
@@ -46,6 +50,11 @@ void edge_tls_destroy(edge_tls **tls_p);
  * Closing either socket closes the other. `how` is a set of the flags EDGE_TLS_ALLOW_PLAIN and EDGE_TLS_PROXY.
  * Returns MESH_FULL if descriptors run out; the caller then still owns fd. */
 MESH_MUST mesh_err edge_tls_accept(edge_tls *tls, int fd, unsigned how, int *plain_p);
+/* Encrypts and sends 1 to EDGE_TLS_WRITE_MAX bytes in the calling thread, with the same effect as writing all of them
+ * to the socket `plain` of edge_tls_accept. Never blocks. Returns false, and sends nothing, if the relay thread is
+ * using the connection, has earlier output for it, or has closed it. The caller then writes to `plain`. The process
+ * must ignore SIGPIPE. */
+bool edge_tls_write(edge_tls *tls, int plain, mesh_slice bytes);
 
 /* Reloads the certificate for new connections; existing connections are not affected. Keeps the old certificate and
  * logs the reason if the new one is unusable. A new certificate that is expired or not yet valid is also rejected, but

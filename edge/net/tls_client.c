@@ -5,6 +5,7 @@
 #include <openssl/err.h>
 #include <openssl/sslerr.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -19,9 +20,39 @@
 /* I/O results other than a byte count: NOTHING if the call would block, END on EOF or an error. */
 enum { NOTHING = 0, END = -1 };
 
-static int read_plain(int fd, uint8_t *to)
+/* A short read has emptied the socket, and new data will cause a new event, so another read would be wasted. An EOF
+ * that was reported together with the data causes no further event, and only another read returns it. */
+static void note_read(edge_tls_direction *w, size_t wanted, size_t got)
 {
+    w->ready = got == wanted || w->hung_up;
+}
+
+static long on_ssl_io(BIO *bio, int operation, const char *data, size_t wanted, int argi, long argl, int result,
+                      size_t *got)
+{
+    (void)data;
+    (void)argi;
+    (void)argl;
+    if (operation == (BIO_CB_READ | BIO_CB_RETURN)) {
+        note_read((void *)BIO_get_callback_arg(bio), wanted, result > 0 ? *got : 0);
+    }
+    return result;
+}
+
+/* OpenSSL reads ahead, so the result of SSL_read does not show whether the socket is empty. Its own reads do. */
+static void watch_ssl_reads(edge_tls_client *c)
+{
+    BIO_set_callback_arg(SSL_get_rbio(c->ssl), (void *)&c->up);
+    BIO_set_callback_ex(SSL_get_rbio(c->ssl), on_ssl_io);
+}
+
+static int read_plain(int fd, edge_tls_direction *w, uint8_t *to)
+{
+    if (!w->ready) {
+        return NOTHING;
+    }
     ssize_t n = recv(fd, to, EDGE_TLS_PIECE, 0);
+    note_read(w, EDGE_TLS_PIECE, n > 0 ? (size_t)n : 0);
     return n > 0 ? (int)n : n < 0 && errno == EAGAIN ? NOTHING : END;
 }
 
@@ -44,7 +75,10 @@ static int handle_ssl_error(edge_tls_client *c, int rc)
 static int read_client(edge_tls_client *c, uint8_t *to)
 {
     if (c->ssl == NULL) {
-        return read_plain(c->outside, to);
+        return read_plain(c->outside, &c->up, to);
+    }
+    if (!c->up.ready && !SSL_has_pending(c->ssl)) {
+        return NOTHING;
     }
     ERR_clear_error();
     int n = SSL_read(c->ssl, to, EDGE_TLS_PIECE);
@@ -67,7 +101,7 @@ static int write_client(edge_tls_client *c, const uint8_t *from, size_t size)
 
 static int read_edge(edge_tls_client *c, uint8_t *to)
 {
-    return read_plain(c->inside, to);
+    return read_plain(c->inside, &c->down, to);
 }
 
 static int write_edge(edge_tls_client *c, const uint8_t *from, size_t size)
@@ -107,27 +141,32 @@ static bool write_rest(edge_tls_client *c, edge_tls_direction *w, write_to *give
     return true;
 }
 
+/* Writes a chunk, and buffers what the receiver does not accept. The buffer must be empty. */
+static void write_piece(edge_tls_client *c, edge_tls_direction *w, write_to *give, const uint8_t *piece, size_t size)
+{
+    int taken = give(c, piece, size);
+    w->ended = taken == END;
+    if (taken >= 0 && (size_t)taken < size) {
+        w->size = size - (size_t)taken;
+        w->buffer = mesh_memdup(piece + taken, w->size);
+    }
+}
+
 /* Relays up to EDGE_TLS_PIECES chunks in direction w. Returns false if it stopped at that limit, in which case more
  * data may be ready. */
 static bool move(edge_tls_client *c, edge_tls_direction *w, read_from *take, write_to *give)
 {
     uint8_t piece[EDGE_TLS_PIECE];
     for (int i = 0; i < EDGE_TLS_PIECES; i++) {
-        if (!write_rest(c, w, give) || !w->ready || w->ended) {
+        if (!write_rest(c, w, give) || w->ended) {
             return true;
         }
         int n = take(c, piece);
-        w->ready = n > 0;
         w->ended = n == END;
         if (n <= 0) {
             return true;
         }
-        int taken = give(c, piece, (size_t)n);
-        w->ended = taken == END;
-        if (taken >= 0 && taken < n) {
-            w->size = (size_t)(n - taken);
-            w->buffer = mesh_memdup(piece + taken, w->size);
-        }
+        write_piece(c, w, give, piece, (size_t)n);
     }
     return false;
 }
@@ -145,7 +184,7 @@ static void ask_for_tls(const edge_tls_client *c)
     mesh_buf_puts(&response, "\r\nthis port speaks TLS: use https://\n");
     uint8_t discard[EDGE_TLS_PIECE];
     /* Read and discard the request, because closing a socket with unread data would reset the connection. */
-    (void)read_plain(c->outside, discard);
+    (void)recv(c->outside, discard, sizeof discard, 0);
     (void)write_plain(c->outside, response.data, response.size);
     mesh_buf_fini(&response);
 }
@@ -155,6 +194,7 @@ static void handshake(edge_tls_client *c)
     ERR_clear_error();
     int rc = SSL_accept(c->ssl);
     if (rc == 1) {
+        watch_ssl_reads(c);
         c->handshake_done = c->up.ready = true;
     } else if (handle_ssl_error(c, rc) == END) {
         c->broken = true;
@@ -243,6 +283,21 @@ edge_tls_next edge_tls_client_relay(edge_tls_client *c)
         return EDGE_TLS_OVER;
     }
     return done ? EDGE_TLS_WAIT : EDGE_TLS_MORE;
+}
+
+bool edge_tls_client_write(edge_tls_client *c, const uint8_t *bytes, size_t size)
+{
+    int unread;
+    if (!c->handshake_done || c->broken || c->down.ended || c->down.size > 0 ||
+        ioctl(c->inside, FIONREAD, &unread) != 0 || unread > 0) {
+        return false;
+    }
+    write_piece(c, &c->down, write_client, bytes, size);
+    if (c->down.ended) {
+        ERR_clear_error();
+        shutdown(c->outside, SHUT_RDWR); /* causes the event on which the relay closes the connection */
+    }
+    return true;
 }
 
 void edge_tls_client_close(edge_tls_client *c)

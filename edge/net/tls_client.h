@@ -1,7 +1,7 @@
 /* One connection of the TLS relay: copies data between the client's socket and the edge's socket pair.
  *
- * Each socket is read until it would block. If the destination socket does not accept the data immediately, the data
- * is buffered, up to EDGE_TLS_PIECE bytes per direction. The source socket is not read again until the buffer is empty.
+ * Each socket is read until it is empty. If the destination socket does not accept the data immediately, the data is
+ * buffered, up to EDGE_TLS_PIECE bytes per direction. The source socket is not read again until the buffer is empty.
  * EOF is forwarded after all preceding data. */
 #ifndef EDGE_TLS_CLIENT_H
 #define EDGE_TLS_CLIENT_H
@@ -17,7 +17,8 @@
 typedef struct edge_tls_direction { /* state of one direction */
     uint8_t *buffer;                /* data read but not yet written; empty if size is 0 */
     size_t at, size;
-    bool ready;         /* there may be more to read */
+    bool ready;         /* the source socket may have more to read */
+    bool hung_up;       /* the source socket has reported an EOF or an error, which follows its remaining data */
     bool ended;         /* the source has reached EOF */
     bool eof_forwarded; /* the EOF has been forwarded */
 } edge_tls_direction;
@@ -47,8 +48,13 @@ typedef enum edge_tls_next {
 } edge_tls_next;
 
 /* Relays the available data. Before the call, set `up.ready` if `outside` has become readable, and `down.ready` if
- * `inside` has. Also set `edge_closed` if the edge has closed its end of the socket pair. */
+ * `inside` has. Also set `hung_up` in the same way, and `edge_closed` if the edge has closed its end of the socket
+ * pair. The client must not move in memory after the first call. */
 edge_tls_next edge_tls_client_relay(edge_tls_client *client);
+/* Writes to the client as if the bytes had come through the socket pair. Returns false, and writes nothing, if earlier
+ * output is still waiting or the connection is ending. What the socket does not accept is buffered. `size` is 1 to
+ * EDGE_TLS_PIECE. Does not access `up`, `ready`, `hung_up` or `edge_closed`. */
+bool edge_tls_client_write(edge_tls_client *client, const uint8_t *bytes, size_t size);
 void edge_tls_client_close(edge_tls_client *client); /* closes both sockets and frees the buffers */
 
 #endif

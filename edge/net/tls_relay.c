@@ -1,7 +1,7 @@
 /* Event loop of the TLS relay thread.
  *
  * Both sockets of a client use edge-triggered epoll. An event marks the socket as ready, and it stays ready until a
- * read would block. */
+ * read has emptied it. */
 #include "edge/net/tls_relay.h"
 
 #include <assert.h>
@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/queue.h>
@@ -29,7 +30,9 @@ typedef struct watched { /* user data of an epoll event */
 } watched;
 
 struct entry {
+    pthread_mutex_t lock; /* guards the parts of `client` that edge_tls_client_write accesses */
     edge_tls_client client;
+    int edge_fd; /* the edge's end of the socket pair; not owned */
     watched outside, inside;
     bool listed;      /* the entry is in the relay's list `all` */
     bool closed;      /* closed; freed after the current batch of events */
@@ -49,6 +52,10 @@ struct edge_tls_relay {
     int epoll, wake;
     atomic_bool stop;
     atomic_uint_fast64_t open, handshakes, failed, plain;
+    /* The entries by their edge_fd. When the edge reuses a descriptor, the new entry replaces the old one. */
+    pthread_mutex_t index_lock;
+    entry **index;
+    size_t index_size;
     /* Accessed only by the relay thread. */
     struct entries all, run_queue, closed;
     struct entries ending; /* connections that the edge has closed, sorted by close_at */
@@ -56,6 +63,45 @@ struct edge_tls_relay {
     mesh_ms flush_ms;
     mesh_ms stop_at; /* MESH_NEVER until shutdown */
 };
+
+/* ---- index ---- */
+
+static void add_to_index(edge_tls_relay *r, entry *e)
+{
+    pthread_mutex_lock(&r->index_lock);
+    if ((size_t)e->edge_fd >= r->index_size) {
+        size_t size = 2 * (size_t)e->edge_fd + 1;
+        r->index = mesh_realloc(r->index, size * sizeof(entry *));
+        memset(r->index + r->index_size, 0, (size - r->index_size) * sizeof(entry *));
+        r->index_size = size;
+    }
+    r->index[e->edge_fd] = e;
+    pthread_mutex_unlock(&r->index_lock);
+}
+
+/* Returns the entry with its lock held, or NULL if it is gone or the relay thread is using it. */
+static entry *try_lock_entry(edge_tls_relay *r, int edge_fd)
+{
+    pthread_mutex_lock(&r->index_lock);
+    entry *e = (size_t)edge_fd < r->index_size ? r->index[edge_fd] : NULL;
+    bool locked = e != NULL && pthread_mutex_trylock(&e->lock) == 0;
+    pthread_mutex_unlock(&r->index_lock);
+    return locked ? e : NULL;
+}
+
+/* Closes the entry's sockets once the edge's thread can no longer use it. */
+static void close_entry(edge_tls_relay *r, entry *e)
+{
+    pthread_mutex_lock(&r->index_lock);
+    if (r->index[e->edge_fd] == e) {
+        r->index[e->edge_fd] = NULL;
+    }
+    pthread_mutex_unlock(&r->index_lock);
+    pthread_mutex_lock(&e->lock); /* waits for a write that has already begun */
+    edge_tls_client_close(&e->client);
+    pthread_mutex_unlock(&e->lock);
+    pthread_mutex_destroy(&e->lock);
+}
 
 /* ---- one client ---- */
 
@@ -74,7 +120,7 @@ static void end_client(edge_tls_relay *r, entry *e)
     TAILQ_REMOVE(&r->all, e, all);
     TAILQ_INSERT_TAIL(&r->closed, e, all);
     e->closed = true;
-    edge_tls_client_close(&e->client);
+    close_entry(r, e);
 }
 
 static void enqueue(edge_tls_relay *r, entry *e)
@@ -99,9 +145,9 @@ static void watch_writable(edge_tls_relay *r, entry *e)
 
 /* Sets the deadline for flushing the remaining output of a connection that the edge has closed. The deadline restarts
  * whenever the client accepts more data. */
-static void await_end(edge_tls_relay *r, entry *e)
+static void await_end(edge_tls_relay *r, entry *e, uint64_t written)
 {
-    if (e->close_at != 0 && e->written_before == e->client.bytes_written) {
+    if (e->close_at != 0 && e->written_before == written) {
         return;
     }
     if (e->close_at != 0) {
@@ -109,7 +155,7 @@ static void await_end(edge_tls_relay *r, entry *e)
     } else {
         r->n_ending++;
     }
-    e->written_before = e->client.bytes_written;
+    e->written_before = written;
     e->close_at = mesh_clock_now().mono + r->flush_ms;
     TAILQ_INSERT_TAIL(&r->ending, e, end);
     if (r->n_ending > EDGE_TLS_ENDING_MAX) {
@@ -120,7 +166,10 @@ static void await_end(edge_tls_relay *r, entry *e)
 static void serve_client(edge_tls_relay *r, entry *e)
 {
     bool was_open = e->client.handshake_done;
+    pthread_mutex_lock(&e->lock);
     edge_tls_next next = edge_tls_client_relay(&e->client);
+    uint64_t written = e->client.bytes_written;
+    pthread_mutex_unlock(&e->lock);
     if (e->client.handshake_done && !was_open) {
         atomic_fetch_add(e->client.ssl != NULL ? &r->handshakes : &r->plain, 1);
     }
@@ -133,7 +182,7 @@ static void serve_client(edge_tls_relay *r, entry *e)
         enqueue(r, e);
     }
     if (e->client.edge_closed) {
-        await_end(r, e);
+        await_end(r, e, written);
     }
 }
 
@@ -147,14 +196,11 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
         e->listed = true;
         TAILQ_INSERT_TAIL(&r->all, e, all);
     }
+    edge_tls_direction *from = w->inside ? &e->client.down : &e->client.up;
     /* EOF and errors count as readable, because the next read detects them. */
-    bool readable = (events & ~(uint32_t)EPOLLOUT) != 0;
-    if (w->inside) {
-        e->client.down.ready = e->client.down.ready || readable;
-        e->client.edge_closed = e->client.edge_closed || (events & (EPOLLHUP | EPOLLERR)) != 0;
-    } else {
-        e->client.up.ready = e->client.up.ready || readable;
-    }
+    from->ready = from->ready || (events & ~(uint32_t)EPOLLOUT) != 0;
+    from->hung_up = from->hung_up || (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+    e->client.edge_closed = e->client.edge_closed || (w->inside && (events & (EPOLLHUP | EPOLLERR)) != 0);
     if (e->client.handshake_done) {
         serve_client(r, e);
     } else {
@@ -226,6 +272,7 @@ edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms)
 {
     edge_tls_relay *r = mesh_alloc(sizeof *r);
     r->flush_ms = flush_ms;
+    pthread_mutex_init(&r->index_lock, NULL);
     TAILQ_INIT(&r->all);
     TAILQ_INIT(&r->run_queue);
     TAILQ_INIT(&r->closed);
@@ -256,15 +303,20 @@ void edge_tls_relay_destroy(edge_tls_relay **relay_p)
         pthread_join(r->thread, NULL);
         close(r->wake);
         close(r->epoll);
+        pthread_mutex_destroy(&r->index_lock);
+        free(r->index);
         free(r);
         *relay_p = NULL;
     }
 }
 
-void edge_tls_relay_add(edge_tls_relay *r, SSL *ssl, int client, int plain, unsigned how)
+void edge_tls_relay_add(edge_tls_relay *r, SSL *ssl, int client, const int pair[2], unsigned how)
 {
     entry *e = mesh_alloc(sizeof *e);
-    e->client = (edge_tls_client){ .ssl = ssl, .outside = client, .inside = plain, .flags = how };
+    e->client = (edge_tls_client){ .ssl = ssl, .outside = client, .inside = pair[0], .flags = how };
+    e->edge_fd = pair[1];
+    pthread_mutex_init(&e->lock, NULL);
+    add_to_index(r, e);
     e->outside.entry = e->inside.entry = e;
     e->inside.inside = true;
     atomic_fetch_add(&r->open, 1);
@@ -273,13 +325,24 @@ void edge_tls_relay_add(edge_tls_relay *r, SSL *ssl, int client, int plain, unsi
      * and triggers an event immediately. */
     struct epoll_event inside = { .events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.ptr = &e->inside };
     struct epoll_event outside = { .events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = &e->outside };
-    if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, plain, &inside) != 0 ||
+    if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, pair[0], &inside) != 0 ||
         epoll_ctl(r->epoll, EPOLL_CTL_ADD, client, &outside) != 0) {
         atomic_fetch_sub(&r->open, 1);
         /* The kernel's limit on epoll watches was reached. Close the connection; the edge sees EOF. */
-        edge_tls_client_close(&e->client);
+        close_entry(r, e);
         free(e);
     }
+}
+
+bool edge_tls_relay_write(edge_tls_relay *r, int edge_fd, mesh_slice bytes)
+{
+    entry *e = try_lock_entry(r, edge_fd);
+    if (e == NULL) {
+        return false;
+    }
+    bool written = edge_tls_client_write(&e->client, bytes.data, bytes.size);
+    pthread_mutex_unlock(&e->lock);
+    return written;
 }
 
 edge_tls_counts edge_tls_relay_counts(const edge_tls_relay *r)

@@ -3,14 +3,19 @@
  * The relay has no idle timeout of its own. When a connection times out, the edge's event loop closes its end of the
  * socket pair, and the relay then closes the client's socket.
  *
+ * The edge's thread can also write to a client itself (edge_tls_relay_write), which saves the socket pair's system
+ * calls and a switch of threads.
+ *
  * Clients that are in a handshake or a bulk transfer wait in a queue. Between two epoll calls, the relay serves at most
  * EDGE_TLS_STEPS of them. A burst of new connections therefore does not delay established ones. */
 #ifndef EDGE_TLS_RELAY_H
 #define EDGE_TLS_RELAY_H
 
 #include <openssl/ssl.h>
+#include <stdbool.h>
 #include <stdint.h>
 
+#include "mesh/buf.h"
 #include "mesh/clock.h"
 
 #define EDGE_TLS_STEPS 4
@@ -35,10 +40,12 @@ typedef struct edge_tls_counts {
 edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms);  /* flush_ms is normally EDGE_TLS_FLUSH_MS */
 void edge_tls_relay_destroy(edge_tls_relay **relay_p); /* blocks for at most EDGE_TLS_STOP_MS */
 
-/* Starts relaying between two sockets: `client`, which ssl is bound to, and `plain`, which is one end of a socket pair.
- * Takes ownership of ssl and both sockets. The sockets must be nonblocking. `how` is a set of the flags in
- * edge/net/tls_client.h. Safe to call from outside the relay thread. */
-void edge_tls_relay_add(edge_tls_relay *relay, SSL *ssl, int client, int plain, unsigned how);
+/* Starts relaying between the socket `client`, which ssl is bound to, and a socket pair. Takes ownership of ssl,
+ * `client` and pair[0]; the edge keeps pair[1]. The sockets must be nonblocking. `how` is a set of the flags in
+ * edge/net/tls_client.h. */
+void edge_tls_relay_add(edge_tls_relay *relay, SSL *ssl, int client, const int pair[2], unsigned how);
+/* See edge_tls_write. `edge_fd` is pair[1] of edge_tls_relay_add. */
+bool edge_tls_relay_write(edge_tls_relay *relay, int edge_fd, mesh_slice bytes);
 edge_tls_counts edge_tls_relay_counts(const edge_tls_relay *relay);
 
 #endif

@@ -284,6 +284,11 @@ void edge_ws_destroy(edge_ws **ws_p)
     *ws_p = NULL;
 }
 
+void edge_ws_set_tls(edge_ws *ws, edge_tls *tls)
+{
+    ws->tls = tls;
+}
+
 size_t edge_ws_sockets(const edge_ws *ws)
 {
     return ws->open;

@@ -7,7 +7,8 @@
  *
  * Output: the data from edge_core_pending is sent as one WebSocket message, in fragments of EDGE_WS_PIECE bytes. A
  * fragment is written only after lws has flushed the previous one. For a slow client, lws therefore buffers at most one
- * fragment. The rest waits in the core's bounded queue.
+ * fragment. The rest waits in the core's bounded queue. With TLS, a message that fits in one record bypasses lws and
+ * the relay thread whenever edge_tls_write accepts it.
  *
  * Known limitations of lws 4.1.6:
  * - Unmasked client frames are accepted, because lws does not report them.
@@ -19,6 +20,7 @@
 
 #include "edge/core/core.h"
 #include "edge/net/conn_limit.h"
+#include "edge/net/tls.h"
 
 #define EDGE_WS_PIECE (64u * 1024) /* maximum fragment size; fits in one lws send, including the frame header */
 #define EDGE_WS_PIECES_PER_TURN 8  /* maximum fragments per session in one event loop iteration */
@@ -45,6 +47,8 @@ MESH_MUST mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p);
 /* Closes all sockets and their sessions, and runs the loop until libwebsockets has released its handles. Must not be
  * called from a loop callback. */
 void edge_ws_destroy(edge_ws **ws_p);
+/* Declares that all sockets come from edge_tls_accept of `tls`, which is borrowed and may be NULL. */
+void edge_ws_set_tls(edge_ws *ws, edge_tls *tls);
 
 /* Attaches the socket fd to the session, or closes the session if that fails. Takes ownership of fd and address; see
  * edge_http_conn_handler. */

@@ -11,6 +11,8 @@
 #include "mesh/num.h"
 
 #define CLOSE_REASON_MAX 123 /* a control frame holds 125 bytes, including the 2-byte code */
+#define SHORT_FRAME_MAX 125  /* the longest payload whose frame header has 2 bytes (RFC 6455, 5.2) */
+#define HEADER_MAX 4         /* the header of a frame with up to 65,535 bytes */
 
 /* ---- closing ---- */
 
@@ -107,6 +109,23 @@ static void check_liveness(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
+/* Frames the whole message in ws->piece, and offers it to edge_tls_write. Returns false if lws must write it. */
+static bool write_with_tls(edge_ws *ws, const edge_ws_socket *s, size_t size, bool text)
+{
+    if (ws->tls == NULL || s->mid_message || size > EDGE_TLS_WRITE_MAX - HEADER_MAX) {
+        return false;
+    }
+    size_t header = size > SHORT_FRAME_MAX ? HEADER_MAX : 2;
+    uint8_t *frame = ws->piece + LWS_PRE - header;
+    frame[0] = text ? 0x81 : 0x82; /* FIN and the opcode */
+    frame[1] = (uint8_t)mesh_min(size, SHORT_FRAME_MAX + 1);
+    if (size > SHORT_FRAME_MAX) {
+        frame[2] = (uint8_t)(size >> 8);
+        frame[3] = (uint8_t)size;
+    }
+    return edge_tls_write(ws->tls, lws_get_socket_fd(s->wsi), (mesh_slice){ frame, header + size });
+}
+
 /* Writes one fragment. Returns false on a socket error. */
 static bool write_piece(edge_ws *ws, edge_ws_socket *s, mesh_slice pending, mesh_time now)
 {
@@ -120,7 +139,8 @@ static bool write_piece(edge_ws *ws, edge_ws_socket *s, mesh_slice pending, mesh
         how |= LWS_WRITE_NO_FIN;
     }
     memcpy(ws->piece + LWS_PRE, pending.data, size);
-    if (lws_write(s->wsi, ws->piece + LWS_PRE, size, (enum lws_write_protocol)how) < (int)size) {
+    if (!write_with_tls(ws, s, size, text) &&
+        lws_write(s->wsi, ws->piece + LWS_PRE, size, (enum lws_write_protocol)how) < (int)size) {
         return false;
     }
     s->mid_message = !last;

@@ -47,6 +47,7 @@ TAILQ_HEAD(edge_ws_list, edge_ws_socket);
 
 struct edge_ws {
     edge_ws_conf conf;
+    edge_tls *tls; /* NULL if TLS is disabled */
     mesh_lws lws;
     struct lws_protocols protocols[3];
     lws_retry_bo_t no_validity_timers;

@@ -7,6 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <poll.h>
+#include <signal.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -15,6 +16,7 @@
 #include "edge/net/tls_client.h"
 #include "edge/net/tls_relay.h"
 #include "mesh/alloc.h"
+#include "mesh/num.h"
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 
@@ -78,23 +80,30 @@ static void end(void *object)
     free(f);
 }
 
-/* Creates a client whose socket the edge has accepted. */
-static tls_fixture *open_pair(unsigned how)
+static void add_client(tls_fixture *f, unsigned how)
 {
     int ends[2];
-    tls_fixture *f = mesh_alloc(sizeof *f);
-    f->outside = f->inside = -1;
-    fixture_keep(f, end);
-    assert_int_equal(edge_tls_new(cert_path, "", &f->tls), MESH_OK);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends), 0);
     f->outside = ends[0];
     f->accepted = ends[1];
     assert_int_equal(fcntl(ends[0], F_SETFL, 0), 0); /* the client uses blocking I/O */
     assert_int_equal(edge_tls_accept(f->tls, ends[1], how, &f->inside), MESH_OK);
-    f->context = SSL_CTX_new(TLS_client_method());
-    SSL_CTX_set_mode(f->context, SSL_MODE_AUTO_RETRY);
+    const struct timeval wait = { .tv_sec = WAIT_S };
+    assert_int_equal(setsockopt(f->outside, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait), 0);
     f->client = SSL_new(f->context);
     assert_int_equal(SSL_set_fd(f->client, f->outside), 1);
+}
+
+/* Creates a client whose socket the edge has accepted. */
+static tls_fixture *open_pair(unsigned how)
+{
+    tls_fixture *f = mesh_alloc(sizeof *f);
+    f->outside = f->inside = -1;
+    fixture_keep(f, end);
+    assert_int_equal(edge_tls_new(cert_path, "", &f->tls), MESH_OK);
+    f->context = SSL_CTX_new(TLS_client_method());
+    SSL_CTX_set_mode(f->context, SSL_MODE_AUTO_RETRY);
+    add_client(f, how);
     return f;
 }
 
@@ -244,6 +253,173 @@ TEST(shutdown_times_out_for_stalled_clients)
     assert_true(took >= EDGE_TLS_STOP_MS && took < EDGE_TLS_STOP_MS + WAIT_S * 1000);
 }
 
+/* ---- input that causes no further event ---- */
+
+#define AWAIT(condition)                                                                                               \
+    for (mesh_ms until = mesh_clock_now().mono + WAIT_S * 1000; !(condition); (void)poll(NULL, 0, 1)) {                \
+        assert_true(mesh_clock_now().mono < until);                                                                    \
+    }
+
+static void expect_at_edge(const tls_fixture *f, const uint8_t *expected, size_t size)
+{
+    uint8_t piece[4096];
+    for (size_t got = 0, n; got < size; got += n) {
+        n = take(f, piece, mesh_min(sizeof piece, size - got));
+        assert_true(n > 0);
+        assert_memory_equal(piece, expected + got, n);
+    }
+}
+
+static void expect_at_client(const tls_fixture *f, const void *expected, size_t size)
+{
+    uint8_t piece[4096];
+    for (size_t got = 0, n; got < size; got += n) {
+        assert_int_equal(SSL_read_ex(f->client, piece, mesh_min(sizeof piece, size - got), &n), 1);
+        assert_memory_equal(piece, (const uint8_t *)expected + got, n);
+    }
+}
+
+/* OpenSSL reads ahead, so records wait both in its buffer and in the socket. The first record shifts the others, so
+ * that in one round a record ends exactly where that buffer does. */
+TEST(all_records_of_one_packet_reach_the_edge)
+{
+    enum { RECORD = 42, ON_WIRE = RECORD + 22, RECORDS = 300 };
+    tls_fixture *f = open_pair(0);
+    const uint8_t *much = make_large_buffer();
+    assert_int_equal(SSL_connect(f->client), 1);
+    BIO *packet = BIO_new(BIO_s_mem());
+    SSL_set0_wbio(f->client, packet);
+    for (int first = 1; first <= ON_WIRE; first++) {
+        int size = SSL_write(f->client, much, first);
+        for (int i = 0; i < RECORDS; i++) {
+            size += SSL_write(f->client, much + size, RECORD);
+        }
+        char *bytes;
+        long n = BIO_get_mem_data(packet, &bytes);
+        assert_int_equal(n - size, (RECORDS + 1) * (ON_WIRE - RECORD));
+        assert_int_equal(send(f->outside, bytes, (size_t)n, 0), n);
+        assert_int_equal(BIO_reset(packet), 1);
+        expect_at_edge(f, much, (size_t)size);
+    }
+}
+
+/* The relay reads from the edge only after the handshake, when the data and the EOF are both waiting. */
+TEST(eof_that_arrives_with_data_reaches_the_client)
+{
+    tls_fixture *f = open_pair(0);
+    assert_int_equal(send(f->inside, "bye", 3, 0), 3);
+    assert_int_equal(shutdown(f->inside, SHUT_WR), 0);
+    assert_int_equal(SSL_connect(f->client), 1);
+    expect_at_client(f, "bye", 3);
+    assert_int_equal(SSL_read(f->client, (char[1]){ 0 }, 1), 0);
+    assert_int_equal(SSL_get_error(f->client, 0), SSL_ERROR_ZERO_RETURN);
+}
+
+/* Each short record is a separate buffer in the socket pair, so the pair fills while the client's socket has room. The
+ * relay then stops reading, and later finds the rest of the data together with the EOF. */
+TEST(eof_that_arrives_with_data_reaches_the_edge)
+{
+    enum { SIZE = 4000 };
+    tls_fixture *f = open_pair(0);
+    const uint8_t *much = make_large_buffer();
+    assert_int_equal(SSL_connect(f->client), 1);
+    BIO *packet = BIO_new(BIO_s_mem());
+    SSL_set0_wbio(f->client, packet);
+    for (size_t i = 0; i < SIZE; i++) {
+        assert_int_equal(SSL_write(f->client, much + i, 1), 1);
+    }
+    char *bytes;
+    long n = BIO_get_mem_data(packet, &bytes);
+    assert_int_equal(send(f->outside, bytes, (size_t)n, 0), n);
+    assert_int_equal(shutdown(f->outside, SHUT_WR), 0); /* without a TLS alert, which would be a record */
+    expect_at_edge(f, much, SIZE);
+    assert_int_equal(take(f, (uint8_t[1]){ 0 }, 1), 0);
+}
+
+/* ---- writes that bypass the socket pair ---- */
+
+static bool write_directly(const tls_fixture *f, const void *bytes, size_t size)
+{
+    return edge_tls_write(f->tls, f->inside, (mesh_slice){ bytes, size });
+}
+
+/* The edge writes faster than the client reads, and often uses the socket pair by choice, as libwebsockets does. */
+TEST(direct_writes_keep_their_order_with_the_socket_pair)
+{
+    tls_fixture *f = open_pair(0);
+    const uint8_t *much = make_large_buffer();
+    size_t sent = 0, got = 0;
+    assert_false(write_directly(f, "early", 5));
+    assert_int_equal(SSL_connect(f->client), 1);
+    assert_int_equal(setsockopt(f->accepted, SOL_SOCKET, SO_SNDBUF, &(int){ 1 }, sizeof(int)), 0);
+    for (size_t round = 0; round < 100; round++) {
+        AWAIT(write_directly(f, much + sent, 1));
+        sent++;
+        for (size_t i = 0; i < 8; i++) {
+            size_t size = 1 + (round * 8 + i) * 7919 % (round % 2 == 0 ? 100 : EDGE_TLS_WRITE_MAX / 2);
+            if (i == round % 8 || !write_directly(f, much + sent, size)) {
+                assert_int_equal(send(f->inside, much + sent, size, 0), size);
+            }
+            sent += size;
+        }
+        expect_at_client(f, much + got, sent - got);
+        got = sent;
+    }
+}
+
+TEST(relay_completes_a_direct_write_that_blocked)
+{
+    tls_fixture *f = open_pair(0);
+    const uint8_t *much = make_large_buffer();
+    assert_int_equal(SSL_connect(f->client), 1);
+    assert_int_equal(setsockopt(f->accepted, SOL_SOCKET, SO_SNDBUF, &(int){ 1 }, sizeof(int)), 0);
+    AWAIT(write_directly(f, much, EDGE_TLS_WRITE_MAX));
+    assert_false(write_directly(f, much, 1)); /* only one write is buffered */
+    expect_at_client(f, much, EDGE_TLS_WRITE_MAX);
+}
+
+TEST(failed_direct_write_closes_the_connection)
+{
+    tls_fixture *f = open_pair(0);
+    assert_int_equal(SSL_connect(f->client), 1);
+    AWAIT(write_directly(f, "a", 1));
+    assert_int_equal(shutdown(f->outside, SHUT_RD), 0);
+    assert_int_equal(SSL_write(f->client, "x", 1), 1); /* once this arrives, the relay has no event left */
+    assert_int_equal(take(f, (uint8_t[1]){ 0 }, 1), 1);
+    AWAIT(write_directly(f, "b", 1));
+    assert_int_equal(ERR_peek_error(), 0);
+    assert_int_equal(take(f, (uint8_t[1]){ 0 }, 1), 0);
+    assert_false(write_directly(f, "c", 1));
+}
+
+/* The old connection is still flushing when a new one gets its descriptor, and ends afterwards. */
+TEST(direct_write_goes_to_the_newest_owner_of_a_descriptor)
+{
+    int spare[3]; /* add_client takes the four lowest descriptors, and gives the last one to the edge */
+    for (size_t i = 0; i < 3; i++) {
+        spare[i] = dup(STDERR_FILENO);
+    }
+    tls_fixture *f = open_pair(0);
+    const uint8_t *much = make_large_buffer();
+    assert_int_equal(SSL_connect(f->client), 1);
+    assert_int_equal(setsockopt(f->accepted, SOL_SOCKET, SO_SNDBUF, &(int){ 1 }, sizeof(int)), 0);
+    AWAIT(write_directly(f, much, EDGE_TLS_WRITE_MAX));
+    const tls_fixture old = *f;
+    for (size_t i = 0; i < 3; i++) {
+        close(spare[i]);
+    }
+    close(f->inside);
+    add_client(f, 0);
+    assert_int_equal(f->inside, old.inside);
+    assert_int_equal(SSL_connect(f->client), 1);
+    expect_at_client(&old, much, EDGE_TLS_WRITE_MAX);
+    AWAIT(poll(&(struct pollfd){ .fd = old.outside }, 1, 0) == 1); /* the relay has closed its end */
+    AWAIT(write_directly(f, "new", 3));
+    expect_at_client(f, "new", 3);
+    SSL_free(old.client);
+    close(old.outside);
+}
+
 /* ---- slow clients after the edge has closed ---- */
 
 typedef struct slow_fixture {
@@ -282,7 +458,7 @@ static int leave_rest(const slow_fixture *f, size_t *size)
     SSL *ssl = SSL_new(f->context);
     assert_int_equal(SSL_set_fd(ssl, outside[1]), 1);
     assert_int_equal(send(outside[0], "G", 1, 0), 1);
-    edge_tls_relay_add(f->relay, ssl, outside[1], pair[0], EDGE_TLS_ALLOW_PLAIN);
+    edge_tls_relay_add(f->relay, ssl, outside[1], pair, EDGE_TLS_ALLOW_PLAIN);
     struct pollfd there = { .fd = pair[1], .events = POLLIN };
     assert_int_equal(poll(&there, 1, WAIT_S * 1000), 1);
     assert_int_equal(recv(pair[1], &first, 1, 0), 1);
@@ -410,5 +586,6 @@ TEST(failed_certificate_reload_is_retried)
 
 int main(void)
 {
+    (void)signal(SIGPIPE, SIG_IGN);
     return test_run(write_certificate, remove_certificate);
 }
