@@ -34,13 +34,13 @@ CPPFLAGS := -std=c11 -D_GNU_SOURCE -I. -I$(B)/proto $(shell pkg-config --cflags 
 CFLAGS := $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) $(WARN)
 LDLIBS := $(shell pkg-config --libs $(PKGS)) -lpthread -lm
 
-# LevelDB is linked statically, so that store/kv/kv_overrides.c can replace four of its functions. Where only the
+# LevelDB is linked statically, so that store/kv/kv_overrides.c can replace five of its calls. Where only the
 # shared library is installed, the replacements have no effect and a large store uses more CPU.
 LEVELDB_A := $(wildcard $(shell $(CC) -print-file-name=libleveldb.a))
 LEVELDB_WARNING := libleveldb.a was not found; with the shared LevelDB library, a large store uses more CPU
 LEVELDB_WRAP := _ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE \
     _ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_ _ZN7leveldb6crc32c6ExtendEjPKcm \
-    _ZN7leveldb8MemTable22ApproximateMemoryUsageEv
+    _ZN7leveldb8MemTable22ApproximateMemoryUsageEv _ZNSt6thread6detachEv
 LDLIBS += $(if $(LEVELDB_A),$(LEVELDB_A) -l:libsnappy.so.1 -l:libstdc++.so.6,-lleveldb)
 LDLIBS += $(foreach f,$(LEVELDB_WRAP),-Wl,--wrap=$(f),--undefined=__wrap_$(f))
 

@@ -37,6 +37,7 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 #include "mesh/system.h"
+#include "mesh/thread.h"
 
 /* Maximum number of file descriptors that the edge uses. libwebsockets allocates a table row for each possible
  * descriptor, and fails above 10 million rows. */
@@ -400,6 +401,9 @@ static void on_damage_record(void *arg)
 static void start_files(serve *s)
 {
     uv_loop_t *uv = mesh_loop_uv(s->loop);
+    if (s->media != NULL) {
+        mesh_thread_name_pool("edge-files");
+    }
     edge_handle_media_open(s->core, s->media);
     s->check = edge_media_check_new(uv, s->conf, s->media, s->core);
     if (s->media != NULL) {

@@ -21,6 +21,7 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 #include "mesh/text_file.h"
+#include "mesh/thread.h"
 
 #define MIB ((size_t)1024 * 1024)
 #define IDLE_FLUSH_MS (5 * 60 * 1000)
@@ -370,6 +371,7 @@ static bool open_links(archiver *a)
 /* Any thread can hang in the archive, also the main one. */
 static void *watch_for_stop(void *arg)
 {
+    mesh_thread_name("watchdog");
     (void)arg;
     while (!mesh_loop_stopping()) {
         (void)poll(NULL, 0, WATCH_MS);

@@ -12,6 +12,7 @@
 #include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/rand.h"
+#include "mesh/thread.h"
 #include "mesh/utf8.h"
 
 #define RETRY_MS 250
@@ -139,6 +140,7 @@ static bool store(cmd_session_worker *w, const store_archive_object *object)
 
 static void *run_uploader(void *arg)
 {
+    mesh_thread_name("archive-upload");
     cmd_session_worker *w = arg;
     cmd_session *s = w->session;
     const bool takes_bases = w - &s->workers[CMD_SESSION_UPLOADER] < BASE_UPLOADERS;
@@ -176,6 +178,7 @@ static mesh_err update(cmd_session_worker *w, cmd_mirror *mirror, cmd_mirror_kin
 /* Also makes the first copy of cold.dir, which would keep the keeper from admitting the log for too long. */
 static void *run_files(void *arg)
 {
+    mesh_thread_name("archive-files");
     cmd_session_worker *w = arg;
     cmd_session *s = w->session;
     const mesh_ms since = (mesh_ms)s->previous_files_ms;

@@ -4,6 +4,7 @@
 #include "command/archive/session.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/thread.h"
 
 #define RETRY_MS 1000
 #define CONFIRM_MS 200 /* of two archivers that claim at once, one reads the other's object after this time */
@@ -184,6 +185,7 @@ static mesh_err serve_round(keeper *k)
 
 void *cmd_session_run_keeper(void *worker)
 {
+    mesh_thread_name("archive-owner");
     cmd_session_worker *w = worker;
     cmd_session *s = w->session;
     keeper k = { .worker = w, .session = s, .storage = w->storage, .arena = mesh_arena_new() };

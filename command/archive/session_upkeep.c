@@ -11,6 +11,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/owner.h"
+#include "mesh/thread.h"
 
 #define RETRY_MS 60000
 #define SAMPLE_DAYS 30 /* every object is read once in this many days */
@@ -219,6 +220,7 @@ static mesh_err run_due_pass(upkeep *u, const progress *done, const progress *no
 
 void *cmd_session_run_upkeep(void *worker)
 {
+    mesh_thread_name("archive-upkeep");
     cmd_session_worker *w = worker;
     cmd_session *s = w->session;
     const uint64_t keep_ms = (uint64_t)mesh_conf_int(s->conf, "backup.keep_days") * CMD_SESSION_DAY_MS;

@@ -24,6 +24,7 @@
 #include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/loop.h"
+#include "mesh/thread.h"
 #include "mesh/version.h"
 #include "store/serve.h"
 
@@ -44,6 +45,7 @@ static void *run(void *arg)
 {
     role_thread *t = arg;
     const mesh_node_conf *node = mesh_conf_node(t->conf, t->self);
+    mesh_thread_name(mesh_role_name(node->role));
     mesh_log_setup(node->name, mesh_log_level_of(mesh_conf_str(t->conf, "log.level")));
     t->code = cmd_roles_run(node->role, t->conf, t->self, t->admin);
     mesh_loop_stop_all(); /* Stop all other roles too, because they cannot work without this one. */

@@ -15,6 +15,7 @@
 #include "mesh/conf/pool.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/thread.h"
 
 /* The interval between requests for the slot map. Each request opens links to the nodes and closes them again, and the
  * nodes count each closed link as lost. This interval keeps that count well below the threshold of the ParleyLinksFlap
@@ -187,6 +188,7 @@ static int run(prober *p, const char *admin_at)
         return 1;
     }
     int code = 1;
+    mesh_thread_name_pool("probe-map");
     p->loop = mesh_loop_new(turn, p);
     if (client_socket_new(mesh_loop_uv(p->loop), 2 * (unsigned)p->n_paths + 64, &p->settings.socket) == MESH_OK) {
         start_paths(p);

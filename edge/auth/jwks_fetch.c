@@ -14,6 +14,7 @@
 #include "mesh/http/curl_request.h"
 #include "mesh/ip_filter.h"
 #include "mesh/log.h"
+#include "mesh/thread.h"
 
 struct edge_jwks_fetch {
     const char *url, *ca_file; /* borrowed from the config */
@@ -46,6 +47,7 @@ static int on_progress(void *arg, curl_off_t all, curl_off_t now, curl_off_t up_
 /* Runs one fetch. Leaves f->why empty on success. */
 static void *run(void *arg)
 {
+    mesh_thread_name("edge-jwks");
     edge_jwks_fetch *f = arg;
     mesh_curl_request request = { .ca_file = f->ca_file,
                                   .connect_ms = EDGE_JWKS_CONNECT_MS,

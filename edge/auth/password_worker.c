@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "mesh/alloc.h"
+#include "mesh/thread.h"
 
 struct edge_password_worker {
     edge_password_worked *worked;
@@ -33,6 +34,7 @@ struct edge_password_worker {
 
 static void *run(void *arg)
 {
+    mesh_thread_name("edge-password");
     edge_password_worker *r = arg;
     (void)pthread_setschedparam(pthread_self(), SCHED_IDLE, &(struct sched_param){ 0 });
     for (;;) {

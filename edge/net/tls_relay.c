@@ -19,6 +19,7 @@
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "mesh/num.h"
+#include "mesh/thread.h"
 
 #define EVENTS 64 /* events per epoll_wait */
 
@@ -242,6 +243,7 @@ static int expire_clients(edge_tls_relay *r, mesh_ms now)
 
 static void *relay_main(void *arg)
 {
+    mesh_thread_name("edge-tls");
     edge_tls_relay *r = arg;
     struct epoll_event events[EVENTS];
     mesh_ms now = mesh_clock_now().mono;

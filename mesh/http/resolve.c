@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/thread.h"
 
 typedef struct name {
     char pins[MESH_RESOLVE_PINS_MAX]; /* the addresses, as "+HOST:PORT:ADDRESS,..." */
@@ -162,6 +163,7 @@ static void conclude(lookup *l, int status, const struct addrinfo *list)
 
 static void *run(void *arg)
 {
+    mesh_thread_name("dns");
     const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
     lookup *l = arg;
     l->status = getaddrinfo(l->host, l->port, &hints, &l->list);

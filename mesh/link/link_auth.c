@@ -21,6 +21,7 @@
 #include "mesh/alloc.h"
 #include "mesh/link/link.h"
 #include "mesh/log.h"
+#include "mesh/thread.h"
 
 #define RAW_KEY 32
 #define ZAP_ENDPOINT "inproc://zeromq.zap.01"
@@ -152,6 +153,7 @@ static bool zap_receive(void *socket, zmq_msg_t parts[ZAP_PARTS], size_t *n_p)
 
 static void *zap_run(void *arg)
 {
+    mesh_thread_name("link-auth");
     void *socket = arg;
     bool running = true;
     mesh_log_node_set(auth.node);

@@ -13,6 +13,7 @@
 #include "mesh/host.h"
 #include "mesh/log.h"
 #include "mesh/loop.h"
+#include "mesh/thread.h"
 
 #define ADDRESS_SIZE 72 /* for "[IPv6%interface]" */
 #define POLL_US 5000
@@ -57,6 +58,7 @@ static int compare(const void *a, const void *b)
 
 static void *look_up(void *arg)
 {
+    mesh_thread_name("dns");
     name *n = arg;
     answer a = { 0 };
     struct addrinfo *found = mesh_host_find(&n->host);

@@ -11,6 +11,7 @@
 #include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/rand.h"
+#include "mesh/thread.h"
 
 #define RETRY_MS 1000 /* also the shortest interval between successful renewals */
 #define RETRY_MAX_MS 10000
@@ -37,6 +38,7 @@ static atomic_bool is_exiting;
 
 static void *renew(void *arg)
 {
+    mesh_thread_name("s3-credentials");
     cache *c = arg;
     mesh_s3 fetched = { 0 };
     char why[MESH_S3_PROVIDER_WHY] = "";

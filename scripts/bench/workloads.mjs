@@ -4,12 +4,24 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { environment, freePort, run, until } from '../../tests/lib/cluster.mjs';
-import { cpuSeconds, create, flags, kill, memoryBytes, SETTINGS, start, sum } from '../size/cluster.mjs';
+import {
+  connectedBy,
+  cpuSeconds,
+  create,
+  flags,
+  kill,
+  memoryBytes,
+  SETTINGS,
+  start,
+  sum,
+  transport,
+} from '../size/cluster.mjs';
 
 const WARM_UP_S = 2;
 const SAMPLE_MS = 50;
 const NO_RATE_LIMIT = { EDGE_RATE: 1000000, EDGE_BURST: 1000000 }; // a few users generate the load of many
 const ONE_SHARD = { edges: 1, routers: 1, shards: 1, replicas: 1 };
+const PRODUCTION = { edges: 2, routers: 2, shards: 1, replicas: 3 }; // any one node may fail
 const TWO_SHARDS = { edges: 2, routers: 2, shards: 2, replicas: 3 };
 const MANY = 'direct --receipts --rate 20000 --in-flight 500';
 const BUSY = 'direct --rate 100000 --in-flight 400';
@@ -26,12 +38,24 @@ const throughput = (m) => ({ '': m.rate, _cpu: (1e6 * m.cores) / m.rate });
 const withStores = (m) => ({ ...throughput(m), _store_cpu: (1e6 * m.storeCores) / m.rate });
 
 /**
- * A workload without `shape` runs `parley serve`. A `long` one must include the stores' periodic writes. `results`
- * returns the values by the suffix of their names.
- * @type {Record<string, { load: string, users: number, shape?: import('../size/cluster.mjs').Shape, long?: boolean,
- *   results: (m: Measured) => Record<string, number> }>}
+ * A workload without `shape` runs `parley serve`. A `long` one must include the stores' periodic writes. One with a
+ * `control` also runs without TLS, at the same time. `results` returns the values by the suffix of their names.
+ * @typedef {{ load: string, users: number, shape?: import('../size/cluster.mjs').Shape, long?: boolean, tls?: boolean,
+ *   control?: boolean, results: (m: Measured, control?: Measured) => Record<string, number> }} Workload
+ * @typedef {{ server: string, generator: string, seconds: number, quick: boolean, dir: string }} Options
  */
+
+/** @type {Record<string, Workload>} */
 export const WORKLOADS = {
+  production: { load: MANY, users: 10000, shape: PRODUCTION, tls: true, long: true, results: throughput },
+  tls: {
+    load: 'direct --receipts --rate 1000',
+    users: 5000,
+    tls: true,
+    control: true,
+    long: true,
+    results: (m, control) => ({ _cost: throughput(m)._cpu / throughput(control)._cpu }),
+  },
   many_serve: { load: MANY, users: 10000, long: true, results: throughput },
   many: { load: MANY, users: 10000, shape: ONE_SHARD, long: true, results: withStores },
   many_replicas: { load: MANY, users: 10000, shape: { ...ONE_SHARD, replicas: 3 }, long: true, results: withStores },
@@ -53,19 +77,25 @@ export const WORKLOADS = {
   idle: { load: 'idle', users: 10000, shape: ONE_SHARD, results: (m) => ({ '': m.bytes }) },
 };
 
-/** @param {string} server @param {string} dir @param {import('../size/cluster.mjs').Shape} shape */
-async function startCluster(server, dir, shape) {
+/**
+ * @param {string} server
+ * @param {string} dir
+ * @param {object} settings
+ * @param {import('../size/cluster.mjs').Shape} shape
+ */
+async function startCluster(server, dir, settings, shape) {
   const cluster = await create(shape, server, dir);
-  start(cluster.data, cluster.nodes, NO_RATE_LIMIT, server);
+  start(cluster.data, cluster.nodes, { ...NO_RATE_LIMIT, ...settings }, server);
   return cluster;
 }
 
-/** @param {string} server @param {string} dir */
-async function startServe(server, dir) {
+/** @param {string} server @param {string} dir @param {object} settings */
+async function startServe(server, dir, settings) {
   const [data, port] = [join(dir, 'data'), await freePort(0)];
-  const child = run(server, ['serve', ...flags({ data, port })], { env: environment(SETTINGS), stdio: 'ignore' });
+  const env = environment({ ...SETTINGS, ...settings });
+  const child = run(server, ['serve', ...flags({ data, port })], { env, stdio: 'ignore' });
   await until('the server', async () => (await fetch(`http://127.0.0.1:${port}/healthz`).catch(() => null))?.ok);
-  return { data, nodes: [{ name: 'serve', role: 'serve', shard: '', child }] };
+  return { data, port, nodes: [{ name: 'serve', role: 'serve', shard: '', child }] };
 }
 
 /**
@@ -73,15 +103,16 @@ async function startServe(server, dir) {
  * @param {string} generator the binary
  * @param {string[]} words
  * @param {import('../size/cluster.mjs').ClusterNode[]} nodes
+ * @param {NodeJS.ProcessEnv} [env]
  */
-export async function load(generator, words, nodes) {
+export async function load(generator, words, nodes, env = process.env) {
   /** @type {Sample[]} */
   const samples = [];
   const pids = nodes.map(({ child }) => child.pid);
   const sample = () => samples.push({ at: Date.now(), cpu: pids.map(cpuSeconds), memory: sum(pids.map(memoryBytes)) });
   sample();
   const timer = setInterval(sample, SAMPLE_MS);
-  const child = run(generator, ['load', ...words, '--json', '--quiet'], { stdio: 'pipe' });
+  const child = run(generator, ['load', ...words, '--json', '--quiet'], { env, stdio: 'pipe' });
   const [json, errors] = await Promise.all([text(child.stdout), text(child.stderr)]);
   clearInterval(timer);
   sample();
@@ -91,35 +122,51 @@ export async function load(generator, words, nodes) {
 }
 
 /**
- * @param {string} name a key of WORKLOADS
- * @param {{ server: string, generator: string, seconds: number, quick: boolean, dir: string }} options
- * @returns {Promise<Record<string, number>>} the results by name
+ * @param {Workload} workload
+ * @param {Options} options
+ * @param {number} [startAt] the Unix time at which the users begin to send
+ * @returns {Promise<Measured>}
  */
-export async function measure(name, { server, generator, seconds, quick, dir }) {
-  const workload = WORKLOADS[name];
-  const users = quick && workload.users > 1000 ? workload.users / 10 : workload.users;
+export async function runWorkload(workload, { server, generator, seconds, dir }, startAt) {
+  const { users, shape } = workload;
   const end = WARM_UP_S + Math.ceil(workload.long ? 2.5 * seconds : seconds);
   const parent = mkdtempSync(join(dir, 'parley-bench-'));
-  const { shape } = workload;
-  const { data, nodes } = await (shape ? startCluster(server, parent, shape) : startServe(server, parent));
+  const { settings, scheme, env } = transport(workload.tls);
+  const { data, port, nodes } = await (shape ? startCluster : startServe)(server, parent, settings, shape);
   try {
     execFileSync(server, ['wait', '--data', data]);
-    const words = [...workload.load.split(' '), ...flags({ data, users, duration: `${end}s` })];
-    const { result, samples } = await load(generator, words, nodes);
+    const url = `${scheme}://localhost:${port}`;
+    const words = flags({ data, url, users, duration: `${end}s`, ...(startAt && { 'start-at': startAt }) });
+    const { result, samples } = await load(generator, [...workload.load.split(' '), ...words], nodes, env);
+    if (result.started_ms > 1000 * (startAt + WARM_UP_S)) throw new Error('the host is too busy: users connected late');
     const perSecond = (counts) => sum(counts.slice(WARM_UP_S, end)) / (end - WARM_UP_S);
     const [first, last] = [WARM_UP_S, end].map((s) => samples.findLast(({ at }) => at <= result.started_ms + 1000 * s));
     const cores = nodes.map((_, i) => (1000 * (last.cpu[i] - first.cpu[i])) / (last.at - first.at));
-    const results = workload.results({
+    return {
       rate: perSecond(result.timeline.acknowledged),
       deliveries: perSecond(result.timeline.delivered),
       cores: sum(cores),
       storeCores: sum(cores.filter((_, i) => nodes[i].role === 'store')),
       bytes: (last.memory - samples[0].memory) / users,
       latency: result.latency.delivery,
-    });
-    return Object.fromEntries(Object.entries(results).map(([suffix, value]) => [`main_${name}${suffix}`, value]));
+    };
   } finally {
     await kill(nodes);
     rmSync(parent, { recursive: true });
   }
+}
+
+/**
+ * @param {string} name a key of WORKLOADS
+ * @param {Options} options
+ * @returns {Promise<Record<string, number>>} the results by name
+ */
+export async function measure(name, options) {
+  const workload = { ...WORKLOADS[name] };
+  if (options.quick && workload.users > 1000) workload.users /= 10;
+  const variants = workload.control ? [workload, { ...workload, tls: false }] : [workload];
+  const startAt = workload.control ? connectedBy(workload.users, true) + WARM_UP_S : undefined;
+  const [measured, control] = await Promise.all(variants.map((variant) => runWorkload(variant, options, startAt)));
+  const results = Object.entries(workload.results(measured, control));
+  return Object.fromEntries(results.map(([suffix, value]) => [`main_${name}${suffix}`, value]));
 }

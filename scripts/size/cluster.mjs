@@ -4,11 +4,13 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { environment, freePort, now, parley, run, sleep, tempDir, until } from '../../tests/lib/cluster.mjs';
+import { authority, certificate } from '../../tests/lib/tls.mjs';
 
 export const ROLES = ['edge', 'router', 'leader', 'follower'];
 export const SETTINGS = { EDGE_ADDRESS_HELLOS: 0, LOG_LEVEL: 'error' };
 const WARM_UP_MS = 1500;
 const IDLE_MS = 2000;
+const LOGINS_PER_S = { plain: 1500, tls: 300 }; // what a slow host achieves
 
 /** The host did not sustain the load of a trial. */
 export class Overloaded extends Error {}
@@ -16,9 +18,9 @@ export class Overloaded extends Error {}
 /**
  * @typedef {{edges: number, routers: number, shards: number, replicas: number}} Shape
  * @typedef {Shape & {users: number, rate: number, seconds: number, heartbeatMs?: number, idle?: boolean,
- *   network?: boolean}} Trial
+ *   network?: boolean, tls?: boolean, startAt?: number}} Trial
  *   With a rate of 0 the users only stay connected. `idle` also measures the cluster before the users connect.
- *   Without `network`, the traffic is reported as 0.
+ *   Without `network`, the traffic is reported as 0. `startAt` is the Unix time at which the users begin to send.
  * @typedef {{name: string, role: string, shard: string, child: any}} ClusterNode
  * @typedef {{cores: number, memory: number, network: number}} Usage Memory is in bytes, network in bytes per second.
  */
@@ -33,6 +35,22 @@ export const command = (...words) => outputOf(parley, ...words);
 export const flags = (object) => Object.entries(object).flatMap(([name, value]) => [`--${name}`, String(value)]);
 /** @type {(shape: Shape) => Shape} */
 export const shapeOf = ({ edges, routers, shards, replicas }) => ({ edges, routers, shards, replicas });
+
+/** @type {(users: number, tls?: boolean) => number} Returns the Unix time by which the users will have connected. */
+export const connectedBy = (users, tls) =>
+  Math.ceil(Date.now() / 1000 + 1 + users / LOGINS_PER_S[tls ? 'tls' : 'plain']);
+
+/**
+ * Returns the edges' settings, and the URL scheme and environment for `parley load`. With `tls`, it creates a certificate.
+ * @param {boolean} [tls]
+ */
+export function transport(tls) {
+  if (!tls) return { settings: {}, scheme: 'ws', env: environment({}) };
+  const dir = tempDir('tls');
+  const env = { ...environment({}), SSL_CERT_FILE: authority(dir) };
+  certificate(dir, 'localhost');
+  return { settings: { EDGE_TLS_CERT: join(dir, 'cert.pem'), EDGE_TLS_KEY: join(dir, 'key.pem') }, scheme: 'wss', env };
+}
 
 /** @type {(pid: number) => number} */
 export function cpuSeconds(pid) {
@@ -81,7 +99,7 @@ async function observe(nodes, ms, network) {
   return usage;
 }
 
-/** @type {(shape: Shape, binary?: string, dir?: string) => Promise<{data: string, nodes: ClusterNode[]}>} */
+/** @type {(shape: Shape, binary?: string, dir?: string) => Promise<{data: string, port: number, nodes: ClusterNode[]}>} */
 export async function create(shape, binary = parley, dir = tempDir('size')) {
   const data = join(dir, 'data');
   const port = await freePort(shape.routers + shape.shards * shape.replicas);
@@ -90,7 +108,7 @@ export async function create(shape, binary = parley, dir = tempDir('size')) {
   const nodes = rows
     .map((row) => row.split(/\s+/))
     .map(([name, role, , shard]) => ({ name, role, shard, child: null }));
-  return { data, nodes: nodes.filter(({ role }) => role !== 'operator') };
+  return { data, port, nodes: nodes.filter(({ role }) => role !== 'operator') };
 }
 
 /**
@@ -141,16 +159,24 @@ async function retainedBytes(shape, backup) {
  */
 export async function runTrial(trial) {
   const { users, rate, seconds, heartbeatMs } = trial;
-  const { data, nodes } = await create(trial);
-  start(data, nodes, heartbeatMs ? { EDGE_HEARTBEAT_MS: heartbeatMs } : {});
+  const { data, port, nodes } = await create(trial);
+  const { settings, scheme, env } = transport(trial.tls);
+  start(data, nodes, { ...settings, ...(heartbeatMs && { EDGE_HEARTBEAT_MS: heartbeatMs }) });
   command('wait', '--data', data);
   await until('a healthy cluster', () => isGreen(data));
   const empty = trial.idle ? await observe(nodes, IDLE_MS) : null;
 
-  const startAt = Math.ceil(Date.now() / 1000 + 1 + users / 1500);
-  const options = flags({ data, users, rate, duration: `${seconds}s`, 'start-at': startAt });
+  const startAt = trial.startAt ?? connectedBy(users, trial.tls);
+  const options = flags({
+    data,
+    url: `${scheme}://localhost:${port}`,
+    users,
+    rate,
+    duration: `${seconds}s`,
+    'start-at': startAt,
+  });
   const scenario = rate > 0 ? ['direct', '--receipts'] : ['idle'];
-  const load = run(parley, ['load', ...scenario, ...options, '--json', '--quiet'], { stdio: 'pipe' });
+  const load = run(parley, ['load', ...scenario, ...options, '--json', '--quiet'], { env, stdio: 'pipe' });
   const output = Promise.all([text(load.stdout), text(load.stderr)]);
   await sleep(startAt * 1000 + WARM_UP_MS - Date.now());
   const usage = await observe(nodes, seconds * 1000 - WARM_UP_MS - 700, trial.network);

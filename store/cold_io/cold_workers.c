@@ -10,6 +10,7 @@
 #include "mesh/file.h"
 #include "mesh/log.h"
 #include "mesh/owner.h"
+#include "mesh/thread.h"
 #include "store/cold_io/cold_dir.h"
 #include "store/cold_io/cold_s3.h"
 
@@ -72,6 +73,7 @@ static void finish_job(store_cold_workers *w, store_cold_job *job)
 
 static void *work(void *arg)
 {
+    mesh_thread_name("store-cold");
     store_cold_workers *w = arg;
     mesh_s3_client *client = w->dir[0] == '\0' ? mesh_s3_client_new(&w->bucket.s3, &w->stopping) : NULL;
     for (store_cold_job *job; (job = await_job(w)) != NULL; finish_job(w, job)) {

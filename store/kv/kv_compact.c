@@ -16,6 +16,7 @@
 #include "mesh/array.h"
 #include "mesh/clock.h"
 #include "mesh/num.h"
+#include "mesh/thread.h"
 #include "store/kv/kv_leveldb.h"
 
 #define KV_COMPACT_QUIET_US (5u * 1000 * 1000)
@@ -139,6 +140,7 @@ static bool is_quiet(store_kv *kv)
 
 void *store_kv_compact_main(void *arg)
 {
+    mesh_thread_name("store-compact");
     store_kv *kv = arg;
     pthread_mutex_lock(&kv->lock);
     while (kv->error == MESH_OK && !kv->closing) {

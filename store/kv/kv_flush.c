@@ -13,6 +13,7 @@
 #include "mesh/clock.h"
 #include "mesh/num.h"
 #include "mesh/prefetch.h"
+#include "mesh/thread.h"
 #include "store/kv/kv_leveldb.h"
 
 #define KV_MEMTABLE_SHARE 8
@@ -86,6 +87,7 @@ static void wait_for_rows(store_kv *kv)
 
 void *store_kv_flush_main(void *arg)
 {
+    mesh_thread_name("store-flush");
     store_kv *kv = arg;
     pthread_mutex_lock(&kv->lock);
     while (kv->error == MESH_OK && !kv->closing) {

@@ -1,7 +1,8 @@
-/* Makes the compactions of a large store cheaper in ways for which LevelDB has no options.
+/* Makes the compactions of a large store cheaper in ways for which LevelDB has no options, and names their thread.
  *
- * The linker redirects LevelDB's calls of four internal functions to the functions below (see LEVELDB_WRAP in the
+ * The linker redirects LevelDB's calls of five functions to the functions below (see LEVELDB_WRAP in the
  * Makefile). */
+#include <pthread.h>
 #include <stdbool.h>
 
 #include "store/kv/kv_crc.h"
@@ -11,6 +12,7 @@
 #define PICK_LEVEL "__wrap__ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_"
 #define MEMTABLE_USAGE "_ZN7leveldb8MemTable22ApproximateMemoryUsageEv"
 #define CRC_EXTEND "__wrap__ZN7leveldb6crc32c6ExtendEjPKcm"
+#define THREAD_DETACH "_ZNSt6thread6detachEv"
 
 __attribute__((used)) bool store_kv_overrides_seek_compaction_is_due(void *version,
                                                                      const void *stats) __asm__(UPDATE_STATS);
@@ -18,9 +20,11 @@ __attribute__((used)) int store_kv_overrides_level_of_new_table(void *version, c
                                                                 const void *largest_key) __asm__(PICK_LEVEL);
 __attribute__((used)) uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n) __asm__(CRC_EXTEND);
 __attribute__((used)) size_t store_kv_overrides_memtable_usage(void *memtable) __asm__("__wrap_" MEMTABLE_USAGE);
-/* LevelDB's own function. The symbol is weak because the shared library does not export it. With that library, nothing
- * calls the functions in this file. */
+__attribute__((used)) void store_kv_overrides_detach(pthread_t *thread) __asm__("__wrap_" THREAD_DETACH);
+/* The original functions. The symbols are weak because they are not available with the shared LevelDB library. With
+ * that library, nothing calls the functions in this file. */
 __attribute__((weak)) size_t real_memtable_usage(void *memtable) __asm__("__real_" MEMTABLE_USAGE);
+__attribute__((weak)) void real_detach(pthread_t *thread) __asm__("__real_" THREAD_DETACH);
 
 static _Thread_local uint64_t memtable_factor = 1;
 
@@ -71,4 +75,12 @@ void store_kv_overrides_scale_memtable(uint64_t factor)
 size_t store_kv_overrides_memtable_usage(void *memtable)
 {
     return (size_t)(real_memtable_usage(memtable) / memtable_factor);
+}
+
+/* Replaces std::thread::detach, which LevelDB calls once, for its background thread. A std::thread consists of its
+ * pthread_t. */
+void store_kv_overrides_detach(pthread_t *thread)
+{
+    (void)pthread_setname_np(*thread, "store-leveldb");
+    real_detach(thread);
 }

@@ -11,6 +11,7 @@
 
 #include "mesh/clock.h"
 #include "mesh/num.h"
+#include "mesh/thread.h"
 #include "store/kv/kv_leveldb.h"
 
 #define SYNCS_AVERAGED 32u
@@ -77,6 +78,7 @@ static void record_sync(store_kv *kv, uint64_t us)
 
 static void *writer_main(void *arg)
 {
+    mesh_thread_name("store-writer");
     store_kv *kv = arg;
     pthread_mutex_lock(&kv->lock);
     while (kv->error == MESH_OK && (kv->todo != NULL || !kv->closing)) {

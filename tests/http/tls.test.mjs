@@ -1,7 +1,7 @@
 // Tests TLS termination at the edge with third-party clients: openssl s_client, curl, node:tls and the npm package ws.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -92,7 +92,12 @@ before(async () => {
   ca = readFileSync(at('root.pem'));
   server = await startServer({
     args: ['--admin', 0],
-    settings: { EDGE_TLS_CERT: at('cert.pem'), EDGE_TLS_KEY: at('key.pem'), EDGE_DRAIN_MS: 2000 },
+    settings: {
+      EDGE_TLS_CERT: at('cert.pem'),
+      EDGE_TLS_KEY: at('key.pem'),
+      EDGE_DRAIN_MS: 2000,
+      STORE_WRITE_BUFFER_MIB: 1,
+    },
   });
   port = server.port;
   token = server.token('ann');
@@ -147,7 +152,7 @@ const servedName = () =>
   });
 
 // Opens an authenticated session with the ws package.
-async function connect(device) {
+async function connect(device, as = token) {
   const socket = new WebSocket(`wss://localhost:${port}/v1/ws`, ['parley.v1.json'], { ca });
   const session = { socket, frames: [], closed: null, send: (frame) => socket.send(JSON.stringify(frame)) };
   socket.on('message', (data) =>
@@ -162,7 +167,7 @@ async function connect(device) {
   await new Promise((done, fail) => socket.on('open', done).on('error', fail));
   session.response = (id) =>
     until(`the response to request ${id}`, () => session.frames.find((frame) => frame.id === id));
-  session.send({ type: 'hello', id: 1, device, token });
+  session.send({ type: 'hello', id: 1, device, token: as });
   assert.equal((await session.response(1)).type, 'welcome');
   return session;
 }
@@ -250,6 +255,58 @@ test('a third-party WebSocket client works over TLS, even when it reads slowly',
   session.socket.close(1000);
   await until('the connection is closed', () => session.closed !== null);
   assert.equal(session.closed, 1000);
+});
+
+// The edge frames short messages itself. The length of a frame's header changes at 126 bytes, and a message of more than
+// 16,380 bytes does not fit in one TLS record.
+test('WebSocket messages of every length class arrive intact', async () => {
+  const session = await connect('phone', server.token('dee'));
+  let length;
+  let id = 1e9;
+  session.socket.on('message', (data) => (length = String(data).includes(`"id":${id},`) ? data.length : length));
+  // Each function returns the length of a response that grows with `extra`.
+  const pongs = async (extra) => {
+    id++;
+    session.socket.send([10 ** Math.min(extra, 15), id].map((n) => JSON.stringify({ type: 'ping', id: n })).join('\n'));
+    await session.response(id);
+    return length;
+  };
+  const page = async (extra) => {
+    const message = { to: 'dee', client_msg_id: `m${++id}`, body: 'x'.repeat(1 + extra) };
+    const { chat } = (await server.call(server.token('cy'), 'send', message)).frame;
+    session.send({ type: 'history', id, chat, limit: 1 });
+    assert.equal((await session.response(id)).messages[0].body, message.body);
+    return length;
+  };
+  const crossLimit = async (respond, limit) => {
+    await respond(0); // the first page of a chat has fewer fields
+    for (const wanted of [limit, limit + 1]) {
+      // The edge may also combine a response with other frames, or separate the two pongs.
+      await until(`${wanted} bytes`, async () => (await respond(Math.max(0, wanted - (await respond(0))))) === wanted);
+    }
+  };
+  await crossLimit(pongs, 125);
+  await crossLimit(page, 16380);
+  session.socket.close();
+});
+
+test('every thread has the name of its role, and the process keeps its name', async () => {
+  const tasks = `/proc/${server.child.pid}/task`;
+  const nameOf = (task) => readFileSync(`${tasks}/${task}/comm`, 'utf8').trim();
+  let sent = 0;
+  await until('LevelDB starts its thread', async () => {
+    await server.call(token, 'send', { to: 'ann', client_msg_id: `fill-${sent++}`, body: 'f'.repeat(99000) });
+    return readdirSync(tasks).map(nameOf).includes('store-leveldb');
+  });
+  assert.equal(nameOf(server.child.pid), 'parley');
+  const names = readdirSync(tasks).map(nameOf);
+  // A thread without a name of its own has that of the thread that started it.
+  const own = names.filter((name) => name !== 'edge-files');
+  assert.deepEqual(own, [...new Set(own)]);
+  for (const name of ['edge', 'edge-tls', 'edge-files', 'router', 'store', 'store-writer'])
+    assert.ok(names.includes(name), name);
+  const manual = readFileSync(new URL('../../docs/operations/monitoring.md', import.meta.url), 'utf8');
+  for (const name of names) assert.ok(manual.includes(`\`${name}\``), `${name} is not documented`);
 });
 
 test('a new certificate is loaded without dropping connections', async () => {
