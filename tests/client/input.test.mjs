@@ -22,7 +22,7 @@ test('every public method that has parameters validates them', () => {
   // unknown ID, or is validated in listeners.js.
   const others = 'chat directWith connect live close erase on off once';
   assert.equal(unchecked(BaseClient, { ...SYNCHRONOUS, ...ASYNCHRONOUS }), others);
-  assert.equal(unchecked(RequestMethods, ASYNCHRONOUS), 'readAll');
+  assert.equal(unchecked(RequestMethods, { ...SYNCHRONOUS, ...ASYNCHRONOUS }), 'readAll');
   assert.equal(unchecked(Accounts, ACCOUNTS), 'about');
 });
 

@@ -42,13 +42,22 @@ test('metadata keeps its keys on messages and chats, and a deleted chat leaves t
   await Promise.all([owner.close(), buyer.close()]);
 });
 
-test('searchServer finds a message, and sendEvent reaches the viewers of its chat', async () => {
+test('searchServer and searchPages find messages, and sendEvent reaches the viewers of its chat', async () => {
   const sender = await enter('streamer');
   const viewer = await enter('viewer');
   const { chat } = await sender.createGroup('Stream', ['viewer']);
   await sender.send({ chat, body: 'Crème' });
   const page = await viewer.searchServer('creme', { chat });
   assert.deepEqual([page.messages.map(({ body }) => body), page.next], [['Crème'], undefined]);
+  await sender.send({ chat, body: 'Crème brûlée' });
+  const found = [];
+  for await (const { messages } of viewer.searchPages('creme', { chat, limit: 1 })) found.push(...messages);
+  assert.deepEqual(
+    found.map(({ body }) => body),
+    ['Crème brûlée', 'Crème'],
+  );
+  const signal = AbortSignal.abort();
+  await assert.rejects(viewer.searchPages('creme', { signal }).next(), { name: 'AbortError' });
   const events = [];
   viewer.on('chatEvent', (event) => events.push(event));
   viewer.open(chat);

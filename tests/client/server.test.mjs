@@ -139,6 +139,22 @@ test('list() follows every kind of cursor', async () => {
   assert.deepEqual(exported.map(({ body }) => body).filter(Boolean), members);
 });
 
+test('a search continues through empty pages and rate limits, and ends when its signal aborts', async (t) => {
+  const page = (fields) => (response) => response.end(JSON.stringify({ type: 'search', ...fields }));
+  const first = page({ next: 'a', incomplete: true });
+  const { bodies, backend } = await proxy(t, [first, limited(1), page({ messages: [{ seq: 1 }], next: 'b' })]);
+  const controller = new AbortController();
+  const pages = backend.pages('search', { query: 'pizza' }, { signal: controller.signal });
+  assert.equal((await pages.next()).value.incomplete, true);
+  assert.deepEqual((await pages.next()).value.messages, [{ seq: 1 }]);
+  controller.abort();
+  await assert.rejects(pages.next(), { name: 'AbortError' });
+  assert.deepEqual(
+    bodies.map(({ after }) => after),
+    [undefined, 'a', 'a'],
+  );
+});
+
 test('list() yields strings, accepts snake_case, and pages forward from after: 0', async () => {
   for (const user of ['b1', 'b2', 'b3']) await backend.call('block', { as: 'blocker', user });
   assert.deepEqual(await all(backend.list('blocks', { as: 'blocker', limit: 2 })), ['b1', 'b2', 'b3']);

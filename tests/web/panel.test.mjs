@@ -253,6 +253,64 @@ test('search finds messages in all chats or in one, beyond the loaded range, and
   await close(eva, small);
 });
 
+test('search shows results while it continues through empty pages, and stops with the query or the panel', async () => {
+  const requests = [];
+  let reply;
+  const gus = await login('gus', 'Gus', {}, (page) =>
+    page.routeWebSocket(/v1\/ws/, (socket) => {
+      const server = socket.connectToServer();
+      reply = (fields) => socket.send(JSON.stringify({ type: 'search', id: requests.at(-1).id, ...fields }));
+      socket.onMessage((text) => {
+        for (const line of text.split('\n').filter(Boolean)) {
+          const frame = JSON.parse(line);
+          if (frame.type === 'search') requests.push(frame);
+          else server.send(line);
+        }
+      });
+    }),
+  );
+  const { page } = gus;
+  const requested = (query, after = '') =>
+    until(`a search for ${query}`, () => requests.at(-1)?.query === query && (requests.at(-1).after ?? '') === after);
+  await startChat(page, 'gus');
+  await say(page, 'hello');
+  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor();
+  const [{ chat }] = (await call(token('gus', 'Gus'), 'chats', {})).chats;
+  const messages = [{ chat, seq: 99, sender: 'gus', body: 'an old pizza', ts_ms: 1 }];
+
+  await page.fill('#new-who', 'pizz');
+  await requested('pizz');
+  reply({ messages, next: 'a' });
+  await page.locator('#people[data-status="Searching…"]', { hasText: 'an old pizza' }).waitFor();
+  await page.fill('#new-who', '');
+
+  await page.click('#find-all');
+  await page.fill('#find', 'pizza');
+  await requested('pizza');
+  for (let i = 0; i < 15; i++) {
+    reply({ next: `p${i}`, ...(i === 12 && { messages }) });
+    await requested('pizza', `p${i}`);
+  }
+  await page.locator('.results .found', { hasText: 'an old pizza' }).waitFor();
+  assert.equal(await page.textContent('#find-count'), 'Searching…');
+
+  const count = requests.length;
+  const abandoned = requests.at(-1).id;
+  await page.fill('#find', 'pasta');
+  reply({ id: abandoned, type: 'error', code: 400, name: 'rate_limited', retry: 'same', chat_limit: 'search' });
+  await requested('pasta');
+  await page.click('#panel-close');
+  await page.locator('#find').waitFor({ state: 'hidden' });
+  reply({ next: 'a' });
+  await say(page, 'done');
+  await bubble(page, 'done').locator('.mark:not(.sending)').waitFor();
+  assert.deepEqual(
+    requests.slice(count).map(({ query }) => query),
+    ['pasta'],
+  );
+  await close(gus);
+});
+
 test("the header and the panel show a chat's topic as plain text", async () => {
   const topic = `<img src=x onerror=alert(1)> **Ship** ${'x'.repeat(200)}`;
   const asTia = (type, fields) => call(token('tia', 'Tia'), type, { client_msg_id: `${Math.random()}`, ...fields });

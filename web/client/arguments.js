@@ -95,6 +95,7 @@ const options = (fields, rules) => optional(object(fields, rules));
 const CHAT_OR_USER = { some: ['chat', 'to'], exclusive: ['chat', 'to'] };
 const MENTIONS = { mentions: list(user), mentionAll: flag };
 const page = options({ after: (value, name) => value && user(value, name), limit: pageSize });
+const search = { words: text, options: options({ chat: id, after: text, limit: seq, signal: record }) };
 const shown = object({ to: oneOf('known', 'contacts', 'nobody'), except: list(user) });
 const access = oneOf('members', 'anyone');
 const notify = oneOf('all', 'mentions');
@@ -163,6 +164,7 @@ export const SYNCHRONOUS = {
   watch: { users: (value, name) => list(user)([value].flat(), name) },
   setActivity: { activity: oneOf('active', 'away', 'inactive') },
   networkChanged: {},
+  searchPages: search,
 };
 
 /** @type {Signatures} The asynchronous methods of Client, which reject on an invalid argument. */
@@ -242,7 +244,7 @@ export const ASYNCHRONOUS = {
   history: { chat: id, options: history },
   search: { words: text, options: options({ chat: id, limit: seq }) },
   searchOlder: { words: text, chat: id, before: optional(count) },
-  searchServer: { words: text, options: options({ chat: id, after: text, limit: seq }) },
+  searchServer: search,
   who: { chat: id, seq, options: page },
   members: { chat: id, options: page },
   blocks: { options: page },

@@ -5,8 +5,8 @@ import { ParleyError } from './errors.js';
 /**
  * @typedef {import('./internal.js').Frame} Frame
  * @typedef {import('./internal.js').OnResponse} OnResponse
- * @typedef {{answer: OnResponse, attempts?: import('./attempts.js').Attempts, deadline?: number, skipsCold?: boolean}}
- *   Call A mutation has `attempts`, and a query has a `deadline`.
+ * @typedef {{answer: OnResponse, attempts?: import('./attempts.js').Attempts, deadline?: number, skipsCold?: boolean,
+ *   id?: string}} Call A mutation has `attempts`, and a query has a `deadline`. A query with an `id` can be withdrawn.
  */
 
 const CLOSED = { name: 'closed', message: 'the client was closed' };
@@ -43,10 +43,10 @@ export class Calls {
 
   /**
    * Sends a query, which fails after `ms`. With `skipsCold`, it also fails instead of waiting for cold storage.
-   * @param {Frame} frame @param {number} ms @param {boolean} skipsCold
+   * @param {Frame} frame @param {number} ms @param {boolean} skipsCold @param {string} [id]
    * @returns {Promise<any>}
    */
-  ask(frame, ms, skipsCold) {
+  ask(frame, ms, skipsCold, id) {
     return new Promise((done, fail) => {
       if (this.#isClosed) return fail(new ParleyError(CLOSED));
       /** @type {OnResponse} */
@@ -59,8 +59,17 @@ export class Calls {
         this.forget(key);
         fail(new ParleyError({ name: 'offline', message: `no response within ${ms} ms` }));
       }, ms);
-      const key = this.request(frame, { answer: settle, deadline: this.#context.clock.now() + ms, skipsCold });
+      const key = this.request(frame, { answer: settle, deadline: this.#context.clock.now() + ms, skipsCold, id });
     });
+  }
+
+  /** Fails a query with `cancelled`, so that it is not sent or retried. @param {string} id */
+  withdraw(id) {
+    for (const [key, call] of this.waiting) {
+      if (call.id !== id) continue;
+      this.forget(key);
+      call.answer({ type: 'error', name: 'cancelled' });
+    }
   }
 
   /** @param {number} key @param {Frame} frame The final response. */

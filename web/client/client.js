@@ -7,7 +7,7 @@ import { ChatFiles } from './chat_files.js';
 import { EncryptionMethods } from './encrypted.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
-import { Files } from './files.js';
+import { checkAborted, Files } from './files.js';
 import { Listeners } from './listeners.js';
 import { RequestMethods } from './request_methods.js';
 import { MemoryRows } from './storage/memory.js';
@@ -104,6 +104,7 @@ export class BaseClient extends RequestMethods {
   constructor(options, platform) {
     super({
       call: (method, ...args) => this.#call(method, ...args),
+      ask: (type, fields, signal) => this.#ask(type, fields, signal),
       write: (type, fields, id) => this.#write(type, fields, id),
       set: (type, fields) => this.#set(type, fields),
       chat: (id) => this.chat(id),
@@ -289,6 +290,23 @@ export class BaseClient extends RequestMethods {
     const link = this.#link ?? this.#stoppingLink;
     if (!link) throw new ParleyError({ name: 'closed', message: 'call connect() first' });
     return link.call(method, plain).catch((error) => Promise.reject(withStackOf(error, call)));
+  }
+
+  /**
+   * Sends a query, and withdraws it if the signal aborts.
+   * @param {string} type @param {Record<string, any>} fields @param {AbortSignal} [signal]
+   */
+  async #ask(type, fields, signal) {
+    if (!signal) return this.#call('ask', type, fields);
+    checkAborted(signal);
+    const id = this.#platform.newId();
+    // A leader tab of release 1.1.0 cannot withdraw a query, and completes it.
+    const withdraw = () => this.#call('withdraw', id).catch(() => {});
+    signal.addEventListener('abort', withdraw);
+    return this.#call('ask', type, fields, undefined, false, id).finally(() => {
+      signal.removeEventListener('abort', withdraw);
+      checkAborted(signal);
+    });
   }
 
   /** For subclasses. @param {BaseClient} client @param {string} method @param {any[]} args */

@@ -611,12 +611,21 @@ export class Engine {
 
   // ---- queries ----
 
-  /** @param {string} type @param {Record<string, any>} fields @param {number} [ms] @returns {Promise<any>} */
-  ask(type, fields, ms = QUERY_TIMEOUT_MS, skipsCold = false) {
+  /**
+   * @param {string} type @param {Record<string, any>} fields @param {number} [ms] @param {boolean} [skipsCold]
+   * @param {string} [id] For withdraw().
+   * @returns {Promise<any>}
+   */
+  ask(type, fields, ms = QUERY_TIMEOUT_MS, skipsCold = false, id = undefined) {
     const frame = { ...identified(fields, targetsOf(type, fields, this.#cache), [], this.context.era()), type };
-    const send = () => this.#calls.ask(frame, ms, skipsCold);
+    const send = () => this.#calls.ask(frame, ms, skipsCold, id);
     const lookup = hasPlaintext(frame) && this.context.cipher.isSecret?.(type, fields);
     return lookup ? lookup.then((isSecret) => (isSecret ? Promise.reject(new ParleyError(WITHHELD)) : send())) : send();
+  }
+
+  /** @param {string} id */
+  withdraw(id) {
+    this.#calls.withdraw(id);
   }
 
   /**

@@ -24,7 +24,7 @@ const DENIED = 403; // HTTP status if the signed URL has expired
 const EXISTS = 412;
 
 /** React Native has neither throwIfAborted() nor `reason`. @param {AbortSignal} [signal] */
-function checkAborted(signal) {
+export function checkAborted(signal) {
   if (signal?.aborted) throw signal.reason ?? new ParleyError({ name: 'cancelled' });
 }
 

@@ -656,7 +656,12 @@ export declare class Client<M extends Metadata = Metadata> {
    * Searches texts and file names on the server, in one chat or in all. A page may be empty although more follow. Pass
    * its `next` as `after` until a page has none.
    */
-  searchServer(words: string, options?: { chat?: string; after?: string; limit?: number }): Promise<SearchPage<M>>;
+  searchServer(words: string, options?: SearchOptions): Promise<SearchPage<M>>;
+  /**
+   * Yields each page of `searchServer` as it arrives, including empty ones, until the search is complete. It requests a
+   * page when the loop asks for it, and waits while the user is rate limited.
+   */
+  searchPages(words: string, options?: SearchOptions): AsyncIterableIterator<SearchPage<M>>;
   /**
    * Replaces a message's text. Edits, deletions and reactions are applied optimistically in `changed` and `history`.
    * `pending` lists the unconfirmed ones.
@@ -904,6 +909,17 @@ export declare class Accounts {
   logOut(token: string, options?: { everywhere?: boolean }): Promise<void>;
   /** Deletes the account permanently. */
   remove(token: string, password: string): Promise<void>;
+}
+
+export interface SearchOptions {
+  /** The chat to search. By default, all of the user's chats are searched. */
+  chat?: string;
+  /** `next` of an earlier page. */
+  after?: string;
+  /** The maximum number of results per page: 1 to 50, default 20. */
+  limit?: number;
+  /** Ends the search, which then rejects with the signal's reason. */
+  signal?: AbortSignal;
 }
 
 /** A page of `searchServer`. It is the last one if `next` is absent. */

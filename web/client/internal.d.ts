@@ -440,6 +440,7 @@ export interface FeedOwner {
 /** The private methods of a Client that request_methods.js and channels/methods.js use. */
 export interface ClientCalls {
   call: (method: string, ...args: Json[]) => Promise<Json>;
+  ask: (type: string, fields: Record<string, Json>, signal?: AbortSignal) => Promise<Json>;
   write: (type: string, fields: Record<string, Json>, id?: string) => Promise<Json>;
   set: (type: string, fields: Record<string, Json>) => Promise<void>;
   chat: (id: string) => Chat | undefined;

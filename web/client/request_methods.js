@@ -265,18 +265,27 @@ export class RequestMethods extends ChannelMethods {
   }
   /**
    * @param {string} words
-   * @param {{chat?: string, after?: string, limit?: number}} [options]
+   * @param {import('./index.js').SearchOptions} [options]
    * @returns {Promise<import('./index.js').SearchPage>}
    */
-  async searchServer(words, options = {}) {
+  async searchServer(words, { signal, ...options } = {}) {
     // The server cannot search an encrypted chat, and must not learn the words.
     const { chat = '', limit } = options;
     const searchDevice = async () => ({ messages: await this.search(words, { chat, limit }) });
     if (this.#client.chat(chat)?.encrypted) return searchDevice();
-    return this.#client.call('ask', 'search', { ...options, query: words }).then(
+    return this.#client.ask('search', { ...options, query: words }, signal).then(
       ({ messages = [], next, incomplete }) => ({ messages, next, ...(incomplete && { incomplete }) }),
       (error) => (error.name === 'encryption_required' ? searchDevice() : Promise.reject(error)),
     );
+  }
+  /** @param {string} words @param {import('./index.js').SearchOptions} [options] */
+  async *searchPages(words, options = {}) {
+    let { after } = options;
+    do {
+      const page = await this.searchServer(words, { ...options, after });
+      after = page.next;
+      yield page;
+    } while (after);
   }
   /**
    * @param {string} chat

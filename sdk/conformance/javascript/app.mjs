@@ -4,7 +4,7 @@ import { Conversation, pendingIn } from '../../../web/client/react/conversation.
 
 /** @typedef {import('../runner/match.mjs').Json} Json */
 
-const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone'];
+const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search'];
 
 /** @param {Json} file */
 const toFile = ({ text, ...file }) => ({ ...file, bytes: Buffer.from(text) });
@@ -14,6 +14,9 @@ export class App {
   #report;
   /** @type {{chat: string, to?: string, conversation: Conversation, unsubscribe: () => void, typing: string[]} | undefined} */
   #open;
+  #search = new AbortController();
+  /** @type {Json[]} */
+  #searchPages = [];
 
   /** @param {any} client @param {(effect: Json) => void} report */
   constructor(client, report, inBackground = false) {
@@ -61,6 +64,7 @@ export class App {
           body: fields.body,
           error: error?.name,
         })),
+      searchPages: this.#searchPages,
       typing: this.#open?.typing,
       online: [...presence.values()].filter(({ state }) => state === 'online').map(({ user }) => user),
     };
@@ -88,6 +92,8 @@ export class App {
       react: () => client.react(chat, seq, args.reaction, !args.off),
       read: () => client.read(chat, seq),
       history: () => client.history(chat, options),
+      search: () => this.#runSearch(args),
+      cancel_search: () => this.#search.abort(),
       open: () => this.#show(args),
       load_older: () => this.#open?.conversation.loadOlder(),
       load_newer: () => this.#open?.conversation.loadNewer(),
@@ -100,6 +106,13 @@ export class App {
       send_before_sync: () => {}, // this SDK always does
     };
     return await methods[method]();
+  }
+
+  /** @param {Json} args */
+  async #runSearch({ query, ...options }) {
+    this.#search = new AbortController();
+    for await (const page of this.#client.searchPages(query, { ...options, signal: this.#search.signal }))
+      this.#searchPages.push(page);
   }
 
   /** @param {Json} target */

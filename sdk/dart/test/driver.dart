@@ -98,10 +98,11 @@ class App {
   final ParleyClient client;
   final void Function(Json effect) report;
   final Json view = {
-    'capabilities': ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone'],
+    'capabilities': ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search'],
   };
   late final ParleyBackground handler;
   Conversation? conversation;
+  StreamSubscription<SearchResults>? search;
 
   Future<void> execute(Json command) async {
     if (command['do'] == 'view') return report({'is': 'view', 'value': view});
@@ -161,6 +162,17 @@ class App {
         await client.cancel(client.changes.value[args['index'] as int].id);
       case 'retry_change':
         await client.retry(client.changes.value[args['index'] as int].id);
+      case 'search':
+        final found = view['search_pages'] = <SearchResults>[];
+        final pages = client.searchPages(
+          given('query')!,
+          chat: given('chat'),
+          after: given('after'),
+          limit: given('limit'),
+        );
+        await (search = pages.listen(found.add)).asFuture<void>();
+      case 'cancel_search':
+        await search?.cancel();
       case 'push_reply':
         return handler.reply(chat, body);
       default:

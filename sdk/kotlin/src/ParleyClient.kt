@@ -3,10 +3,13 @@ package parley
 import kotlinx.coroutines.CoroutineDispatcher
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.NonCancellable
+import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.StateFlow
 import kotlinx.coroutines.flow.filterIsInstance
 import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.flow.flow
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withContext
 import okhttp3.HttpUrl
@@ -159,6 +162,35 @@ class ParleyClient private constructor(
         return shell.call { reply ->
             fun done(page: History) = reply.done(page.copy(messages = page.messages.map(outbox.overlay(chat)::message)))
             history.page(request, Reply(reply.fail, ::done))
+        }
+    }
+
+    /**
+     * Searches one [chat], or all chats, on the server. Emits each page as it arrives, including empty ones, until the
+     * search is complete. It waits while the user is rate limited, and sends no request after a cancellation.
+     */
+    fun searchPages(
+        query: String,
+        chat: String? = null,
+        after: String? = null,
+        limit: Int? = null,
+    ): Flow<SearchResults> = flow {
+        var next = after
+        do {
+            val page = searchPage(SearchRequest(query = query, chat = chat, after = next, limit = limit?.toLong()))
+            emit(page)
+            next = page.next
+        } while (page.next.isNotEmpty())
+    }
+
+    private suspend fun searchPage(request: SearchRequest): SearchResults {
+        currentCoroutineContext().ensureActive()
+        if (chat(request.chat)?.encrypted == true) throw cannotEncrypt() // the server must not learn the words
+        var call: Call? = null
+        try {
+            return shell.call { call = session.requests.ask(request, QUERY_TIMEOUT_MS, it.fail, it.done) }
+        } finally {
+            shell.update { session.requests.forget(call) }
         }
     }
 

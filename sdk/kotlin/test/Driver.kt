@@ -4,6 +4,8 @@ package parley.test
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.Job
+import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import parley.*
@@ -58,6 +60,8 @@ private class App(
     val report: (Json) -> Unit,
 ) {
     private var conversation: Conversation? = null
+    private var search: Job? = null
+    private val searchPages = mutableListOf<SearchResults>()
 
     fun execute(command: Json) {
         if (command["do"] == "view") return report(jsonOf("is" to "view", "value" to view()))
@@ -89,6 +93,8 @@ private class App(
             "cancel_change" -> client.cancel(client.changes.value[args.long("index").toInt()].id)
             "retry_change" -> client.retry(client.changes.value[args.long("index").toInt()].id)
             "push_reply" -> return checkNotNull(handler).reply(chat, body)?.json
+            "search" -> search(args)
+            "cancel_search" -> search?.cancel()
             "open" -> open(args)
             "load_older" -> conversation?.loadOlder()
             "load_newer" -> conversation?.loadNewer()
@@ -111,6 +117,13 @@ private class App(
         client.send(chat.ifEmpty { null }, body, to.ifEmpty { null }, replyTo, mentions, null, null, clientMsgId, files)
     }
 
+    private suspend fun search(args: Json) {
+        search = currentCoroutineContext()[Job]
+        val limit = (args["limit"] as Long?)?.toInt()
+        client.searchPages(args.string("query"), args["chat"] as String?, args["after"] as String?, limit)
+            .collect { searchPages.add(it) }
+    }
+
     private suspend fun history(args: Json) = client.history(
         args.string("chat"),
         args["before"] as Long?,
@@ -128,7 +141,8 @@ private class App(
     }
 
     private fun view() = jsonOf(
-        "capabilities" to listOf("changes", "files", "pending", "prefetch", "around", "direct", "phone"),
+        "capabilities" to listOf("changes", "files", "pending", "prefetch", "around", "direct", "phone", "search"),
+        "search_pages" to searchPages,
         "connection" to client.connection.value.status,
         "chats" to client.chats.value.map { it.describe() },
         "pending" to client.pending.value.map { it.describe() },

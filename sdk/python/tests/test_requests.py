@@ -115,6 +115,12 @@ def test_pages_are_fetched_on_demand_and_their_problems_are_reported(connect):
         next(items)
 
 
+def test_a_search_continues_through_empty_pages_and_rate_limits(connect):
+    proxy = Proxy({"next": "a"}, limited(1), {"messages": [{"seq": 1}], "next": "b"})
+    assert next(connect(proxy).iter_search(query="pizza")) == {"seq": 1}
+    assert [body.get("after") for body in proxy.bodies] == [None, "a", "a"]
+
+
 def test_a_backend_works_inside_an_event_loop_and_leaves_a_given_client_open(server):
     async def main():
         with httpx.Client() as blocking:

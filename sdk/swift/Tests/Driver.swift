@@ -59,6 +59,8 @@ private final class App {
   private let client: ParleyClient
   private let report: (JSONObject) -> Void
   private var conversation: Conversation?
+  private var search: Task<Void, any Error>?
+  private var searchPages: [SearchResults] = []
   private var observers: [String: Task<Void, Never>] = [:]
   private var received: [String: () -> Fields] = [:]
 
@@ -74,7 +76,8 @@ private final class App {
 
   func execute(_ command: JSONObject) {
     if command["do"] == "view" {
-      let view: JSONObject = ["capabilities": ["changes", "files", "pending", "prefetch", "around", "direct", "phone"]]
+      let capabilities = ["changes", "files", "pending", "prefetch", "around", "direct", "phone", "search"]
+      let view = JSONObject(fields: ["capabilities": capabilities, "search_pages": searchPages])
       return report(["is": "view", "value": .object(received.values.reduce(view) { $0.patched($1()) })])
     }
     Task {
@@ -128,6 +131,12 @@ private final class App {
     case "pin": try await client.pin(seq, in: chat, off: given.off)
     case "pin_chat": try await client.enqueue(ChatPinRequest(chat: chat, off: given.off))
     case "draft": try await client.saveDraft(body, in: chat, replyTo: args.get("reply_to"))
+    case "search":
+      let pages = client.searchPages(
+        args.get("query", or: ""), in: args.get("chat"), after: args.get("after"), limit: args.get("limit"))
+      search = Task { for try await page in pages { searchPages.append(page) } }
+      try await search?.value
+    case "cancel_search": search?.cancel()
     case "open": open(chat, args)
     case "load_older": try await conversation?.loadOlder()
     case "load_newer": try await conversation?.loadNewer()

@@ -191,12 +191,13 @@ export class PeopleBox {
     const isEmpty = offered.length === 0 && !this.problem;
     const isSearched = this.#search?.isDone && this.#query && (this.#isOpen || isInline);
     const hint = isSearched ? this.#nothingFound : isInline && !this.#query ? t.nameOrIdHelp : '';
+    const status = this.#o.others?.remote.isBusy ? t.looking : nothing;
     return html`<input id=${id} role="combobox" aria-expanded=${offered.length > 0} aria-controls=${list} aria-autocomplete="list"
       aria-activedescendant=${at < 0 ? nothing : `${list}-${at}`} placeholder=${placeholder} aria-label=${label}
       autocomplete="off" spellcheck="false" autocapitalize="none" autocorrect="off" .value=${live(this.text)} @input=${(/** @type {Event} */ e) => this.#typed(e)}
       @keydown=${(/** @type {KeyboardEvent} */ e) => this.#pressed(e)} @focus=${() => this.#show(true)} @blur=${() => this.#show(false)}>
       <ul id=${list} class="people" role="listbox" aria-label=${this.#o.others ? t.found : t.people} ?hidden=${offered.length === 0}
-        @mousedown=${(/** @type {Event} */ e) => e.preventDefault()}>${this.#options(offered, at)}</ul>
+        data-status=${status} @mousedown=${(/** @type {Event} */ e) => e.preventDefault()}>${this.#options(offered, at)}</ul>
       <p class="people hint" role="status">${isEmpty ? hint : ''}</p>`;
   }
 }

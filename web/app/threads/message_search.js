@@ -10,7 +10,6 @@ import { isDeletedFromList } from '../navigation/deleted_chats.js';
 
 const LOOKED = 1000; // only this many characters of each chat's last message are searched
 const TYPING_MS = 250; // the server is asked after this pause in typing
-const REQUESTS_MAX = 10; // requests to the server for one page of results
 
 /** Returns the initial progress of a search on the server. `after` is its cursor, and `count` counts its results. */
 const progress = (isBusy = false) => ({
@@ -20,6 +19,7 @@ const progress = (isBusy = false) => ({
   isIncomplete: false,
   after: '',
   count: 0,
+  controller: new AbortController(),
 });
 
 export class MessageSearch {
@@ -39,9 +39,15 @@ export class MessageSearch {
   #timer = 0;
   #model;
   #page;
+  #isShown;
 
-  /** @param {import('../view_model.js').Model} model @param {number} page Messages per page. */
-  constructor(model, page) {
+  /**
+   * @param {import('../view_model.js').Model} model
+   * @param {number} page Messages per page.
+   * @param {() => boolean} [isShown] The search pauses when this is false.
+   */
+  constructor(model, page, isShown = () => true) {
+    this.#isShown = isShown;
     this.#model = model;
     this.#page = page;
     this.limit = page;
@@ -55,6 +61,7 @@ export class MessageSearch {
   /** Replaces the running search. @param {string} words */
   start(words, scope = '') {
     clearTimeout(this.#timer);
+    this.remote.controller.abort();
     Object.assign(this, { words, scope, limit: this.#page, problem: '' });
     // The server cannot search an encrypted chat, and the query would reveal some of its words.
     this.remote = progress(termsOf(words).length > 0 && !(scope && this.#model.client.chat(scope)?.encrypted));
@@ -124,21 +131,24 @@ export class MessageSearch {
     this.#merge([...this.#findLastMessages(), ...messages]);
   }
 
-  /** Requests results until `limit` is reached. A response can be empty even if more results follow. */
+  /** Adds the server's results as they arrive, until `limit` is reached or the search is complete. */
   async searchServer() {
     const { client } = this.#model;
-    const { remote: mine, scope: chat } = this;
+    const { remote: mine, scope, words } = this;
+    const options = { limit: this.#page, chat: scope || undefined, after: mine.after, signal: mine.controller.signal };
+    const wantsMore = () => {
+      if (mine.isDone || mine.count >= this.limit || !this.#isShown()) return false;
+      mine.isOffline = !client.connection.live;
+      return !mine.isOffline;
+    };
     Object.assign(mine, { isBusy: true, isOffline: false });
     this.problem = '';
     try {
-      for (let i = 0; i < REQUESTS_MAX && !mine.isDone && mine.count < this.limit; i++) {
-        mine.isOffline = !client.connection.live;
-        if (mine.isOffline) break;
-        const options = { limit: this.#page, ...(chat && { chat }), ...(mine.after && { after: mine.after }) };
-        const { messages, next = '', incomplete } = await client.searchServer(this.words, options);
+      for await (const { messages, next = '', incomplete } of wantsMore() ? client.searchPages(words, options) : []) {
         if (mine !== this.remote) return;
         Object.assign(mine, { after: next, isDone: !next, count: mine.count + this.#merge(messages) });
         mine.isIncomplete ||= Boolean(incomplete);
+        if (!wantsMore()) break;
       }
     } catch (error) {
       if (mine !== this.remote) return;

@@ -24,7 +24,7 @@ class State {
 
   /** @param {Model} model */
   constructor(model) {
-    this.search = new MessageSearch(model, PAGE);
+    this.search = new MessageSearch(model, PAGE, () => model.panel === 'search');
   }
 }
 

@@ -28,6 +28,7 @@ import 'value_stream.dart';
 import 'views.dart';
 
 part 'conversation.dart';
+part 'search.dart';
 part 'stream_writer.dart';
 
 /// One user's connection, cache and outbox on this device. Its futures fail with a [ParleyException].
@@ -235,6 +236,11 @@ final class ParleyClient {
       _engine.history.page(request, (done: done, fail: reply.fail));
     });
   }
+
+  /// Searches one [chat], or all chats, on the server. Emits each page as it arrives, including empty ones, until the
+  /// search is complete. It waits while the user is rate limited, and sends no request after a cancellation.
+  Stream<SearchResults> searchPages(String query, {String? chat, String? after, int? limit}) =>
+      _Search(this, SearchRequest(query: query, chat: chat, after: after, limit: limit)).pages.stream;
 
   /// Subscribes to the [presence] of at most 200 users, and replaces the previous list.
   void watch(Iterable<String> users) => _shell.run(() => _engine.hints.watch(users.toSet()));

@@ -185,6 +185,25 @@ public final class ParleyClient {
     return try await page.value()
   }
 
+  /// Searches one chat, or all chats, on the server. Yields each page as it arrives, including empty ones, until the
+  /// search is complete. It waits while the user is rate limited, and sends no request after the task is cancelled.
+  public func searchPages(_ query: String, in chat: String? = nil, after: String? = nil, limit: Int? = nil)
+    -> AsyncThrowingStream<SearchResults, any Error>
+  {
+    let next = Locked<SearchRequest?>(SearchRequest(query: query, chat: chat, after: after, limit: limit))
+    return AsyncThrowingStream(unfolding: { [self] in
+      guard let request = next.withLock({ $0 }) else { return nil }
+      let page = try await searchPage(request)
+      next.withLock { $0 = page.next.isEmpty ? nil : request.patched(["after": page.next]) }
+      return page
+    })
+  }
+
+  private func searchPage(_ search: SearchRequest) async throws -> SearchResults {
+    if chat(search.chat)?.encrypted == true { throw ParleyError.cannotEncrypt }  // the server must not learn the words
+    return try await request(search)
+  }
+
   /// Subscribes to the ``presence`` of at most 200 users, and replaces the previous list.
   public func watch(_ users: [String]) throws {
     let all = Set(users)

@@ -1,0 +1,49 @@
+part of 'client.dart';
+
+/// Requests the pages of one search while its stream has a listener that is not paused.
+///
+/// An `async*` function would notice a cancellation only at its next page, so it could not withdraw a waiting request.
+final class _Search {
+  _Search(this._client, this._request);
+
+  final ParleyClient _client;
+  SearchRequest _request;
+  void Function()? _withdraw;
+  bool _isRunning = false;
+
+  // Synchronous, so that a listener can pause or cancel before the next request.
+  late final StreamController<SearchResults> pages = StreamController(
+    sync: true,
+    onListen: _run,
+    onResume: _run,
+    onCancel: () => _withdraw?.call(),
+  );
+
+  Future<void> _run() async {
+    if (_isRunning) return;
+    _isRunning = true;
+    try {
+      while (pages.hasListener && !pages.isPaused && !pages.isClosed) {
+        final page = await _fetch().whenComplete(() => _withdraw = null);
+        _request = SearchRequest.fromJson({..._request.json, 'after': page.next});
+        pages.add(page);
+        if (page.next.isEmpty) unawaited(pages.close());
+      }
+    } on ParleyException catch (error, trace) {
+      pages.addError(error, trace);
+      unawaited(pages.close());
+    }
+    _isRunning = false;
+  }
+
+  Future<SearchResults> _fetch() => _client._shell.call((reply) {
+    // The server must not learn the words.
+    if (_client.chat(_request.chat)?.encrypted == true) return reply.fail(cannotEncrypt);
+    final requests = _client._engine.session.requests;
+    final call = requests.ask(_request, reply.done, reply.fail, timeoutMs: queryTimeoutMs);
+    _withdraw = () => _client._shell.run(() {
+      requests.forget(call);
+      reply.done(SearchResults());
+    });
+  });
+}
