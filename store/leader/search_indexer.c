@@ -10,6 +10,7 @@
 #include "mesh/msg/stream_entry.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/block_users.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/entry_cursor.h"
 #include "store/apply/read/search_filter.h"
@@ -42,6 +43,7 @@ typedef struct build {
     uint64_t changes;
     char chat[MESH_QID_MAX + 1];
     store_search_filter filter;
+    store_block_users users;
 } build;
 
 struct store_search_indexer {
@@ -113,6 +115,9 @@ static void log_filter(store_search_indexer *x, mesh_slice bits)
     filter.changes = x->build.changes;
     filter.format = bits.size > 0 ? store_search_filter_format() : 0;
     filter.bits = (ProtobufCBinaryData){ bits.size, (uint8_t *)(uintptr_t)bits.data };
+    if (bits.size > 0) {
+        store_block_users_finish(&x->build.users, &filter);
+    }
     MESH_MSG(msg, SEARCH_FILTER, search_filter, &filter);
     msg.key = x->build.chat;
     x->log(x->log_arg, &msg);
@@ -140,7 +145,7 @@ static bool visit(store_search_indexer *x, const char *id, uint64_t first_seq)
 }
 
 /* Returns false if the entry's text is about to change. That change will queue the block again. */
-static bool add_entry(store_search_indexer *x, mesh_slice value)
+static bool add_entry(store_search_indexer *x, uint64_t seq, mesh_slice value)
 {
     mesh_arena_reset(x->fsm->row_arena);
     const Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, x->fsm->row_arena);
@@ -149,6 +154,7 @@ static bool add_entry(store_search_indexer *x, mesh_slice value)
         return false;
     }
     x->effort += ENTRY_EFFORT + value.size / 4;
+    store_block_users_add(x->fsm, &x->build.users, seq, entry);
     if (!store_search_text_set_entry(&x->text, entry)) {
         return true;
     }
@@ -187,7 +193,7 @@ static bool read_entries(store_search_indexer *x, const store_chat *chat, uint64
         } else if (cursor.uncached) {
             ok = await_cold_block(x, cursor.block.from);
         } else {
-            ok = add_entry(x, cursor.value);
+            ok = add_entry(x, seq, cursor.value);
             b->seq = seq + 1;
         }
     }

@@ -12,9 +12,11 @@
 #include "store/apply/chat/cold_jobs.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/cold/cold_index.h"
+#include "store/apply/common/block_users.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/common/search_index.h"
 #include "store/apply/user/erase.h"
 
 typedef struct store_erase_job {
@@ -310,6 +312,13 @@ static void delete_for_moderator(store_fsm *fsm, store_chat *chat, const Mesh__M
 
 /* ---- steps ---- */
 
+/* Returns true if a block of the search index starts at seq, and has nothing to erase. */
+static bool starts_clean_block(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t seq)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_V1_2 && seq == store_search_index_block_of(seq) &&
+           store_block_users_lacks(fsm, chat, seq, user);
+}
+
 /* Runs one step of the scan over all entries of the chat. */
 static void scan_entries(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, Mesh__Erasing at, budget *left)
 {
@@ -320,6 +329,9 @@ static void scan_entries(store_fsm *fsm, store_chat *chat, const Mesh__Marks *ma
         const Store__ColdBlockRow *block = store_cold_index_find(fsm, chat->id, at.from);
         if (block != NULL) {
             at.from = block->last_seq + 1;
+            left->rows--;
+        } else if (starts_clean_block(fsm, chat, marks->user, at.from)) {
+            at.from += STORE_SEARCH_INDEX_ENTRIES;
             left->rows--;
         } else {
             erase_entry(fsm, chat, marks->user, at.from++, left);

@@ -82,7 +82,9 @@ bool store_search_index_validate(const Mesh__Msg *msg)
 {
     const Mesh__SearchFilter *m = msg->search_filter;
     return mesh_qid_chat_valid(msg->key) && m->first_seq % STORE_SEARCH_INDEX_ENTRIES == 1 &&
-           m->bits.len <= STORE_SEARCH_INDEX_BYTES && (m->format == 0) == (m->bits.len == 0);
+           m->bits.len <= STORE_SEARCH_INDEX_BYTES && (m->format == 0) == (m->bits.len == 0) &&
+           (m->users.len == 0 || m->users.len == STORE_SEARCH_INDEX_USER_BYTES) &&
+           m->n_targets <= STORE_SEARCH_INDEX_TARGETS;
 }
 
 void store_search_index_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -101,5 +103,8 @@ void store_search_index_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     row.changes = m->changes;
     row.format = m->format;
     row.bits = m->bits;
+    row.users = m->users;
+    row.targets = m->targets;
+    row.n_targets = m->n_targets;
     save(fsm, chat, m->first_seq, &row);
 }

@@ -8,9 +8,12 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_SEARCH_INDEX_ENTRIES 128                             /* per block */
 #define STORE_SEARCH_INDEX_BYTES (13 * STORE_SEARCH_INDEX_ENTRIES) /* maximum size of a filter */
+/* The summary of a block's users (store/apply/common/block_users.h). */
+#define STORE_SEARCH_INDEX_USER_BYTES 32 /* size of its Bloom filter */
+#define STORE_SEARCH_INDEX_TARGETS 16    /* a block that refers to more earlier blocks gets no summary */
 
 typedef struct store_search_block { /* a block that the current log entry has filled or changed */
     struct store_search_block *next;

@@ -6,7 +6,7 @@
  *
  * A limit of UINT32_MAX marks an export (edge/api/export_walk.h). An export page has as many entries as fit. In an
  * export, another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only
- * the seq and author of the changed message.
+ * the seq and author of the changed message. An export omits the blocks that have nothing to do with the user.
  *
  * A page ends before the first entry that needs an uncached cold block. If the page would be empty, the request fails
  * with FAULT_COLD instead, because clients take an empty page for the end of the history. */
@@ -20,6 +20,7 @@
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/cold/cold_miss.h"
+#include "store/apply/common/block_users.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
@@ -30,6 +31,7 @@
 #include "store/apply/read/search_text.h"
 
 #define DEFAULT_ROWS 50
+#define STORE_EXPORT_BLOCKS 256 /* blocks that one page of an export may skip */
 /* One search request stops after this many entries or bytes, because the store handles no other messages while it
  * runs. */
 #define STORE_SEARCH_ENTRIES 128
@@ -48,6 +50,8 @@ typedef struct view { /* the part of a chat that one user may see */
     /* Set for exports. Another user's change to one of this user's messages, such as a reaction, then gets a quote with
      * that message's seq and author. */
     bool names;
+    uint64_t tested_block; /* for exports: first seq of the last block that was looked up in the search index */
+    unsigned skipped_blocks;
     bool hides_subscribers;
     bool hides_quotes; /* for the export of a non-member, who must not see later edits of other users' messages */
     bool saw_deletion; /* the user received the entry chat->deleted_seq, which lists the members of the deleted chat */
@@ -167,6 +171,20 @@ static uint64_t visible_upto(const view *v, uint64_t seq)
     return 0;
 }
 
+/* For exports: returns the first visible seq >= seq in a block that may concern the user, or 0 if there is none. After
+ * STORE_EXPORT_BLOCKS it skips no more, so the page gets an entry from which the next page continues. */
+static uint64_t skip_unrelated(view *v, uint64_t seq)
+{
+    while (seq != 0 && store_search_index_block_of(seq) != v->tested_block && v->skipped_blocks < STORE_EXPORT_BLOCKS) {
+        v->tested_block = store_search_index_block_of(seq);
+        if (store_block_users_is_unrelated(v->fsm, v->chat, v->tested_block, v->user)) {
+            v->skipped_blocks++;
+            seq = visible_from(v, v->tested_block + STORE_SEARCH_INDEX_ENTRIES);
+        }
+    }
+    return seq;
+}
+
 /* Moves the cursor to the visible entry `seq`, or past it if it is missing, which happens only if the data is damaged.
  * Returns the seq of the entry that it found, or 0 if there is none. */
 static uint64_t seek_visible(const view *v, store_entry_cursor *cursor, uint64_t seq, bool up)
@@ -260,7 +278,7 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
     store_entry_cursor cursor = store_entry_cursor_open(v->fsm, v->chat);
     mesh_err err = MESH_OK;
     uint64_t misses = v->fsm->cold_misses;
-    while (n < limit && (seq = seek_visible(v, &cursor, seq, up)) != 0) {
+    while (n < limit && (seq = seek_visible(v, &cursor, v->names && up ? skip_unrelated(v, seq) : seq, up)) != 0) {
         v->on_cold = v->bytes > 0 ? STORE_ON_COLD_END_PAGE : STORE_ON_COLD_FAIL;
         if (cursor.uncached) {
             store_cold_miss_record(v->fsm, v->chat->id, cursor.block.from, v->on_cold);

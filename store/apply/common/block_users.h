@@ -1,0 +1,26 @@
+/* A summary of the users that one block of a chat names, stored in its row of the search index. It lets an export and
+ * an erasure skip the blocks that do not concern their user. A block without a summary is never skipped. */
+#ifndef STORE_BLOCK_USERS_H
+#define STORE_BLOCK_USERS_H
+
+#include "store/apply/common/search_index.h"
+
+typedef struct store_block_users { /* a summary that is being built; start with all fields zero */
+    uint8_t bits[STORE_SEARCH_INDEX_USER_BYTES];
+    uint32_t targets[STORE_SEARCH_INDEX_TARGETS];
+    size_t n_targets;
+    bool overflowed;
+} store_block_users;
+
+/* Adds the entry at `seq`, as it is stored. */
+void store_block_users_add(const store_fsm *fsm, store_block_users *users, uint64_t seq, const Mesh__Entry *entry);
+/* Sets the summary's fields of `filter`, which then borrows from `users`. */
+void store_block_users_finish(store_block_users *users, Mesh__SearchFilter *filter);
+
+/* Returns true if no entry of the block is by the user, is forwarded from the user, mentions the user or changes the
+ * user's membership. Resets fsm->row_arena. An unreadable row sets fsm->error. */
+bool store_block_users_lacks(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const char *user);
+/* Like store_block_users_lacks, and the same holds for each message that an entry of the block quotes or changes. */
+bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const char *user);
+
+#endif
