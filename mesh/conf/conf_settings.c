@@ -456,6 +456,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "backup.create", "1.1.0" },
     { "backup.keep_days", "1.1.0" },
     { "backup.interval_s", "1.1.0" },
+    { "store.search_index", "1.1.0" },
     { NULL, NULL },
 };
 

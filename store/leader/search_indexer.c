@@ -20,6 +20,8 @@
 #define ENTRY_EFFORT 64
 #define BLOCK_EFFORT 512
 #define CHAT_EFFORT 1024
+/* A block with more text would set almost all bits. The limit also bounds the work that one small edit causes. */
+#define BLOCK_TEXT_MAX (128 * 1024)
 /* A block gets no filter while one of its messages disappears this soon, because each would cause a rebuild. */
 #define SETTLED_MS (24 * 3600 * 1000)
 
@@ -41,6 +43,7 @@ typedef struct pass {
 typedef struct build {
     uint64_t seq; /* the next entry to read; 0 if no filter is being built */
     uint64_t changes;
+    size_t text_bytes;
     char chat[MESH_QID_MAX + 1];
     store_search_filter filter;
     store_block_users users;
@@ -63,6 +66,7 @@ struct store_search_indexer {
     mesh_ms step_at;
     size_t effort; /* of the current step */
     bool has_built;
+    bool is_pass_next; /* the queue and the pass take turns, so that neither starves the other */
 };
 
 store_search_indexer *store_search_indexer_new(store_fsm *fsm, store_cold *cold, store_cold_logger *log, void *log_arg)
@@ -158,7 +162,10 @@ static bool add_entry(store_search_indexer *x, uint64_t seq, mesh_slice value)
     if (!store_search_text_set_entry(&x->text, entry)) {
         return true;
     }
-    store_search_filter_add(&x->build.filter, mesh_buf_slice(&x->text.text));
+    x->build.text_bytes += x->text.text.size;
+    if (x->build.text_bytes <= BLOCK_TEXT_MAX) {
+        store_search_filter_add(&x->build.filter, mesh_buf_slice(&x->text.text));
+    }
     x->effort += x->text.text.size;
     bool disappears_soon = entry->expires_ms != 0 && entry->expires_ms < (uint64_t)x->now.wall + SETTLED_MS;
     return !mesh_stream_entry_is_open(entry) && !disappears_soon;
@@ -186,7 +193,7 @@ static bool read_entries(store_search_indexer *x, const store_chat *chat, uint64
     build *b = &x->build;
     bool ok = true;
     store_entry_cursor cursor = store_entry_cursor_open(x->fsm, chat);
-    while (ok && b->seq < end && x->effort < STEP_EFFORT) {
+    while (ok && b->seq < end && b->text_bytes <= BLOCK_TEXT_MAX && x->effort < STEP_EFFORT) {
         uint64_t seq = store_entry_cursor_seek(&cursor, b->seq, true);
         if (seq == 0 || seq >= end) { /* the remaining entries were dropped as lost */
             b->seq = end;
@@ -211,6 +218,9 @@ static void continue_build(store_search_indexer *x)
     x->has_built = true;
     if (chat == NULL || !read_entries(x, chat, end)) {
         b->seq = 0;
+    } else if (b->text_bytes > BLOCK_TEXT_MAX) {
+        static const uint8_t excludes_nothing[1] = { UINT8_MAX };
+        log_filter(x, (mesh_slice){ excludes_nothing, sizeof excludes_nothing });
     } else if (b->seq == end) {
         log_filter(x, store_search_filter_finish(&b->filter));
         mesh_stats_add(x->fsm->stats, STORE_M_SEARCH_FILTERS, 1);
@@ -304,9 +314,14 @@ static mesh_ms queue_due(const store_search_indexer *x)
     return x->n_queued > 0 ? STAILQ_FIRST(&x->queue)->due : MESH_NEVER;
 }
 
+static mesh_ms pass_due(const store_search_indexer *x)
+{
+    return x->pass.running ? 0 : x->pass.due;
+}
+
 static mesh_ms work_due(const store_search_indexer *x)
 {
-    return x->build.seq != 0 || x->pass.running ? 0 : mesh_earlier(queue_due(x), x->pass.due);
+    return x->build.seq != 0 ? 0 : mesh_earlier(queue_due(x), pass_due(x));
 }
 
 static void step(store_search_indexer *x)
@@ -316,11 +331,13 @@ static void step(store_search_indexer *x)
     while (x->effort < STEP_EFFORT && work_due(x) <= x->now.mono && x->fsm->error == MESH_OK) {
         if (x->build.seq != 0) {
             continue_build(x);
-        } else if (queue_due(x) <= x->now.mono) {
+        } else if (queue_due(x) <= x->now.mono && !(x->is_pass_next && pass_due(x) <= x->now.mono)) {
             visit(x, STAILQ_FIRST(&x->queue)->chat, STAILQ_FIRST(&x->queue)->first_seq);
             dequeue(x);
+            x->is_pass_next = true;
         } else {
             continue_pass(x);
+            x->is_pass_next = false;
         }
     }
     store_fsm_evict(x->fsm);
@@ -344,6 +361,6 @@ mesh_ms store_search_indexer_turn(store_search_indexer *x, mesh_time now)
 
 size_t store_search_indexer_backlog(const store_search_indexer *x)
 {
-    bool has_pass = x->pass.running || x->pass.due != MESH_NEVER;
+    bool has_pass = pass_due(x) != MESH_NEVER;
     return x->n_queued + x->logged + (x->build.seq != 0 ? 1 : 0) + (has_pass ? 1 : 0);
 }

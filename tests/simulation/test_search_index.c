@@ -370,6 +370,32 @@ TEST(block_with_an_open_stream_is_indexed_when_the_stream_ends)
     end(&w);
 }
 
+TEST(edit_rebuilds_only_a_bounded_amount_and_only_if_it_changes_text)
+{
+    world w = start((sim_conf){ .seed = 12 }, 0);
+    sim_bye(w.ann);
+    w.ann->app = true; /* may patch metadata */
+    sim_hello(w.ann, NULL);
+    char text[8001] = "";
+    memset(text, 'a', sizeof text - 1);
+    post(&w, w.ann, "short");
+    while (w.head < BLOCK) {
+        post(&w, w.ann, text);
+    }
+    post(&w, w.ann, "short");
+    fill_to(&w, 2 * BLOCK);
+    wait_for_index(&w);
+    const uint64_t built = metric(&w, STORE_M_SEARCH_FILTERS);
+    scenario_acked(w.s, sim_patch(w.ann, w.chat, BLOCK + 1, "{\"seen\":1}", ""), 5000);
+    scenario_acked(w.s, sim_change_message(w.ann, SIM_EDIT, w.chat, 2, "quokka"), 5000);
+    const uint64_t work = store_kv_work(leader(&w)->kv)->done;
+    wait_for_index(&w);
+    assert_true(store_kv_work(leader(&w)->kv)->done - work < BLOCK / 4 * sizeof text / STORE_WORK_BYTES);
+    assert_int_equal(metric(&w, STORE_M_SEARCH_FILTERS), built);
+    assert_finds(&w, "quokka", "2 ");
+    end(&w);
+}
+
 TEST(disappearing_messages_leave_no_trace_and_cause_no_rebuilds)
 {
     world w = start((sim_conf){ .seed = 7 }, 3 * 24 * 3600);
@@ -485,7 +511,9 @@ TEST(empty_bucket_still_yields_whole_pages_and_skipped_blocks_cost_little)
     world w = start((sim_conf){ .seed = 11 }, 0);
     fill_to(&w, 42 * BLOCK);
     wait_for_index(&w);
+    const uint64_t work = metric(&w, STORE_M_WORK);
     assert_string_equal(search(&w, "quokka", "", true)->answer->search->next, "");
+    assert_true(metric(&w, STORE_M_WORK) - work < 42 * 3);
 
     restart_with_index(&w, "off");
     assert_int_equal(mesh_conf_set(w.s->mesh, "edge.burst", "50"), MESH_OK);

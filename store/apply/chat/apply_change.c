@@ -110,7 +110,9 @@ static void rewrite_message(store_fsm *fsm, change *c)
     store_notices_changing(fsm, c->chat, c->message, c->entry);
     store_entry_resolve_update_copy(fsm->arena, c->message, &now);
     store_entry_save(fsm, c->chat, c->message);
-    store_search_index_changed(fsm, c->chat, c->message->seq);
+    if (c->entry->kind != MESH__ENTRY_KIND__ENTRY_EDITED || !c->request->metadata_only) {
+        store_search_index_changed(fsm, c->chat, c->message->seq);
+    }
     store_entry_resolve_pending(fsm, c->chat, &now);
     if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
         c->copies = store_inbox_legacy_changed(fsm, c->chat, c->entry, c->message->shared);

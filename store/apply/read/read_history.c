@@ -423,6 +423,9 @@ static bool is_excluded(const view *v, filters *f, uint64_t first_seq)
         store_key_search_filter(&key, v->chat->slot, v->chat->id, first_seq);
         store_scan_seek_back(&f->scan, store_key_slice(&key));
     }
+    /* The scan has counted the row's size, but only a few of its bytes are tested. It costs as much as a lookup. */
+    store_work *work = store_kv_work(v->fsm->kv);
+    work->done = work->done - f->scan.value.size / STORE_WORK_BYTES + STORE_WORK_STEP;
     if (!f->scan.valid || store_key_number(f->scan.key) != first_seq) {
         return false;
     }

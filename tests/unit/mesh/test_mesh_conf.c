@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/conf/conf.h"
+#include "mesh/conf/conf_priv.h"
 #include "tests/fixtures/test.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n"
@@ -406,4 +406,14 @@ TEST(invalid_webhooks_are_rejected)
         n += (size_t)snprintf(text + n, sizeof text - n, "    h%zu\n        url = \"https://x\"\n%s", i, HOOK);
     }
     assert_rejected(text, "more than 8 webhooks");
+}
+
+/* A setting that is missing from that list gets no note in `parley doctor`, and then stops a downgraded node. */
+TEST(every_setting_after_the_first_release_is_listed_as_new)
+{
+    size_t listed = 0;
+    while (mesh_conf_new_settings[listed].name != NULL) {
+        listed++;
+    }
+    assert_int_equal(mesh_conf_settings_count - listed, 113);
 }
