@@ -28,6 +28,11 @@ bench-cold: $(B)/parley
 bench-archive: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/archive.mjs $(ARCHIVE_ARGS)
 
+# Prints the cost and the gain of the search index. SEARCH_ARGS passes options to the script.
+bench-search: $(B)/parley
+	PARLEY=$(B)/parley node tests/bench/search.mjs $(SEARCH_ARGS)
+.PHONY: bench-search
+
 # Prints the delay and the storage cost of a streamed message.
 bench-stream: $(B)/parley
 	scripts/npm-install.sh tests/http

@@ -1,0 +1,100 @@
+// Measures what the search index costs and gains. docs/internals/benchmarks.md describes the method.
+// usage: PARLEY=BINARY node tests/bench/search.mjs [--messages N]
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { cpuSeconds, sum } from '../../scripts/size/cluster.mjs';
+import { callApi } from '../lib/api.mjs';
+import { now, tempDir } from '../lib/cluster.mjs';
+import { Api, command, ircLines } from '../lib/cold.mjs';
+import { startServer } from '../lib/server.mjs';
+
+const CHATS = 40;
+const IMPORT_MESSAGES = 200; // per request
+const RARE_WORD = 'quokkafarm';
+const SEARCHES = 5;
+const POLL_MS = 500;
+const IDLE_CPU_S = 0.02; // per second
+
+const { values } = parseArgs({ options: { messages: { type: 'string', default: '1000000' } } });
+const perChat = Math.ceil(values.messages / CHATS / IMPORT_MESSAGES) * IMPORT_MESSAGES;
+const lines = ircLines();
+const row = (name, value) => console.log(`| ${name} | ${value} |`);
+const perMessage = (total) => (total / (perChat * CHATS)).toFixed(1);
+
+function metric(server, name) {
+  const samples = server
+    .command('status', '--metrics')
+    .matchAll(new RegExp(`^parley_store_${name}\\b.* (\\d+)$`, 'gm'));
+  return sum([...samples].map(([, value]) => Number(value)));
+}
+
+async function importChat(api, index) {
+  const { chat } = await api.call('chat.create', { client_msg_id: `c${index}`, name: 'group', members: ['ann'] });
+  const message = (i) => ({
+    client_msg_id: `m${i}`,
+    ts_ms: 1.5e12 + i,
+    body: index === 7 && i === 123 ? RARE_WORD : lines[(997 * index + i) % lines.length].body,
+  });
+  for (let first = 0; first < perChat; first += IMPORT_MESSAGES) {
+    const messages = Array.from({ length: IMPORT_MESSAGES }, (_, i) => message(first + i));
+    await api.call('chat.import', { chat, messages });
+  }
+}
+
+async function rowBytes(server) {
+  const dir = join(tempDir('search'), 'backup');
+  await command(server, 'backup', '--to', dir);
+  const manifest = readFileSync(join(dir, 'manifest'), 'utf8');
+  rmSync(dir, { recursive: true });
+  return Number(/ bytes (\d+) /.exec(manifest)[1]);
+}
+
+async function untilIdle(server) {
+  for (let used = Infinity; used > IDLE_CPU_S; ) {
+    const before = cpuSeconds(server.child.pid);
+    await sleep(1000);
+    used = cpuSeconds(server.child.pid) - before;
+  }
+}
+
+async function measureIndexing(server) {
+  await server.restart({ STORE_SEARCH_INDEX: 'off' });
+  const bytes = await rowBytes(server);
+  await untilIdle(server); // LevelDB compacts what the import has written
+  await server.restart();
+  const [began, cpu] = [now(), cpuSeconds(server.child.pid)];
+  do await sleep(POLL_MS);
+  while (metric(server, 'search_blocks_indexed_total') === 0 || metric(server, 'search_index_backlog') > 0);
+  row('Indexing the history', `${((now() - began) / 1000).toFixed(1)} s`);
+  row('CPU for indexing, per message', `${perMessage(1e6 * (cpuSeconds(server.child.pid) - cpu))} µs`);
+  row('Index bytes per message', perMessage((await rowBytes(server)) - bytes));
+}
+
+async function searchAllChats(server) {
+  const result = { began: now(), requests: 0, found: 0 };
+  for (let after, done = false; !done; result.requests++) {
+    const { frame } = await callApi(server, server.token('ann'), 'search', { query: RARE_WORD, after });
+    if (frame.type === 'error') {
+      assert.equal(frame.name, 'rate_limited');
+      await sleep(frame.after_ms);
+    } else {
+      result.found += frame.messages?.length ?? 0;
+      [after, done] = [frame.next, !frame.next];
+    }
+  }
+  assert.equal(result.found, 1);
+  return `${Math.round(now() - result.began)} ms, requests: ${result.requests}`;
+}
+
+const server = await startServer();
+const key = server.command('key', 'make', 'bench', '--rights', 'send,manage,import');
+await server.restart({ STORE_SEARCH_INDEX: 'off' });
+const api = new Api(server, key);
+await Promise.all(Array.from({ length: CHATS }, (_, index) => importChat(api, index)));
+console.log(`| Measurement | ${perChat * CHATS} messages |\n|---|---|`);
+await measureIndexing(server);
+for (let i = 1; i <= SEARCHES; i++) row(`Search ${i}`, await searchAllChats(server));
+await server.stop();
