@@ -148,3 +148,29 @@ test('bidi overrides in a file name cannot disguise its extension', async () => 
   assert.equal((await saved).suggestedFilename(), 'holidaygpj.exe', 'the server sanitizes the download name');
   await done(hal, ida);
 });
+
+test('the chat with an unknown ID has the ordinary composer, and a chat that opens later leaves the focus', async () => {
+  const gus = await login('gus', 'Gus');
+  const { page } = gus;
+  await page.fill('#new-who', '@hilda');
+  await page.press('#new-who', 'Enter');
+  await page.click('#confirm-yes');
+  await page.locator('#conversation .doubt', { hasText: 'hilda' }).waitFor();
+  await page.fill('#text', 'hello, hilda');
+  await page.reload();
+  await until('the draft is back', async () => (await page.inputValue('#text')) === 'hello, hilda');
+  await page.press('#text', 'Enter');
+  await page.locator('.bubble[data-seq]', { hasText: 'hello, hilda' }).waitFor();
+  await page.locator('#text:focus').waitFor();
+
+  const link = page.url();
+  await page.goBack();
+  await page.locator('#text').waitFor({ state: 'detached' });
+  await page.fill('#new-who', 'zo');
+  await page.evaluate((url) => location.assign(url), link);
+  await bubble(page, 'hello, hilda').waitFor();
+  await page.evaluate(() => new Promise((next) => setTimeout(next)));
+  await page.keyboard.type('e');
+  assert.equal(await page.inputValue('#new-who'), 'zoe');
+  await done(gus);
+});

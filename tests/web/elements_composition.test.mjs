@@ -101,6 +101,42 @@ test('a lazy direct chat is created by the first message', async () => {
   await see('#text:focus');
 });
 
+test('a lazy direct chat keeps its draft, and a photo can create it', async () => {
+  const addLazy = () => run(() => void add('a', { client: own, peer: 'gil' }).toggleAttribute('lazy'));
+  await addLazy();
+  await page.fill('#text', 'Look');
+  await run(() => a.remove());
+  await addLazy();
+  await page.setInputFiles('#file', 'web/app/settings/icon-192.png');
+  await page.press('#text', 'Enter');
+  await see('.mine[data-seq]:has(img)', 'Look');
+});
+
+test("the focus stays in the page's form when a chat opens, a file has been read, or createChat fails", async () => {
+  await run(() => {
+    document.body.innerHTML = '<input id="email">';
+    add('a', { client: own, createChat: () => new Promise((_, fail) => (window.fail = fail)) });
+    const decode = createImageBitmap;
+    window.createImageBitmap = async (file) => {
+      window.createImageBitmap = decode;
+      await new Promise((done) => (window.finish = done));
+      return decode(file);
+    };
+  });
+  await say(page, 'Hello');
+  await page.setInputFiles('#file', 'web/app/settings/icon-192.png');
+  await page.fill('#email', 'abe@');
+  await run(() => finish());
+  await see('#chosen');
+  await run(() => fail(new Error('the shop is down')));
+  await see('#notice', 'unavailable');
+  await run(async () => void (a.chat = await group('focus')));
+  await see('.bubble', 'in focus');
+  await see('#chosen');
+  assert.equal(await page.inputValue('#text'), 'Hello');
+  assert.equal(await run(() => document.activeElement.id), 'email');
+});
+
 test('createChat runs once for several messages, and loses no text if it fails or is slow', async () => {
   await run(() => {
     Object.assign(window, { calls: [], events: [] });

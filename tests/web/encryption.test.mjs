@@ -312,6 +312,25 @@ test('encrypted chats', async (t) => {
     );
     await submit(dan, 'They match');
     await notice(dan, 'locked').waitFor({ state: 'detached' });
+
+    // The request of a further device must not interrupt the user.
+    const tablet = new Client({
+      url,
+      user: 'dan',
+      token: () => token('dan', 'Dan'),
+      encryption: encryption({ recoveryKey: false }),
+    });
+    t.after(() => tablet.close());
+    await phone.close();
+    await tablet.connect();
+    await tablet.encryption.loaded();
+    await dan.focus('#new-who');
+    await tablet.encryption.requestApproval();
+    const offer = dan.locator('.offer, .doubt', { hasText: 'Approve a new device' });
+    await offer.waitFor();
+    await dan.locator('#new-who:focus').waitFor();
+    await press(offer, 'Open');
+    await popup(dan).getByText('Accept only if').waitFor();
   });
 
   assert.match(frames.join(), /in the clear/);

@@ -4,7 +4,7 @@ import { newId } from '../client/id.js';
 import { typeIn } from '../client/open_chats.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
 import { timerNote } from './disappearing.js';
-import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './media/files.js';
+import { attachButton, chosenFiles, filesFor, moveFiles, onPaste, readingFiles, sendFiles } from './media/files.js';
 import { voiceButton } from './media/voice.js';
 import { icon } from './icons.js';
 import { html, live, nothing } from './lit.js';
@@ -24,7 +24,7 @@ import { t } from './texts.js';
 import { authorLabel, textOf } from './format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
-/** @typedef {import('../client/index.js').Chat} Chat */
+/** @typedef {import('./pending_chat.js').ShownChat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
 const SAVE_MS = 500; // debounce delay for saving a draft
@@ -122,39 +122,51 @@ export function startDrafts(model) {
  */
 function write(model, chat, change) {
   const state = model.state(State);
+  model.changed();
+  if (chat.pending) return model.drafts.writeLocally(chat, change);
   model.drafts.write(chat, change);
   clearTimeout(state.saveTimers.get(chat.id));
   state.saveTimers.set(
     chat.id,
     window.setTimeout(() => save(model, chat.id), SAVE_MS),
   );
-  model.changed();
+}
+
+/** Changes a draft, and saves it without delay. @type {typeof write} */
+function writeNow(model, chat, change) {
+  write(model, chat, change);
+  if (!chat.pending) save(model, chat.id);
 }
 
 /**
- * Puts the text of an unsent message back into the composer and saves it as a draft.
+ * Puts a text before the chat's draft.
  * @param {Model} model
  * @param {Chat} chat
  * @param {Partial<import('../client/index.js').NewMessage>} fields
  */
-export function restoreToComposer(model, chat, { body, replyTo = 0 }) {
+function prependToDraft(model, chat, { body, replyTo = 0 }) {
   const draft = model.drafts.get(chat);
-  write(model, chat, { text: [body, draft.text].filter(Boolean).join('\n'), replyTo: draft.replyTo || replyTo });
-  save(model, chat.id);
+  writeNow(model, chat, { text: [body, draft.text].filter(Boolean).join('\n'), replyTo: draft.replyTo || replyTo });
+}
+
+/** Puts the text of an unsent message back into the composer, at the user's request. @type {typeof prependToDraft} */
+export function restoreToComposer(model, chat, fields) {
+  prependToDraft(model, chat, fields);
   focus(model);
 }
 
 /**
- * Moves typed text to the composer of another chat.
+ * Moves typed text and selected files to the composer of another chat.
  * @param {Model} model
- * @param {Chat | {text: string}} from
+ * @param {Chat} from
  * @param {Chat} to
  */
 export function moveDraft(model, from, to) {
-  const { text } = 'text' in from ? from : model.drafts.get(from);
+  moveFiles(model, from.id, to.id);
+  const { text } = model.drafts.get(from);
   if (!text) return;
-  restoreToComposer(model, to, { body: text });
-  if ('id' in from) write(model, from, { text: '', replyTo: 0 });
+  if (text !== model.drafts.get(to).text) prependToDraft(model, to, { body: text }); // another tab may have moved it
+  write(model, from, { text: '', replyTo: 0 });
 }
 
 // ---- replies and edits ----
@@ -254,12 +266,12 @@ function submit(model, chat) {
   // Check the text length now, so that no files are uploaded for a message that would be rejected.
   if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX)
     return showError(model, { name: 'text_too_long' });
-  write(model, chat, { text: '', replyTo: 0 });
-  save(model, chat.id);
+  writeNow(model, chat, { text: '', replyTo: 0 });
   closeSuggestions(model);
   model.goToEnd();
   const message = { chat: chat.id, body: text, ...(replyTo && { replyTo }), ...mentionsIn(model, chat, text) };
-  if (hasFiles) sendFiles(model, newId(), message);
+  if (chat.pending) chat.pending.send(message);
+  else if (hasFiles) sendFiles(model, newId(), message);
   else model.send(newId(), message);
 }
 

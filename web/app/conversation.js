@@ -5,6 +5,7 @@ import { html, nothing } from './lit.js';
 import { composerBar, composer, resizeTextarea } from './composer.js';
 import { lockSign } from './encryption/start.js';
 import { nowPlaying } from './media/audio.js';
+import { outgoingMessages } from './media/files.js';
 import { actionsOf, isRemoved, openChatMenu } from './menus.js';
 import { messageList } from './message.js';
 import { isWide, openChat, openPanel } from './open.js';
@@ -17,7 +18,7 @@ import { presenceText, textOf } from './format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('./types.js').Callback} Callback */
-/** @typedef {import('../client/index.js').Chat} Chat */
+/** @typedef {import('./pending_chat.js').ShownChat} Chat */
 
 // The next page of messages is loaded when the user scrolls within this many viewport heights of either end of the
 // list.
@@ -79,13 +80,23 @@ function detail(model, chat) {
   return t.groupOf(model.members.countOf(chat));
 }
 
+/** @param {Model} model */
+const backButton = (model) =>
+  html`<button id="back" part="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat(model, '')}>${icon('arrow-left')}</button>`;
+
+/** A chat that does not exist yet has no status and no actions. @param {Model} model @param {Chat} chat */
+const pendingHead = (model, chat) =>
+  html`<div class="bar" part="header">${backButton(model)}<slot name="header">${chat.peer ? avatarOf(model, chat) : nothing}
+    <div class="who"><h2 id="chat-title" dir="auto">${chat.peer ? model.titleOf(chat) : t.messages}</h2></div></slot><slot name="header-actions"></slot></div>`;
+
 /** @param {Model} model @param {Chat} chat */
 function head(model, chat) {
+  if (chat.pending) return pendingHead(model, chat);
   const name = model.titleOf(chat);
   const state = model.presenceOf(chat.peer)?.state;
   const style = model.typing.length > 0 ? 'typing' : '';
   return html`<div class="bar" part="header">
-    <button id="back" part="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat(model, '')}>${icon('arrow-left')}</button>
+    ${backButton(model)}
     <slot id="header" name="header" @slotchange=${() => model.changed()}>${avatarOf(model, chat, state)}
     <div class="who"><h2 id="chat-title" dir="auto" title=${chat.peer}>${
       model.has('info') && !isRemoved(model, 'info', chat)
@@ -122,9 +133,12 @@ const newerMissing = () => html`<p class="event">${t.newerLater}</p>`;
 const earlierButton = (model) =>
   html`<button class="plain" type="button" @click=${() => model.loadOlder()}>${t.earlierMessages}</button>`;
 
-/** @param {Model} model */
-const isEmpty = ({ timeline, pending }) =>
-  timeline.atStart && !timeline.lines.some(({ kind }) => kind === 'text') && pending.length === 0;
+/** @param {Model} model @param {Chat} chat */
+function isEmpty(model, { pending, peer }) {
+  const { timeline, isListed } = model;
+  if (outgoingMessages(model).length > 0) return false;
+  return pending ? isListed || !peer : timeline.atStart && !timeline.lines.some(({ kind }) => kind === 'text');
+}
 
 // ---- view ----
 
@@ -169,16 +183,16 @@ async function onClick(model, e) {
 
 /** @param {Model} model */
 function conversation(model) {
-  const { chat, isFollowed, timeline } = model;
-  if (!chat && model.nobody) return model.unknownUsers?.unknownUserChat(model);
+  model.unknownUsers?.updatePlaceholder(model);
+  const { shownChat: chat, isFollowed, timeline } = model;
   if (!chat) {
     return html`<div id="conversation" class="conversation empty">${model.isEmbedded ? nowPlaying(model) : nothing}<slot name="empty"><p class="nothing">${t.chooseChat}</p></slot></div>`;
   }
   return html`<div id="conversation" class="conversation" data-drop=${t.dropHere} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
     ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}${pinned(model, chat)}
-    <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model) ? html`<slot name="empty"></slot>` : nothing}</div>
+    <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded && !chat.pending} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model, chat) ? html`<slot name="empty"></slot>` : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
-    ${hasStatusLine(model) ? nothing : typingLine(model, chat)}${model.encryption.value?.chatNotices(chat)}
+    ${hasStatusLine(model) ? nothing : typingLine(model, chat)}${chat.pending ? nothing : model.encryption.value?.chatNotices(chat)}
     ${composerBar(model, chat) ?? html`${model.unknownUsers?.unknownPeerWarning(model, chat)}${composer(model, chat)}`}
   </div>`;
 }

@@ -5,7 +5,8 @@
 // this module returns that text as the chat's draft. Afterwards, the Client itself ignores any older version of the
 // draft that the server echoes back.
 //
-// Drafts that are too long for the server, or that were unsaved when the page closed, are kept in localStorage.
+// Drafts that are too long for the server, that were unsaved when the page closed, or whose chat does not exist yet, are
+// kept in localStorage.
 
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */
@@ -132,6 +133,17 @@ export class Drafts {
     const { text, replyTo } = this.get(chat);
     const typed = this.#typed.get(chat.id) ?? Object.assign(new LocalDraft(), { known: keptKey(chat) });
     this.#typed.set(chat.id, Object.assign(typed, { text, replyTo, isRestored: false, ...change }));
+  }
+
+  /**
+   * Changes the draft of a chat that does not exist on the server.
+   * @param {Chat} chat
+   * @param {Partial<Draft>} change
+   */
+  writeLocally(chat, change) {
+    this.write(chat, change);
+    if (this.get(chat).text) this.persist(chat.id);
+    else this.#drop(chat.id);
   }
 
   /**

@@ -4,7 +4,15 @@ import { truncate } from '../client/text.js';
 import { attachments, attachmentDeps } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
 import { trustMark } from './encryption/start.js';
-import { cancelUpload, discardUpload, restoreFiles, threadKey, uploadOf, outgoingMessages } from './media/files.js';
+import {
+  asAttachments,
+  cancelUpload,
+  discardUpload,
+  restoreFiles,
+  threadKey,
+  uploadOf,
+  outgoingMessages,
+} from './media/files.js';
 import { linkCard } from './media/link_card.js';
 import { isEdited } from './media/metadata.js';
 import { icon } from './icons.js';
@@ -252,7 +260,7 @@ function stored(model, chat, message, isNext, root) {
  * @param {Pending} item
  */
 function editAndResend(model, item) {
-  const { chat } = model;
+  const chat = model.shownChat;
   if (!chat) return;
   const upload = uploadOf(model, item);
   // A restore from backup may have given the seq of the reply target to another message.
@@ -290,9 +298,7 @@ function waiting(model, item, root) {
   const { id, fields, atMs, error, delay } = item;
   const problem = error ?? delay;
   const upload = uploadOf(model, item);
-  const files = upload
-    ? upload.files.map(({ name, size, type, picture }) => ({ ref: '', name, size, contentType: type, ...picture }))
-    : fields.attachments;
+  const files = upload ? asAttachments(upload.files) : fields.attachments;
   const replied = fields.replyTo && fields.replyTo !== root ? model.find(fields.replyTo) : undefined;
   const time = problem ? `${formatTime(atMs)} ${errorMessage(problem)}` : formatTime(atMs);
   const again =
@@ -408,7 +414,7 @@ export function messageList(model, chat) {
  * @param {number} [root] The first message of the thread, for the rows of the thread panel.
  */
 export function messageRows(model, chat, all, root = 0) {
-  const buttons = hoverBarKey(model, chat);
+  const buttons = model.chat && hoverBarKey(model, chat); // the page's `actions` must not see a placeholder
   const look = (/** @type {import('./lines.js').Line} */ line) =>
     guard([buttons, root, chat.encrypted, ...rowDeps(model, chat, line)], () => draw(model, chat, line, root));
   const keyOf = (/** @type {{key: string}} */ { key }) => key;

@@ -1,6 +1,7 @@
 // Navigation: opens and closes chats and the side panel through the History API. Back closes them one at a time, down
 // to the chat list, and a reload restores what was open. The address bar shows the URL of the open chat.
 // An embedded element leaves the history alone, and asks its page to open other chats.
+import { isUserBusy } from './focus.js';
 import { urlOf } from './navigation/address.js';
 import { showToast } from './text.js';
 import { t } from './texts.js';
@@ -148,6 +149,7 @@ function showPlace(model, { chat = '', nobody = '', panel = '' }, at = 0) {
   if (isOther || at || panel === had) model.open(model.client.chat(chat) ? chat : '', at);
   model.changed();
   setTimeout(() => {
+    if (isUserBusy(model)) return; // a chat can open long after a reload or a request
     // Move the keyboard focus. The render has finished by now, so the target elements exist.
     if (panel && panel !== had) (model.dom.byId('find') ?? model.dom.byId('panel-title'))?.focus();
     else if (had && !panel && !isOther && state.opener?.isConnected) state.opener.focus();

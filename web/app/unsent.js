@@ -72,6 +72,7 @@ export class Unsent {
   /**
    * @param {string} id The client-generated message ID.
    * @param {import('../client/index.js').NewMessage} fields
+   * @returns {Promise<boolean>} False if the message was rejected.
    */
   async send(id, fields) {
     /** @type {Pending} */
@@ -80,16 +81,19 @@ export class Unsent {
     this.#model.changed();
     const send = () => this.#model.client.send({ ...fields, clientMsgId: id });
     try {
-      await this.order.inTurn(id, fields.chat, send, () => this.#save(item));
+      await this.order.inTurn(id, fields.chat ?? fields.to, send, () => this.#save(item));
       this.#forget(id);
       this.items = this.items.filter((one) => one !== item);
+      return true;
     } catch (error) {
       const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
       const refused = { ...item, error: { name, message, code } };
       this.items = this.items.map((one) => (one === item ? refused : one));
       this.#save(refused);
+      return false;
+    } finally {
+      this.#model.changed();
     }
-    this.#model.changed();
   }
   /**
    * Discards a rejected message.

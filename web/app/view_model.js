@@ -65,6 +65,8 @@ export class Model {
 
   // ---- the open chat ----
   openId = '';
+  /** @type {import('./pending_chat.js').ShownChat | undefined} Shown while no chat is open, if a message can create one. */
+  placeholder;
   // If the user has opened a chat with an unknown user ID, this is that ID. The app shows a placeholder chat for it.
   nobody = '';
   /** @type {typeof import('./people/unknown_user.js') | undefined} Set only by the app, where users can mistype an ID. */
@@ -143,6 +145,10 @@ export class Model {
   }
   get chat() {
     return this.openId ? this.client.chat(this.openId) : undefined;
+  }
+  /** @returns {import('./pending_chat.js').ShownChat | undefined} The chat that the composer writes to. */
+  get shownChat() {
+    return this.chat ?? this.placeholder;
   }
   /** @type {Memo<boolean>} */
   #hasEncrypted = new Memo();
@@ -364,7 +370,10 @@ export class Model {
     const isSame = this.openId === id && id;
     this.openId = id;
     this.changed();
-    if (!id) return;
+    if (!id) {
+      Object.assign(this, { timeline: new Timeline(), typing: [], isMissing: false, isEndMissing: false });
+      return;
+    }
     const chat = client.chat(id);
     this.seen = chat?.unread ? (chat.last?.count ?? 0) - chat.unread : Infinity;
     this.readSeq = chat?.readSeq ?? 0;
@@ -434,7 +443,7 @@ export class Model {
    * @returns {Promise<unknown>}
    */
   #load(where) {
-    if (this.showsMessages && !this.timeline.isLoading) this.#loading = this.#loadNow(where);
+    if (this.showsMessages && this.openId && !this.timeline.isLoading) this.#loading = this.#loadNow(where);
     return this.#loading;
   }
   /** @param {import('../client/index.js').HistoryOptions} where */
@@ -553,8 +562,14 @@ export class Model {
 
   /** Messages in the open chat that the server has not stored yet. */
   get pending() {
-    const isHere = (/** @type {Pending} */ { type, fields }) => type === 'send' && fields.chat === this.openId;
-    return [...this.client.pending, ...this.unsent.items].filter(isHere);
+    const queued = this.client.pending;
+    const others = this.unsent.items.filter(({ id, error }) => error || !queued.some((item) => item.id === id));
+    return [...queued, ...others].filter((item) => this.isShown(item));
+  }
+  /** Returns true for a message to the chat that is shown. @param {Pending} item */
+  isShown({ type, fields: { chat, to } }) {
+    const { id, peer, pending } = this.shownChat ?? {};
+    return type === 'send' && (to ? to === peer : chat === id || chat === pending?.created);
   }
 
   /** Deletes the user's data from localStorage on logout. */

@@ -55,15 +55,18 @@ export function isNews(before, chat) {
   return !chat.archived && chat.mutedUntilMs <= Date.now();
 }
 
-/** @param {import('../view_model.js').Model} model */
-export function startSound(model) {
+/**
+ * @param {import('../view_model.js').Model} model
+ * @param {(chat: string) => boolean} [isWanted]
+ */
+export function startSound(model, isWanted = () => true) {
   const { client } = model;
   /** @type {Map<string, Chat>} */
-  const known = new Map();
+  const known = new Map(client.chats.map((chat) => [chat.id, chat]));
   let isPlaying = false;
   const announce = async (/** @type {string} */ id) => {
-    const isSeen = id === model.openId && model.isActive && document.hasFocus();
-    if (isPlaying || isSeen || !client.chat(id)?.unread) return;
+    const isSeen = id === model.openId && model.isOnScreen && model.isActive && document.hasFocus();
+    if (isPlaying || isSeen || !isWanted(id) || !client.chat(id)?.unread) return;
     if (!isSoundOn() || isQuietHours(client.me.settings.push)) return;
     isPlaying = true;
     await playInOneTab().catch(() => {}); // for example, there is no audio device

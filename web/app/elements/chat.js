@@ -3,22 +3,36 @@ import { resizeTextarea } from '../composer.js';
 import { chatView, renderKeepingScroll } from '../conversation.js';
 import { errorMessage } from '../format.js';
 import { html } from '../lit.js';
+import { PendingChat, placeholderId } from '../pending_chat.js';
+import { showToast } from '../text.js';
+import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../texts.js';
 import { Cards } from './cards.js';
 import { ParleyElement } from './element.js';
-import { FirstMessage } from './first_message.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 
 const VISIBLE_MIN = 0.01; // the share of the element that must be in view; a collapsed parent touches its edge
+// Tells the site's other tabs that the chat with a `chat-key` exists. launcher.js listens too.
+const CREATED = 'parley chat created';
+
+/** @type {OnDemand<typeof import('./launcher_alerts.js')>} */
+const alerts = new OnDemand((query) => importModule(() => import('./launcher_alerts.js'), query));
 
 /** The search for the chat that the attributes name. */
 class Lookup {
   key = '';
   isAsked = false;
   problem = '';
-  /** @type {FirstMessage | undefined} Set while the chat waits for its first message. */
-  first = undefined;
+}
+
+class State {
+  /** @type {PendingChat | undefined} Set if a first message can create a chat, also while another chat is shown. */
+  pending;
+  hadChat = false;
+  hasAlerts = false;
+  /** @type {BroadcastChannel | undefined} */
+  tabs;
 }
 
 export class ParleyChat extends ParleyElement {
@@ -78,24 +92,32 @@ export class ParleyChat extends ParleyElement {
 
   /** @param {Model} model */
   update(model) {
-    const lookup = model.state(Lookup);
-    const { first } = lookup;
-    const isTyping = model.dom.focused?.id === 'text';
     this.#openWanted(model);
     renderKeepingScroll(model, () => super.update(model));
     model.cards?.removeUnused();
-    if (!first || !model.chat) return;
-    if (first.leadsTo(model.chat)) first.moveDraft(model.chat);
-    if (isTyping) this.focus();
+    this.#loadAlerts(model);
   }
 
   /** @param {Model} model */
   view(model) {
-    const { first, problem } = model.state(Lookup);
-    if (first) return first.view();
-    return !model.chat && (this.chat || this.peer)
-      ? html`<p class="nothing" role="status">${problem}</p>`
+    return !model.shownChat && (this.chat || this.peer)
+      ? html`<p class="nothing" role="status">${model.state(Lookup).problem}</p>`
       : chatView(model);
+  }
+
+  get #chatKey() {
+    return this.getAttribute('chat-key') ?? '';
+  }
+
+  /** @param {Model} model */
+  async #loadAlerts(model) {
+    const state = model.state(State);
+    const launcher = !state.hasAlerts && this.closest('parley-launcher:is([preview], [sound]):defined');
+    if (!launcher) return;
+    state.hasAlerts = true;
+    const loaded = await alerts.load();
+    state.hasAlerts = Boolean(loaded);
+    loaded?.startAlerts(model, /** @type {HTMLElementTagNameMap['parley-launcher']} */ (launcher));
   }
 
   /** Opens the chat that the attributes name, as soon as the client has it. @param {Model} model */
@@ -110,25 +132,80 @@ export class ParleyChat extends ParleyElement {
     }
     const lookup = model.state(Lookup);
     const key = `${chat} ${peer}`;
-    const isCreated = chat !== '' && chat === lookup.first?.created; // the client is about to receive it
-    if (key !== lookup.key) Object.assign(lookup, new Lookup(), { key, first: isCreated ? lookup.first : undefined });
-    const isLazy = !id && (chat ? isCreated : peer ? this.isSet('lazy') : this.createChat);
-    lookup.first = isLazy ? (lookup.first ?? this.#awaitFirstMessage(model)) : undefined;
-    if (!id && !isLazy && (chat || peer) && client.connection.live && !lookup.isAsked) this.#askServer(model, lookup);
+    if (key !== lookup.key) Object.assign(lookup, new Lookup(), { key });
+    this.#updatePending(model);
+    const isMissing = !model.shownChat && (chat || peer);
+    if (isMissing && client.connection.live && !lookup.isAsked) this.#askServer(model, lookup);
+  }
+
+  /** Shows the pending chat until its real chat opens, and then moves the draft there. @param {Model} model */
+  #updatePending(model) {
+    const state = model.state(State);
+    const { chat, peer } = this;
+    const isShared = this.#chatKey !== '';
+    const target = { peer, name: this.#chatKey || this.id, isShared };
+    const isLazy = peer ? this.isSet('lazy') : this.createChat || (isShared && chat);
+    const isSame = state.pending?.placeholder.id === placeholderId(target) && !(state.hadChat && !chat);
+    if (!isLazy) state.pending = undefined;
+    else if (!isSame) state.pending = this.#newPending(model, target);
+    state.hadChat = chat !== '';
+    const { pending } = state;
+    const wasShown = pending && model.placeholder === pending.placeholder;
+    // The client receives a chat a moment after the page has created it.
+    const isShown = !model.chat && (!chat || (wasShown && chat === pending.created));
+    model.placeholder = isShown ? pending?.placeholder : undefined;
+    if (!pending) return;
+    if (isShared && chat && !peer && chat !== pending.created) {
+      pending.adopt(chat);
+      this.#announce(model, chat); // the page that created it may have unloaded first
+    }
+    // A page may name the user's existing chat only after the user has begun to type.
+    if (wasShown) pending.isDraftLoose = !pending.created;
+    const isItsChat = peer ? model.chat?.peer === peer : pending.isDraftLoose || chat === pending.created;
+    if (model.chat && isItsChat) pending.moveDraftTo(model.chat);
+  }
+
+  /** @param {Model} model @param {{peer: string, name: string, isShared: boolean}} target */
+  #newPending(model, target) {
+    const state = model.state(State);
+    if (target.isShared) state.tabs ??= this.#listenToTabs(model);
+    /** @type {PendingChat} */
+    const pending = new PendingChat(model, {
+      ...target,
+      create: async (first) => {
+        const chat = await this.createChat?.(first);
+        if (typeof chat !== 'string' || !chat) throw new TypeError("createChat must return the chat's ID as a string");
+        if (pending === state.pending) this.#announce(model, chat);
+        return chat;
+      },
+      open: (chat) => pending === state.pending && this.#openCreated(model, chat),
+      report: (error) => showToast(model, this.report(error)),
+    });
+    return pending;
   }
 
   /** @param {Model} model */
-  #awaitFirstMessage(model) {
-    return new FirstMessage(model, {
-      peer: this.peer,
-      create: (body) => this.createChat?.({ body }),
-      report: (error) => this.report(error),
-      open: (chat) => {
-        if (model.signal.aborted || this.chat || this.peer) return; // the page has moved on
-        this.chat = chat;
-        this.emit('parley-open', { chat });
-      },
-    });
+  #listenToTabs(model) {
+    const tabs = new BroadcastChannel(CREATED);
+    tabs.onmessage = ({ data: { owner, key, chat } }) => {
+      if (owner !== model.owner || !key || key !== this.#chatKey || !model.placeholder) return;
+      model.placeholder.pending?.adopt(chat);
+      this.#openCreated(model, chat);
+    };
+    model.onClose(() => tabs.close());
+    return tabs;
+  }
+
+  /** @param {Model} model @param {string} chat */
+  #announce(model, chat) {
+    if (!model.signal.aborted) model.state(State).tabs?.postMessage({ owner: model.owner, key: this.#chatKey, chat });
+  }
+
+  /** @param {Model} model @param {string} chat */
+  #openCreated(model, chat) {
+    if (model.signal.aborted || this.chat || this.peer) return; // the page has moved on
+    this.chat = chat;
+    this.emit('parley-open', { chat });
   }
 
   /** Creates the direct chat, or looks for a public chat. @param {Model} model @param {Lookup} lookup */

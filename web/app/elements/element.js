@@ -32,6 +32,7 @@ export class ParleyElement extends Base {
     'chat',
     'peer',
     'lazy',
+    'chat-key',
     'for',
     'theme',
     ...FEATURES.map((name) => `no-${name}`),

@@ -5,6 +5,7 @@ import { startUnread } from '../channels/unread.js';
 import { resizeTextarea, startDrafts } from '../composer.js';
 import { startConnection } from '../connection.js';
 import { startEncryption } from '../encryption/start.js';
+import { startFocus } from '../focus.js';
 import { observeImages } from '../media/attachments.js';
 import { startFiles } from '../media/files.js';
 import { startMenus } from '../menus.js';
@@ -19,6 +20,7 @@ import { startActivity } from './activity.js';
 /** @param {import('../view_model.js').Model} model Its elements and dialogs must be in the page. */
 export function startViews(model) {
   const { signal } = model;
+  startFocus(model);
   startScroll(model);
   startRichText(model);
   startConnection(model);

@@ -1,4 +1,5 @@
 // The user interface of end-to-end encryption. The SDK holds all keys; these modules only display and ask.
+import { isUserBusy } from '../focus.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { createAndOpen } from '../open.js';
@@ -21,6 +22,8 @@ const actionOf = (/** @type {Model} */ model, /** @type {Notice} */ { action, ru
 
 export class EncryptionUi {
   #model;
+  /** @type {Notice | undefined} Offers the dialog of an approval, which must not take the focus unasked. */
+  #approval;
 
   /** @param {import('../view_model.js').Model} model */
   constructor(model) {
@@ -29,16 +32,27 @@ export class EncryptionUi {
     this.identities = new Identities(model);
     this.files = new DecryptedFiles(model);
     this.settings = new EncryptionSettings(model, this.recovery);
-    model.listen('approval', (approval) => {
-      // Of the elements that share the client, only one asks the user.
-      const asker = [...model.siblings].find((one) => one.encryption.value && one.isOnScreen) ?? model;
-      if (asker === model) showApproval(model, model.client.encryption, approval);
-    });
+    model.listen('approval', (approval) => this.#onApproval(approval));
+  }
+
+  /** @param {import('../../client/index.js').Approval} approval */
+  #onApproval(approval) {
+    const model = this.#model;
+    const { state } = approval;
+    const keys = model.client.encryption;
+    const run = () => showApproval(model, keys, approval);
+    const isOffered = state === 'requested' ? keys.state === 'ready' : state === 'compare' && isUserBusy(model);
+    // Of the elements that share the client, only one asks the user.
+    const asker = [...model.siblings].find((one) => one.encryption.value && one.isOnScreen) ?? model;
+    this.#approval = isOffered ? { text: t.approval.title, action: t.open, run } : undefined;
+    if (!isOffered && asker === model) run();
+    model.changed();
   }
 
   /** Renders what this device needs above the chat list, unless the open chat already shows it. */
   sidebarNotice() {
-    const notice = this.#model.hasEncryptedChat && !this.#model.chat?.encrypted && this.recovery.notice();
+    const { chat, hasEncryptedChat } = this.#model;
+    const notice = (!chat && this.#approval) || (hasEncryptedChat && !chat?.encrypted && this.recovery.notice());
     return notice
       ? html`<div class="offer">${icon('lock')}<p role="status">${notice.text}</p><div>${actionOf(this.#model, notice)}</div></div>`
       : nothing;
@@ -46,8 +60,8 @@ export class EncryptionUi {
 
   /** Renders the notices above the composer. @param {Chat} chat */
   chatNotices(chat) {
-    if (!chat.encrypted) return nothing;
-    return [this.recovery.notice() ?? [], this.identities.notices(chat)]
+    const notices = chat.encrypted ? [this.recovery.notice() ?? [], ...this.identities.notices(chat)] : [];
+    return [this.#approval ?? [], ...notices]
       .flat()
       .map(
         (notice) => html`<div class="doubt"><p role="status">${notice.text}</p>${actionOf(this.#model, notice)}</div>`,

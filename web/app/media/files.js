@@ -1,5 +1,6 @@
 // Sending files: selection by picker, paste or drag and drop, and upload when the message is sent. Thumbnails are
 // created in pictures.js, and received files are rendered by attachments.js.
+import { offerFocus } from '../focus.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { sanitizeName } from '../names.js';
@@ -56,7 +57,7 @@ export const threadKey = (/** @type {string} */ chat, /** @type {number} */ root
 /** Returns the DOM ID of an element in the composer with this key. In a thread's composer, IDs start with "thread-". */
 const idIn = (/** @type {string} */ key, /** @type {string} */ id) => (key.includes('\n') ? `thread-${id}` : id);
 export const focusComposer = (/** @type {Model} */ model, /** @type {string} */ key) =>
-  model.dom.byId(idIn(key, 'text'))?.focus();
+  offerFocus(model, model.dom.byId(idIn(key, 'text')));
 
 // ---- file selection ----
 
@@ -273,7 +274,8 @@ export function startFiles(model) {
       (item) => item.kind === 'file' && !item.webkitGetAsEntry()?.isDirectory,
     );
     const files = items.map((item) => item.getAsFile()).filter((file) => file !== null);
-    if (canDrop(model) && files.length > 0) addFiles(model, threadUnder(e)?.dataset.key ?? model.openId, files);
+    if (canDrop(model) && files.length > 0)
+      addFiles(model, threadUnder(e)?.dataset.key ?? model.shownChat?.id ?? '', files);
   });
   const warn = (/** @type {Event} */ e) => {
     const waiting = hasStorage ? 0 : countSends(model.client.pending);
@@ -310,7 +312,7 @@ export const countSends = (items) => items.filter(({ type }) => type === 'send')
 export function outgoingMessages(model) {
   const { order } = model.unsent;
   const uploading = model.state(State).uploads.map(({ item }) => item);
-  const all = [...model.pending, ...uploading.filter(({ fields }) => fields.chat === model.openId)];
+  const all = [...model.pending, ...uploading.filter((item) => model.isShown(item))];
   return all.sort((a, b) => order.position(a.id) - order.position(b.id));
 }
 /** @param {Model} model @param {Pending} item */
@@ -324,9 +326,29 @@ export const uploadOf = (model, { id }) => model.state(State).uploads.find(({ it
  * @param {string} [key] The composer that holds the files.
  */
 export function sendFiles(model, id, fields, key = fields.chat) {
-  const state = model.state(State);
+  uploadAndSend(model, id, fields, takeFiles(model, key));
+}
+
+/** Removes the selected files from a composer, and returns them. @param {Model} model @param {string} key */
+export function takeFiles(model, key) {
   const files = filesFor(model, key);
-  state.chosen.delete(key);
+  model.state(State).chosen.delete(key);
+  return files;
+}
+
+/** Describes files that are not uploaded yet, for a message's bubble. @param {Chosen[]} files */
+export const asAttachments = (files) =>
+  files.map(({ name, size, type, picture }) => ({ ref: '', name, size, contentType: type, ...picture }));
+
+/**
+ * @param {Model} model
+ * @param {string} id
+ * @param {import('../../client/index.js').NewMessage} fields
+ * @param {Chosen[]} files
+ * @returns {Promise<boolean | void>} True if the message was sent.
+ */
+export function uploadAndSend(model, id, fields, files) {
+  const state = model.state(State);
   const voice = files.length === 1 && files[0].voice;
   const item = { id, type: 'send', fields: voice ? { ...fields, metadata: { voice } } : fields, atMs: Date.now() };
   /** @type {Upload} */
@@ -338,14 +360,15 @@ export function sendFiles(model, id, fields, key = fields.chat) {
     control: new AbortController(),
   };
   state.uploads.push(upload);
-  if (upload.size <= ORDERED_BYTES) model.unsent.order.reserve(id, fields.chat);
-  run(model, upload);
+  if (upload.size <= ORDERED_BYTES) model.unsent.order.reserve(id, fields.chat ?? fields.to);
+  return run(model, upload);
 }
 
 /** @param {Model} model @param {Upload} upload */
 async function run(model, upload) {
   const { item, files, control } = upload;
-  const { chat } = item.fields;
+  const { chat, to } = item.fields;
+  const where = to ? { to } : { chat };
   const { signal } = control;
   /** @type {Attachment[]} */
   const attachments = [];
@@ -363,7 +386,7 @@ async function run(model, upload) {
       const { width, height, small } = picture ?? {};
       const stored =
         known ??
-        (await model.client.upload({ chat }, /** @type {Blob} */ (file), {
+        (await model.client.upload(where, /** @type {Blob} */ (file), {
           name,
           contentType: type,
           signal,
@@ -375,7 +398,7 @@ async function run(model, upload) {
       if (!(knownSmall || (small && isAllowedType(model, small.type))) || room-- <= 0) continue;
       attachments.push(
         knownSmall ?? {
-          ...(await model.client.upload({ chat }, /** @type {Blob} */ (small), { name, signal })),
+          ...(await model.client.upload(where, /** @type {Blob} */ (small), { name, signal })),
           preview: true,
         },
       );
@@ -388,7 +411,7 @@ async function run(model, upload) {
     return model.changed();
   }
   drop(model, upload);
-  model.send(item.id, { ...item.fields, attachments });
+  return model.send(item.id, { ...item.fields, attachments });
 }
 
 /** @param {Model} model @param {Upload} upload */
@@ -438,8 +461,12 @@ export function restoreFiles(model, item, key) {
  * @param {string} key
  * @param {Chosen[]} files
  */
-const chooseAgain = (model, key, files) =>
+export const chooseAgain = (model, key, files) =>
   model.state(State).chosen.set(key, [...files, ...filesFor(model, key)].slice(0, FILES_MAX));
+/** @param {Model} model @param {string} from @param {string} to */
+export function moveFiles(model, from, to) {
+  if (filesFor(model, from).length > 0) chooseAgain(model, to, takeFiles(model, from));
+}
 /** @param {Model} model @param {Upload} upload */
 export function discardUpload(model, upload) {
   upload.control.abort();

@@ -1,5 +1,6 @@
 // The microphone button of a composer, and the bar that replaces the composer during a recording. A finished recording
 // becomes a selected file, so replies, threads, slow mode and encryption work as they do for any file.
+import { offerFocus } from '../focus.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { showToast } from '../text.js';
@@ -83,7 +84,7 @@ class Recorder {
     this.finish('keep');
     this.recording = new loaded.Recording(microphone, { mimeType, bytesMax: uploadLimit(model, mimeType), onSample });
     model.changed();
-    queueMicrotask(() => this.#sendButton?.focus());
+    queueMicrotask(() => offerFocus(model, this.#sendButton));
     const { file, voice } = await this.recording.result;
     if (this.#outcome === 'discard') return;
     await addFiles(model, this.key, [file], voice);

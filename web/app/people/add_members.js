@@ -1,4 +1,5 @@
 // The "Add members" form in the group panel.
+import { offerFocus } from '../focus.js';
 import { errorMessage } from '../format.js';
 import { html, nothing } from '../lit.js';
 import { t } from '../texts.js';
@@ -38,7 +39,7 @@ async function add(model, form) {
     // A channel sends no chat entry when subscribers are added, so reload the member list.
     if (model.client.chat(chat)?.channel) model.members.load(chat);
     if (state.open === form) state.open = null;
-    model.dom.byId('add-people')?.focus();
+    offerFocus(model, model.dom.byId('add-people'));
   } catch (error) {
     picker.box.setProblem(errorMessage(/** @type {Error} */ (error)));
   }

@@ -1,4 +1,4 @@
-// The key handling that all composers share: those of a chat, a thread and a chat that does not exist yet.
+// The key handling that the composers of a chat and of a thread share.
 import { isComposing, isSendKey } from './keys.js';
 import { handleSuggestionKey } from './suggestions.js';
 

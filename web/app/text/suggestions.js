@@ -42,7 +42,7 @@ function offer(model, chat) {
 export function updateSuggestions(model, chat) {
   offer(model, chat);
   const again = (/** @type {unknown} */ isLoaded) =>
-    isLoaded && model.openId === chat.id && model.dom.focused === composerBox(model) && offer(model, chat);
+    isLoaded && model.shownChat?.id === chat.id && model.dom.focused === composerBox(model) && offer(model, chat);
   if (model.state(State).begun.startsWith(':') && !emojiLibrary(model).value) emojiLibrary(model).load().then(again);
   if (composerBox(model).value.includes('@')) loadMembers(model, chat).then(again);
 }

@@ -1,5 +1,6 @@
 // The thread panel: a message and all replies to it. The replies also stay in the chat. `model.panel` is "thread-12"
 // while the thread that starts at seq 12 is open.
+import { offerFocus } from '../focus.js';
 import { icon } from '../icons.js';
 import { linesOf } from '../lines.js';
 import { html, nothing } from '../lit.js';
@@ -37,7 +38,7 @@ export const openRootOf = (model, { fields: { replyTo } }) =>
 /** @param {Model} model @param {Pick<Message, 'seq' | 'thread'>} message Any message of the thread. */
 export function openThread(model, { seq, thread }) {
   openPanel(model, `thread-${thread || seq}`);
-  setTimeout(() => isWide(model) && model.dom.byId('thread-text')?.focus());
+  setTimeout(() => isWide(model) && offerFocus(model, model.dom.byId('thread-text')));
 }
 
 /**

@@ -32,8 +32,12 @@ export type RenderMessage<M = Metadata> = (
   previous?: Element,
 ) => Node | string | null | undefined | false;
 
-/** Creates a chat with the user as a member, and returns its ID. The element then sends `body` to it. */
-export type CreateChat = (first: { body: string }) => string | Promise<string>;
+/**
+ * Creates a chat with the user as a member, and returns its ID. The element then sends the first message to it. `body` is
+ * its text, or else the names of its files. If the page unloads first, the next one repeats the call, with the same
+ * `clientMsgId`.
+ */
+export type CreateChat = (first: { body: string; clientMsgId?: string }) => string | Promise<string>;
 
 type MessageActionId =
   'react' | 'reply' | 'copy' | 'edit' | 'pin' | 'forward' | 'thread' | 'readers' | 'reactors' | 'report' | 'delete';

@@ -8,6 +8,12 @@ export interface LauncherAttributes {
   open?: boolean;
   /** Loads the chat and connects it before the visitor opens it, even if it has no `chat` attribute. */
   preload?: boolean;
+  /** Opens the panel again on the tab's next page, if it was open. */
+  remember?: boolean;
+  /** Shows the newest unread message above the button while the panel is closed. */
+  preview?: boolean;
+  /** Plays a sound for a message that the visitor does not see. */
+  sound?: boolean;
   /** The panel's title, and the button's accessible name. */
   label?: string;
   /** A line below the title. */

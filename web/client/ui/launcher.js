@@ -3,6 +3,10 @@
 
 const SMALL = '(max-width: 480px), (max-height: 480px)';
 const BADGE_MAX = 99;
+const OPEN = 'parley launcher open'; // in sessionStorage
+// <parley-chat> stores unsent first messages under this prefix, and announces a new chat to other tabs on this channel.
+const FIRST_MESSAGE = 'parley first';
+const CREATED = 'parley chat created';
 const TEXTS = {
   label: 'Chat',
   description: '',
@@ -37,6 +41,7 @@ dialog { inset: auto auto 72px; inset-inline-end: 0; width: 380px; height: min(6
 dialog[open] { display: flex; flex-direction: column; }
 @media ${SMALL} {
   dialog { position: fixed; inset: 0; width: 100%; height: 100dvh; max-width: none; max-height: none; border-radius: 0; }
+  dialog.beside { top: auto; height: 50dvh; }
 }
 #header { display: flex; align-items: center; justify-content: space-between; padding: 12px; padding-inline-start: 20px; }
 h2, p { margin: 0; font-size: 1.06em; overflow-wrap: anywhere; }
@@ -56,6 +61,22 @@ const MARKUP = `<div id="frame">
 <button id="close" type="button"><svg viewBox="0 0 24 24" aria-hidden="true"><path d="M5 5l14 14M19 5 5 19"/></svg></button>
 </div><p id="error" role="alert"></p><slot></slot></dialog></div>`;
 
+/** Returns undefined if the browser blocks storage. @template T @param {() => T} use */
+function withStorage(use) {
+  try {
+    return use();
+  } catch {
+    return undefined;
+  }
+}
+
+/** True while the page handles a click or a key outside a text field. User activation would also count typing. */
+function isUserAction() {
+  const { event } = window;
+  const target = /** @type {Element | undefined} */ (event?.composedPath()[0]);
+  return event?.isTrusted && /click|key|submit|up$|down$/.test(event.type) && !target?.matches?.(':read-write');
+}
+
 // Server-side rendering imports this module without a DOM.
 const Base = globalThis.HTMLElement ?? Object;
 
@@ -66,6 +87,9 @@ export class ParleyLauncher extends Base {
   #panel;
   #unread = 0;
   #hasFailed = false;
+  #isClicked = false;
+  /** @type {BroadcastChannel | undefined} */
+  #tabs;
 
   constructor() {
     super();
@@ -74,7 +98,12 @@ export class ParleyLauncher extends Base {
     this.#root.adoptedStyleSheets = [sheet];
     this.#root.innerHTML = MARKUP;
     this.#panel = /** @type {HTMLDialogElement} */ (this.#byId('panel'));
-    for (const id of ['button', 'close']) this.#byId(id).addEventListener('click', () => (this.open = !this.open));
+    const toggle = () => {
+      this.#isClicked = true; // a listener in a shadow root has no `window.event`
+      this.open = !this.open;
+      this.#isClicked = false;
+    };
+    for (const id of ['button', 'close']) this.#byId(id).addEventListener('click', toggle);
     this.#panel.addEventListener('close', () => (this.open = this.#panel.open)); // by a phone's back gesture
     this.addEventListener('keydown', (e) => {
       if (e.key === 'Escape' && !e.defaultPrevented) this.open = false;
@@ -100,7 +129,14 @@ export class ParleyLauncher extends Base {
     const { open } = this;
     if (Object.hasOwn(this, 'open') && Reflect.deleteProperty(this, 'open')) this.open = open;
     this.#unread = this.#chat?.unread ?? 0;
+    if (this.#isSet('remember') && withStorage(() => sessionStorage[OPEN]) === 'true') this.open = true;
+    this.#tabs = new BroadcastChannel(CREATED);
+    this.#tabs.onmessage = ({ data }) => this.#follow(data);
     this.attributeChangedCallback();
+  }
+
+  disconnectedCallback() {
+    this.#tabs?.close();
   }
 
   attributeChangedCallback() {
@@ -110,6 +146,7 @@ export class ParleyLauncher extends Base {
     if (this.open === this.#panel.open) return;
     if (this.open) this.#show();
     else this.#hide();
+    if (this.#isSet('remember')) withStorage(() => (sessionStorage[OPEN] = this.open));
     this.dispatchEvent(
       new CustomEvent('parley-toggle', { detail: { open: this.open }, bubbles: true, composed: true }),
     );
@@ -127,11 +164,16 @@ export class ParleyLauncher extends Base {
     return (this.getAttribute(name) ?? 'false') !== 'false';
   }
 
+  /** A panel that a script opens leaves the focus in the page, and on a phone also half of the screen. */
   async #show() {
-    if (matchMedia(SMALL).matches) this.#panel.showModal();
-    else this.#panel.show();
+    const isAsked = this.#isClicked || isUserAction();
+    const isBeside = !isAsked && document.activeElement !== document.body;
+    this.#panel.className = isBeside ? 'beside' : '';
+    if (matchMedia(SMALL).matches && !isBeside) this.#panel.showModal();
+    else if (isAsked) this.#panel.show();
+    else this.#panel.open = true;
     await this.#load();
-    if (this.open && this.matches(':focus-within')) this.#chat?.focus();
+    if (isAsked && this.open && this.matches(':focus-within')) this.#chat?.focus();
   }
 
   #hide() {
@@ -140,9 +182,18 @@ export class ParleyLauncher extends Base {
     if (hadFocus) this.#byId('button').focus();
   }
 
-  /** The badge needs a connection, but only a visitor with a chat can have unread messages. */
+  /** Only a visitor with a chat can have unread messages, and a first message from the last page must still be sent. */
   #preload() {
-    if (this.#isSet('preload') || this.#chat?.chat || this.#chat?.getAttribute('chat')) this.#load();
+    const isWaiting = withStorage(() => Object.keys(localStorage).some((key) => key.startsWith(FIRST_MESSAGE)));
+    if (isWaiting || this.#isSet('preload') || this.#chat?.chat || this.#chat?.getAttribute('chat')) this.#load();
+  }
+
+  /** Another tab has created a chat. A connected element follows by itself. @param {{key: string, chat: string}} created */
+  #follow({ key, chat }) {
+    const element = this.#chat;
+    if (element?.getAttribute('chat-key') !== key || element.client || element.getAttribute('chat')) return;
+    element.setAttribute('chat', chat);
+    element.dispatchEvent(new CustomEvent('parley-open', { detail: { chat }, bubbles: true, composed: true }));
   }
 
   async #load() {

@@ -27,6 +27,7 @@ export interface SharedProps<M extends Metadata = Metadata>
 export interface ChatProps<M extends Metadata = Metadata> extends SharedProps<M> {
   peer?: string | null;
   lazy?: boolean;
+  'chat-key'?: string;
   createChat?: CreateChat;
   renderMessage?: RenderCard<M>;
   renderExtra?: RenderCard<M>;

@@ -36,6 +36,7 @@ declare module 'react' {
       'parley-chat': Props<ParleyChat> & {
         peer?: string | null;
         lazy?: boolean;
+        'chat-key'?: string;
         createChat?: CreateChat;
         renderMessage?: RenderMessage<AnyMetadata>;
         renderExtra?: RenderMessage<AnyMetadata>;
