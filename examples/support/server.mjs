@@ -12,7 +12,7 @@ import { AGENTS, Tickets, visitorName } from './tickets.mjs';
 
 const PUBLIC = new URL('public/', import.meta.url);
 const TYPES = { '.html': 'text/html', '.css': 'text/css', '.js': 'text/javascript', '.svg': 'image/svg+xml' };
-const STATUSES = { unauthorized: 401, conflict: 409 };
+const STATUSES = { invalid: 400, unauthorized: 401, not_found: 404, conflict: 409 };
 const COOKIE_S = 30 * 24 * 3600;
 
 /** @param {number} status @param {string} message */
@@ -52,13 +52,18 @@ class Shop {
   }
 
   /** @param {string} route @param {Record<string, string>} query @param {Response} response */
-  agent(route, { agent, chat, to }, response) {
+  async agent(route, { agent, chat, to, seq, ref }, response) {
     const { tickets } = this;
     // This demo trusts the URL. A real desk takes the agent from its own login session.
     if (!AGENTS.has(agent)) throw failure(401, 'Open this page with ?agent=amy or ?agent=ben.');
     if (route === 'GET /agent/queue') return streamQueue(tickets, response);
     if (route === 'POST /agent/token') return signToken(this.settings.tokenSecret, agent);
     if (!tickets.queue.has(chat)) throw failure(404, 'There is no such conversation.');
+    if (route === 'POST /agent/transcript') return tickets.transcript(chat);
+    if (route === 'GET /agent/photo') {
+      const url = new URL(await tickets.photoUrl(chat, Number(seq), ref), this.settings.chatUrl);
+      return response.writeHead(302, { Location: url.href }).end();
+    }
     if (route === 'POST /agent/claim') return tickets.claim(chat, agent);
     if (route === 'POST /agent/close') return tickets.close(chat, agent);
     if (route !== 'POST /agent/hand-over') throw failure(404, 'There is no such action.');

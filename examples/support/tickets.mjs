@@ -4,9 +4,13 @@ import { EventEmitter } from 'node:events';
 
 /** @typedef {{status?: 'waiting' | 'open' | 'closed', agent?: string | null, closedAt?: number}} State */
 /**
- * A row of the queue. `seq`, `preview` and `tsMs` describe the visitor's last message.
- * @typedef {State & {chat: string, notes: string, name?: string, seq: number, preview?: string, tsMs?: number}} Ticket
+ * A row of the queue. `seq`, `preview` and `tsMs` describe the visitor's last message, and `version`
+ * changes with every webhook.
+ * @typedef {State & {chat: string, notes: string, name?: string, seq: number, preview?: string, tsMs?: number,
+ *   version?: number}} Ticket
  */
+
+const TRANSCRIPT_MAX = 100;
 
 export const AGENTS = new Map([
   ['amy', 'Amy'],
@@ -50,6 +54,29 @@ export class Tickets extends EventEmitter {
     return chat;
   }
 
+  /**
+   * Returns the newest messages, for an agent who is not a member. The visitor gets no read receipt.
+   * @param {string} chat
+   */
+  async transcript(chat) {
+    const { messages = [], hasMore } = await this.#parley.call('history', { chat, limit: TRANSCRIPT_MAX });
+    const lines = messages
+      .filter(({ kind, deleted }) => kind === 'text' && !deleted)
+      .map(({ seq, sender, system, body = '', tsMs, attachments = [] }) => ({
+        seq,
+        author: system ? '' : (AGENTS.get(sender) ?? visitorName(sender)),
+        body,
+        tsMs,
+        photos: attachments.filter(({ preview }) => !preview).map(({ ref, name }) => ({ ref, name })),
+      }));
+    return { lines, hasMore };
+  }
+
+  /** Returns a signed URL, which is relative if parley stores the file. @param {string} chat @param {number} seq @param {string} ref */
+  async photoUrl(chat, seq, ref) {
+    return (await this.#parley.call('download', { chat, seq, ref })).url;
+  }
+
   /** If two agents claim a ticket at once, one gets `conflict`. @param {string} chat @param {string} agent */
   async claim(chat, agent) {
     await this.#change(chat, { status: 'waiting' }, { status: 'open', agent });
@@ -80,11 +107,11 @@ export class Tickets extends EventEmitter {
     const { chat, metadata, events } = payload;
     const ticket = this.queue.get(chat);
     if (!ticket) return;
-    Object.assign(ticket, { agent: null }, metadata);
+    Object.assign(ticket, { agent: null }, metadata, { version: (ticket.version ?? 0) + 1 });
     for (const event of events) {
       const isQuestion = event.type === 'message' && event.kind === 'text' && ticketOf(event.sender) === chat;
       if (isQuestion && event.seq > ticket.seq)
-        Object.assign(ticket, { seq: event.seq, tsMs: event.tsMs, preview: event.body?.slice(0, 300) ?? 'Attachment' });
+        Object.assign(ticket, { seq: event.seq, tsMs: event.tsMs, preview: event.body?.slice(0, 300) || 'Photo' });
     }
     this.emit('change');
     const { status, agent, seq, closedAt = 0 } = ticket;

@@ -9,11 +9,12 @@ import { findings } from './axe.mjs';
 const SHELL = '/usr/bin/chromium-headless-shell';
 const SIZES = { phone: { width: 360, height: 700 }, desktop: { width: 1280, height: 760 } };
 const QUESTION = 'Is the <b>mug</b> safe in a microwave?';
+const PHOTO = { name: 'mug.png', mimeType: 'image/png', buffer: readFileSync('web/app/settings/icon-192.png') };
 const problems = [];
 let example, browser, url, chatUrl, shop, amy, ben, ticket;
 
-async function open(path, prepare = () => {}) {
-  const page = await browser.newPage({ viewport: SIZES.desktop });
+async function open(path, prepare = () => {}, context = undefined) {
+  const page = await (context?.newPage() ?? browser.newPage({ viewport: SIZES.desktop }));
   page.on('pageerror', (error) => problems.push(String(error)));
   page.on('console', (message) => ['error', 'warning'].includes(message.type()) && problems.push(message.text()));
   await prepare(page);
@@ -99,8 +100,19 @@ test('the first message creates a ticket, which appears in the queue of each age
   await say(shop, QUESTION);
   ticket = await shop.getAttribute('parley-chat', 'chat');
   for (const page of [amy, ben]) await page.locator('#waiting a', { hasText: QUESTION }).click();
-  await see(amy, '#question', QUESTION);
+  await see(amy, '#transcript', QUESTION);
   assert.equal(await shop.locator('.event').count(), 0);
+});
+
+test('an agent reads the whole conversation with its photos before claiming it, without a read receipt', async () => {
+  await shop.setInputFiles('#file', PHOTO);
+  await say(shop, 'This one');
+  await see(amy, '#transcript li:last-child', 'This one');
+  await see(amy, '#transcript li:first-child', QUESTION);
+  await until('the photo has loaded', () => amy.$eval('#transcript img', (img) => img.naturalWidth));
+  assert.equal(await shop.locator('.mark.read').count(), 0);
+  assert.equal((await post(`/agent/transcript?chat=${ticket}`)).status(), 401);
+  await inspect(amy, 'transcript');
 });
 
 test('Escape closes the short menu of a message first, and then the launcher', async () => {
@@ -121,8 +133,11 @@ test("an agent claims the ticket, and the reply shows in the visitor's badge, al
   await see(shop, '[part=badge]', /^1$/);
   await shop.reload();
   await see(shop, '[part=badge]', /^1$/);
+  await see(shop, '[part=preview]', /Amy\s+Yes, all of our glazes are\./);
   await inspect(shop, 'closed');
-  await press(shop, 'Chat with us');
+  await shop.click('#preview-open');
+  await see(shop, '#text:focus');
+  assert.equal(await shop.locator('[part=preview]').count(), 0);
   await see(amy, '#chat .mark.read');
   await say(shop, 'Great. Can you ship twelve by Friday?');
 });
@@ -201,4 +216,189 @@ test('a page can preload, open and translate the launcher, which reports a faile
   });
   assert.deepEqual(detail, { open: true });
   await see(page, '[role=alert]', 'Nicht geladen');
+});
+
+// ---- a visitor's first message ----
+
+/** Returns a function that opens a tab of a new visitor. `edit` runs in each page, before its scripts. */
+async function newVisitor(t, edit) {
+  const context = await browser.newContext({ viewport: SIZES.desktop });
+  t.after(() => context.close());
+  await context.addInitScript(countSounds);
+  if (edit) await context.addInitScript(`document.addEventListener('readystatechange', ${edit}, { once: true })`);
+  return () => open('/', undefined, context);
+}
+/** Runs in the page. */
+function countSounds() {
+  window.sounds = 0;
+  window.AudioContext = new Proxy(AudioContext, { construct: (Audio) => ++window.sounds && new Audio() });
+}
+/** Runs in a page, which then behaves as if it ended before it learned that its first message was sent. */
+function keepFirstMessages() {
+  const { removeItem } = Storage.prototype;
+  Storage.prototype.removeItem = function (key) {
+    if (!key.startsWith('parley first')) removeItem.call(this, key);
+  };
+}
+const stallCreation = (page) =>
+  page.$eval('parley-chat', (chat) => void (chat.createChat = () => new Promise(() => {})));
+async function submit(page, text) {
+  await page.fill('#text', text);
+  await page.press('#text', 'Enter');
+  await see(page, '.bubble', text);
+}
+const chatOf = (page) => until('the chat exists', () => page.getAttribute('parley-chat', 'chat'));
+const storedKeys = (page) =>
+  page.evaluate(() => Object.keys(localStorage).filter((key) => /^(parley first|refused)/.test(key)));
+/** Waits until the page has nothing left to send, and returns what the server has. */
+async function received(page) {
+  const chat = await chatOf(page);
+  await until('no message is stored', async () => (await storedKeys(page)).length === 0);
+  const { lines } = await (await page.request.post(`${url}/agent/transcript?agent=amy&chat=${chat}`)).json();
+  return lines.map(({ body, photos }) => [body, ...photos.map(({ name }) => name)].join(' '));
+}
+const answer = async (page, body) => {
+  const [agent, chat] = ['amy', await chatOf(page)];
+  await page.request.post(`${url}/agent/claim?agent=${agent}&chat=${chat}`);
+  const headers = {
+    authorization: `Bearer ${await (await page.request.post(`${url}/agent/token?agent=${agent}`)).json()}`,
+  };
+  await page.request.post(`${chatUrl}/v1/send`, { headers, data: { chat, body, client_msg_id: body } });
+};
+
+test('the next page has the open panel and the draft, and sends the waiting text and photo once, in order', async (t) => {
+  const page = await (await newVisitor(t))();
+  await press(page, 'Chat with us');
+  await page.fill('#text', 'one');
+  await page.goto(`${url}/?page=2`);
+  assert.equal(await page.inputValue('#text:visible'), 'one');
+  assert.equal(await page.evaluate(() => document.activeElement.localName), 'body');
+  await stallCreation(page);
+  await page.setInputFiles('#file', PHOTO);
+  await submit(page, 'one');
+  await see(page, '.bubble img');
+  await submit(page, 'two');
+  await page.fill('#text', 'three');
+  await press(page, 'Close');
+  await until('the photo is stored', () =>
+    page.evaluate(() => dispatchEvent(new Event('beforeunload', { cancelable: true }))),
+  );
+  await page.goto(`${url}/?page=3`);
+  assert.deepEqual(await received(page), ['one mug.png', 'two']);
+  await see(page, '[part=button][aria-expanded=false]');
+  await press(page, 'Chat with us');
+  assert.equal(await page.inputValue('#text'), 'three');
+});
+
+test('a first message is sent once if the response of createChat or the acknowledgment is lost', async (t) => {
+  const newTab = await newVisitor(t);
+  const [other, page] = [await newTab(), await newTab()];
+  await other.waitForSelector('parley-chat[chat=""]', { state: 'attached' });
+  await press(page, 'Chat with us');
+  await page.$eval('parley-chat', (chat) => {
+    const create = chat.createChat;
+    chat.createChat = () => create().then(() => new Promise(() => (window.isCreated = true)));
+  });
+  await page.setInputFiles('#file', PHOTO);
+  await submit(page, 'Hello');
+  await page.waitForFunction(() => window.isCreated && dispatchEvent(new Event('beforeunload', { cancelable: true })));
+  await page.addInitScript(keepFirstMessages);
+  await other.evaluate(keepFirstMessages);
+  await page.goto(`${url}/?page=2`);
+  await see(page, '.bubble[data-seq] img');
+  assert.equal((await storedKeys(page)).length, 1);
+  assert.equal(await chatOf(other), await chatOf(page));
+  const last = await newTab();
+  assert.deepEqual(await received(last), ['Hello mug.png']);
+  await last.waitForSelector('.bubble[data-seq] img', { state: 'attached' });
+  assert.equal(await last.locator('.bubble').count(), 1);
+});
+
+test('a first message waits while the visitor is offline', async (t) => {
+  const page = await (await newVisitor(t))();
+  await press(page, 'Chat with us');
+  await see(page, '#attach');
+  await page.context().setOffline(true);
+  await submit(page, 'From a tunnel');
+  await see(page, '.mark.sending');
+  await page.context().setOffline(false);
+  assert.deepEqual(await received(page), ['From a tunnel']);
+});
+
+test("another tab takes over a closed tab's message, and all tabs show the answer, with one sound", async (t) => {
+  const newTab = await newVisitor(t);
+  const [first, closed] = [await newTab(), await newTab()];
+  await closed.waitForSelector('parley-chat[chat=""]', { state: 'attached' });
+  await closed.click('h1'); // a browser allows sound only after an input
+  await press(first, 'Chat with us');
+  await stallCreation(first);
+  await submit(first, 'Anyone there?');
+  const [second, third] = [await newTab(), await newTab()];
+  for (const page of [second, third]) await press(page, 'Chat with us');
+  for (const page of [second, third]) await see(page, '#attach');
+  await first.close();
+  assert.deepEqual(await received(second), ['Anyone there?']);
+  for (const page of [second, third, closed]) await page.waitForSelector('.bubble[data-seq]', { state: 'attached' });
+  for (const page of [second, third]) await press(page, 'Close');
+  await answer(second, 'Yes');
+  for (const page of [second, third, closed]) await see(page, '[part=preview]', 'Yes');
+  const sounds = async () =>
+    (await Promise.all([second, third, closed].map((page) => page.evaluate(() => sounds)))).reduce((a, b) => a + b);
+  assert.equal(await until('a tab has played the sound', sounds), 1);
+  await closed.click('#preview-close');
+  await closed.reload();
+  await see(closed, '[part=badge]', /^1$/);
+  await until('the module of the preview has loaded', () =>
+    closed.$eval('parley-launcher', ({ shadowRoot }) => shadowRoot.adoptedStyleSheets.length > 1),
+  );
+  assert.equal(await closed.locator('[part=preview]').count(), 0);
+});
+
+test('without the options, a reload sends a first message, but another page only keeps its text', async (t) => {
+  const newTab = await newVisitor(t, () => {
+    for (const name of ['remember', 'preview', 'sound', 'chat-key'])
+      document.querySelector(`[${name}]`)?.removeAttribute(name);
+  });
+  const page = await newTab();
+  await press(page, 'Chat with us');
+  await stallCreation(page);
+  await submit(page, 'About this product');
+  await page.goto(`${url}/?product=2`);
+  await see(page, '[part=button][aria-expanded=false]');
+  await press(page, 'Chat with us');
+  await until('the text is in the composer', async () => (await page.inputValue('#text')) === 'About this product');
+  await stallCreation(page);
+  await submit(page, 'About that product');
+  await page.reload();
+  assert.deepEqual(await received(page), ['About that product']);
+  await answer(page, 'Yes');
+  await see(page, '[part=badge]', /^1$/);
+  assert.equal(await page.$eval('parley-launcher', ({ shadowRoot }) => shadowRoot.adoptedStyleSheets.length), 1);
+});
+
+test("a launcher that a script opens leaves the typing in the page's form, unless the user has clicked", async (t) => {
+  const newTab = await newVisitor(t, () => {
+    const form = '<label>Email <input id="email"></label><button id="help">Help</button>';
+    document.querySelector('main')?.insertAdjacentHTML('afterbegin', form);
+  });
+  const page = await newTab();
+  await page.$eval('parley-launcher:defined', (launcher) => {
+    email.oninput = () => email.value === 'a' && (launcher.open = true);
+    help.onclick = () => (launcher.open = true);
+  });
+  for (const [name, size] of Object.entries(SIZES)) {
+    await page.setViewportSize(size);
+    await page.fill('#email', '');
+    await page.keyboard.type('a');
+    await see(page, '#attach');
+    await page.keyboard.type('nn');
+    assert.equal(await page.inputValue('#email:focus'), 'ann');
+    if (process.env.SCREENSHOTS)
+      await page.screenshot({ path: `${process.env.SCREENSHOTS}/support-beside-${name}.png` });
+    await page.$eval('parley-launcher', (launcher) => (launcher.open = false));
+    await see(page, '#email:focus');
+    await press(page, 'Help');
+    await see(page, name === 'phone' ? 'dialog:modal' : '#text:focus');
+    await press(page, 'Close');
+  }
 });

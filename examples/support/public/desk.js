@@ -1,4 +1,5 @@
 // The agent's page. The queue comes from the shop's server, and the selected ticket is in the URL's fragment.
+import { showTranscript } from './transcript.js';
 
 /** @typedef {import('../tickets.mjs').Ticket} Ticket */
 /** @typedef {import('@parley/client/ui').ParleyChat} ParleyChat */
@@ -10,6 +11,8 @@ const clock = new Intl.DateTimeFormat([], { timeStyle: 'short' });
 
 /** @type {{queue: Ticket[], agents: Record<string, string>}} */
 let desk = { queue: [], agents: {} };
+/** @type {Partial<Ticket>} */
+let requested = {};
 const selected = () => location.hash.slice(1);
 const routeOf = (/** @type {string} */ name, query = {}) =>
   `/agent/${name}?${new URLSearchParams({ agent: me, ...query })}`;
@@ -64,16 +67,31 @@ function drawTicket() {
   notes.chat = ifMember(ticket?.notes);
   byId('ticket').hidden = !ticket;
   if (!ticket) return;
-  const { name = '', preview = '', status = 'waiting', agent } = ticket;
+  const { name = '', status = 'waiting', agent } = ticket;
   const who = agent === me ? 'you' : desk.agents[agent ?? ''];
   const states = { waiting: 'Waiting for an agent', open: `Assigned to ${who}`, closed: `Closed by ${who}` };
   byId('name').textContent = name;
   byId('state').textContent = states[status];
-  byId('question').textContent = preview;
   byId('claim').hidden = status !== 'waiting';
   byId('actions').hidden = status !== 'open' || agent !== me;
   chat.hidden = !chat.chat;
   byId('summary').hidden = !chat.hidden;
+  if (chat.hidden) loadTranscript(ticket);
+}
+
+/** Requests the transcript once for each version of a ticket. @param {Ticket} ticket */
+async function loadTranscript({ chat, version }) {
+  if (requested.chat === chat && requested.version === version) return;
+  if (requested.chat !== chat) showTranscript({ lines: [] });
+  const request = { chat, version };
+  requested = request;
+  try {
+    const transcript = await ask('transcript', { chat });
+    if (requested === request) showTranscript(transcript, (seq, ref) => routeOf('photo', { chat, seq, ref }));
+  } catch ({ message }) {
+    request.version = undefined; // the next update of the queue tries again
+    showProblem(message);
+  }
 }
 
 function draw() {
