@@ -7,7 +7,15 @@ import { BUNDLE_OPTIONS, eagerModules, SHARED } from './bundling.mjs';
 
 const MAIN = 'app/main.js';
 /** Tests and benchmarks can import these modules from /app/, and get the instances that the running app uses. */
-const EXPOSED = ['composer.js', 'media/playback.js', 'model.js', 'open.js', 'people.js', 'people/directory.js'];
+const EXPOSED = [
+  'composer.js',
+  'login.js',
+  'media/playback.js',
+  'model.js',
+  'open.js',
+  'people.js',
+  'people/directory.js',
+];
 
 const [packages, out] = process.argv.slice(2).map((path) => realpathSync(path));
 const esbuild = createRequire(`${packages}/`)('esbuild');

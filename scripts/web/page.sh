@@ -29,7 +29,7 @@ mkdir -p "$new/lit/directives"
 cp -R web/app web/client "$new/"
 rm -r "$new"/client/{offline,react,react-native,server,ui} # these are only in the npm package
 rm "$new"/app/package*.json "$new"/app/tsconfig*.json
-mv "$new"/app/{index.html,icon.svg,manifest.webmanifest,worker.js} "$new/" # browsers store these URLs, so they must not change
+mv "$new"/app/{index.html,icon.svg,manifest.webmanifest} "$new/" # browsers store these URLs, so they must not change
 cp web/parley.js "$new/"
 for file in lit-html directive directive-helpers directives/{guard,live,repeat}; do
     sed '/^\/\/# sourceMappingURL=/d' "$packages/node_modules/lit-html/$file.js" >"$new/lit/$file.js"
@@ -51,21 +51,7 @@ find "$new/app" -name '*.css' -printf 'app/%P\n' | while read -r file; do
 done
 find "$new" -type d -empty -delete
 
-# Prepend the manifest for the offline cache (a version, and the hash of each file) to the service worker. It omits the
-# libraries for encrypted chats, and the entry points for tests.
-mapfile -t kept < <(cd "$new" && find app lib -regextype egrep \
-    -regex '.*(-[A-Z0-9]{8}\.js|\.css|\.png|\.svg)|app/(boot|main)\.js|lib/(emoji|markdown)\.js' | sort)
-node - "$new" index.html icon.svg manifest.webmanifest "${kept[@]}" <<'END'
-const { createHash } = require('node:crypto');
-const { readFileSync, writeFileSync } = require('node:fs');
-const [, , dir, ...kept] = process.argv;
-process.chdir(dir);
-const hash = (text) => createHash('sha256').update(text).digest('base64');
-const files = Object.fromEntries(kept.map((file) => [file.replace('index.html', './'), hash(readFileSync(file))]));
-const worker = readFileSync('worker.js', 'utf8');
-const release = { version: hash(JSON.stringify(files) + worker).slice(0, 16), files };
-writeFileSync('worker.js', `globalThis.release = ${JSON.stringify(release)};\n${worker}`);
-END
+node scripts/web/page-manifest.mjs "$new"
 
 rm -rf "$out"
 mv "$new" "$out"

@@ -38,10 +38,15 @@ bench-stream: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/stream.mjs
 
-# Prints round trips and bytes on a slow network. NETWORK_ARGS="--rate N" measures delivery under load instead.
-bench-network: $(B)/parley
+# Prints round trips, bytes and the web app's start on a slow network.
+# NETWORK_ARGS="--rate N" measures delivery under load instead.
+bench-network: $(B)/parley page
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/network.mjs $(NETWORK_ARGS)
+ifeq ($(NETWORK_ARGS),)
+	scripts/npm-install.sh tests/web
+	PARLEY=$(B)/parley node tests/bench/web_app.mjs
+endif
 
 $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libparley.a
 	$(LINK) $(LDLIBS)

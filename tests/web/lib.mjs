@@ -41,6 +41,9 @@ export const launching = {
 /** Pauses or resumes the server. While it is paused, connections are accepted but get no response. */
 export const hang = (isHung) => server.child.kill(isHung ? 'SIGSTOP' : 'SIGCONT');
 
+/** Restarts the server with the same port and data, and with these settings. */
+export const restart = (settings) => server.restart(settings);
+
 /** Signs a JWT as `parley token` does, without starting a process. */
 export const token = (user, name) => server.token(user, { name });
 

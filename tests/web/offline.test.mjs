@@ -1,17 +1,19 @@
 // While the server is unresponsive, the app opens from the service worker's cache with the locally stored chats. It
 // reconnects when the server is back.
 import assert from 'node:assert/strict';
-import { after, test } from 'node:test';
-import { bodies, bubble, hang, login, openChat, say, startChat, until } from './lib.mjs';
+import { existsSync } from 'node:fs';
+import { afterEach, test } from 'node:test';
+import { base, bodies, bubble, choose, hang, login, openChat, say, sayAll, startChat, until } from './lib.mjs';
 
-after(() => hang(false));
+afterEach(() => hang(false));
 
 test('messages can be read and written while the server is unresponsive', async () => {
   const { page } = await login('ann', 'Ann', { serviceWorkers: 'allow' });
   const isState = (state) => page.locator(`#state${state}`).waitFor();
   await startChat(page, 'bob');
   await say(page, 'before');
-  await until('the app is cached', () => page.evaluate(async () => Boolean(await caches.match('./'))));
+  await bubble(page, 'before').locator('.mark:not(.sending)').waitFor();
+  await until('the worker controls the page', () => page.evaluate(() => navigator.serviceWorker.controller !== null));
   hang(true);
   await page.reload();
   await openChat(page, 'bob');
@@ -26,4 +28,41 @@ test('messages can be read and written while the server is unresponsive', async 
   await bubble(bob.page, 'meanwhile').waitFor();
   assert.deepEqual(await bodies(page), ['before', 'meanwhile']);
   assert.deepEqual(page.problems, []);
+});
+
+test('a later visit shows the chats without a network, and the cache holds no messages', async () => {
+  const { page, context } = await login('cat', 'Cat', { serviceWorkers: 'allow' });
+  await startChat(page, 'dan');
+  await sayAll(page, ['secret', '**kept**']);
+  await bubble(page, 'kept').locator('.mark:not(.sending)').waitFor();
+  await choose(page, 'secret', 'Delete…', 'Delete for everyone');
+  await bubble(page, 'secret').waitFor({ state: 'detached' });
+  await until('the deletion is confirmed', () =>
+    page.evaluate(async () => (await import('/app/model.js')).model.client.pending.length === 0),
+  );
+  await until('the worker controls the page', () => page.evaluate(() => navigator.serviceWorker.controller !== null));
+  await page.close();
+
+  // A paused server answers nothing, so any request that the start waits for would fail the test.
+  hang(true);
+  const later = await context.newPage();
+  await later.goto(base);
+  await openChat(later, 'kept');
+  await bubble(later, 'kept').locator('strong').waitFor();
+  assert.doesNotMatch((await bodies(later)).join(), /secret/);
+  const { responseStart } = await later.evaluate(() => performance.getEntriesByType('navigation')[0].toJSON());
+  assert.ok(responseStart < 4500, `the page waited ${responseStart} ms for the server`);
+  hang(false);
+
+  await later.locator('#state:not(.off)').waitFor();
+  const cached = await later.evaluate(async () => {
+    const names = await caches.keys();
+    return (await (await caches.open(names[0])).keys()).map(({ url }) => url);
+  });
+  for (const url of cached) assert.ok(existsSync(`build/web${url.slice(base.length)}`), url);
+  await later.evaluate(async () => (await import('/app/login.js')).logOut());
+  await context.setOffline(true);
+  await later.reload();
+  await later.locator('#login').waitFor();
+  await context.close();
 });

@@ -63,6 +63,16 @@ function ended(problem) {
   showForm(reloadAs, { problem, user: model.me });
 }
 
+/** Installs the service worker. An upgrade of the server causes a reconnect, so each one also looks for a new release. */
+async function updateWorker() {
+  try {
+    const registration = await navigator.serviceWorker.register('worker.js');
+    if (registration.active) await registration.update();
+  } catch {
+    // Service workers need HTTPS or localhost.
+  }
+}
+
 /** @param {import('./login.js').Login} login */
 async function start(login) {
   hideForm();
@@ -85,14 +95,11 @@ async function start(login) {
   startSound(model);
   startBadge(model);
   followKeyboard();
+  model.listen('connection', ({ live }) => void (live && updateWorker()));
   await client.connect();
   startLinks(model, tenantOf(login.token));
   startSettings();
   model.changed();
-  client
-    .live()
-    .then(() => navigator.serviceWorker?.register('worker.js'))
-    .catch(() => {}); // Ignore a failed registration: service workers need HTTPS or localhost.
 }
 
 async function main() {

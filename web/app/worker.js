@@ -1,5 +1,5 @@
-// The service worker. It caches the app's files so that the app opens offline, and shows notifications even when no tab
-// is open. Clicking a notification opens its chat.
+// The service worker. It serves the app from a cache, so that it opens at once and also offline, and shows
+// notifications even when no tab is open. Clicking a notification opens its chat.
 
 /** @typedef {{version: string, files: Record<string, string>}} Release */
 /** @typedef {{title?: string, body?: string, tag?: string, chat?: string}} Payload */
@@ -7,12 +7,12 @@
 const worker = /** @type {ServiceWorkerGlobalScope & {release?: Release}} */ (/** @type {unknown} */ (globalThis));
 
 const ANSWER_MS = 500; // timeout for a tab to answer a query from the worker
-const PAGE_MS = 5000; // network timeout before the app is served from the cache
+const OLD_CACHES_MAX = 2; // earlier releases whose files are kept for the tabs that still run them
 
 // ---- offline cache ----
 
-// scripts/web/page.sh prepends the `release` object. It holds a version that changes with every release, and the
-// SHA-256 hash of each file.
+// scripts/web/page-manifest.mjs prepends the `release` object. It holds a version that changes with every release,
+// and the SHA-256 hash of each file.
 const { version, files } = worker.release ?? { version: '', files: {} };
 // prefix of this app's cache names; other applications on this origin may have caches too
 const PREFIX = 'parley ';
@@ -29,66 +29,63 @@ async function fillCache() {
   );
 }
 
-// Fills the cache if an earlier attempt failed.
-const ensureCache = async () => (await (await openCache()).match('./')) ?? fillCache();
-
 async function deleteOldCaches() {
-  for (const name of await caches.keys())
-    if (name.startsWith(PREFIX) && name !== PREFIX + version) await caches.delete(name);
+  const old = (await caches.keys()).filter((name) => name.startsWith(PREFIX) && name !== PREFIX + version);
+  for (const name of old.slice(0, -OLD_CACHES_MAX)) await caches.delete(name); // the oldest is first
 }
 
-// True if the server was down at the last page load. All files are then served from the cache.
-let isServerDown = false;
-
-/**
- * Fetches the app's HTML, falling back to the cache on a timeout, a network error or a 5xx response.
- * @param {Request} request
- */
-async function openPage(request) {
-  /** @type {Promise<undefined>} */
-  const late = new Promise((done) => setTimeout(done, PAGE_MS));
-  const answer = await Promise.race([fetch(request), late]).catch(() => undefined);
-  const page = answer && answer.status < 500 ? undefined : await (await openCache()).match('./');
-  isServerDown = Boolean(page);
-  return page ?? answer ?? fetch(request);
+/** @param {Response} response */
+async function hashOf(response) {
+  const digest = await crypto.subtle.digest('SHA-256', await response.arrayBuffer());
+  return btoa(String.fromCharCode(...new Uint8Array(digest)));
 }
 
 /**
- * Returns true for the app's files, some of which the page first requests long after it has loaded.
- * @param {Request} request
+ * Compares the cached page with the server's. An equal page is stored again, because its Content-Security-Policy follows
+ * the server's settings. If the server has anything else, such as another release or a proxy's login, the next visit
+ * uses the network.
  */
-const isLoadedOnDemand = ({ method, url }) =>
-  method === 'GET' &&
-  url.startsWith(worker.registration.scope) &&
-  Object.hasOwn(files, url.slice(worker.registration.scope.length).split('?')[0]);
+async function revalidate() {
+  const response = await fetch('./', { cache: 'no-cache', redirect: 'manual' });
+  if (response.status >= 500) return;
+  const cache = await openCache();
+  if ((await hashOf(response.clone())) !== files['./']) await cache.delete('./', LOOKUP);
+  else if (await cache.match('./', LOOKUP)) await cache.put('./', response);
+  else await fillCache();
+}
 
 /**
- * Fetches a file of the app, falling back to the cache if the connection was lost after the page loaded.
+ * Returns a file of this release from the cache. Without the page, the cache may be outdated, so it is then only a
+ * fallback.
+ * @param {Request} request
+ * @param {string} file
+ */
+async function currentFile(request, file) {
+  const cache = await openCache();
+  const [page, cached] = await Promise.all([cache.match('./', LOOKUP), cache.match(file, LOOKUP)]);
+  if (page && cached) return cached;
+  const response = await fetch(request).catch(() => Response.error());
+  return response.ok ? response : (cached ?? response);
+}
+
+/**
+ * Returns a part of the app that this release does not have. A tab that was opened before an upgrade may need it.
  * @param {Request} request
  */
-async function fetchOrCached(request) {
-  const answer = await fetch(request).catch(() => undefined);
-  if (answer?.ok) return answer;
-  return (await (await openCache()).match(request, LOOKUP)) ?? answer ?? Response.error();
+async function olderFile(request) {
+  const response = await fetch(request).catch(() => Response.error());
+  return response.ok ? response : ((await caches.match(request, LOOKUP)) ?? response);
 }
 
 /** @param {FetchEvent} e */
 function onFetch(e) {
   const { request } = e;
-  if (request.mode === 'navigate') {
-    if (new URL(request.url).pathname !== new URL(worker.registration.scope).pathname) return;
-    const opening = openPage(request);
-    e.respondWith(opening);
-    e.waitUntil(opening.then(() => (isServerDown ? undefined : ensureCache())).catch(() => {}));
-  } else if (isServerDown && request.method === 'GET') {
-    e.respondWith(
-      openCache()
-        .then((cache) => cache.match(request, LOOKUP))
-        .then((file) => file ?? fetch(request)),
-    );
-  } else if (isLoadedOnDemand(request)) {
-    e.respondWith(fetchOrCached(request));
-  }
+  const { scope } = worker.registration;
+  if (request.method !== 'GET' || !request.url.startsWith(scope)) return;
+  const file = request.url.slice(scope.length).split(/[?#]/)[0] || './';
+  if (file === './') e.waitUntil(revalidate().catch(() => {})); // the server may be unreachable
+  if (Object.hasOwn(files, file)) e.respondWith(currentFile(request, file));
+  else if (file.startsWith('app/')) e.respondWith(olderFile(request));
 }
 
 // ---- notifications ----
@@ -149,7 +146,6 @@ worker.addEventListener('install', (e) =>
   e.waitUntil(
     fillCache()
       .catch(() => {}) // notifications work even if caching fails
-
       .then(() => worker.skipWaiting()),
   ),
 );
