@@ -1,7 +1,13 @@
 // What the bundles of the web app (page-app.mjs) and of the elements (page-elements.mjs) have in common.
 
 /** These libraries are large, so both bundles load them from the same files. */
-export const SHARED = ['lib/emoji.js', 'lib/markdown.js', 'client/encryption/libraries.js'];
+export const SHARED = [
+  'lib/emoji.js',
+  'lib/highlight.js',
+  'lib/markdown.js',
+  'lib/math.js',
+  'client/encryption/libraries.js',
+];
 
 /** Options of esbuild. */
 export const BUNDLE_OPTIONS = {

@@ -49,10 +49,20 @@ function styles(minify) {
   return `export default ${JSON.stringify(css)};`;
 }
 
+/** Exports highlight.js with its common languages and a few more. */
+function highlighter() {
+  const added = ['dart', 'dockerfile', 'powershell'].map(
+    (name) => `import ${name} from 'highlight.js/lib/languages/${name}';\nhljs.registerLanguage('${name}', ${name});\n`,
+  );
+  return `import hljs from 'highlight.js/lib/common';\n${added.join('')}export default hljs;`;
+}
+
 /** Returns the source of lib/NAME.js by NAME. The packages' versions are pinned in web/app/package.json. */
 export const libraries = (minifyCss = (/** @type {string} */ css) => css) => ({
   emoji: "export { default } from 'emoji-picker-element-data/en/iamcal/data.json';",
+  highlight: highlighter(),
   icons: icons(),
   markdown: "export { default } from 'markdown-it';",
+  math: "export { default } from 'temml';",
   styles: styles(minifyCss),
 });

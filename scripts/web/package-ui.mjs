@@ -14,7 +14,7 @@ const generated = new Map([
   ['app/elements/defaults.js', 'export const clientDefaults = () => ({});'],
 ]);
 /** Paths relative to web/. The set grows while the loop below copies its modules. */
-const needed = new Set(['app/elements/index.js']);
+const needed = new Set(['app/elements/index.js', 'app/text/extras.js']);
 
 /**
  * Returns what an import is called in the package.

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { extname } from 'node:path';
@@ -182,13 +182,43 @@ test('a page whose origin is not listed cannot load the script', async (t) => {
   assert.equal(await page.locator('parley-chat:defined').count(), 0);
 });
 
+/** Sends a formula and code, and waits until both are rendered. */
+async function showExtras({ page, problems, left }) {
+  const body = '$$\\boxed{\\vec{x}^2}$$\n```js\nreturn 1;\n```';
+  await left.evaluate(
+    ({ client, peer }, text) => client.send({ to: peer, body: text, contentType: 'text/markdown' }),
+    body,
+  );
+  for (const selector of ['math msup', '.hljs-keyword']) await page.locator(selector).first().waitFor();
+  assert.deepEqual(problems, []);
+}
+
 test("two chats from the edge's script exchange messages", async (t) => {
-  await converse(await visitPair(t, `${lib.base}/ui/index.js`, ['cat', 'dan']));
+  const pair = await visitPair(t, `${lib.base}/ui/index.js`, ['cat', 'dan']);
+  await converse(pair);
+  await showExtras(pair);
+});
+
+test('a page that imports ui/markdown from the npm package has formulas and colored code', async (t) => {
+  const project = tempDir('shop');
+  installPacked(project);
+  const { outputFiles } = await createRequire(`${project}/`)('esbuild').build({
+    stdin: { contents: "import '@parley/client/ui'; import '@parley/client/ui/markdown';", resolveDir: project },
+    outdir: '/',
+    bundle: true,
+    splitting: true,
+    format: 'esm',
+    write: false,
+  });
+  for (const { path, text } of outputFiles) files.set(path, text);
+  const onlyOwnScripts = strictPolicy().replace(/script-src[^;]*/, "script-src 'self'");
+  await showExtras(await visitPair(t, '/stdin.js', ['ida', 'jon'], onlyOwnScripts));
 });
 
 test('two chats from the npm package exchange messages', async (t) => {
   const project = tempDir('shop');
   installPacked(project);
+  for (const name of ['temml', 'highlight.js']) rmSync(`${project}/node_modules/${name}`); // 1.1.0 did not need them
   writeFileSync(`${project}/launcher.js`, "import '@parley/client/ui/launcher';");
   const { outputFiles } = await createRequire(`${project}/`)('esbuild').build({
     stdin: {

@@ -309,6 +309,66 @@ const shownDocument = (text, stream) => parseDocument(text, stream)[0].children.
 const details = (text, tags, stream) =>
   elements(parseDocument(text, stream)).flatMap(({ tag, detail }) => (tags.includes(tag) ? detail : []));
 
+test('bold text in a document may touch Chinese, Japanese and Korean text', () => {
+  for (const [text, expected] of [
+    ['**重要：**请先备份', '{strong 重要：}请先备份'],
+    ['次は**「設定」**を', '次は{strong 「設定」}を'],
+    ['**스크립트(script)**는', '{strong 스크립트(script)}는'],
+    ['𠮷**"a"**𠮷 ~~旧。~~新 *注：*x', '𠮷{strong "a"}𠮷 {s 旧。}新 {em 注：}x'],
+    ['中 ** 文 ** 字 中_文_字 **a:**b', '中 ** 文 ** 字 中_文_字 **a:**b'],
+  ])
+    assert.equal(shownDocument(text), `{p ${expected}}`);
+  assert.equal(shownDocument('这是**「重要', 'open'), '{p 这是{strong 「重要}}');
+});
+
+test('a list item that starts with a box is a task', () => {
+  const text = '- [ ] a\n- [X] **b**\n- [y] c\n\n1. [x] d\n\n[x] e';
+  const expected = '{ul {li {task a}}{li {task {strong b}}}{li [y] c}}{ol {li {task d}}}{p [x] e}';
+  assert.equal(shownDocument(text), expected);
+  assert.deepEqual(details(text, ['task']), ['☐', '☑', '☑']);
+  for (const half of ['[', '[x', '[x]']) assert.equal(shownDocument(`- a\n- ${half}`, 'open'), '{ul {li a}}');
+});
+
+test('formulas are found in all their notations, but not in prices and escapes', () => {
+  for (const [text, expected] of [
+    ['$a_1 * b_1 * c$, \\(x\\) and $2n$', '{p {formula a_1 * b_1 * c}, {formula x} and {formula 2n}}'],
+    ['设$x$为 $ y = 1 $ $$z$$ \\[a^2\\]', '{p 设{formula x}为 {formula y = 1} {formula z} {formula a^2}}'],
+    ['a\n$$\nx\n=\n- y\n$$\nb', '{p a}{p {formula x\n=\n- y}}{p b}'],
+    ['- a\n  \\[\n  x \\\\[2pt] y\n  \\]', '{ul {li a{p {formula x \\\\[2pt] y}}}}'],
+    ['```math\nx\n```', '{p {formula x}}'],
+    ['\\[1\\] \\(see above\\) \\$x\\$ `$x$`', '{p [1] (see above) $x$ {code $x$}}'],
+    ['$5 or **$10**', '{p $5 or {strong $10}}'],
+  ])
+    assert.equal(shownDocument(text), expected);
+  for (const text of [
+    '$5 and $10',
+    '$5-$10',
+    '5$ or 6$',
+    '$HOME/$USER',
+    '$$ or $$$',
+    'US$5, A$ 7',
+    '$5，或$ 6',
+    '$$\na',
+  ])
+    assert.equal(shownDocument(text), `{p ${text}}`);
+});
+
+test('a streamed formula appears when it is complete', () => {
+  for (const half of ['\\(x^', '$\\frac{a', '$$a*b', '\\[a'])
+    assert.equal(shownDocument(`$a^*$ is ${half}`, 'open'), '{p {formula a^*} is}');
+  assert.equal(shownDocument('It costs $5 or', 'open'), '{p It costs $5 or}');
+  assert.equal(shownDocument('a\n$$\nx\n= *y', 'open'), '{p a}{p {formula $$\nx\n= *y}}');
+});
+
+test('long code is split between its statements, and earlier parts stay as it grows', () => {
+  const code = 'def f():\n    a = 1\n\n    return a\n\n'.repeat(300).trim();
+  const partsOf = (text) => parseDocument(`\`\`\`py\n${text}`)[0].children[0].children;
+  const parts = partsOf(code);
+  assert.equal(parts.join(''), code);
+  assert.ok(parts.length > 2 && parts.every((part) => part.startsWith('def') && part.length <= 3000));
+  assert.deepEqual(partsOf(code.slice(0, 7000)).slice(0, 2), parts.slice(0, 2));
+});
+
 test('a document has headings, tables, lists and code, and its HTML stays text', () => {
   for (const [text, expected] of [
     ['# a\r\nb\r\nc\n\n---', '{heading a}{p b\nc}{hr }'],

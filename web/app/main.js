@@ -20,6 +20,7 @@ import { startNavigation } from './open.js';
 import { newChatForm } from './people/new_chat.js';
 import * as unknownUsers from './people/unknown_user.js';
 import { browserStorage } from './storage.js';
+import './text/extras.js';
 import { direction, language, selectLanguage, setTranslations, t } from './texts.js';
 import { tenantOf } from './token.js';
 import { topicLine } from './topic.js';

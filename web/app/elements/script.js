@@ -1,4 +1,6 @@
 // The entry point of /ui/index.js, the script that edges serve to other pages. It also exports its copy of the SDK.
+import '../text/extras.js';
+
 export { encryption } from '../../client/encryption/index.js';
 export { Client, ParleyError } from '../../client/index.js';
 export * from './index.js';

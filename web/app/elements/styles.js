@@ -18,3 +18,6 @@ export function styles() {
   }
   return sheet;
 }
+
+/** Adds the rules of a part that loads on demand. @param {string} rules */
+export const addStyles = (rules) => styles().insertRule(`@media all {${rules}}`, styles().cssRules.length);

@@ -1,5 +1,7 @@
-// Parses a message of the Markdown content type: CommonMark with tables and strikethrough. Raw HTML stays text, and an
-// image becomes a link, so that showing a message never causes a request. Does not use the DOM.
+// Parses a message of the Markdown content type: CommonMark with tables, strikethrough, task lists and formulas. Raw
+// HTML stays text, and an image becomes a link, so that showing a message never causes a request. Does not use the DOM.
+import { allowCjkEmphasis } from './cjk_emphasis.js';
+import { addFormulas, FORMULA, withoutHalfFormula } from './formula_syntax.js';
 import { createLinkFinder } from './links.js';
 
 /** @typedef {import('./markdown_it.js').Token} Token */
@@ -11,6 +13,9 @@ import { createLinkFinder } from './links.js';
 const NESTING_MAX = 40;
 const TOKENS_MAX = 30000;
 const TARGETS_MAX = 500000; // characters in the addresses of all links
+
+const FORMULAS_MAX = 500; // further formulas of a message are shown as typed
+const PART_MAX = 3000; // characters of code that are colored at a time
 
 const ABSOLUTE = /^(https?:\/\/|mailto:)/i;
 
@@ -25,11 +30,12 @@ const withoutHalfDefinition = (text) => text.replace(/\n {0,3}\[[^[\]\n]+\]:\s*(
  */
 function withoutUndecided(text) {
   const lines = text.split('\n');
-  if (/^[-=*+#>`~|:\s]*$/.test(lines.at(-1) ?? '')) lines.pop();
+  if (/^[-=*+#>`~|:\s]*$|^\s*[-*+] \[[ x]?\]?$/i.test(lines.at(-1) ?? '')) lines.pop();
   if (lines.at(-1)?.startsWith('|') && !lines.at(-2)?.includes('|')) lines.pop();
   return lines.join('\n');
 }
 
+const MARKER = new RegExp(`${FORMULA.source}|${/`+|\\[^`]|\*{1,3}|~~/.source}`, 'g');
 const HALF_LINK = /!?\[((?:[^[\]]|\[[^[\]]*\])*)\]\((?:[^()]|\([^()]*\))*(?:\([^()]*)?$/;
 
 /**
@@ -41,10 +47,10 @@ function closeMarkers(text) {
   const open = [];
   const isInCode = () => open[0]?.startsWith('`');
   const body = text.replace(/[\s*~`]{1,8}$/, '');
-  for (const { 0: marker, index } of body.matchAll(/`+|\\[^`]|\*{1,3}|~~/g)) {
+  for (const { 0: marker, index } of body.matchAll(MARKER)) {
     const startsWord = /\S/.test(body[index + marker.length] ?? '') && !/\w/.test(body[index - 1] ?? '');
     if (marker === open[0]) open.shift();
-    else if (!isInCode() && marker[0] !== '\\' && (marker[0] === '`' || startsWord)) open.unshift(marker);
+    else if (!isInCode() && !/^[\\$]/.test(marker) && (marker[0] === '`' || startsWord)) open.unshift(marker);
   }
   return (isInCode() ? body : body.replace(HALF_LINK, '$1')) + open.join('');
 }
@@ -112,6 +118,38 @@ function underscoresInAddress(state, silent) {
   return run !== '';
 }
 
+// ---- task lists and code ----
+
+/** Moves the "[x]" that starts a list item into the `meta` of the item and of its text. @param {Token[]} tokens */
+function markTasks(tokens) {
+  for (const [i, item] of tokens.entries()) {
+    const text = item.type === 'list_item_open' && tokens[i + 1].tag === 'p' && tokens[i + 2];
+    const [box, mark] = (text && /^\[([ x])\] +(?=\S)/i.exec(text.content)) || [];
+    if (!text || !box) continue;
+    text.content = text.content.slice(box.length);
+    item.meta = mark === ' ' ? '☐' : '☑';
+    text.meta = item.meta;
+  }
+}
+
+/**
+ * Splits code into parts that are colored separately, because that can take quadratic time. A part ends before a
+ * top-level statement if possible, where no string or comment is open.
+ * @param {string} code
+ */
+function partsOf(code) {
+  const parts = [];
+  let rest = code;
+  while (rest.length > PART_MAX) {
+    const start = rest.slice(0, PART_MAX);
+    const ends = [/^.*\n\n(?=\S)/s, /^.*\n\n/s, /^.*\n/s].map((end) => end.exec(start)?.[0] ?? '');
+    const part = ends.find(({ length }) => length > PART_MAX / 4) ?? start.replace(/[\ud800-\udbff]$/, '');
+    parts.push(part);
+    rest = rest.slice(part.length);
+  }
+  return [...parts, rest];
+}
+
 // ---- the tree ----
 
 class Tree {
@@ -120,6 +158,7 @@ class Tree {
   #findLinks;
   #cut;
   #targetsLength = 0;
+  #formulas = 0;
 
   /** @param {LinkFinder} findLinks @param {Token} [cut] The text at which a partial message ends. */
   constructor(findLinks, cut) {
@@ -155,7 +194,7 @@ class Tree {
     const element = (tag = token.tag, detail = '') => [{ tag, children, isBlock: token.block, detail }];
     if (token.hidden) return children; // a paragraph of a tight list
     if (token.tag === 'a') return this.#link(token.attrGet('href') ?? '', children);
-    if (token.tag === 'li') return element('li', token.info ? '' : '•');
+    if (token.tag === 'li') return element('li', token.info ? '' : (token.meta ?? '•'));
     if (token.tag === 'ol') return element('ol', String(token.attrGet('start') ?? ''));
     if (/^t[hd]$/.test(token.tag))
       return element(children.length > 0 ? token.tag : 'td', token.attrGet('style')?.split(':')[1]);
@@ -165,16 +204,27 @@ class Tree {
     return children.length > 0 ? element('heading', String(this.#outline.length + 1)) : [];
   }
 
+  /** @param {string} tex Empty if the formula is incomplete. @param {string} source @returns {Node[]} */
+  #formula(tex, source) {
+    if (++this.#formulas > FORMULAS_MAX) return [source];
+    return [{ tag: 'formula', children: [tex || source], detail: source }];
+  }
+
   /** @param {Token} token @param {string} parent @returns {Node[]} */
   #leaf(token, parent) {
     const { type, tag, content, info, block } = token;
     const children = (token.children ?? []).values();
+    if (type === 'inline' && token.meta) return [{ tag: 'task', children: this.read(children), detail: token.meta }];
     if (type === 'inline') return this.read(children, parent);
+    if (type === 'formula' && !block) return this.#formula(content, token.markup);
+    if (type === 'formula') return [{ tag: 'p', children: this.#formula(content, token.markup), isBlock: true }];
     if (tag === 'img') return this.#link((parent !== 'a' && token.attrGet('src')) || '', this.read(children, 'a'));
     if (tag === 'br') return ['\n'];
     if (tag === 'code' && block) {
       const [language] = info.trim().split(/\s/);
-      return [{ tag: 'listing', children: [content.replace(/\n$/, '')], isBlock: true, detail: language }];
+      const code = content.replace(/\n$/, '');
+      if (language === 'math') return [{ tag: 'p', children: this.#formula(code, `$$${code}$$`), isBlock: true }];
+      return [{ tag: 'listing', children: partsOf(code), isBlock: true, detail: language }];
     }
     if (tag) return [{ tag, children: [content], isBlock: block }];
     const text = /^t[hd]$/.test(parent) ? content.replace(/<br ?\/?>/g, '\n') : content; // a cell has no other line break
@@ -182,9 +232,9 @@ class Tree {
   }
 }
 
-/** Returns the last paragraph, heading or cell with text, unless code follows it. @param {Token[]} tokens */
+/** Returns the last paragraph, heading or cell with text, unless a block follows. @param {Token[]} tokens */
 function lastInline(tokens) {
-  const last = tokens.findLast(({ content, tag }) => content || tag === 'code');
+  const last = tokens.findLast(({ content, tag }) => content || tag === 'code' || tag === 'math');
   return last?.type === 'inline' ? last : undefined;
 }
 
@@ -199,9 +249,12 @@ export function createDocumentParser(MarkdownIt) {
   md.core.ruler.before('block', 'definitions', () => (md.validateLink = (target) => ABSOLUTE.test(target)));
   md.core.ruler.before('inline', 'links', () => (md.validateLink = () => true));
   md.inline.ruler.before('emphasis', 'address', underscoresInAddress);
+  allowCjkEmphasis(md);
+  addFormulas(md);
+  md.core.ruler.before('inline', 'tasks', ({ tokens }) => markTasks(tokens));
   md.core.ruler.before('inline', 'close_markers', ({ tokens, env }) => {
     const last = env.isPartial && lastInline(tokens);
-    if (last) last.content = closeMarkers(last.content);
+    if (last) last.content = closeMarkers(env.isOpen ? withoutHalfFormula(last.content) : last.content);
   });
   let blockTokens = 0;
   md.block.State = class extends md.block.State {
@@ -219,7 +272,8 @@ export function createDocumentParser(MarkdownIt) {
     blockTokens = 0;
     try {
       const source = isPartial ? withoutHalfDefinition(text) : text;
-      const tokens = md.parse(stream === 'open' ? withoutUndecided(source) : source, { isPartial });
+      const isOpen = stream === 'open';
+      const tokens = md.parse(isOpen ? withoutUndecided(source) : source, { isPartial, isOpen });
       if (tokens.some(isTooDeep)) return [text];
       const cut = isPartial ? lastInline(tokens)?.children?.findLast(({ content }) => content) : undefined;
       return [{ tag: 'document', children: new Tree(findLinks, cut).read(tokens.values()) }];

@@ -8,7 +8,7 @@ import { configureEmphasis, literalAt } from './markers.js';
 /** @typedef {import('./markdown_it.js').BlockRule} BlockRule */
 /**
  * `detail` is the target of a link, the marker of a list item, the language of a code block, the level of a heading,
- * the first number of a list or the alignment of a cell.
+ * the first number of a list, the alignment of a cell, the box of a task or the source of a formula.
  * @typedef {{tag: string, children: Node[], isBlock?: boolean, detail?: string}} Element
  * @typedef {string | Element} Node
  */

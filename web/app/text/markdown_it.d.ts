@@ -11,7 +11,15 @@ export interface Token {
   map: [number, number] | null;
   children: Token[] | null;
   hidden: boolean;
+  meta: string | null;
   attrGet(name: string): string | null;
+}
+
+/** What the app passes to its own rules. */
+export interface Env {
+  hasSigns?: boolean;
+  isPartial?: boolean;
+  isOpen?: boolean;
 }
 
 export interface BlockState {
@@ -22,7 +30,9 @@ export interface BlockState {
   sCount: number[];
   blkIndent: number;
   parentType: string;
-  env: { hasSigns?: boolean };
+  line: number;
+  env: Env;
+  push(type: string, tag: string, nesting: number): Token;
 }
 
 export interface InlineState {
@@ -31,6 +41,7 @@ export interface InlineState {
   posMax: number;
   pending: string;
   tokens: Token[];
+  scanDelims(start: number, canSplitWord: boolean): { can_open: boolean; can_close: boolean; length: number };
   push(type: string, tag: string, nesting: number): Token;
 }
 
@@ -51,7 +62,7 @@ export interface MarkdownIt {
   validateLink(url: string): boolean;
   core: {
     ruler: {
-      before(next: string, name: string, rule: (state: { tokens: Token[]; env: { isPartial: boolean } }) => void): void;
+      before(next: string, name: string, rule: (state: { tokens: Token[]; env: Env }) => void): void;
     };
   };
   block: {

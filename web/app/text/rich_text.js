@@ -1,6 +1,6 @@
 // Renders message text with its formatting, links and mentions. Each element comes from a template in this file, and
-// users' text only ever becomes a text node.
-import { html, nothing } from '../lit.js';
+// users' text only ever becomes a text node. extras.js then replaces the text of formulas and code.
+import { guard, html, nothing } from '../lit.js';
 import { copy } from '../menus.js';
 import { showToast } from '../text.js';
 import { t } from '../texts.js';
@@ -31,6 +31,8 @@ const ELEMENTS = {
   document: (inside) => html`<div class="document">${inside}</div>`,
   heading: (inside, level) => html`<p role="heading" aria-level=${level}>${inside}</p>`,
   p: (inside) => html`<p>${inside}</p>`,
+  task: (inside, box) =>
+    html`<label class="task"><input type="checkbox" disabled ?checked=${box === '☑'}>${inside}</label>`,
   hr: () => html`<hr>`,
   table: (inside) => html`<div class="table" tabindex="0"><table>${inside}</table></div>`,
   thead: (inside) => html`<thead>${inside}</thead>`,
@@ -41,11 +43,31 @@ const ELEMENTS = {
 };
 const VERBATIM = new Set(['code', 'pre', 'a', 'link']);
 
-/** Renders a code block with a copy button. @param {Model} model @param {string} code */
-function listing(model, code, language = '') {
+/** @type {Record<string, {add: import('./extras.js').Painter, resume(): unknown} | undefined>} Set by extras.js. */
+export const extras = {};
+
+/**
+ * Renders text in a node that one of the extras may fill. The node is replaced only when the text changes.
+ * @param {string} extra @param {string} text @param {string} detail
+ */
+const painted = (extra, text, detail, className = '') =>
+  guard([extra, text, detail], () => {
+    const node = Object.assign(document.createElement('span'), { className, textContent: text });
+    if (className) node.dir = 'ltr';
+    if (detail) extras[extra]?.add(node, detail);
+    return node;
+  });
+
+/** @param {string} tex It equals the source while the formula is incomplete. */
+const formula = (tex, source = '') =>
+  painted('formula', source, tex === source ? '' : tex, /^(\$\$|\\\[)/.test(source) ? 'formula display' : 'formula');
+
+/** Renders a code block with a copy button. @param {Model} model @param {string[]} parts */
+function listing(model, parts, language = '') {
+  const code = /^(|te?xt|plain(text)?)$/.test(language) ? parts : parts.map((part) => painted('code', part, language));
   const copyCode = () => {
     showToast(model, t.codeCopied); // after a failure, copy() replaces this toast
-    copy(model, code);
+    copy(model, parts.join(''));
   };
   return html`<div class="listing" dir="ltr"><div><span>${language}</span><button class="plain" type="button"
     @click=${copyCode}>${t.copyCode}</button></div><pre tabindex="0"><code>${code}</code></pre></div>`;
@@ -78,7 +100,8 @@ function withMentions(model, text, names) {
  */
 function draw(model, node, names) {
   if (typeof node === 'string') return names.length > 0 ? withMentions(model, node, names) : node;
-  if (node.tag === 'listing') return listing(model, node.children.join(''), node.detail);
+  if (node.tag === 'listing') return listing(model, node.children.map(String), node.detail);
+  if (node.tag === 'formula') return formula(node.children.join(''), node.detail);
   const inside = node.children.map((child) => draw(model, child, VERBATIM.has(node.tag) ? [] : names));
   return ELEMENTS[node.tag](inside, node.detail);
 }
@@ -98,5 +121,9 @@ export function richText(model, text, { mentions = [], mentionAll, contentType, 
 export function startRichText(model) {
   model.onClose(startParser(() => model.redraw()));
   loadParser(); // the first render may have needed it
-  model.listen('connection', ({ live }) => void (live && loadParser()));
+  model.listen('connection', ({ live }) => {
+    if (!live) return;
+    loadParser();
+    for (const extra of Object.values(extras)) extra?.resume();
+  });
 }
