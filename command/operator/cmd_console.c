@@ -1,10 +1,11 @@
 /* `parley console`: serves a local web dashboard that shows the cluster's health, the reported messages, and a
  * user's sessions and notifications. The dashboard (web/console/) polls this server, which fetches the data over node
- * links with the operator key.
+ * links with the operator key. With --moderate, it also closes reports.
  *
  * libmicrohttpd runs without its own thread. Requests are handled one at a time in the main loop, because the links
  * must be used from a single thread. */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <microhttpd.h>
 #include <netinet/in.h>
 #include <sodium.h>
@@ -15,6 +16,8 @@
 #include "command/node/args.h"
 #include "command/operator/operator.h"
 #include "command/operator/push_why.h"
+#include "command/operator/report_names.h"
+#include "command/operator/report_review.h"
 #include "command/operator/reports.h"
 #include "command/operator/sessions.h"
 #include "command/operator/view.h"
@@ -26,6 +29,9 @@
 #define WAIT_MS 50 /* how long to wait for an HTTP request before servicing the links */
 #define CONNECTIONS 16
 #define KEY_BYTES 16
+#define SECRET_SIZE (2 * KEY_BYTES + 1)
+#define REQUEST_MS 5000            /* how long to retry a request to a shard */
+#define CLOSE_PATH "/report/close" /* the only path that changes anything, and the only one for POST */
 
 /* Defines `name` as the contents of a file, NUL-terminated. */
 #define EMBED(name, path)                                                                                              \
@@ -41,6 +47,9 @@ EMBED(cmd_console_main, "web/console/main.js");
 EMBED(cmd_console_charts, "web/console/charts.js");
 EMBED(cmd_console_dom, "web/console/dom.js");
 EMBED(cmd_console_figures, "web/console/figures.js");
+EMBED(cmd_console_reports, "web/console/reports.js");
+EMBED(cmd_console_review, "web/console/review.js");
+EMBED(cmd_console_server, "web/console/server.js");
 EMBED(cmd_console_tables, "web/console/tables.js");
 EMBED(cmd_console_texts, "web/console/texts.js");
 
@@ -50,12 +59,20 @@ typedef struct page_file {
 } page_file;
 
 static const page_file page_files[] = {
-    { "/", "text/html; charset=utf-8", cmd_console_index },    { "/theme.css", "text/css", cmd_console_theme_css },
-    { "/app.css", "text/css", cmd_console_app_css },           { "/icon.svg", "image/svg+xml", cmd_console_icon },
-    { "/console.css", "text/css", cmd_console_css },           { "/main.js", "text/javascript", cmd_console_main },
-    { "/charts.js", "text/javascript", cmd_console_charts },   { "/dom.js", "text/javascript", cmd_console_dom },
-    { "/figures.js", "text/javascript", cmd_console_figures }, { "/tables.js", "text/javascript", cmd_console_tables },
+    { "/", "text/html; charset=utf-8", cmd_console_index },
+    { "/theme.css", "text/css", cmd_console_theme_css },
+    { "/app.css", "text/css", cmd_console_app_css },
+    { "/icon.svg", "image/svg+xml", cmd_console_icon },
+    { "/console.css", "text/css", cmd_console_css },
+    { "/main.js", "text/javascript", cmd_console_main },
+    { "/charts.js", "text/javascript", cmd_console_charts },
+    { "/dom.js", "text/javascript", cmd_console_dom },
+    { "/figures.js", "text/javascript", cmd_console_figures },
+    { "/tables.js", "text/javascript", cmd_console_tables },
     { "/texts.js", "text/javascript", cmd_console_texts },
+    { "/reports.js", "text/javascript", cmd_console_reports },
+    { "/review.js", "text/javascript", cmd_console_review },
+    { "/server.js", "text/javascript", cmd_console_server },
 };
 
 typedef struct console {
@@ -63,7 +80,12 @@ typedef struct console {
     const char *const *texts; /* metrics of each node from the last poll; borrowed from op */
     /* A random secret that every request for data must include. It is part of the dashboard URL printed at startup, and
      * keeps other users on this host from reading the cluster's data. */
-    char key[2 * KEY_BYTES + 1];
+    char key[SECRET_SIZE];
+    /* A second secret, for actions and for messages that were not reported. The operator pastes it into the page. It is
+     * in no URL, because other users can read a URL in the browser's command line. */
+    char code[SECRET_SIZE];
+    bool moderates;
+    cmd_user requests; /* owns op */
 } console;
 
 /* ---- dashboard endpoints ---- */
@@ -95,12 +117,21 @@ static void put_metrics(console *c, mesh_buf *out)
     free(pages);
 }
 
+/* Prepares for requests to the shards. They may poll again, so the metrics are not cached. */
+static cmd_user *fresh_requests(console *c)
+{
+    c->texts = NULL;
+    cmd_cluster_poll(&c->requests.cluster);
+    return &c->requests;
+}
+
 static void put_reports(console *c, mesh_buf *out)
 {
-    c->texts = cmd_operator_poll(c->op);
-    cmd_view *view = cmd_view_new(cmd_operator_conf(c->op), c->texts);
-    cmd_reports_json(c->op, view, out);
-    cmd_view_destroy(&view);
+    cmd_user *u = fresh_requests(c);
+    json_t *root = cmd_reports_json(c->op, u->cluster.view);
+    cmd_report_names_add(u, json_object_get(root, "reports"));
+    json_object_set_new(root, "read_only", json_boolean(!c->moderates));
+    cmd_json_put(&root, out);
 }
 
 static void put_push(console *c, const char *user, mesh_buf *out)
@@ -130,12 +161,92 @@ static bool find_user(struct MHD_Connection *connection, mesh_qid *user)
     return id != NULL && mesh_qid_make("default", id, user) == MESH_OK;
 }
 
+/* ---- access ---- */
+
+static bool has_secret(struct MHD_Connection *connection, const char *header, const char *secret)
+{
+    const char *given = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, header);
+    return given != NULL && strlen(given) == strlen(secret) && sodium_memcmp(given, secret, strlen(secret)) == 0;
+}
+
+/* Returns false for a request of another site, also if that site's name resolves to this host. Any port is accepted,
+ * because a tunnel may change it. */
+static bool is_from_own_page(struct MHD_Connection *connection)
+{
+    static const char *const names[] = { "127.0.0.1", "localhost", "[::1]" };
+    static const char scheme[] = "http://";
+    const char *host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host");
+    const char *origin = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Origin");
+    for (size_t i = 0; host != NULL && i < sizeof names / sizeof *names; i++) {
+        size_t n = strlen(names[i]);
+        if (strncmp(host, names[i], n) == 0 && (host[n] == ':' || host[n] == '\0')) {
+            return origin == NULL ||
+                   (strncmp(origin, scheme, strlen(scheme)) == 0 && strcmp(origin + strlen(scheme), host) == 0);
+        }
+    }
+    return false;
+}
+
+/* ---- one report ---- */
+
+static const char *argument(struct MHD_Connection *connection, const char *name)
+{
+    const char *value = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, name);
+    return value != NULL ? value : "";
+}
+
+static bool parse_number(const char *text, uint64_t *number_p)
+{
+    char *end;
+    errno = 0;
+    *number_p = strtoull(text, &end, 10);
+    return text[0] >= '0' && text[0] <= '9' && *end == '\0' && errno == 0;
+}
+
+/* The body of an error is the name of a text in web/console/texts.js. */
+static unsigned reject(mesh_buf *out, unsigned status, const char *name)
+{
+    mesh_buf_puts(out, name);
+    return status;
+}
+
+/* Handles GET /report/context and POST /report/close. */
+static unsigned review(console *c, struct MHD_Connection *connection, bool closes, mesh_buf *out)
+{
+    static const char *const errors[] = {
+        [CMD_REVIEW_NO_REPORT] = "noReport",     [CMD_REVIEW_UNAVAILABLE] = "unavailable",
+        [CMD_REVIEW_OLD_STORE] = "oldStore",     [CMD_REVIEW_NOT_BANNED] = "notBanned",
+        [CMD_REVIEW_NOT_DELETED] = "notDeleted", [CMD_REVIEW_NOT_CLOSED] = "notClosed",
+    };
+    cmd_report_ref ref = { .chat = (char *)(uintptr_t)argument(connection, "chat") };
+    if (!is_from_own_page(connection)) {
+        return reject(out, 403, "otherSite");
+    }
+    if (!has_secret(connection, "X-Console-Code", c->code)) {
+        return reject(out, 403, "wrongCode");
+    }
+    if (closes && !c->moderates) {
+        return reject(out, 403, "readOnly");
+    }
+    if (!mesh_qid_chat_valid(ref.chat) || !parse_number(argument(connection, "seq"), &ref.seq) ||
+        !parse_number(argument(connection, "id"), &ref.id)) {
+        return reject(out, 400, "noReport");
+    }
+    cmd_user *u = fresh_requests(c);
+    bool bans = strcmp(argument(connection, "ban"), "on") == 0;
+    bool deletes = strcmp(argument(connection, "delete"), "on") == 0;
+    cmd_review_result result =
+        closes ? cmd_report_review_close(u, &ref, bans, deletes) : cmd_report_review_context(u, &ref, out);
+    return result == CMD_REVIEW_OK ? 200 : reject(out, result == CMD_REVIEW_NO_REPORT ? 404 : 503, errors[result]);
+}
+
+/* ---- HTTP ---- */
+
 /* Handles a request for data and returns the HTTP status code. */
 static unsigned answer(console *c, struct MHD_Connection *connection, const char *path, mesh_buf *out)
 {
     mesh_qid user;
-    const char *key = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "X-Console-Key");
-    if (key == NULL || strlen(key) != strlen(c->key) || sodium_memcmp(key, c->key, strlen(c->key)) != 0) {
+    if (!has_secret(connection, "X-Console-Key", c->key)) {
         mesh_buf_puts(out, "open the URL that `parley console` printed\n");
         return 403;
     }
@@ -145,6 +256,8 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
         put_metrics(c, out);
     } else if (strcmp(path, "/reports") == 0) {
         put_reports(c, out);
+    } else if (strcmp(path, "/report/context") == 0 || strcmp(path, CLOSE_PATH) == 0) {
+        return review(c, connection, strcmp(path, CLOSE_PATH) == 0, out);
     } else if (strcmp(path, "/sessions") != 0 && strcmp(path, "/push") != 0) {
         return 404;
     } else if (!find_user(connection, &user)) {
@@ -157,8 +270,6 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
     }
     return 200;
 }
-
-/* ---- HTTP ---- */
 
 static const page_file *find_file(const char *path)
 {
@@ -180,9 +291,10 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     static const char policy[] = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; "
                                  "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
     const page_file *file = find_file(path);
+    const char *allowed = strcmp(path, CLOSE_PATH) == 0 ? "POST" : "GET";
     unsigned status = 200;
     mesh_buf text = { 0 };
-    if (strcmp(method, "GET") != 0) {
+    if (strcmp(method, allowed) != 0) {
         status = 405;
     } else if (file != NULL) {
         mesh_buf_puts(&text, file->text);
@@ -200,20 +312,26 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     (void)MHD_add_response_header(response, "Referrer-Policy", "no-referrer");
     (void)MHD_add_response_header(response, "Cache-Control", "no-store");
     if (status == 405) {
-        (void)MHD_add_response_header(response, "Allow", "GET");
+        (void)MHD_add_response_header(response, "Allow", allowed);
     }
     enum MHD_Result result = MHD_queue_response(connection, status, response);
     MHD_destroy_response(response);
     return result;
 }
 
-static int serve(console *c, uint16_t port)
+static void generate_secret(char secret[SECRET_SIZE])
 {
     unsigned char bytes[KEY_BYTES];
+    randombytes_buf(bytes, sizeof bytes);
+    sodium_bin2hex(secret, SECRET_SIZE, bytes, sizeof bytes);
+}
+
+static int serve(console *c, uint16_t port)
+{
     struct sockaddr_in here = { .sin_family = AF_INET, .sin_port = htons(port) };
     here.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    randombytes_buf(bytes, sizeof bytes);
-    sodium_bin2hex(c->key, sizeof c->key, bytes, sizeof bytes);
+    generate_secret(c->key);
+    generate_secret(c->code);
     struct MHD_Daemon *daemon =
         MHD_start_daemon(MHD_NO_FLAG, port, NULL, NULL, on_request, c, MHD_OPTION_SOCK_ADDR, (struct sockaddr *)&here,
                          MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS, MHD_OPTION_END);
@@ -224,6 +342,7 @@ static int serve(console *c, uint16_t port)
     const union MHD_DaemonInfo *info = MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_BIND_PORT);
     printf("open  http://127.0.0.1:%u/#%s\n", info != NULL ? info->port : port, c->key);
     fflush(stdout);
+    fprintf(stderr, "code  %s  (the page asks for it when you review a report)\n", c->code);
     while (!mesh_loop_stopping()) {
         (void)MHD_run_wait(daemon, WAIT_MS);
         cmd_operator_sleep(c->op, 0);
@@ -234,10 +353,11 @@ static int serve(console *c, uint16_t port)
 
 int cmd_console_run(int argc, char **argv)
 {
-    const char *dir = "data", *port = "0";
+    const char *dir = "data", *port = "0", *moderate = NULL;
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "port", "PORT", "port to listen on at 127.0.0.1 (default: any free port)", &port },
+        { "moderate", NULL, "allow closing reports, deleting their messages and banning the senders", &moderate },
         { 0 },
     };
     const cmd_args args = {
@@ -255,12 +375,14 @@ int cmd_console_run(int argc, char **argv)
     if (!cmd_args_number("--port", port, 0, UINT16_MAX, &number)) {
         return CMD_EXIT_USAGE;
     }
-    mesh_loop_signals();
-    c.op = cmd_operator_open(dir);
-    if (c.op == NULL) {
+    if (!cmd_cluster_open(&c.requests.cluster, dir)) {
         return 1;
     }
+    c.op = c.requests.cluster.op;
+    c.requests.timeout_ms = REQUEST_MS;
+    c.requests.corr = (uint64_t)mesh_clock_now().wall << 8;
+    c.moderates = moderate != NULL;
     status = serve(&c, (uint16_t)number);
-    cmd_operator_close(&c.op);
+    cmd_cluster_close(&c.requests.cluster);
     return status;
 }

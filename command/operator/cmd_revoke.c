@@ -24,7 +24,7 @@ typedef struct revoke_request {
     mesh_ms retry_at, until;
     bool over;
     bool unknown_user; /* the user is unknown to the server */
-    uint32_t fault;    /* last error other than FAULT_NOT_OWNER */
+    uint32_t fault;    /* last error other than FAULT_NOT_OWNER, if there was one */
 } revoke_request;
 
 static void ask(revoke_request *a, mesh_time now, mesh_out *out)
@@ -73,6 +73,15 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
     return !a->over && now.mono < a->until;
 }
 
+mesh_fault cmd_revoke_request(cmd_operator *op, const Mesh__Revoke *revoke, bool *unknown_user_p)
+{
+    revoke_request a = { .conf = cmd_operator_conf(op), .revoke = revoke, .fault = FAULT_NOT_OWNER };
+    const cmd_operator_task task = { on_message, turn, &a };
+    cmd_operator_run(op, &task);
+    *unknown_user_p = a.unknown_user;
+    return (mesh_fault)a.fault;
+}
+
 int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke)
 {
     mesh_loop_signals();
@@ -80,22 +89,21 @@ int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke)
     if (op == NULL) {
         return 1;
     }
-    revoke_request a = { .conf = cmd_operator_conf(op), .revoke = revoke };
-    const cmd_operator_task task = { on_message, turn, &a };
-    cmd_operator_run(op, &task);
+    bool unknown_user;
+    mesh_fault fault = cmd_revoke_request(op, revoke, &unknown_user);
     cmd_operator_close(&op);
-    if (a.over && a.fault == FAULT_NONE) {
-        if (a.unknown_user) {
+    if (fault == FAULT_NONE) {
+        if (unknown_user) {
             fprintf(stderr, "warning: user %s has never connected; check that the ID is correct\n",
                     mesh_qid_bare(revoke->user));
         }
         return 0;
     }
-    if (a.fault == FAULT_INVALID) {
+    if (fault == FAULT_INVALID) {
         cmd_args_fail("this user has too many individual revocations: revoke all of the user's tokens instead");
     } else {
         cmd_args_fail("the revocation was not confirmed (%s); run the command again",
-                      a.fault == FAULT_NONE ? "no router responded" : mesh_fault_get((mesh_fault)a.fault)->name);
+                      fault == FAULT_NOT_OWNER ? "no router responded" : mesh_fault_get(fault)->name);
     }
     return 1;
 }

@@ -59,7 +59,7 @@ static int erase(cmd_user *u, char *user)
 
 static int run(const char *what, const char *dir, const char *tenant, char *user, const char *to)
 {
-    cmd_user u = { 0 };
+    cmd_user u = { .timeout_ms = CMD_USER_TIMEOUT_MS };
     Mesh__Revoke all = MESH__REVOKE__INIT;
     bool erases = strcmp(what, "erase") == 0;
     all.user = user;

@@ -1,10 +1,11 @@
 /* Lists and resolves reported messages, for `parley reports` and the console. */
 #include "command/operator/reports.h"
 
+#include <inttypes.h>
 #include <string.h>
 
-#include "command/operator/json.h"
 #include "mesh/fault.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/wire.h"
 
 #define TIMEOUT_MS 3000 /* timeout for the leader's response */
@@ -111,18 +112,27 @@ typedef struct report_list {
     bool more;
 } report_list;
 
+json_t *cmd_reports_message(const Mesh__Entry *entry)
+{
+    json_t *files = json_array();
+    for (size_t i = 0; i < entry->n_attachments; i++) {
+        json_array_append_new(files, json_string(entry->attachments[i]->name));
+    }
+    return json_pack("{ss sI so sI ss ss so so sb sb sb}", "chat", entry->chat, "seq", (json_int_t)entry->seq, "id",
+                     json_sprintf("%" PRIu64, entry->id), "ts_ms", (json_int_t)entry->ts_ms, "sender", entry->sender,
+                     "sender_name", entry->sender_name, "body", cmd_json_stringn(entry->body.data, entry->body.len),
+                     "files", files, "deleted", entry->deleted, "encrypted", mesh_content_is_ciphertext(entry),
+                     "edited", entry->edited_ms != 0);
+}
+
 static bool put_item(void *arg, const Mesh__ReportItem *item)
 {
     report_list *list = arg;
-    const Mesh__Entry *entry = item->entry;
     if (json_array_size(list->items) == CMD_REPORTS_JSON_MAX) {
         list->more = true;
         return false;
     }
-    json_t *files = json_array(), *reporters = json_array();
-    for (size_t i = 0; i < entry->n_attachments; i++) {
-        json_array_append_new(files, json_string(entry->attachments[i]->name));
-    }
+    json_t *reporters = json_array();
     for (size_t i = 0; i < item->n_complaints; i++) {
         const Mesh__Complaint *by = item->complaints[i];
         json_t *versions = by->n_versions > 0 ? json_array() : NULL;
@@ -133,15 +143,13 @@ static bool put_item(void *arg, const Mesh__ReportItem *item)
                                                    by->text[0] != '\0' ? by->text : NULL, "ts_ms",
                                                    (json_int_t)by->ts_ms, "versions", versions));
     }
-    json_t *report =
-        json_pack("{ss sI sI ss so so so}", "chat", entry->chat, "seq", (json_int_t)entry->seq, "ts_ms",
-                  (json_int_t)entry->ts_ms, "sender", entry->sender, "body",
-                  cmd_json_stringn(entry->body.data, entry->body.len), "files", files, "reporters", reporters);
+    json_t *report = cmd_reports_message(item->entry);
+    json_object_set_new(report, "reporters", reporters);
     json_array_append_new(list->items, report);
     return true;
 }
 
-void cmd_reports_json(cmd_operator *op, const cmd_view *view, mesh_buf *out)
+json_t *cmd_reports_json(cmd_operator *op, const cmd_view *view)
 {
     report_list list = { .items = json_array() };
     json_t *unavailable = json_array();
@@ -150,6 +158,5 @@ void cmd_reports_json(cmd_operator *op, const cmd_view *view, mesh_buf *out)
             json_array_append_new(unavailable, json_integer(shard));
         }
     }
-    json_t *root = json_pack("{so sb so}", "reports", list.items, "more", list.more, "unavailable", unavailable);
-    cmd_json_put(&root, out);
+    return json_pack("{so sb so}", "reports", list.items, "more", list.more, "unavailable", unavailable);
 }

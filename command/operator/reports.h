@@ -2,9 +2,9 @@
 #ifndef CMD_REPORTS_H
 #define CMD_REPORTS_H
 
+#include "command/operator/json.h"
 #include "command/operator/operator.h"
 #include "command/operator/view.h"
-#include "mesh/buf.h"
 
 #define CMD_REPORTS_JSON_MAX 200 /* maximum number of reports in the output of cmd_reports_json */
 
@@ -23,8 +23,9 @@ cmd_reports_result cmd_reports_list(cmd_operator *op, const cmd_view *view, uint
                                     void *arg);
 cmd_reports_result cmd_reports_resolve(cmd_operator *op, const cmd_view *view, uint32_t shard,
                                        const Mesh__ReportDone *report);
-/* Appends the reports of all shards as a JSON object. `reports` is the list, `more` is true if the list was cut, and
+/* Returns the reports of all shards as a JSON object. `reports` is the list, `more` is true if the list was cut, and
  * `unavailable` lists the shards that could not be read. */
-void cmd_reports_json(cmd_operator *op, const cmd_view *view, mesh_buf *out);
+json_t *cmd_reports_json(cmd_operator *op, const cmd_view *view);
+json_t *cmd_reports_message(const Mesh__Entry *entry); /* the fields that a report has of its message */
 
 #endif

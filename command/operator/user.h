@@ -1,5 +1,4 @@
-/* Shared interface of the `parley user` subcommands, which send requests to shard leaders. Private to cmd_user.c and
- * user_*.c. */
+/* Requests to shard leaders, for the `parley user` subcommands and the console's reports. */
 #ifndef CMD_USER_H
 #define CMD_USER_H
 
@@ -10,7 +9,8 @@
 
 typedef struct cmd_user {
     cmd_cluster cluster;
-    uint64_t corr; /* correlation ID of the last request */
+    mesh_ms timeout_ms; /* how long a request is retried */
+    uint64_t corr;      /* correlation ID of the last request */
 } cmd_user;
 
 /* Response callback. The response is valid only during the call. */
@@ -19,11 +19,15 @@ typedef void cmd_user_callback(void *arg, const Mesh__Msg *answer);
  * Calls `take` once with that response, and returns its error code or FAULT_NONE. On a timeout, prints an error and
  * returns FAULT_UNAVAILABLE. */
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg);
+/* Returns the level that the leader of a user's or chat's shard supports, or 0 if there is no leader. */
+uint64_t cmd_user_leader_level(const cmd_user *u, const char *id);
 
 /* Exports the data of a user, given as a qualified ID. Returns the exit status: 0 on success, 1 on failure. */
 int cmd_user_export(cmd_user *u, const char *user, const char *file);
 
 /* ---- cmd_revoke.c ---- */
+/* Sends a revocation or a ban to the user's router. Returns FAULT_NOT_OWNER if no router responds. */
+mesh_fault cmd_revoke_request(cmd_operator *op, const Mesh__Revoke *revoke, bool *unknown_user_p);
 int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke);
 
 #endif

@@ -61,9 +61,15 @@ static mesh_peer leader_of(const cmd_user *u, const char *id)
     return shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(view, shard)->leader : MESH_NO_PEER;
 }
 
+uint64_t cmd_user_leader_level(const cmd_user *u, const char *id)
+{
+    mesh_peer leader = leader_of(u, id);
+    return leader != MESH_NO_PEER ? cmd_view_node(u->cluster.view, leader)->supported_level : 0;
+}
+
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg)
 {
-    mesh_ms end = mesh_clock_now().mono + CMD_USER_TIMEOUT_MS;
+    mesh_ms end = mesh_clock_now().mono + u->timeout_ms;
     while (mesh_clock_now().mono < end && !mesh_loop_stopping()) {
         shard_request q = { .to = leader_of(u, msg->key), .msg = msg, .take = take, .arg = arg };
         const cmd_operator_task task = { on_message, turn, &q };

@@ -60,7 +60,7 @@ static audit_action action_of(const Mesh__Msg *msg)
     case MESH__MSG__BODY_SLOT_MOVE:
         return (audit_action){ "move-slot", "", msg->slot_move->slot };
     case MESH__MSG__BODY_REVOKE:
-        return (audit_action){ "revoke", msg->revoke->user, 0 };
+        return (audit_action){ msg->revoke->ban != NULL ? "ban" : "revoke", msg->revoke->user, 0 };
     case MESH__MSG__BODY_ERASE:
         return (audit_action){ msg->erase->look ? NULL : "erase", msg->erase->user, 0 };
     case MESH__MSG__BODY_STATE_ASK:
@@ -79,7 +79,10 @@ static audit_action action_of(const Mesh__Msg *msg)
     case MESH__MSG__BODY_USER_CHATS:
         return (audit_action){ "export", msg->user_chats->user, 0 };
     case MESH__MSG__BODY_HISTORY:
-        return (audit_action){ "export", msg->history->chat, 0 };
+        return (audit_action){ msg->history->around != 0 ? "report-context" : "export", msg->history->chat,
+                               msg->history->around };
+    case MESH__MSG__BODY_CHANGE:
+        return (audit_action){ "delete-message", msg->change->chat, msg->change->seq };
     case MESH__MSG__BODY_PUSH_ASK:
         return (audit_action){ msg->push_ask->test ? "push-test" : "push-why", msg->push_ask->user, 0 };
     default:
@@ -107,7 +110,9 @@ void mesh_link_audit_asked(mesh_link_peer *peer, const Mesh__Msg *msg)
         (void)snprintf(on, sizeof on, "%s", d.on);
     }
     last->corr = msg->corr;
-    if (last->action == NULL || strcmp(last->action, d.action) != 0 || strcmp(last->on, on) != 0) {
+    bool repeats = last->action != NULL && strcmp(last->action, d.action) == 0 && strcmp(last->on, on) == 0;
+    /* The console runs for long, and may ban a user again after the first ban was lifted. */
+    if (!repeats || (strcmp(d.action, "ban") == 0 && strcmp(last->result, "done") == 0)) {
         last->action = d.action;
         memcpy(last->on, on, sizeof on);
         write_entry(last, "asked");

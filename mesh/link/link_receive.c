@@ -122,6 +122,7 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
  * - `backup` copies the store's rows, and reports its success.
  * - `archive` copies the rows and the log.
  * - `reports` reads abuse reports.
+ * - `console` also reads names, and deletes reported messages.
  * - `push why` and `push test` query and send notifications.
  * - `hooks` reads the webhook backlog.
  * - `cold` manages cold storage.
@@ -142,7 +143,11 @@ static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
     case MESH__MSG__BODY_PUSH_ASK:
     case MESH__MSG__BODY_HOOKS_READ:
     case MESH__MSG__BODY_COLD_COMMAND:
+    case MESH__MSG__BODY_CARD_ASK:
+    case MESH__MSG__BODY_HEADS:
         return link->node->role == MESH_STORE;
+    case MESH__MSG__BODY_CHANGE:
+        return link->node->role == MESH_STORE && msg->change->op == MESH__CHANGE_OP__CHANGE_DELETE;
     default:
         return false;
     }

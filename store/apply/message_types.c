@@ -255,7 +255,8 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_CHANGE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
         .content = store_validate_content_change, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = change_level, .message_allowance = true, .purpose = store_purpose_change },
+        .body_level = change_level, .message_allowance = true, .purpose = store_purpose_change,
+        .from_operator = true },
     [MESH__MSG__BODY_CHANGE_JUDGED] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
         .content = store_validate_content_change_judged, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
@@ -398,7 +399,8 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_CARDS] = {
         .kind = STORE_KIND_READ, .read = store_account_read_profiles, .validate = store_validate_cards },
     [MESH__MSG__BODY_CARD_ASK] = {
-        .kind = STORE_KIND_READ, .read = store_account_read_profile, .validate = store_validate_card_ask },
+        .kind = STORE_KIND_READ, .read = store_account_read_profile, .validate = store_validate_card_ask,
+        .from_operator = true },
     [MESH__MSG__BODY_CHANNEL_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_channel, .validate = store_validate_channel_read },
     [MESH__MSG__BODY_CONTACTS] = {
@@ -407,7 +409,8 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask },
     [MESH__MSG__BODY_FILE_ASK_SENT] = {
         .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask_sent },
-    [MESH__MSG__BODY_HEADS] = { .kind = STORE_KIND_READ, .read = store_read_heads, .validate = store_validate_heads },
+    [MESH__MSG__BODY_HEADS] = {
+        .kind = STORE_KIND_READ, .read = store_read_heads, .validate = store_validate_heads, .from_operator = true },
     [MESH__MSG__BODY_CHAT_EVENT] = {
         .kind = STORE_KIND_READ, .read = store_read_chat_event, .validate = store_validate_chat_event },
     [MESH__MSG__BODY_HISTORY] = {

@@ -2,21 +2,17 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
-import { Cluster, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { Cluster, sleep, until } from '../lib/cluster.mjs';
+import { startConsole } from '../lib/console.mjs';
 
-let cluster, child, origin, key;
+let cluster, stop, origin, key;
 
 before(async () => {
   cluster = await Cluster.up({ edges: 2, routers: 2 });
-  child = run(parley, ['console', '--data', cluster.data], { stdio: ['ignore', 'pipe', 'inherit'] });
-  let output = '';
-  child.stdout.on('data', (text) => (output += text));
-  await until('the console prints its URL', () => output.includes('\n'));
-  [, origin, key] = output.match(/^open {2}(http:\/\/127\.0\.0\.1:\d+)\/#([0-9a-f]{32})\n$/);
+  ({ origin, key, stop } = await startConsole(cluster.data));
 });
 after(async () => {
-  child.kill();
-  await child.ended;
+  await stop();
   await cluster.stop();
 });
 

@@ -14,13 +14,14 @@ import {
   verdictOf,
 } from '../../web/console/figures.js';
 import { run, tempDir } from '../lib/cluster.mjs';
+import { startConsole } from '../lib/console.mjs';
 import { findings } from './axe.mjs';
-import { browser, call, data, hang, parley, token, until } from './lib.mjs';
+import { browser, call, data, hang, parley, token } from './lib.mjs';
 
 const MARKUP = '<img src=x onerror=alert(1)> "quoted" \\ مرحبا\nsecond line';
-let child, url, page;
+let server, url, page;
 
-after(() => child?.kill());
+after(() => server?.stop());
 
 async function report(body, reason) {
   const { chat, seq } = await call(token('ann'), 'send', { to: 'bob', body, client_msg_id: randomUUID() });
@@ -104,11 +105,8 @@ test('the state of the archive is the worst that a leader reports', () => {
 });
 
 test('the console shows a verdict, chart scales, versions and disk use', async () => {
-  child = run(parley, ['console', '--data', data], { stdio: ['ignore', 'pipe', 'inherit'] });
-  let output = '';
-  child.stdout.on('data', (text) => (output += text));
-  await until('the console prints its URL', () => output.includes('\n'));
-  [url] = output.match(/http\S+/);
+  server = await startConsole(data);
+  ({ url } = server);
   page = await open(url);
   await shows(page, '#verdict', 'Healthy');
   await shows(page, '#backup', 'No complete backup is recorded.');
@@ -147,8 +145,8 @@ test('reported messages are listed as text, newest first', async () => {
   await shows(page, '#reports-state', 'Open reports: 2.');
   const [newest, long] = await page.locator('#reports > li').all();
   assert.equal(await newest.locator('blockquote').textContent(), MARKUP);
-  assert.equal(await newest.locator('code').textContent(), id);
-  assert.match(await newest.textContent(), /^default\/ann.*Reported by default\/bob: <b>rude<\/b>/s);
+  assert.equal(await newest.locator('code').first().textContent(), id);
+  assert.match(await newest.textContent(), /^Direct chat.*default\/ann.*Reported by default\/bob: <b>rude<\/b>/s);
   assert.doesNotMatch(await long.innerText(), /The end/);
   await long.locator('summary').press('Enter');
   assert.match(await long.innerText(), /The end/);
@@ -162,6 +160,87 @@ test('a report shows the version that was reported after an edit', async () => {
   await page.press('#refresh', 'Enter');
   await shows(page, '#reports', 'harmless');
   assert.deepEqual(await page.locator('#reports > li:first-child blockquote').allTextContents(), ['harmless', MARKUP]);
+});
+
+async function unlock(on, code) {
+  await on.fill('#code', code);
+  await on.press('#code', 'Enter');
+}
+
+test('without --moderate, a review shows the conversation and no action', async () => {
+  await page.locator('#reports button').first().click();
+  await unlock(page, server.code);
+  await shows(page, '#context', 'Buy now!');
+  await shows(page, '#read-only', /--moderate, or run parley reports default\/d:\w+ \d+ --done/);
+  assert.ok(await page.locator('#decision').isHidden());
+  await page.keyboard.press('Escape');
+});
+
+test('with --moderate and the code, a report is closed, its message deleted and its sender banned', async (t) => {
+  const [eve, dan] = [token('eve', '<i>Eve</i>'), token('dan', 'Dan Okafor')];
+  const send = (by, type, fields) => call(by, type, { client_msg_id: randomUUID(), ...fields });
+  await call(dan, 'profile', { name: 'Dan Okafor' });
+  const { chat } = await send(dan, 'chat.create', { name: '<u>Hiking</u>', members: ['eve'] });
+  await send(dan, 'send', { chat, body: 'Who is coming on Saturday?' });
+  await send(dan, 'message.delete', await send(dan, 'send', { chat, body: 'Oops' }).then(({ seq }) => ({ chat, seq })));
+  const { seq } = await send(eve, 'send', { chat, body: MARKUP });
+  await send(dan, 'send', { chat, body: 'Please stop.' });
+  await call(dan, 'report', { chat, seq, reason: 'spam' });
+  const moderator = await startConsole(data, '--moderate');
+  t.after(moderator.stop);
+
+  const desk = await open(moderator.url);
+  const item = desk.locator('#reports > li', { hasText: '<u>Hiking</u>' });
+  assert.match(await item.textContent(), /<i>Eve<\/i> default\/eve.*Reported by Dan Okafor default\/dan: spam/s);
+  await item.getByRole('button', { name: 'Review' }).click();
+  await unlock(desk, moderator.key);
+  await shows(desk, '#context-state', 'This is not the code.');
+  assert.ok(await desk.locator('#decision').isHidden());
+  assert.deepEqual(await findings(desk), []);
+  await desk.screenshot({ path: 'build/screens/console-review-locked.png' });
+  await unlock(desk, `code  ${moderator.code}`);
+  await shows(desk, '#context', 'Deleted message');
+  const bodies = await desk.locator('#context blockquote').allTextContents();
+  assert.deepEqual(bodies, ['Who is coming on Saturday?', MARKUP, 'Please stop.']);
+  await desk.getByLabel('Delete the message').check();
+  await desk.getByLabel('Permanently ban <i>Eve</i>').check();
+  for (const [width, colorScheme] of [
+    [360, 'light'],
+    [360, 'dark'],
+    [1200, 'dark'],
+    [1200, 'light'],
+  ]) {
+    await desk.setViewportSize({ width, height: 800 });
+    await desk.emulateMedia({ colorScheme });
+    assert.ok(await desk.$eval('#review', (dialog) => dialog.scrollWidth <= dialog.clientWidth));
+    assert.deepEqual(await findings(desk), []);
+    await desk.screenshot({ path: `build/screens/console-review-${width}-${colorScheme}.png` });
+  }
+
+  await desk.getByRole('button', { name: 'Close report' }).click();
+  await shows(desk, '#reports-state', 'The report is closed. The message is deleted. The sender is banned.');
+  assert.equal(await item.count(), 0);
+  assert.ok((await call(dan, 'history', { chat })).messages.find((message) => message.seq === seq).deleted);
+  await desk.locator('#reports button').first().click(); // needs no code, and inherits no choice
+  await shows(desk, '#context', 'Buy now!');
+  assert.equal(await desk.locator('#decision :checked').count(), 0);
+  assert.deepEqual(desk.problems, []);
+  await desk.close();
+});
+
+test("an encrypted message shows the reporter's unverified text instead of ciphertext", async () => {
+  const sealed = await open('about:blank');
+  await sealed.route('**/reports', async (route) => {
+    const json = await (await route.fetch()).json();
+    const reporters = [{ user: 'default/bob', reason: '', ts_ms: 1, text: 'an insult', versions: ['s.cipher2'] }];
+    await route.fulfill({
+      json: { ...json, reports: [{ ...json.reports[0], encrypted: true, body: 's.cipher', reporters }] },
+    });
+  });
+  await sealed.goto(url);
+  await shows(sealed, '#reports', /Encrypted message.*cannot verify:an insult/);
+  assert.doesNotMatch(await sealed.textContent('#reports'), /cipher/);
+  await sealed.close();
 });
 
 test('the user lookup shows its result, or what is wrong with the ID', async () => {
@@ -207,7 +286,7 @@ test('the verdict is Down while the server does not respond, and Unknown once th
   } finally {
     hang(false);
   }
-  child.kill();
+  await server.stop();
   await shows(page, '#unreachable', 'Cannot reach parley console');
   assert.equal(await page.title(), 'Unknown – parley console');
   assert.deepEqual(page.problems, []);

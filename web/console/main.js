@@ -2,24 +2,12 @@
 import { showCharts } from './charts.js';
 import { $, element, setText, update } from './dom.js';
 import { archiveOf, backupOf, buildOf, parseMetrics, verdictOf } from './figures.js';
-import { showNodes, showReports, showSessions, showShards } from './tables.js';
+import { loadReports } from './review.js';
+import { explain, Rejection, request } from './server.js';
+import { showNodes, showSessions, showShards } from './tables.js';
 import { formatDuration, formatNumber, formatTime, language, t } from './texts.js';
 
 const POLL_MS = 2000;
-const TIMEOUT_MS = 20_000;
-
-/** An error whose message is meant for the operator. */
-class Rejection extends Error {}
-
-/** @param {string} path */
-async function get(path) {
-  const headers = { 'X-Console-Key': location.hash.slice(1) };
-  const response = await fetch(path, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
-  if (response.status === 403) throw new Rejection(t.wrongKey);
-  if (response.status === 400) throw new Rejection(t.invalidUser);
-  if (!response.ok) throw new Error(`${path}: HTTP ${response.status}`);
-  return response.text();
-}
 
 /** @param {'healthy' | 'degraded' | 'down' | 'unknown'} verdict */
 function showVerdict(verdict) {
@@ -67,28 +55,10 @@ function showBackup(metrics, isArchived) {
 
 let hasAskedForReports = false;
 
-/** Loads the reported messages. They are not polled, because the audit log records each read. */
-async function loadReports() {
-  hasAskedForReports = true;
-  try {
-    const { reports, more, unavailable } = JSON.parse(await get('/reports'));
-    showReports(reports);
-    $('reports-help').hidden = reports.length === 0;
-    const count = formatNumber(reports.length);
-    let state = reports.length > 0 ? t.reportCount(count) : t.noReports;
-    if (more) state = t.moreReports(count);
-    const missing = /** @type {number[]} */ (unavailable).map((shard) => `${t.shard} ${shard}`);
-    if (missing.length > 0) state = t.missingShards(missing.join(', '));
-    setText($('reports-state'), state);
-  } catch (error) {
-    setText($('reports-state'), error instanceof Rejection ? error.message : t.failed);
-  }
-}
-
 async function poll() {
   try {
-    const cluster = JSON.parse(await get('/cluster'));
-    const metrics = parseMetrics(await get('/metrics'));
+    const cluster = JSON.parse(await request('/cluster'));
+    const metrics = parseMetrics(await request('/metrics'));
     showHealth(cluster);
     const archive = archiveOf(cluster, metrics);
     showArchive(archive);
@@ -97,6 +67,7 @@ async function poll() {
     showNodes(cluster, metrics);
     showShards(cluster);
     if (!hasAskedForReports) await loadReports();
+    hasAskedForReports = true;
   } catch (error) {
     showVerdict('unknown');
     setText($('unreachable'), error instanceof Rejection ? error.message : t.stopped);
@@ -114,8 +85,8 @@ async function lookUp(user) {
   $('push-box').hidden = true;
   setText($('lookup-state'), t.loading);
   try {
-    const sessions = JSON.parse(await get(`/sessions${query}`)).flat();
-    const push = await get(`/push${query}`);
+    const sessions = JSON.parse(await request(`/sessions${query}`)).flat();
+    const push = await request(`/push${query}`);
     if (lookup !== lookups) return;
     showSessions(sessions);
     setText($('push'), push);
@@ -123,7 +94,7 @@ async function lookUp(user) {
     $('sessions-box').hidden = sessions.length === 0;
     $('push-box').hidden = false;
   } catch (error) {
-    if (lookup === lookups) setText($('lookup-state'), error instanceof Rejection ? error.message : t.failed);
+    if (lookup === lookups) setText($('lookup-state'), explain(error));
   }
 }
 
@@ -132,10 +103,6 @@ document.documentElement.dir = language === 'ar' ? 'rtl' : 'ltr';
 for (const node of document.querySelectorAll('[data-text]')) {
   node.textContent = String(t[/** @type {keyof typeof t} */ (node.getAttribute('data-text'))]);
 }
-$('refresh').addEventListener('click', () => {
-  setText($('reports-state'), t.loading);
-  loadReports();
-});
 $('lookup').addEventListener('submit', (event) => {
   event.preventDefault();
   lookUp(/** @type {HTMLInputElement} */ ($('user')).value.trim());

@@ -1,7 +1,7 @@
-// The lists of nodes, shards, sessions and reported messages.
+// The lists of nodes, shards and sessions.
 import { $, element, update } from './dom.js';
 import { buildOf, sumByNode } from './figures.js';
-import { formatBytes, formatDuration, formatNumber, formatTime, t } from './texts.js';
+import { formatBytes, formatDuration, formatNumber, t } from './texts.js';
 
 /**
  * @typedef {import('./dom.js').Child} Child
@@ -9,12 +9,7 @@ import { formatBytes, formatDuration, formatNumber, formatTime, t } from './text
  * @typedef {(name: string) => number} NodeMetric Returns a metric of one node, or NaN if the node lacks it.
  * @typedef {{ device: string, edge: string, router: string, state: string, activity: string, seconds: number,
  *   waiting: number }} Session
- * @typedef {{ user: string, reason: string, text?: string, versions?: string[], ts_ms: number }} Reporter
- * @typedef {{ chat: string, seq: number, ts_ms: number, sender: string, body: string, files: string[],
- *   reporters: Reporter[] }} Report
  */
-
-const EXCERPT = 400; // characters of a reported message that are shown before it is expanded
 
 /** @param {Child[]} children */
 const bad = (...children) => element('span', { class: 'console-bad' }, ...children);
@@ -129,52 +124,4 @@ export function showSessions(sessions) {
       `${s.waiting}`,
     ]),
   );
-}
-
-/** @param {string} body */
-function quoteOf(body) {
-  /** @param {string} text */
-  const quote = (text) => element('blockquote', { dir: 'auto' }, text);
-  if (body.length <= EXCERPT) return body ? [quote(body)] : [];
-  const excerpt = body.slice(0, EXCERPT).replace(/[\ud800-\udbff]$/, '');
-  return [quote(`${excerpt}…`), element('details', {}, element('summary', {}, t.wholeMessage), quote(body))];
-}
-
-/**
- * Shows the reports, the most recently reported message first.
- * @param {Report[]} reports
- */
-export function showReports(reports) {
-  /** @param {Report} report */
-  const reportedAt = ({ reporters }) => Math.max(0, ...reporters.map((reporter) => reporter.ts_ms));
-  /** @param {Child[]} children */
-  const note = (...children) => element('span', { class: 'console-note' }, ' · ', ...children);
-  /** @param {Report} report */
-  const itemOf = ({ chat, seq, ts_ms, sender, body, files, reporters }) =>
-    element(
-      'li',
-      {},
-      element(
-        'p',
-        {},
-        element('b', {}, isolated(sender)),
-        note(isolated(formatTime(ts_ms))),
-        note(element('code', { dir: 'ltr' }, `${chat} ${seq}`)),
-      ),
-      ...quoteOf(body),
-      ...files.map((name) => element('p', {}, `${t.file}: `, isolated(name))),
-      ...reporters.flatMap(({ user, reason, text, versions = [], ts_ms }) => [
-        element(
-          'p',
-          {},
-          `${t.reportedBy} `,
-          isolated(user),
-          ...(reason ? [': ', isolated(reason)] : []),
-          ...(text ? [' ', element('q', {}, isolated(text))] : []),
-          note(isolated(formatTime(ts_ms))),
-        ),
-        ...versions.flatMap(quoteOf),
-      ]),
-    );
-  update($('reports'), [...reports].sort((a, b) => reportedAt(b) - reportedAt(a)).map(itemOf));
 }

@@ -286,6 +286,26 @@ TEST(operator_may_send_only_operator_requests)
     stop(&router);
 }
 
+TEST(operator_may_delete_a_message_but_not_edit_it)
+{
+    static node ops, store;
+    start(&store, conf, STORE1, 900);
+    start(&ops, conf, OPS, 300);
+    link_dial(&ops, STORE1);
+    TURN_UNTIL(&ops, &store, ops.ups == 1 && store.ups == 1);
+    Mesh__Change change = MESH__CHANGE__INIT;
+    MESH_MSG(msg, CHANGE, change, &change);
+    change.op = MESH__CHANGE_OP__CHANGE_EDIT;
+    mesh_out_put(ops.out, STORE1, &msg);
+    change.op = MESH__CHANGE_OP__CHANGE_DELETE;
+    mesh_out_put(ops.out, STORE1, &msg);
+    TURN_UNTIL(&ops, &store, store.got > 0);
+    assert_int_equal(store.got, 1);
+    assert_int_equal(stat_of(store.link, "parley_link_denied_total{"), 1);
+    stop(&ops);
+    stop(&store);
+}
+
 /* Only an operator may send commands, except that a router may relay them to an edge. */
 TEST(command_from_an_edge_is_denied)
 {

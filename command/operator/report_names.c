@@ -1,0 +1,78 @@
+/* Adds the current names of users and chats to a list of reports. */
+#include "command/operator/report_names.h"
+
+#include "command/operator/report_review.h"
+#include "mesh/id.h"
+#include "mesh/wire.h"
+
+typedef struct lookup {
+    cmd_user *u;
+    mesh_ms until;
+    json_t *users, *chats; /* the names found so far, by ID; "" for none */
+} lookup;
+
+typedef void name_reader(cmd_user *u, char *id, json_t *name);
+
+static void on_name(void *name, const Mesh__Msg *answer)
+{
+    if (answer->body_case == MESH__MSG__BODY_CARD) {
+        json_string_set(name, answer->card->name);
+    } else if (answer->body_case == MESH__MSG__BODY_CHAT_LIST && answer->chat_list->n_chats == 1) {
+        json_string_set(name, answer->chat_list->chats[0]->name);
+    }
+}
+
+static void read_user(cmd_user *u, char *id, json_t *name)
+{
+    Mesh__CardAsk ask = MESH__CARD_ASK__INIT;
+    MESH_MSG(msg, CARD_ASK, card_ask, &ask);
+    msg.key = ask.user = id;
+    (void)cmd_user_request(u, &msg, on_name, name);
+}
+
+static void read_chat(cmd_user *u, char *id, json_t *name)
+{
+    if (mesh_id_is_direct(id)) {
+        return;
+    }
+    cmd_report_admin admin = { 0 };
+    Mesh__HeadAsk chat = MESH__HEAD_ASK__INIT, *chats = &chat;
+    Mesh__Heads heads = MESH__HEADS__INIT;
+    MESH_MSG(msg, HEADS, heads, &heads);
+    chat.chat = id;
+    heads.user = cmd_report_review_as_admin(&admin, id, &msg);
+    heads.chats = &chats;
+    heads.n_chats = 1;
+    heads.readable_only = true;
+    (void)cmd_user_request(u, &msg, on_name, name);
+}
+
+/* Sets item[to] to the name for the ID in item[from]. */
+static void add(const lookup *l, json_t *known, name_reader *read, json_t *item, const char *from, const char *to)
+{
+    const char *id = json_string_value(json_object_get(item, from));
+    json_t *name = json_object_get(known, id);
+    if (name == NULL && mesh_clock_now().mono < l->until && cmd_user_leader_level(l->u, id) >= CMD_REPORT_LEVEL) {
+        name = json_string("");
+        json_object_set_new(known, id, name);
+        read(l->u, (char *)(uintptr_t)id, name);
+    }
+    if (json_string_length(name) > 0) {
+        json_object_set(item, to, name);
+    }
+}
+
+void cmd_report_names_add(cmd_user *u, json_t *reports)
+{
+    const lookup l = { u, mesh_clock_now().mono + CMD_REPORT_NAMES_MS, json_object(), json_object() };
+    for (size_t i = 0; i < json_array_size(reports); i++) {
+        json_t *report = json_array_get(reports, i), *reporters = json_object_get(report, "reporters");
+        add(&l, l.users, read_user, report, "sender", "sender_name");
+        add(&l, l.chats, read_chat, report, "chat", "chat_name");
+        for (size_t j = 0; j < json_array_size(reporters); j++) {
+            add(&l, l.users, read_user, json_array_get(reporters, j), "user", "name");
+        }
+    }
+    json_decref(l.users);
+    json_decref(l.chats);
+}

@@ -1,0 +1,46 @@
+/* Reads the conversation around a reported message, and acts on its report, for the console. Both need an open report,
+ * so the console cannot read or change anything else. */
+#ifndef CMD_REPORT_REVIEW_H
+#define CMD_REPORT_REVIEW_H
+
+#include "command/operator/user.h"
+#include "mesh/buf.h"
+#include "mesh/id.h"
+#include "mesh/version.h"
+
+#define CMD_REPORT_CONTEXT 5 /* messages on each side of the reported one */
+/* A store of a lower level drops an operator's requests for names and deletions. */
+#define CMD_REPORT_LEVEL STORE_GROUP_LEVEL_V1_2
+
+/* The ID tells the message from another that has the same seq after a restore. */
+typedef struct cmd_report_ref {
+    char *chat;
+    uint64_t seq, id;
+} cmd_report_ref;
+
+typedef enum cmd_review_result {
+    CMD_REVIEW_OK,
+    CMD_REVIEW_NO_REPORT,
+    CMD_REVIEW_UNAVAILABLE,
+    CMD_REVIEW_OLD_STORE,
+    CMD_REVIEW_NOT_BANNED,
+    CMD_REVIEW_NOT_DELETED,
+    CMD_REVIEW_NOT_CLOSED
+} cmd_review_result;
+
+/* Appends a JSON object. Its `messages` are the reported message and its neighbors in their current state. The list is
+ * empty if the message has expired, or its chat was deleted. */
+cmd_review_result cmd_report_review_context(cmd_user *u, const cmd_report_ref *ref, mesh_buf *out);
+/* Bans the sender, deletes the message and closes the report, in this order, and stops at the first failure. Each step
+ * can be repeated. */
+cmd_review_result cmd_report_review_close(cmd_user *u, const cmd_report_ref *ref, bool bans, bool deletes);
+
+typedef struct cmd_report_admin {
+    mesh_qid user;
+    Mesh__ApiKey key;
+} cmd_report_admin;
+/* Addresses msg to the chat, with admin access (store/apply/model/admin.h). Returns the user that its body must name.
+ * `admin` provides the memory. */
+char *cmd_report_review_as_admin(cmd_report_admin *admin, char *chat, Mesh__Msg *msg);
+
+#endif

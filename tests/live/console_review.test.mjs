@@ -1,0 +1,178 @@
+// Tests the review of reports in `parley console`, on two shards with two tenants.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { callApi } from '../lib/api.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { command } from '../lib/cold.mjs';
+import { startConsole } from '../lib/console.mjs';
+import { Backend } from '../lib/user_export.mjs';
+
+const BOTH = { delete: 'on', ban: 'on' };
+let cluster, moderator, shop;
+
+before(async () => {
+  cluster = await Cluster.make({ edges: 1, routers: 2, shards: 2 });
+  const conf = join(cluster.data, 'cluster.conf');
+  const text = readFileSync(conf, 'utf8').replace(/^ {4}tenants = .*/m, '    tenants = "default shop"');
+  writeFileSync(conf, `${text}\ntenant\n    shop\n        encrypt_chats = anyone\n`);
+  for (const name of cluster.names()) cluster.start(name);
+  await cluster.wait();
+  shop = await Backend.create(cluster, 'shop');
+  moderator = await startConsole(cluster.data, '--moderate');
+});
+after(async () => {
+  await moderator?.stop();
+  await cluster?.stop();
+});
+
+async function call(user, type, fields, tenant = 'shop') {
+  const token = cluster.token(user, { tenant });
+  const { status, text, frame } = await callApi(cluster, token, type, { client_msg_id: randomUUID(), ...fields });
+  assert.equal(status, 200, text);
+  return frame;
+}
+
+/** Sends a message, which bob reports. Returns the console's report. */
+async function reported(sender, message) {
+  const { chat, seq } = await call(sender, 'send', { body: 'rude', ...message });
+  await call('bob', 'report', { chat, seq });
+  return (await moderator.reports()).find((report) => report.chat === `shop/${chat}` && report.seq === seq);
+}
+const group = async (owner, fields) => (await call(owner, 'chat.create', { members: ['bob'], ...fields })).chat;
+const isOpen = async ({ id }) => (await moderator.reports()).some((report) => report.id === id);
+const banned = async () => ((await shop.call('user.bans')).bans ?? []).map(({ user }) => user);
+function audited(action, on) {
+  const logs = cluster.names().map((name) => cluster.log(name));
+  return logs.join('').split(` action=${action} on=${on} result=done`).length - 1;
+}
+
+test('a report has current names, and five messages on each side in their current state', async () => {
+  for (const [user, name] of Object.entries({ ann: 'Ann', bob: 'Bob' })) await shop.call('user.set', { user, name });
+  const chat = await group('ann', { name: 'Hiking' });
+  const seqs = [];
+  for (let i = 0; i < 14; i++) seqs.push((await call(i % 2 ? 'bob' : 'ann', 'send', { chat, body: `m${i}` })).seq);
+  await call('bob', 'report', { chat, seq: seqs[6] });
+  await call('ann', 'message.edit', { chat, seq: seqs[6], body: 'new' });
+  await call('bob', 'message.delete', { chat, seq: seqs[5] });
+  await shop.call('user.set', { user: 'ann', name: 'Ann Lee' });
+
+  const [report] = await moderator.reports();
+  const { sender_name, chat_name, reporters, body } = report;
+  assert.deepEqual([sender_name, chat_name, reporters[0].name, body], ['Ann Lee', 'Hiking', 'Bob', 'm6']);
+  const messages = await moderator.context(report);
+  assert.equal(messages.map((message) => message.body).join(), 'm1,m2,m3,m4,,new,m7,m8,m9,m10,m11');
+  assert.deepEqual([messages[0].sender_name, messages[4].deleted, messages[5].edited], ['Bob', true, true]);
+  assert.equal(audited('report-context', `${report.chat}#${report.seq}`), 1);
+
+  assert.equal(await moderator.close(report), '200');
+  assert.deepEqual([await moderator.reports(), await banned()], [[], []]);
+  assert.ok((await call('bob', 'history', { chat })).messages.some((message) => message.body === 'new'));
+  assert.equal(await moderator.close(report, BOTH), '404 noReport');
+});
+
+test('deletions and bans reach every shard, stay in their tenant, and are audited', async () => {
+  for (let i = 0; !['store1', 'store2'].every((name) => cluster.log(name).includes('delete-message')); i++) {
+    assert.ok(i < 40, 'the chats are all on one shard');
+    const user = `spammer${i}`;
+    const report = await reported(user, { to: 'bob' });
+    assert.equal(await moderator.close(report, BOTH), '200');
+    const { messages } = await call('bob', 'history', { chat: report.chat.slice('shop/'.length) });
+    assert.equal(messages.find(({ seq }) => seq === report.seq).deleted, true);
+    assert.ok((await banned()).includes(user));
+    await call(user, 'send', { to: 'bob', body: 'from another tenant' }, 'default');
+    const on = `${report.chat}#${report.seq}`;
+    assert.deepEqual(
+      [audited('delete-message', on), audited('report-done', on), audited('ban', `shop/${user}`)],
+      [1, 1, 1],
+    );
+  }
+});
+
+test('a second ban of one user is audited too', async () => {
+  const reports = [await reported('eve', { to: 'bob' }), await reported('eve', { to: 'bob' })];
+  for (const report of reports) {
+    assert.equal(await moderator.close(report, { ban: 'on' }), '200');
+    await shop.call('user.ban', { user: 'eve', off: true });
+  }
+  assert.equal(audited('ban', 'shop/eve'), 2);
+});
+
+test('an encrypted message is marked, and can be deleted', async () => {
+  const chat = await group('lea', { name: 'Secret', encrypted: true });
+  const { seq } = await until('the epoch has settled', async () => {
+    const { epoch } = await call('lea', 'keys.query', { chat });
+    const sealed = { chat, epoch, content_type: 'application/vnd.parley.encrypted', body: 's.cipher' };
+    return call('lea', 'send', sealed).catch((error) => assert.match(error.message, /stale_keys/));
+  });
+  await call('bob', 'report', { chat, seq, text: 'an insult' });
+  const report = (await moderator.reports()).find((one) => one.chat === `shop/${chat}`);
+  assert.deepEqual([report.encrypted, report.reporters[0].text], [true, 'an insult']);
+  assert.equal((await moderator.context(report))[0].encrypted, true);
+  assert.equal(await moderator.close(report, { delete: 'on' }), '200');
+});
+
+test('a report can be closed after its sender was erased or its chat was deleted', async () => {
+  const erased = await reported('gone', { to: 'bob' });
+  await command(cluster, 'user', 'erase', '--user', 'gone', '--tenant', 'shop');
+  const [{ deleted, body }] = await moderator.context(erased);
+  assert.deepEqual([deleted, body], [true, '']);
+
+  const chat = await group('max', { name: 'Brief' });
+  const orphan = await reported('max', { chat });
+  await shop.call('chat.delete', { chat });
+  assert.deepEqual(await moderator.context(orphan), []);
+  for (const report of [erased, orphan]) {
+    assert.equal(await moderator.close(report, { delete: 'on' }), '200');
+    assert.equal(await isOpen(report), false);
+  }
+});
+
+test('a report stays open if its entry cannot be deleted', async () => {
+  const chat = await group('ida', { name: 'A rude name' });
+  await call('bob', 'report', { chat, seq: 1 });
+  const report = (await moderator.reports()).find((one) => one.chat === `shop/${chat}`);
+  assert.equal(await moderator.close(report, { delete: 'on' }), '503 notDeleted');
+  assert.equal(await moderator.close(report), '200');
+});
+
+test('a review needs the key, the code and the own origin, and an action also needs --moderate', async (t) => {
+  const report = await reported('tom', { to: 'bob' });
+  // Unlike fetch(), this can set the Host header.
+  async function statusOf(method, route, changes, target = report) {
+    const headers = Object.entries({ ...moderator.headers, ...changes }).filter(([, value]) => value);
+    const url = moderator.origin + moderator.pathOf(route, target, BOTH);
+    const [response] = await once(request(url, { method, headers: Object.fromEntries(headers) }).end(), 'response');
+    return response.resume().statusCode;
+  }
+  for (const [method, route] of [
+    ['GET', 'context'],
+    ['POST', 'close'],
+  ]) {
+    for (const changes of [
+      { 'X-Console-Key': '' },
+      { 'X-Console-Code': '' },
+      { 'X-Console-Code': moderator.key },
+      { Origin: 'http://127.0.0.1:1' },
+      { Origin: 'null' },
+      { Host: 'localhost.example', Origin: 'http://localhost.example' },
+    ])
+      assert.equal(await statusOf(method, route, changes), 403, JSON.stringify(changes));
+    assert.equal(await statusOf(method, route, {}, { ...report, id: '1' }), 404);
+    assert.equal(await statusOf(method, route, {}, { ...report, seq: '-1' }), 400);
+    assert.equal(await statusOf(method, route, {}, { ...report, chat: 'no tenant' }), 400);
+  }
+  for (const method of ['GET', 'OPTIONS']) assert.equal(await statusOf(method, 'close'), 405);
+  assert.equal(await statusOf('GET', 'context', { Host: 'localhost:9', Origin: 'http://localhost:9' }), 200);
+  assert.match((await fetch(moderator.origin)).headers.get('Content-Security-Policy'), /frame-ancestors 'none'/);
+
+  const reader = await startConsole(cluster.data);
+  t.after(reader.stop);
+  assert.equal(await reader.close(report, BOTH), '403 readOnly');
+  assert.equal((await reader.context(report))[0].deleted, false);
+  assert.ok(!(await banned()).includes('tom'));
+});

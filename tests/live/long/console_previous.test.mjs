@@ -1,0 +1,27 @@
+// Tests the review of reports in `parley console` while the cluster still runs release 1.1.0.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { callApi } from '../../lib/api.mjs';
+import { Cluster } from '../../lib/cluster.mjs';
+import { startConsole } from '../../lib/console.mjs';
+import { version } from '../../lib/versions.mjs';
+
+const { binary, skip } = version('previous');
+
+test('on the previous release, the console shows the conversation and bans, but does not delete', {
+  skip,
+}, async (t) => {
+  const cluster = await Cluster.up({ edges: 1, routers: 1, binary });
+  t.after(() => cluster.stop());
+  const moderator = await startConsole(cluster.data, '--moderate');
+  t.after(moderator.stop);
+  const call = async (user, type, fields) => (await callApi(cluster, cluster.token(user), type, fields)).frame;
+  const { chat, seq } = await call('eve', 'send', { to: 'bob', body: 'rude', client_msg_id: '1' });
+  await call('bob', 'report', { chat, seq });
+
+  const [report] = await moderator.reports();
+  assert.equal(await moderator.close(report, { delete: 'on' }), '503 oldStore');
+  assert.equal((await moderator.context(report))[0].body, 'rude');
+  assert.equal(await moderator.close(report, { ban: 'on' }), '200');
+  assert.deepEqual(await moderator.reports(), []);
+});

@@ -1,0 +1,78 @@
+// Renders reports and the messages around them.
+import { element } from './dom.js';
+import { formatTime, t } from './texts.js';
+
+/**
+ * @typedef {import('./dom.js').Child} Child
+ * @typedef {{ user: string, name?: string, reason: string, text?: string, versions?: string[], ts_ms: number }} Reporter
+ * @typedef {{ chat: string, seq: number, id: string, ts_ms: number, sender: string, sender_name: string, body: string,
+ *   files: string[], deleted: boolean, encrypted: boolean, edited: boolean }} Message
+ * @typedef {Message & { chat_name?: string, reporters: Reporter[] }} Report
+ */
+
+const EXCERPT = 300; // characters of a message that are shown before it is expanded
+
+/** @param {string} text */
+const isolated = (text) => element('bdi', {}, text);
+/** @param {Child[]} children */
+const note = (...children) => element('span', { class: 'console-note' }, ' · ', ...children);
+
+/**
+ * The ID is always shown, because users choose their names.
+ * @param {string} id
+ * @param {string} [name]
+ */
+export const userOf = (id, name) =>
+  name
+    ? [element('b', {}, isolated(name)), ' ', element('code', { dir: 'ltr' }, id)]
+    : [element('b', {}, isolated(id))];
+
+/** @param {string} body */
+function quoteOf(body) {
+  /** @param {string} text */
+  const quote = (text) => element('blockquote', { dir: 'auto' }, text);
+  if (body.length <= EXCERPT) return body ? [quote(body)] : [];
+  const excerpt = body.slice(0, EXCERPT).replace(/[\ud800-\udbff]$/, '');
+  return [quote(`${excerpt}…`), element('details', {}, element('summary', {}, t.wholeMessage), quote(body))];
+}
+
+/** @param {Message} message */
+function contentOf({ body, files, deleted, encrypted }) {
+  if (deleted || encrypted) return [element('p', { class: 'console-absent' }, deleted ? t.deleted : t.encrypted)];
+  return [...quoteOf(body), ...files.map((name) => element('p', {}, `${t.file}: `, isolated(name)))];
+}
+
+/**
+ * @param {Message} message
+ * @param {string[]} notes
+ */
+export function messageOf(message, ...notes) {
+  const { sender, sender_name, ts_ms, edited, deleted } = message;
+  const all = [formatTime(ts_ms), ...(edited && !deleted ? [t.edited] : []), ...notes];
+  return [
+    element('p', {}, ...userOf(sender, sender_name), ...all.map((text) => note(isolated(text)))),
+    ...contentOf(message),
+  ];
+}
+
+/** @param {Report} report */
+export function reportOf(report) {
+  const { chat, chat_name, seq, encrypted, reporters } = report;
+  const title = chat_name ?? (chat.includes('/d:') ? t.directChat : t.chat);
+  return [
+    element('p', { class: 'console-note' }, isolated(title), ' · ', element('code', { dir: 'ltr' }, `${chat} ${seq}`)),
+    ...messageOf(report),
+    ...reporters.flatMap(({ user, name, reason, text, versions = [], ts_ms }) => [
+      element(
+        'p',
+        {},
+        `${t.reportedBy} `,
+        ...userOf(user, name),
+        ...(reason ? [': ', isolated(reason)] : []),
+        note(isolated(formatTime(ts_ms))),
+      ),
+      ...(text ? [element('p', { class: 'console-note' }, t.unverified), ...quoteOf(text)] : []),
+      ...(encrypted ? [] : versions.flatMap(quoteOf)),
+    ]),
+  ];
+}
