@@ -26,7 +26,8 @@ function watchList() {
 async function visit(context, url) {
   const page = await context.newPage();
   await page.goto(url, { waitUntil: 'commit' });
-  const shown = await (await page.waitForFunction(() => window.shown)).jsonValue();
+  await until('the chats are shown', () => page.evaluate(() => window.shown));
+  const shown = await page.evaluate(() => window.shown);
   await until('the app is cached', () => page.evaluate(() => navigator.serviceWorker.controller !== null));
   await page.close();
   return shown;

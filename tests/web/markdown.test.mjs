@@ -55,7 +55,9 @@ test('tasks, formulas and code are rendered, and their libraries load only when 
   const colors = await page.$$eval('.listing code *', (all) => all.map((node) => getComputedStyle(node).color));
   assert.ok(new Set(colors).size >= 5);
   assert.ok(await page.$eval('#messages', (box) => box.scrollWidth <= box.clientWidth));
-  await page.waitForFunction(() => deep.all('.listing').at(-1).getBoundingClientRect().bottom < innerHeight);
+  await until('the end is in view', () =>
+    page.evaluate(() => deep.all('.listing').at(-1).getBoundingClientRect().bottom < innerHeight),
+  );
 
   await page.evaluate(
     async (body) => {
