@@ -56,7 +56,9 @@ async function playConversation([ann, bob, carla, dev, emma]) {
   await ann.send({ chat, body: 'Are we still on track for Thursday?' });
   const review = await bob.send({ chat, body: 'Yes. The iOS build passed review this morning.' });
   for (const client of [ann, carla, dev]) await client.react(chat, review.seq, '❤️');
-  const notes = await carla.send({ chat, body: 'The release notes are ready. Who wants to proofread them?' });
+  const pdf = new Blob([new Uint8Array(84000)], { type: 'application/pdf' });
+  const attachments = [await carla.upload({ chat }, pdf, { name: 'Release notes.pdf' })];
+  const notes = await carla.send({ chat, body: 'Who wants to proofread these?', attachments });
   await ann.send({ chat, body: 'I will, right after the stand-up.', replyTo: notes.seq });
   const last = await dev.send({ chat, body: 'Android is rolling out to the beta group now.' });
   for (const client of [bob, carla]) await client.read(chat, last.seq);
@@ -99,7 +101,10 @@ async function showShop(page, [, bob, , , emma]) {
   await page.locator('.bubble strong').waitFor();
 }
 
-const server = spawn(parley, ['serve', '--data', data, '--port', String(port)], { stdio: 'ignore' });
+const server = spawn(parley, ['serve', '--data', data, '--port', String(port)], {
+  stdio: 'ignore',
+  env: { ...process.env, PARLEY_MEDIA_FREE_MIN_MIB: '1' },
+});
 const exited = once(server, 'exit');
 /** @type {Client[]} */
 let clients = [];
@@ -115,7 +120,7 @@ try {
   const chat = await playConversation(clients);
 
   browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-background-networking'] });
-  const page = await browser.newPage({ viewport: { width: 960, height: 730 }, locale: 'en-US', colorScheme: 'light' });
+  const page = await browser.newPage({ viewport: { width: 960, height: 760 }, locale: 'en-US', colorScheme: 'light' });
   await page.goto(`${url}/#token=${tokenOf('ann')}`);
   await page.locator('.chats button', { hasText: 'App launch' }).click();
   await page.locator('.reaction').waitFor();

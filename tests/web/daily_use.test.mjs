@@ -51,8 +51,13 @@ test('only one date label is at the top', async () => {
   await page.click('#newer');
   await page.locator('#newer').waitFor({ state: 'hidden' });
   const { y: top } = await page.locator('#messages').boundingBox();
-  const [old, today] = await Promise.all((await page.locator('.day span').all()).map((one) => one.boundingBox()));
-  assert.ok(old.y + old.height < top && today.y >= top);
+  await page.hover('#messages');
+  await until('only the later date floats', async () => {
+    await page.mouse.wheel(0, -1);
+    const [old, today] = await Promise.all((await page.locator('.day span').all()).map((one) => one.boundingBox()));
+    return old.y + old.height < top && today.y >= top;
+  });
+  await page.$eval('#messages', (box) => box.scrollTo(0, box.scrollHeight));
 });
 
 test('a dash stays a dash, a lone emoji is large, and a changed setting names only the change', async () => {

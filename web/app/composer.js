@@ -4,6 +4,7 @@ import { newId } from '../client/id.js';
 import { typeIn } from '../client/open_chats.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
 import { timerNote } from './disappearing.js';
+import { thumbnail } from './media/attachments.js';
 import { attachButton, chosenFiles, filesFor, moveFiles, onPaste, readingFiles, sendFiles } from './media/files.js';
 import { voiceButton } from './media/voice.js';
 import { icon } from './icons.js';
@@ -12,7 +13,7 @@ import { isRemoved } from './menus.js';
 import { isWide, openPanel } from './open.js';
 import { postingRestriction } from './people.js';
 import { isEditable } from './roles.js';
-import { isNearEnd } from './scroll.js';
+import { keepScroll } from './scroll.js';
 import { showError, showToast } from './text.js';
 import { handleComposerKey } from './text/composer_keys.js';
 import { emojiButton, expandShortcode } from './text/emoji.js';
@@ -230,25 +231,22 @@ function banner(model, chat) {
   const about = model.find(editing?.seq ?? replyTo);
   const what = editing ? t.editMessage : about ? t.replyTo(authorLabel(model.names, model.me, about)) : t.reply;
   return html`<div id="about" class="about">
-    <div class="quote"><div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${about ? textOf(about) : ''}</div></div>
+    <div class="quote">${thumbnail(model, about)}<div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${about ? textOf(about) : ''}</div></div>
     <button id="about-cancel" class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(model, chat)}>${icon('x')}</button></div>`;
 }
 
 // ---- text input ----
 
-// Resizes the textarea to fit its text, up to the maximum height in style.css.
-export function resizeTextarea(/** @type {Model} */ model) {
-  const box = model.dom.byId('text');
+/** Resizes a textarea to fit its text, up to the maximum height in style.css. @param {Model} model */
+export function resizeTextarea(model, id = 'text') {
+  const box = model.dom.byId(id);
   if (!box) return;
-  const messages = model.dom.byId('messages');
-  // Save the scroll position of the message list. Resetting the textarea's height briefly enlarges the list, which
-  // makes it scroll.
-  const { scrollTop } = messages;
-  const isEnd = isNearEnd(model);
-  box.style.height = '';
-  if (box.scrollHeight > box.clientHeight)
-    box.style.height = `${box.scrollHeight + box.offsetHeight - box.clientHeight}px`;
-  messages.scrollTop = isEnd ? messages.scrollHeight : scrollTop;
+  // Resetting the height briefly enlarges the message list, which makes it scroll.
+  keepScroll(model, () => {
+    box.style.height = '';
+    if (box.scrollHeight > box.clientHeight)
+      box.style.height = `${box.scrollHeight + box.offsetHeight - box.clientHeight}px`;
+  });
 }
 
 /** @param {Model} model @param {Chat} chat */

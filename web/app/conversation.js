@@ -11,8 +11,9 @@ import { messageList } from './message.js';
 import { isWide, openChat, openPanel } from './open.js';
 import { groupModule, panel } from './panel.js';
 import { canRead } from './roles.js';
-import { isAtEnd, isLaidOut, captureScroll, followLayout } from './scroll.js';
+import { isAtEnd, isLaidOut, keepScroll, followLayout, placeChat } from './scroll.js';
 import { avatarOf, showError, showToast } from './text.js';
+import { selectionModule } from './text/streaming.js';
 import { t } from './texts.js';
 import { presenceText, textOf } from './format.js';
 
@@ -121,8 +122,8 @@ const typingLine = (model, chat) =>
 
 /** @param {Model} model @param {Chat} chat */
 function pinned(model, { id, pinnedMessages }) {
-  const seq = pinnedMessages.findLast((one) => !model.pinnedMessage(id, one)?.deleted);
-  const message = seq && model.pinnedMessage(id, seq);
+  const seq = pinnedMessages.findLast((one) => !model.messageAt(id, one)?.deleted);
+  const message = seq && model.messageAt(id, seq);
   return html`<button id="pinned" class="pinned" type="button" ?hidden=${!seq} data-go=${seq ?? ''}><span class="sign" role="img"
     aria-label=${t.pinned}>${icon('pin')}</span> <span>${message ? textOf(message) : t.pinnedMessage}</span></button>`;
 }
@@ -202,16 +203,20 @@ export const chatView = (model) =>
   html`<div class="columns ${model.panel ? 'in-panel' : ''}">${conversation(model)}${panel(model)}</div>`;
 
 /**
- * Calls `draw` and preserves the scroll position of the message list.
+ * Calls `draw` and preserves the scroll positions and the selection.
  * @param {Model} model
  * @param {Callback} draw
  */
 export function renderKeepingScroll(model, draw) {
   const state = model.state(State);
-  const restore = captureScroll(model);
   const text = model.dom.byId('text')?.value;
-  draw();
-  restore();
+  keepScroll(model, () => {
+    const root = model.dom.byId('messages')?.getRootNode();
+    const restore = root && selectionModule.value?.saveSelection(root);
+    draw();
+    restore?.();
+    placeChat(model);
+  });
   if (model.dom.byId('text')?.value !== text) resizeTextarea(model);
   if (state.reader !== model.openId) state.reader = '';
   if (!model.chat) return;

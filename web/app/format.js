@@ -2,7 +2,7 @@
 import { voiceOf } from './media/metadata.js';
 import { aliasOf, sanitizeName } from './names.js';
 import { plainText } from './text/parser.js';
-import { locale, t, translations } from './texts.js';
+import { LANGUAGES, language, locale, t, translations } from './texts.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('./names.js').Names} Names */
@@ -16,12 +16,32 @@ const DAY_MS = 24 * 60 * MINUTE_MS;
 let zone = '';
 let formats = makeFormats();
 translations.addEventListener('change', () => (formats = makeFormats()));
+
+/** Returns the browser's locale, unless an embedding page has named a language or a region of its own. */
+function regionalLocale() {
+  try {
+    return (LANGUAGES.includes(language) && Intl.getCanonicalLocales(globalThis.navigator?.language)[0]) || locale;
+  } catch {
+    return locale; // some systems report "C"
+  }
+}
+
+// The region decides the clock and the order of a date. Words, such as "PM", and digits are those of the UI's language.
 function makeFormats() {
+  const region = regionalLocale();
+  const { numberingSystem } = new Intl.DateTimeFormat(locale).resolvedOptions();
+  const { hour12, hourCycle } = new Intl.DateTimeFormat(region, { hour: 'numeric' }).resolvedOptions();
   return {
-    clock: new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit' }),
+    clock: new Intl.DateTimeFormat(hour12 ? locale : region, {
+      hour: 'numeric',
+      minute: '2-digit',
+      hourCycle,
+      numberingSystem,
+    }),
+    weekday: new Intl.DateTimeFormat(locale, { weekday: 'short' }),
     day: new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' }),
     dayOfYear: new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long', year: 'numeric' }),
-    date: new Intl.DateTimeFormat(locale),
+    date: new Intl.DateTimeFormat(region, { numberingSystem }),
     relative: new Intl.RelativeTimeFormat(locale),
   };
 }
@@ -42,12 +62,15 @@ const daysBetween = (ms, now) => Math.round((midnight(now) - midnight(ms)) / DAY
 
 /** @param {number} ms */
 export const formatTime = (ms) => formats.clock.format(ms);
-/**
- * Formats a timestamp for the chat list: the time if it is today, otherwise the date.
- * @param {number} ms
- */
-export const formatTimestamp = (ms, now = Date.now()) =>
+/** Formats a moment within a sentence: the time if it is today, otherwise the date. @param {number} ms */
+export const formatMoment = (ms, now = Date.now()) =>
   daysBetween(ms, now) === 0 ? formatTime(ms) : formats.date.format(ms);
+/** Formats a timestamp for a list. The days of the past week have names. @param {number} ms */
+export function formatTimestamp(ms, now = Date.now()) {
+  const ago = daysBetween(ms, now);
+  if (ago === 1) return t.yesterday;
+  return ago > 1 && ago < 7 ? formats.weekday.format(ms) : formatMoment(ms, now);
+}
 /**
  * Formats the date separator above a day's messages.
  * @param {number} ms

@@ -92,9 +92,9 @@ function head(model, chat) {
 
 /** @param {Model} model @param {Chat} chat */
 function pinned(model, chat) {
-  const all = chat.pinnedMessages.filter((seq) => !model.pinnedMessage(chat.id, seq)?.hidden).reverse();
+  const all = chat.pinnedMessages.filter((seq) => !model.messageAt(chat.id, seq)?.hidden).reverse();
   const row = (/** @type {number} */ seq) => {
-    const message = model.pinnedMessage(chat.id, seq);
+    const message = model.messageAt(chat.id, seq);
     const words = message
       ? html`<span class="top"><b dir="auto">${authorLabel(model.names, model.me, message)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${textOf(message)}</span>`
       : t.pinnedMessage;

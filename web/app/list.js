@@ -110,6 +110,8 @@ const isListed = (model, chat) =>
   chat.id === model.openId ||
   model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
 
+export const hasChats = (/** @type {Model} */ model) => model.client.chats.some((chat) => isListed(model, chat));
+
 /**
  * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. An imported
  * chat is sorted by its last imported message, even if its members changed later.

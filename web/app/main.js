@@ -24,6 +24,7 @@ import './text/extras.js';
 import { direction, language, selectLanguage, setTranslations, t } from './texts.js';
 import { tenantOf } from './token.js';
 import { topicLine } from './topic.js';
+import { welcome } from './welcome.js';
 
 // ---- rendering ----
 
@@ -84,7 +85,7 @@ async function start(login) {
   model.onChange(mount(list, () => html`<div class="list">${chatList(model)}</div>`));
   const drawView = mount(chat, () => chatView(model));
   const drawChat = () => {
-    render(topicLine(model.chat), chat);
+    render([topicLine(model.chat), welcome(model)], chat);
     drawView();
   };
   model.onChange(() => renderKeepingScroll(model, drawChat));

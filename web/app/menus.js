@@ -468,8 +468,8 @@ function listenForLongPress(model) {
  */
 function moveInMessages(model, e) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[e.key];
-  const box = model.dom.byId('messages');
-  if (!step || !box?.contains(/** @type {Node} */ (e.target))) return;
+  const box = closest(e.target, '.messages');
+  if (!step || !box) return;
   const buttons = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.more')]);
   const now = buttons.indexOf(/** @type {HTMLElement} */ (model.dom.focused));
   // If the list got the focus from a mouse click, let the arrow keys scroll it instead of moving the focus.

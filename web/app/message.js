@@ -1,7 +1,7 @@
 // Renders the rows of the message list: message bubbles, pending messages, system events and separators.
 import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
-import { attachments, attachmentDeps } from './media/attachments.js';
+import { arePhotos, attachments, attachmentDeps, thumbnail } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
 import { trustMark } from './encryption/start.js';
 import {
@@ -83,26 +83,24 @@ function markOf({ othersReadSeq, othersDeliveredSeq, othersMissed, channel }, se
 // ---- parts of a message ----
 
 /**
- * Returns the text to display for a quote. If the quoted message has no text, returns the names of its files. The file
- * names are available only if the quoted message is loaded, because a quote does not include attachments.
+ * Returns the message that a quote refers to, which has the attachments that the quote lacks. If the quote has no text
+ * to show, loads the message.
  * @param {Model} model
  * @param {import('../client/index.js').Quote} quote
  */
-const quotedText = (model, { seq = 0, body, deleted, expiresMs }) =>
-  textOf({
-    body,
-    deleted,
-    expiresMs,
-    contentType: model.find(seq)?.contentType,
-    ...(!body && !deleted && model.find(seq)),
-  }) || '…';
+function originalOf(model, { seq = 0, sender, body, deleted }) {
+  if (deleted) return undefined;
+  return model.find(seq) ?? (sender && !body ? model.messageAt(model.openId, seq) : undefined);
+}
 
 /** @param {Model} model @param {import('../client/index.js').Quote} quote */
-const quoted = (
-  model,
-  { seq, body, deleted, expiresMs, ...by },
-) => html`<button class="quote" type="button" data-go=${deleted && expiresMs ? nothing : seq}><span class="who">${by.sender ? authorLabel(model.names, model.me, by) : t.reply}</span><span
-  class="quoted" dir="auto">${quotedText(model, { seq, body, deleted, expiresMs })}</span></button>`;
+function quoted(model, quote) {
+  const { seq, body, deleted, expiresMs, sender } = quote;
+  const original = originalOf(model, quote);
+  const text = textOf({ body, deleted, expiresMs, contentType: original?.contentType, ...(!body && original) });
+  return html`<button class="quote" type="button" data-go=${deleted && expiresMs ? nothing : seq}>${thumbnail(model, original)}<span class="who">${sender ? authorLabel(model.names, model.me, quote) : t.reply}</span><span
+  class="quoted" dir="auto">${text || '…'}</span></button>`;
+}
 
 // Matches right-to-left scripts. Each paragraph of a message has its own text direction, so a right-to-left last
 // paragraph could overlap the timestamp. A message that has several paragraphs and matches this pattern therefore
@@ -163,6 +161,7 @@ const bubble = ({
   extra,
   status,
   isBusy,
+  photos,
   attachments,
   reactions: below,
   link,
@@ -171,7 +170,7 @@ const bubble = ({
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${forwarded}${quote}${text}${extra}${status}${attachments}${below}${link}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${forwarded}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
   class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
@@ -206,7 +205,14 @@ function stored(model, chat, message, isNext, root) {
   const status = streamStatus(model, chat, message);
   const card = linkCard(model, message);
   const extra = isPlaceholder ? undefined : model.cards?.render('renderExtra', message, root);
-  const isTextLast = !extra && !card && !status && !message.attachments?.length && !message.reactions?.length && !link;
+  const custom = isPlaceholder ? undefined : model.cards?.render('renderMessage', message, root);
+  const isPhoto = !isPlaceholder && arePhotos(model, message.attachments, message);
+  const files = message.attachments && attachments(model, message.attachments, message);
+  const hasText = !isPhoto || message.body || isAction;
+  const isTextLast =
+    !extra && !card && !status && (isPhoto || !message.attachments?.length) && !message.reactions?.length && !link;
+  const isEmoji =
+    !(custom || extra || status || files || quote || forwarded || isAction) && isLoneEmoji(message.body ?? '');
   const alias = aliasOf(message);
   const from =
     !isMine &&
@@ -224,7 +230,7 @@ function stored(model, chat, message, isNext, root) {
       mark,
     });
   return bubble({
-    classes,
+    classes: [...classes, isEmoji && 'emoji', isPhoto && 'photo', !hasText && !custom && isTextLast && 'bare'],
     seq,
     time,
     mark,
@@ -234,16 +240,19 @@ function stored(model, chat, message, isNext, root) {
     forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(authorLabel(names, me, forwarded))}</div>`,
     quote: quote && quote.seq !== root ? quoted(model, quote) : undefined,
     text:
-      model.cards?.render('renderMessage', message, root) ??
-      body(model, idOf(message), message.body ?? '', {
-        author: isAction ? `${alias || names.publicOf(sender)} ` : '',
-        time: isTextLast ? withMark : '',
-        message,
-      }),
+      custom ??
+      (hasText
+        ? body(model, idOf(message), message.body ?? '', {
+            author: isAction ? `${alias || names.publicOf(sender)} ` : '',
+            time: isTextLast && !isEmoji ? withMark : '',
+            message,
+          })
+        : undefined),
     extra,
     status,
     isBusy: message.stream === 'open',
-    attachments: [message.attachments && attachments(model, message.attachments, message), card],
+    photos: isPhoto ? files : undefined,
+    attachments: [isPhoto ? undefined : files, card],
     reactions:
       model.has('reactions') && message.reactions?.length
         ? reactionChips(model, message, isRemoved(model, 'react', chat, message))
@@ -305,11 +314,23 @@ function waiting(model, item, root) {
     !fields.forward &&
     html`<button class="plain again" type="button" @click=${() => editAndResend(model, item)}>${t.writeAgain}</button>`;
   const actions = html`<div class="actions">${upload ? nothing : html`<button class="plain retry" type="button" @click=${() => retry(model, item)}>${t.retry}</button>`}${again || nothing}<button class="plain discard" type="button" @click=${() => drop(model, item)}>${t.discard}</button></div>`;
+  const isPhoto = arePhotos(model, files);
+  const isEmoji = !problem && !files && !replied && isLoneEmoji(fields.body ?? '');
+  const hasText = !isPhoto || fields.body;
+  const isInline = !error && !isEmoji && (!files || (isPhoto && !upload));
   return bubble({
-    classes: ['mine', error && 'failed'],
+    classes: [
+      'mine',
+      error && 'failed',
+      isEmoji && 'emoji',
+      isPhoto && 'photo',
+      !hasText && !problem && !upload && 'bare',
+    ],
     quote: replied && quoted(model, replied),
-    text: body(model, id, fields.body ?? '', { time: error || files ? '' : `${time}${MARK_SPACE}`, message: fields }),
-    attachments: files && attachments(model, files),
+    text: hasText
+      ? body(model, id, fields.body ?? '', { time: isInline ? `${time}${MARK_SPACE}` : '', message: fields })
+      : undefined,
+    [isPhoto ? 'photos' : 'attachments']: files && attachments(model, files),
     time,
     mark: error ? '' : 'sending',
     after: error ? actions : upload && progress(model, upload),
@@ -374,7 +395,8 @@ function rowDeps(model, chat, line) {
         state.whole.has(line.item.id),
         names.version,
       ];
-    default:
+    default: {
+      const original = line.message.quote && originalOf(model, line.message.quote);
       return [
         line.message,
         model.isWaiting(line.message.seq),
@@ -382,9 +404,11 @@ function rowDeps(model, chat, line) {
         names.version,
         line.message.sender === me && markOf(chat, line.message.seq),
         state.whole.has(idOf(line.message)),
-        line.message.quote && quotedText(model, line.message.quote),
+        original,
+        original && attachmentDeps(model, original),
         attachmentDeps(model, line.message),
       ];
+    }
   }
 }
 

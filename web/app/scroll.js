@@ -1,94 +1,68 @@
-// Scroll anchoring for the message list. Visible messages stay in place when content above or below changes, and a list
-// that is scrolled to the end stays at the end.
+// The scroll positions of the open chat and its thread, across renders and changes of the layout.
+import { ScrollAnchor } from './scroll_anchor.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('./types.js').Callback} Callback */
 
-const NEAR_PX = 80;
+const VISIBLE_PX = 32; // the newest message is in view within this distance of the end
 
 class State {
   shown = ''; // the chat that was rendered last
-  wasAtEnd = true; // whether the list was at the end when it was last measured
   hadEnd = false; // whether the chat's newest message was among the loaded ones at the last render
   wasHidden = false;
-  /** @type {{size: string, scrollTop: number, line?: HTMLElement, lineTop: number, px: number} | undefined} */
-  measured;
+
+  /** @param {Model} model */
+  constructor(model) {
+    this.chat = new ScrollAnchor(model, 'messages');
+    this.thread = new ScrollAnchor(model, 'thread-messages');
+  }
 }
+
+export const threadAnchor = (/** @type {Model} */ model) => model.state(State).thread;
 
 /** Returns false while the list cannot be measured, because it is absent, hidden or collapsed. @param {Model} model */
-export function isLaidOut(model) {
-  const frame = model.dom.byId('frame');
-  return model.dom.byId('messages')?.clientHeight > 0 && (!frame || frame.clientHeight * frame.clientWidth > 0);
+export const isLaidOut = (model) => Boolean(model.state(State).chat.box);
+
+/** Returns true if the newest message is visible. @param {Model} model */
+export function isAtEnd(model) {
+  const { box, isPinned } = model.state(State).chat;
+  const isNear = box && box.scrollHeight - box.scrollTop - box.clientHeight < VISIBLE_PX;
+  return model.timeline.atEnd && Boolean(isPinned || isNear);
 }
 
-/** @param {Model} model */
-export function isNearEnd(model) {
-  const box = model.dom.byId('messages');
-  return box.scrollHeight - box.scrollTop - box.clientHeight < NEAR_PX;
-}
-/** Returns true if the newest message is visible. */
-export const isAtEnd = (/** @type {Model} */ model) => model.timeline.atEnd && isNearEnd(model);
-
-/**
- * Returns the first visible row.
- * @param {HTMLElement} box
- */
-function firstInView(box) {
-  const top = box.scrollTop + box.offsetTop;
-  const all = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('[data-seq]')]);
-  const lines = all.filter((line) => line.offsetHeight); // a page can hide rows through their parts
-  let [low, high] = [0, lines.length]; // binary search; the rows are in vertical order
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (lines[middle].offsetTop + lines[middle].offsetHeight > top) high = middle;
-    else low = middle + 1;
-  }
-  return lines[low];
-}
-
-/** Returns the first visible message, and how many pixels of it are scrolled out of view. */
+/** Returns the message that the user is reading, and how many pixels of it are scrolled out of view. */
 function readingPosition(/** @type {Model} */ model) {
   followLayout(model);
-  const { line, px = 0 } = model.state(State).measured ?? {};
-  return { seq: line?.isConnected ? Number(line.dataset.seq) : 0, px };
+  const [{ row, px } = {}] = model.state(State).chat.rows;
+  return { seq: row?.isConnected ? Number(row.dataset.seq) : 0, px: px ?? 0 };
 }
 
 /**
- * Records the scroll position before a render.
+ * Changes the page, and preserves the scroll positions.
  * @param {Model} model
- * @returns {Callback} Call it after the render to restore the position.
+ * @param {Callback} change
  */
-export function captureScroll(model) {
-  const state = model.state(State);
-  const old = model.dom.byId('messages');
+export function keepScroll(model, change) {
+  const { chat, thread } = model.state(State);
   followLayout(model);
-  const isOther = !old || state.shown !== model.openId;
-  const isStuck = isOther || (state.hadEnd && state.wasAtEnd && !model.dom.hasSelection(old));
-  return () => {
-    const box = model.dom.byId('messages');
-    state.shown = model.openId;
-    state.hadEnd = model.timeline.atEnd;
-    state.wasAtEnd = isStuck;
-    if (!isLaidOut(model)) return;
-    if (model.place !== '' && model.timeline.isLoaded) goToPlace(model, box);
-    else restore(state, box, isStuck);
-    measure(model, box);
-  };
+  change();
+  chat.restore();
+  thread.restore();
+  report(model);
 }
 
-/**
- * Scrolls to the end, or back to the row that was in view when the list was last measured.
- * @param {State} state
- * @param {HTMLElement} box
- * @param {boolean} isStuck
- */
-function restore({ measured, wasHidden }, box, isStuck) {
-  if (isStuck) box.scrollTop = box.scrollHeight;
-  else if (measured?.line?.isConnected)
-    box.scrollTop = (wasHidden ? measured : box).scrollTop + measured.line.offsetTop - measured.lineTop;
+/** Scrolls to `model.place`, or to the end of a chat that has just opened. Call it after a render. @param {Model} model */
+export function placeChat(model) {
+  const state = model.state(State);
+  const { chat } = state;
+  if (state.shown !== model.openId) chat.pin();
+  else if (!state.hadEnd) chat.isPinned = false; // the next page of history is no new message
+  state.shown = model.openId;
+  state.hadEnd = model.timeline.atEnd;
+  if (model.place !== '' && model.timeline.isLoaded) chat.move((box) => goToPlace(model, box));
 }
 
-/** @param {Model} model @param {HTMLElement} box */
+/** @param {Model} model @param {HTMLElement} box The list, scrolled to its end. */
 function goToPlace(model, box) {
   const { place, left, openId } = model;
   const { seq, px } = (place === 'left' && left.get(openId)) || { seq: place, px: 0 };
@@ -97,11 +71,11 @@ function goToPlace(model, box) {
     place === 'end' ? null : box.querySelector(place === 'new' ? '.first-new' : `[data-seq="${seq}"]`)
   );
   if (!line) {
-    box.scrollTop = box.scrollHeight;
+    if (model.dom.hasSelection(box)) getSelection()?.removeAllRanges(); // it would keep the list from following
   } else if (place === 'left') {
     box.scrollTop = line.offsetTop - box.offsetTop + px;
   } else if (place === 'new') {
-    // Align the unread divider with the top of the list. It ends up just below the sticky date label.
+    // Align the unread divider with the top of the list. It leaves room for the floating date.
     scrollToRow(box, line, 'start');
   } else {
     scrollToRow(box, line, 'center');
@@ -129,24 +103,15 @@ export function scrollToRow(box, row, align) {
   box.scrollTop += top - box.getBoundingClientRect().top - above;
 }
 
-const sizeOf = (/** @type {HTMLElement} */ box) => `${box.clientHeight} ${box.scrollHeight}`;
-
-/**
- * Records the position. A list at the end scrolls automatically to show new messages.
- * @param {Model} model
- * @param {HTMLElement} box
- */
-function measure(model, box) {
+/** Updates `model.isFollowed`, and renders a list that the page has shown again. @param {Model} model */
+function report(model) {
   const state = model.state(State);
-  const { scrollTop, offsetTop } = box;
-  const line = firstInView(box);
-  const lineTop = line?.offsetTop ?? 0;
+  const { wasHidden } = state;
+  state.wasHidden = !isLaidOut(model);
+  if (state.wasHidden) return;
   const isFollowed = isAtEnd(model);
-  if (isFollowed !== model.isFollowed || state.wasHidden) model.changed();
+  if (isFollowed !== model.isFollowed || wasHidden) model.changed();
   model.isFollowed = isFollowed;
-  state.measured = { size: sizeOf(box), scrollTop, line, lineTop, px: scrollTop + offsetTop - lineTop };
-  state.wasAtEnd = isNearEnd(model);
-  state.wasHidden = false;
 }
 
 /**
@@ -156,18 +121,10 @@ function measure(model, box) {
  * @param {Model} model
  */
 export function followLayout(model) {
-  const state = model.state(State);
-  const box = model.dom.byId('messages');
-  const { measured, wasAtEnd, wasHidden } = state;
-  if (!isLaidOut(model)) {
-    state.wasHidden = true;
-    return;
-  }
-  if (measured && model.place === '' && (wasHidden || measured.size !== sizeOf(box))) {
-    const hasScrolledUp = !wasHidden && box.scrollTop < measured.scrollTop - NEAR_PX && !isNearEnd(model);
-    restore(state, box, wasAtEnd && !hasScrolledUp);
-  }
-  measure(model, box);
+  const { chat, thread } = model.state(State);
+  chat.update();
+  thread.update();
+  report(model);
 }
 
 /** @param {Model} model */
@@ -178,8 +135,8 @@ export function startScroll(model) {
   model.inView = () => readingPosition(model);
   model.onClose(() => sizes.disconnect());
   model.onChange(() => {
-    const box = model.dom.byId('messages');
-    const wanted = box ? [box, ...box.children] : [];
+    /** @type {Element[]} */
+    const wanted = model.dom.all('.messages, .messages > *');
     for (const node of observed) if (!wanted.includes(node)) sizes.unobserve(node);
     for (const node of wanted) if (!observed.includes(node)) sizes.observe(node);
     observed = wanted;

@@ -79,7 +79,7 @@ export interface BubbleParts {
   /** Keeps a screen reader from announcing each piece of a stream. */
   isBusy?: boolean;
   classes: (string | false | undefined)[];
-  text: Content;
+  text?: Content;
   /** What an embedding page adds below the text. */
   extra?: Content;
   expiresMs?: number;
@@ -90,6 +90,8 @@ export interface BubbleParts {
   trust?: Content;
   forwarded?: Content;
   quote?: Content;
+  /** Attachments that are all images. They precede the text. */
+  photos?: Content;
   attachments?: Content;
   reactions?: Content;
   /** The reply count of a thread's first message. */

@@ -104,7 +104,7 @@ export class Model {
 
   members = new Members(this);
   /**
-   * Cache of pinned messages that are not among the loaded messages, keyed by chat ID and seq. The value is null
+   * Cache of pinned and quoted messages outside the loaded range, keyed by chat ID and seq. The value is null
    * while the message is loading or if it no longer exists.
    * @type {Map<string, Message | null>}
    */
@@ -540,12 +540,12 @@ export class Model {
   }
 
   /**
-   * Returns a pinned message. If it is outside the loaded range, starts loading it.
+   * Returns a pinned or quoted message. If it is outside the loaded range, starts loading it.
    * @param {string} chat
    * @param {number} seq
    * @returns {Message | null | undefined}
    */
-  pinnedMessage(chat, seq) {
+  messageAt(chat, seq) {
     const { pins, client } = this;
     const shown = this.openId === chat ? this.timeline.find(seq) : undefined;
     const key = `${chat} ${seq}`;

@@ -9,10 +9,12 @@ import { startFocus } from '../focus.js';
 import { observeImages } from '../media/attachments.js';
 import { startFiles } from '../media/files.js';
 import { startMenus } from '../menus.js';
+import { startSwipe } from '../navigation/swipe.js';
 import { startPopup } from '../popup.js';
 import { startPresence } from '../presence.js';
 import { startScroll } from '../scroll.js';
 import { startRichText } from '../text/rich_text.js';
+import { startSelection } from '../text/streaming.js';
 import { translations } from '../texts.js';
 import { startThreads } from '../threads/thread.js';
 import { startActivity } from './activity.js';
@@ -22,12 +24,14 @@ export function startViews(model) {
   const { signal } = model;
   startFocus(model);
   startScroll(model);
+  startSelection(model);
   startRichText(model);
   startConnection(model);
   startPopup(model);
   model.onChange(() => observeImages(model)); // after the elements and the popup have rendered
   startAvatars(model);
   startMenus(model);
+  startSwipe(model);
   startPresence(model);
   startFiles(model);
   startEncryption(model);

@@ -1,5 +1,5 @@
 // Renders message attachments. Images and albums have their space reserved before they load, audio and video get a
-// player, and any other file is shown as a row. Clicking an image opens the viewer, and clicking a row downloads the
+// player, and any other file is shown as a card. Clicking an image opens the viewer, and clicking a card downloads the
 // file. File content is never executed.
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
@@ -81,8 +81,8 @@ const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAI
 // ---- attachments in a message ----
 
 /** @param {Attachment} file */
-const row = (file) =>
-  html`${icon('file')}<span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>`;
+const card = (file) =>
+  html`<span class="kind" aria-hidden="true" data-type=${/\.(\w{1,4})$/.exec(file.name ?? '')?.[1] ?? ''}>${icon('file')}</span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>`;
 
 /**
  * An attachment. `address` is the local data URL of an image that this tab is uploading.
@@ -141,6 +141,7 @@ function player(model, file, at) {
  * @param {Message} [at]
  */
 const isInline = (model, { file, small }, at) =>
+  !isExternal(file) &&
   isPicture(model, file) &&
   isPicture(model, small ?? file) &&
   Boolean(at || file.address || model.state(LocalPreviews).urls.has(file.ref));
@@ -154,7 +155,7 @@ function one(model, pair, at) {
   const { file, small } = pair;
   if (isExternal(file)) return externalFile(model, file);
   if (at && isPlayable(model, file)) return player(model, file, at);
-  const inside = isInline(model, pair, at) ? picture(model, file, small ?? file, at) : row(file);
+  const inside = isInline(model, pair, at) ? picture(model, file, small ?? file, at) : card(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
   const [verb, run] = isPicture(model, file) ? [t.open, view] : [t.save, save];
   return html`<button class="attachment" type="button" title="${verb} ${file.name ?? ''}" @click=${() => run(model, file, at).catch((error) => showError(model, error))}><span class="said">${verb} </span>${inside}</button>`;
@@ -181,7 +182,7 @@ function externalFile(model, file) {
   const isHere = isPicture(model, file) && isLocalImage(model, file.ref);
   const inside = isHere
     ? html`<img class="picture" src=${file.ref} alt=${file.name || t.picture} loading="lazy">`
-    : html`${row({ ...file, name: file.name || file.ref })}<span class="host" dir="ltr">${hostOf(file.ref)}</span>`;
+    : html`${card({ ...file, name: file.name || file.ref })}<span class="host" dir="ltr">${hostOf(file.ref)}</span>`;
   return html`<a class="attachment" href=${file.ref} target="_blank" rel="noopener noreferrer">${inside}</a>`;
 }
 
@@ -202,7 +203,7 @@ export const attachmentDeps = (model, message) =>
  */
 export function attachments(model, files, at) {
   const all = withThumbnails(files);
-  const images = all.filter((pair) => isInline(model, pair, at) && !isExternal(pair.file));
+  const images = all.filter((pair) => isInline(model, pair, at));
   const album = images.length > 1 ? images : [];
   // The key includes the file's ref, so that a different file gets a new element. An element loads its file only once.
   const list = (/** @type {Pair[]} */ pairs) =>
@@ -212,6 +213,33 @@ export function attachments(model, files, at) {
       (pair) => one(model, pair, at),
     );
   return html`${album.length > 0 ? html`<div class="album rest-${album.length % 3}">${list(album)}</div>` : nothing}${list(all.filter((pair) => !album.includes(pair)))}`;
+}
+
+/**
+ * Returns true if there are files, and all are shown as images.
+ * @param {Model} model
+ * @param {Attachment[]} [files]
+ * @param {Message} [at]
+ */
+export const arePhotos = (model, files = [], at = undefined) =>
+  files.length > 0 && withThumbnails(files).every((pair) => isInline(model, pair, at));
+
+/**
+ * Renders the first photo of a quoted message.
+ * @param {Model} model
+ * @param {Message | null} [message]
+ */
+export function thumbnail(model, message) {
+  if (!message?.attachments) return nothing;
+  const photos = withThumbnails(message.attachments).filter(
+    (pair) => isOwn(pair.file.ref) && isInline(model, pair, message),
+  );
+  return repeat(
+    photos.slice(0, 1),
+    ({ file }) => file.ref,
+    ({ file, small }) =>
+      html`<span class="thumbnail" aria-hidden="true">${picture(model, file, small ?? file, message)}</span>`,
+  );
 }
 
 // ---- lazy loading ----

@@ -71,7 +71,7 @@ function chatBox(model, options, start) {
 }
 
 /** @param {Model} model @param {string} title @param {import('../types.js').OnText} [start] */
-function openNewChat(model, title, start) {
+export function openNewChat(model, title, start) {
   const { box, submit } = chatBox(
     model,
     { id: 'pick-who', list: 'pick-list', placeholder: t.nameOrId, isInline: true },

@@ -1,7 +1,7 @@
 // Settings > Devices: installing the app, and logging out this device or others. The server lists only the devices that
 // are registered for push notifications.
 import { fetchLoginOptions } from '../accounts.js';
-import { formatTimestamp } from '../format.js';
+import { formatMoment } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { accountRequest, logOutEverywhere } from '../login.js';
@@ -31,7 +31,7 @@ function deviceRow({ device, platform = 'none', registeredMs = 0 }) {
   const run = () => report(model, accountRequest('account.logout', { device }).then(loadDevices));
   const ask = () => openConfirm(model, { title: t.logOutDeviceAsk, text: name, action: t.logOut, isDanger: true }, run);
   return html`<li class="setting">${icon(platform === 'web' ? 'monitor' : 'smartphone')}
-    ${caption(name, t.registered(formatTimestamp(registeredMs)))}${hasAccounts ? action(t.logOut, ask, true) : nothing}</li>`;
+    ${caption(name, t.registered(formatMoment(registeredMs)))}${hasAccounts ? action(t.logOut, ask, true) : nothing}</li>`;
 }
 
 /** @param {Element} at */

@@ -1,7 +1,7 @@
 // The sidebar header, with the button that opens the settings and a short menu: status, contacts and logout.
 import { connectionState } from '../connection.js';
 import { countUnsent } from '../media/files.js';
-import { unsentText, formatTimestamp } from '../format.js';
+import { unsentText, formatMoment } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { logOut } from '../login.js';
@@ -61,7 +61,7 @@ export function openStatus(at) {
     ...shows,
     { label: text ? t.textIs(text) : t.textAsk, run: ask },
     isSet && {
-      label: untilMs ? t.endsAt(formatTimestamp(untilMs)) : t.endsAsk,
+      label: untilMs ? t.endsAt(formatMoment(untilMs)) : t.endsAsk,
       run: () =>
         openMenu(model, { at, title: t.statusEnds }, [
           ...ends,

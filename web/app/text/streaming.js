@@ -1,10 +1,20 @@
-// Shows the state of a streamed message, and lets a reader stop it.
+// Shows the state of a streamed message, and lets a reader stop it or select its text.
 import { html } from '../lit.js';
 import { isAdminOrOwner } from '../roles.js';
 import { showError } from '../text.js';
 import { t } from '../texts.js';
+import { importModule, OnDemand } from './on_demand.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
+
+/** @type {OnDemand<typeof import('./selection.js')>} Loads with the first stream or selection. */
+export const selectionModule = new OnDemand((query) => importModule(() => import('./selection.js'), query));
+
+/** @param {Model} model */
+export function startSelection(model) {
+  const load = () => model.dom.all('.messages').some((box) => model.dom.hasSelection(box)) && selectionModule.load();
+  document.addEventListener('selectionchange', load, { signal: model.signal });
+}
 
 /**
  * Returns the line below the text, or undefined if the text is complete.
@@ -14,6 +24,7 @@ import { t } from '../texts.js';
  */
 export function streamStatus(model, chat, { seq, stream, sender, quote }) {
   if (stream !== 'open' && stream !== 'stopped' && stream !== 'interrupted') return undefined;
+  if (stream === 'open') selectionModule.load();
   const canStop = chat.channel
     ? isAdminOrOwner(chat) || [sender, quote?.sender].includes(model.me)
     : chat.role !== 'none';

@@ -96,6 +96,8 @@ export default {
   begin: 'Create',
 
   // ---- open chat ----
+  welcome: (/** @type {string} */ name) => `Welcome, ${name}`,
+  welcomeHow: 'Start a conversation, or share your link so that others can write to you.',
   chooseChat: 'Select a chat or start a new one.',
   back: 'Back to chats',
   searchHere: 'Search in this chat',

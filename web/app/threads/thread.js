@@ -7,7 +7,7 @@ import { html, nothing } from '../lit.js';
 import { outgoingMessages } from '../media/files.js';
 import { messageRows } from '../message.js';
 import { isWide, openPanel } from '../open.js';
-import { scrollToRow } from '../scroll.js';
+import { followLayout, scrollToRow, threadAnchor } from '../scroll.js';
 import { t } from '../texts.js';
 import { hasVanished, PAGE, Timeline } from '../timeline.js';
 import { hasThreadDraft, resizeThreadComposer, threadComposer } from './thread_composer.js';
@@ -16,12 +16,9 @@ import { hasThreadDraft, resizeThreadComposer, threadComposer } from './thread_c
 /** @typedef {import('../../client/index.js').Chat} Chat */
 /** @typedef {import('../../client/index.js').Message} Message */
 
-const NEAR_PX = 80;
-
 class State {
   shown = { chat: '', root: 0 }; // the thread that model.thread holds
   isMissing = false; // the server did not answer, so only the replies loaded in the chat are shown
-  isFollowed = true; // the list is scrolled to the end
 }
 
 /** Returns the seq of the open thread's first message, or 0. */
@@ -63,15 +60,12 @@ async function load(model, where = {}) {
     .history(state.shown.chat, { thread: state.shown.root, limit: PAGE, ...where })
     .catch(() => null);
   if (thread !== model.thread) return;
-  const box = model.dom.byId('thread-messages');
-  const below = box ? box.scrollHeight - box.scrollTop : 0;
   state.isMissing = !page;
   for (const message of page?.messages ?? []) model.names.learnFrom(message);
   if (!page) thread.failLoad();
   else if (where.before) thread.prependPage(page.messages, page.hasMore);
   else thread.replace(page.messages, page.hasMore);
   model.changed();
-  if (box && where.before) queueMicrotask(() => (box.scrollTop = box.scrollHeight - below)); // after the render
 }
 
 /**
@@ -84,7 +78,7 @@ function follow(/** @type {Model} */ model) {
   if (root === state.shown.root && chat === state.shown.chat) return;
   state.shown = { chat, root };
   state.isMissing = false;
-  state.isFollowed = true;
+  threadAnchor(model).pin();
   model.thread = new Timeline();
   if (!root) return;
   model.thread.replace(
@@ -97,7 +91,10 @@ function follow(/** @type {Model} */ model) {
 /** @param {Model} model */
 export function startThreads(model) {
   const state = model.state(State);
-  model.listen('message', (message) => void (belongs(model, message) && model.thread.add(message, state.isFollowed)));
+  model.listen(
+    'message',
+    (message) => void (belongs(model, message) && model.thread.add(message, threadAnchor(model).isPinned)),
+  );
   model.listen('changed', (message) => void (belongs(model, message) && model.thread.change(message)));
   model.listen('connection', ({ live }) => void (live && state.isMissing && state.shown.root && load(model)));
   model.listen('gap', ({ chat }) => void (chat === state.shown.chat && load(model)));
@@ -106,15 +103,7 @@ export function startThreads(model) {
   model.onChange(() => {
     follow(model); // if the thread was closed, this releases its messages
     resizeThreadComposer(model);
-    const box = model.dom.byId('thread-messages');
-    if (box && state.isFollowed) box.scrollTop = box.scrollHeight;
   });
-}
-
-/** @param {Model} model */
-function onScroll(model) {
-  const box = model.dom.byId('thread-messages');
-  if (box) model.state(State).isFollowed = box.scrollHeight - box.scrollTop - box.clientHeight < NEAR_PX;
 }
 
 /** Scrolls to the message that a clicked quote refers to. */
@@ -127,13 +116,13 @@ function onClick(/** @type {Model} */ model, /** @type {Event} */ e) {
 
 /** @param {Model} model */
 function showLatest(model) {
-  model.state(State).isFollowed = true;
+  threadAnchor(model).pin();
+  model.changed();
   if (!model.thread.atEnd) load(model);
 }
 
 /** @param {Model} model */
 function showEarlier(model) {
-  model.state(State).isFollowed = false;
   model.dom.byId('thread-messages').focus(); // the button may disappear
   load(model, { before: model.thread.first });
 }
@@ -157,7 +146,7 @@ export function threadPanel(model, chat) {
     html`<button id=${id} class="plain wide" type="button" @click=${run}>${label}</button>`;
   const count = Math.max(first?.replies ?? 0, messages.length - 1);
   return html`<div class="thread" data-drop=${t.dropHere}><div id="thread-messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0"
-    aria-label=${t.replies} aria-busy=${isLoading} @scroll=${() => onScroll(model)} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
+    aria-label=${t.replies} aria-busy=${isLoading} @scroll=${() => followLayout(model)} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
     ${atStart ? nothing : button('thread-earlier', t.earlierReplies, () => showEarlier(model))}
     ${first ? html`${messageRows(model, chat, lines.slice(0, head), root)}<p class="divider">${t.replyCount(count)}</p>` : nothing}
     ${messageRows(model, chat, lines.slice(head), root)}

@@ -3,10 +3,11 @@
 import { newId } from '../../client/id.js';
 import { typeIn } from '../../client/open_chats.js';
 import { secondsLeft } from '../channels/slow_mode.js';
-import { editLast } from '../composer.js';
+import { editLast, resizeTextarea } from '../composer.js';
 import { formatDuration, authorLabel, textOf } from '../format.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
+import { thumbnail } from '../media/attachments.js';
 import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles, threadKey } from '../media/files.js';
 import { voiceButton } from '../media/voice.js';
 import { postingRestriction } from '../people.js';
@@ -77,9 +78,7 @@ export function resizeThreadComposer(/** @type {Model} */ model) {
   const box = model.dom.byId('thread-text');
   if (!box || box.dataset.fitted === String(box.value.length)) return;
   box.dataset.fitted = String(box.value.length);
-  box.style.height = '';
-  if (box.scrollHeight > box.clientHeight)
-    box.style.height = `${box.scrollHeight + box.offsetHeight - box.clientHeight}px`;
+  resizeTextarea(model, 'thread-text');
 }
 
 /**
@@ -113,7 +112,7 @@ function banner(model, key) {
     write(model, key, { replyTo: 0 });
     model.dom.byId('thread-text').focus();
   };
-  return html`<div class="about"><div class="quote"><div class="who">${t.replyTo(authorLabel(model.names, model.me, about))}</div><div
+  return html`<div class="about"><div class="quote">${thumbnail(model, about)}<div class="who">${t.replyTo(authorLabel(model.names, model.me, about))}</div><div
     class="quoted" dir="auto">${textOf(about)}</div></div><button class="quiet" type="button" aria-label=${t.cancel} @click=${cancel}>${icon('x')}</button></div>`;
 }
 
