@@ -1,6 +1,6 @@
 // Runs the model and its tool for one reply. Yields the text, and metadata patches for the page to render.
 import { search } from './articles.mjs';
-import { BUDGET_MIN, fit, shorten, sizeOf } from './budget.mjs';
+import { BUDGET_MIN, fit, fitSteps, shorten, sizeOf } from './budget.mjs';
 
 /**
  * @typedef {{id: string, type: string, function: {name: string, arguments: string}}} ToolCall
@@ -95,12 +95,13 @@ class Conversation {
     this.signal = signal;
   }
 
-  /** Halves the history until the model accepts it, because no API tells its context size. @param {boolean} isLast */
+  /** Halves the request until the model accepts it, because no API tells its context size. @param {boolean} isLast */
   async *#request(isLast) {
     const tools = [{ type: 'function', function: SEARCH }];
     for (let hasStarted = false; ; ) {
-      const history = fit(this.history, this.#budget);
-      const messages = [{ role: 'system', content: PROMPT }, ...history, ...this.steps];
+      const steps = fitSteps(this.steps, Math.max(this.#budget / 2, this.#budget - sizeOf(this.history)));
+      const turns = [...fit(this.history, Math.max(BUDGET_MIN, this.#budget - sizeOf(steps))), ...steps];
+      const messages = [{ role: 'system', content: PROMPT }, ...turns];
       try {
         for await (const part of this.model(
           { messages, tools, tool_choice: isLast ? 'none' : undefined },
@@ -111,7 +112,7 @@ class Conversation {
         }
         return;
       } catch (error) {
-        this.#budget = sizeOf(history) / 2;
+        this.#budget = Math.min(this.#budget, sizeOf(turns)) / 2;
         if (hasStarted || this.#budget < BUDGET_MIN || !mayBeTooLong(error)) throw error;
       }
     }

@@ -3,10 +3,12 @@
 /** @typedef {import('./answer.mjs').Turn} Turn */
 
 const GAP = '\n[… text omitted …]\n';
+const SHARE_MIN = 100;
 export const BUDGET_MIN = 400;
 
 /** @param {Turn[]} turns */
-export const sizeOf = (turns) => turns.reduce((sum, { content }) => sum + Buffer.byteLength(content), 0);
+export const sizeOf = (turns) =>
+  turns.reduce((sum, { content, reasoning_content = '' }) => sum + Buffer.byteLength(content + reasoning_content), 0);
 
 /** Keeps the start and the end, where the question about a paste usually is. @param {string} text @param {number} size */
 export function shorten(text, size) {
@@ -32,4 +34,20 @@ export function fit(turns, budget) {
     kept.unshift({ ...turn, content: shorten(turn.content, room * 0.75) });
   }
   return kept.slice(kept.findIndex(({ role }) => role === 'user'));
+}
+
+/**
+ * Gives each text of the current reply's steps an equal share. No step is dropped, because every call needs its result.
+ * @param {Turn[]} steps
+ * @param {number} budget
+ */
+export function fitSteps(steps, budget) {
+  if (sizeOf(steps) <= budget) return steps;
+  const texts = steps.flatMap((step) => [step.content, step.reasoning_content]).filter(Boolean);
+  const share = Math.max(SHARE_MIN, budget / texts.length);
+  return steps.map((step) => ({
+    ...step,
+    content: shorten(step.content, share),
+    reasoning_content: step.reasoning_content && shorten(step.reasoning_content, share),
+  }));
 }

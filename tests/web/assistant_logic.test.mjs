@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
+import { answer } from '../../examples/assistant/answer.mjs';
 import { BUDGET_MIN, fit, sizeOf } from '../../examples/assistant/budget.mjs';
 import { openAiModel } from '../../examples/assistant/openai.mjs';
 
@@ -126,4 +127,25 @@ test('the history fits every budget, starts with the user and ends with the ques
     assert.doesNotMatch(JSON.stringify(kept), /\ufffd/);
   }
   assert.deepEqual(fit(turns, sizeOf(turns)), turns);
+});
+
+test('long tool results and the reasoning before them are shortened for a small context', async () => {
+  const search = { name: 'search_help', arguments: '{"query":"plans, deploy, domains"}' };
+  for (const reasoning of ['Hmm.', '想'.repeat(5000)]) {
+    let accepted;
+    async function* model({ messages }) {
+      if (Buffer.byteLength(JSON.stringify(messages)) > 2500) throw new Error('the context is full');
+      accepted = messages;
+      if (messages.at(-1).role === 'tool') return yield { text: 'Done.' };
+      yield { reasoning, sendBack: true };
+      for (const id of ['a', 'b']) yield { call: { id, type: 'function', function: search } };
+    }
+    const history = [{ role: 'user', content: 'All of it?' }];
+    const pieces = [];
+    for await (const piece of answer(model, 'http://help', history, new AbortController().signal)) pieces.push(piece);
+    assert.equal(pieces.at(-1), 'Done.');
+    assert.equal(accepted.map(({ role }) => role).join(), 'system,user,assistant,tool,tool');
+    assert.equal(accepted[1].content, 'All of it?');
+    assert.match(accepted.at(-1).content, /Plans and pricing.*omitted.*help\/domains/s);
+  }
 });
