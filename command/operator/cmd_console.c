@@ -28,6 +28,7 @@
 
 #define WAIT_MS 50 /* how long to wait for an HTTP request before servicing the links */
 #define CONNECTIONS 16
+#define IDLE_S 5 /* a connection without traffic is then closed */
 #define KEY_BYTES 16
 #define SECRET_SIZE (2 * KEY_BYTES + 1)
 #define REQUEST_MS 5000            /* how long to retry a request to a shard */
@@ -334,7 +335,8 @@ static int serve(console *c, uint16_t port)
     generate_secret(c->code);
     struct MHD_Daemon *daemon =
         MHD_start_daemon(MHD_NO_FLAG, port, NULL, NULL, on_request, c, MHD_OPTION_SOCK_ADDR, (struct sockaddr *)&here,
-                         MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS, MHD_OPTION_END);
+                         MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS, MHD_OPTION_CONNECTION_TIMEOUT,
+                         (unsigned)IDLE_S, MHD_OPTION_END);
     if (daemon == NULL) {
         cmd_args_fail("cannot listen on port %u: choose another with --port", port);
         return 1;

@@ -7,6 +7,7 @@
 
 #include "command/operator/reports.h"
 #include "mesh/num.h"
+#include "mesh/rand.h"
 #include "mesh/wire.h"
 
 #define ADMIN_USER "parley-operator"
@@ -139,7 +140,8 @@ static bool delete_message(cmd_user *u, const open_report *report)
     Mesh__EntryId target = MESH__ENTRY_ID__INIT, *targets = &target;
     Mesh__Change change = MESH__CHANGE__INIT;
     MESH_MSG(msg, CHANGE, change, &change);
-    (void)snprintf(request_id, sizeof request_id, "report-%" PRIu64 "-%" PRIx64, ref->seq, ref->id);
+    /* Random, because a user can have the ID ADMIN_USER, and could otherwise use this request ID first. */
+    (void)snprintf(request_id, sizeof request_id, "report-%" PRIx64, mesh_rand_seed());
     change.user = cmd_report_review_as_admin(&admin, ref->chat, &msg);
     change.client_msg_id = request_id;
     change.op = MESH__CHANGE_OP__CHANGE_DELETE;

@@ -72,6 +72,9 @@ static audit_action action_of(const Mesh__Msg *msg)
         return (audit_action){ "archive", "", 0 };
     case MESH__MSG__BODY_REPORTS_READ:
         return (audit_action){ "reports", "", 0 };
+    case MESH__MSG__BODY_CARD_ASK:
+    case MESH__MSG__BODY_HEADS: /* without a target, so that the lookups for one list count as repeats */
+        return (audit_action){ "names", "", 0 };
     case MESH__MSG__BODY_REPORT_DONE:
         return (audit_action){ "report-done", msg->report_done->chat, msg->report_done->seq };
     case MESH__MSG__BODY_STATE_READ:
@@ -87,6 +90,22 @@ static audit_action action_of(const Mesh__Msg *msg)
         return (audit_action){ msg->push_ask->test ? "push-test" : "push-why", msg->push_ask->user, 0 };
     default:
         return (audit_action){ NULL, "", 0 };
+    }
+}
+
+/* Returns true if the request is never a poll or a further page. After a success it is then a new action, which the
+ * console can send any number of times over one link. */
+static bool starts_action(const Mesh__Msg *msg)
+{
+    switch (msg->body_case) {
+    case MESH__MSG__BODY_REPORTS_READ:
+        return msg->reports_read->after.len == 0;
+    case MESH__MSG__BODY_REVOKE:
+        return msg->revoke->ban != NULL;
+    case MESH__MSG__BODY_OPERATE:
+        return msg->operate->op == MESH__OPERATE_OP__OPERATE_SESSIONS;
+    default:
+        return false;
     }
 }
 
@@ -111,8 +130,7 @@ void mesh_link_audit_asked(mesh_link_peer *peer, const Mesh__Msg *msg)
     }
     last->corr = msg->corr;
     bool repeats = last->action != NULL && strcmp(last->action, d.action) == 0 && strcmp(last->on, on) == 0;
-    /* The console runs for long, and may ban a user again after the first ban was lifted. */
-    if (!repeats || (strcmp(d.action, "ban") == 0 && strcmp(last->result, "done") == 0)) {
+    if (!repeats || (starts_action(msg) && strcmp(last->result, "done") == 0)) {
         last->action = d.action;
         memcpy(last->on, on, sizeof on);
         write_entry(last, "asked");

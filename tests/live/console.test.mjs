@@ -1,5 +1,6 @@
 // Tests `parley console`: the dashboard page and its API, which requires the key that the command prints.
 import assert from 'node:assert/strict';
+import { connect } from 'node:net';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
@@ -46,6 +47,16 @@ test('an idle console keeps its links and always reports a healthy cluster', asy
     assert.deepEqual((await (await get('/cluster')).json()).problems, []);
   }
   assert.equal(await downs(), before);
+});
+
+test('the console closes idle connections, so they cannot lock the operator out', async (t) => {
+  const sockets = Array.from({ length: 16 }, () => connect(new URL(origin).port, '127.0.0.1'));
+  for (const socket of sockets) {
+    socket.on('error', () => {}).resume();
+    t.after(() => socket.destroy());
+  }
+  await until('the connections are closed', () => sockets.every((socket) => socket.destroyed));
+  assert.equal((await get('/cluster')).status, 200);
 });
 
 test('the console shows the sessions and push devices of a user', async () => {

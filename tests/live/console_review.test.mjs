@@ -102,6 +102,33 @@ test('a second ban of one user is audited too', async () => {
   assert.equal(audited('ban', 'shop/eve'), 2);
 });
 
+test('each load of the list and each lookup of sessions is audited', async () => {
+  const get = async (path) => (await fetch(moderator.origin + path, { headers: moderator.headers })).text();
+  const report = await reported('kim', { chat: await group('kim', { name: 'Chess' }) });
+  const names = audited('names', '""');
+  await get('/reports');
+  assert.ok(audited('names', '""') > names);
+  await moderator.close(report);
+  for (const [path, action, on] of [
+    ['/reports', 'reports', '""'],
+    ['/sessions?user=shop/bob', 'sessions', 'shop/bob'],
+  ]) {
+    const before = audited(action, on);
+    for (let i = 0; i < 3; i++) await get(path);
+    assert.equal(audited(action, on) - before, 3 * 2, path); // two stores, or two routers
+  }
+});
+
+test("a user with the console's user ID cannot prevent a deletion by using its request ID", async () => {
+  const chat = await group('parley-operator', { name: 'Spam' });
+  const report = await reported('parley-operator', { chat });
+  const client_msg_id = `report-${report.seq}-${BigInt(report.id).toString(16)}`;
+  await call('parley-operator', 'message.edit', { chat, seq: report.seq, body: 'ruder', client_msg_id });
+  assert.equal(await moderator.close(report, { delete: 'on' }), '200');
+  const { messages } = await call('bob', 'history', { chat });
+  assert.equal(messages.find(({ seq }) => seq === report.seq).deleted, true);
+});
+
 test('an encrypted message is marked, and can be deleted', async () => {
   const chat = await group('lea', { name: 'Secret', encrypted: true });
   const { seq } = await until('the epoch has settled', async () => {
