@@ -119,7 +119,7 @@ static void log_filter(store_search_indexer *x, mesh_slice bits)
     filter.changes = x->build.changes;
     filter.format = bits.size > 0 ? store_search_filter_format() : 0;
     filter.bits = (ProtobufCBinaryData){ bits.size, (uint8_t *)(uintptr_t)bits.data };
-    if (bits.size > 0) {
+    if (x->build.seq == filter.first_seq + STORE_SEARCH_INDEX_ENTRIES) { /* all entries were read */
         store_block_users_finish(&x->build.users, &filter);
     }
     MESH_MSG(msg, SEARCH_FILTER, search_filter, &filter);

@@ -59,6 +59,8 @@ before(async () => {
   await add('reaction', 'ann', 'message.react', { seq: seqs.own, reaction: '+1' });
   await add('forward', 'ann', 'send', { forward: { chat, seq: seqs.own } });
   await add('mention', 'ann', 'send', { body: 'hello', mentions: ['cleo'] });
+  for (let i = 0; i < 2; i++) await ann.send({ chat }, 'long '.repeat(14000)); // the indexer stops reading here
+  await add('afterLongText', 'cleo', 'send', { body: 'secret' });
   await add('edited', 'ann', 'send', { body: 'draft' });
   await add('earlierEdit', 'ann', 'message.edit', { seq: seqs.edited, body: 'second draft' });
   ann.stop();
@@ -85,7 +87,7 @@ test('an erasure finds every message and mention without reading the other block
     await until('cleo is erased', async () => (await api.call('user.erased', { user: 'cleo' })).done);
   });
   const read = async (seq) => (await api.call('history', { as: 'ann', chat, after: seq - 1, limit: 1 })).messages[0];
-  for (const seq of [seqs.own, seqs.forward]) assert.equal((await read(seq)).deleted, true);
+  for (const seq of [seqs.own, seqs.forward, seqs.afterLongText]) assert.equal((await read(seq)).deleted, true);
   for (const seq of [seqs.mention, seqs.edited]) assert.equal((await read(seq)).mentions, undefined);
   assert.ok(work < OLD_BLOCKS * BLOCK, `${work} units of work`);
 });
