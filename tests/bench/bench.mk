@@ -24,6 +24,11 @@ bench-cold: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/cold.mjs
 
+# Prints how the cost of reads grows with the data. GROWTH_ARGS passes options to the script.
+bench-growth: $(B)/parley
+	scripts/npm-install.sh tests/http
+	PARLEY=$(B)/parley node tests/bench/growth.mjs $(GROWTH_ARGS)
+
 # Prints the figures of continuous archiving. ARCHIVE_ARGS passes options to the script.
 bench-archive: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/archive.mjs $(ARCHIVE_ARGS)
@@ -60,4 +65,4 @@ size-simulate: $(B)/tests/capacity/capacity
 	node scripts/size/run.mjs simulate $< $(SIZE_ARGS)
 
 .PHONY: size-measure size-validate size-simulate
-.PHONY: bench bench-archive bench-cold bench-compare bench-network bench-peers bench-stream build-bench
+.PHONY: bench bench-archive bench-cold bench-compare bench-growth bench-network bench-peers bench-stream build-bench

@@ -6,6 +6,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { RATIO } from '../../scripts/bench/figures.mjs';
+import { READS, unmeasured } from '../bench/growth_requests.mjs';
 import { tempDir } from '../lib/cluster.mjs';
 
 const PAGE = 'docs/operations/performance.md';
@@ -95,4 +96,9 @@ test('each ratio on the performance page has a range', () => {
 test('each result appears once on the performance page', () => {
   const names = [...read(PAGE).matchAll(/^\| [^|]+ \| `(\w+)`/gm)].map(([, name]) => name);
   assert.deepEqual(names, [...new Set(names)]);
+});
+
+test('bench-growth measures every read request of the request table', () => {
+  assert.deepEqual(unmeasured(READS), []);
+  assert.deepEqual(unmeasured(READS.filter(({ type }) => type !== 'chat.preview')), ['chat.preview']);
 });
