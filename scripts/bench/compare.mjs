@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Compares the throughput, latency and memory use of two builds by running them alternately, and prints the ratios. Run
-// it in the repository root. The same `parley load` drives both builds.
+// it in the repository root. The same `parley load` drives both builds. Without --base, it measures only one build.
 // docs/internals/benchmarks.md describes the options.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { FIGURES, ratios, withRange } from './figures.mjs';
 import { measure, WORKLOADS } from './workloads.mjs';
 
 const BENCHMARKS = Object.keys(WORKLOADS);
-const USAGE = `usage: compare.mjs --base COMMIT|DIR [--new COMMIT|DIR] [--rounds N] [--seconds N] [--only NAME,...]
+const USAGE = `usage: compare.mjs [--base COMMIT|DIR] [--new COMMIT|DIR] [--rounds N] [--seconds N] [--only NAME,...]
                    [--quick] [--load PROGRAM] [--dir DIR] [--out FILE]
 names: ${BENCHMARKS.join(', ')}`;
 
@@ -50,15 +50,25 @@ function build(name) {
   return `${tree}/build/release`;
 }
 
-/** @param {Record<string, import('./figures.mjs').Rounds>} results */
-function print(results) {
-  const rows = [['median (range)', 'base', 'new', 'new / base']];
+/**
+ * @param {Record<string, import('./figures.mjs').Rounds>} results
+ * @param {boolean} hasBase
+ */
+function print(results, hasBase) {
+  const columns = (rounds) => (hasBase ? [rounds.base, rounds.new, ratios(rounds)] : [rounds.new]);
+  const rows = [['median (range)', ...(hasBase ? ['base', 'new', 'new / base'] : ['new'])]];
   for (const [name, [label, unit]] of Object.entries(FIGURES)) {
     const rounds = results[name];
-    if (rounds) rows.push([`${label} (${unit})`, ...[rounds.base, rounds.new, ratios(rounds)].map(withRange)]);
+    if (rounds) rows.push([`${label} (${unit})`, ...columns(rounds).map(withRange)]);
   }
   const widths = rows[0].map((_, i) => Math.max(...rows.map((row) => row[i].length)));
-  for (const row of rows) console.log(row.map((cell, i) => cell.padEnd(i < 3 ? widths[i] : 0)).join('  '));
+  for (const row of rows)
+    console.log(
+      row
+        .map((cell, i) => cell.padEnd(widths[i]))
+        .join('  ')
+        .trimEnd(),
+    );
 }
 
 /**
@@ -72,8 +82,10 @@ export async function compare(args, run) {
   const benchmarks = options.only.split(',');
   const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];
   const known = benchmarks.every((name) => BENCHMARKS.includes(name));
-  if (!options.base || !known || !Number.isInteger(rounds) || rounds < 1 || !(seconds > 0)) throw new Error(USAGE);
-  const builds = { base: build(options.base), new: build(options.new) };
+  if (options.base === '' || !known || !Number.isInteger(rounds) || rounds < 1 || !(seconds > 0))
+    throw new Error(USAGE);
+  const sides = options.base ? ['base', 'new'] : ['new'];
+  const builds = Object.fromEntries(sides.map((side) => [side, build(options[side])]));
   mkdirSync(dirname(options.out), { recursive: true });
   // If the output file already compares the same two builds, keep its results for the benchmarks that this run does not
   // measure.
@@ -83,7 +95,7 @@ export async function compare(args, run) {
   const results = {};
   for (let round = 0; round < rounds; round++) {
     for (const benchmark of benchmarks) {
-      for (const side of round % 2 === 0 ? ['base', 'new'] : ['new', 'base']) {
+      for (const side of round % 2 === 0 ? sides : [...sides].reverse()) {
         console.error(`round ${round + 1} of ${rounds}: ${benchmark}, ${side}`);
         const values = await run(benchmark, { server: `${builds[side]}/parley`, generator, seconds, quick, dir });
         for (const [name, value] of Object.entries(values)) {
@@ -95,7 +107,7 @@ export async function compare(args, run) {
       writeFileSync(options.out, `${JSON.stringify(file, null, 2)}\n`);
     }
   }
-  print(results);
+  print(results, sides.length > 1);
 }
 
 try {

@@ -21,12 +21,22 @@ const CHARTS = [
   {
     title: '1:1 throughput, 10,000 users',
     unit: 'messages/s',
-    bars: { '1 process': 'main_many_serve', '1 store': 'main_many', '3 replicas': 'main_many_replicas' },
+    bars: {
+      '1 process': 'main_many_serve',
+      '1 store': 'main_many',
+      '3 replicas': 'main_many_replicas',
+      'with TLS': 'main_production',
+    },
   },
   {
     title: 'CPU per message, 10,000 users',
     unit: 'µs',
-    bars: { '1 process': 'main_many_serve_cpu', '1 store': 'main_many_cpu', '3 replicas': 'main_many_replicas_cpu' },
+    bars: {
+      '1 process': 'main_many_serve_cpu',
+      '1 store': 'main_many_cpu',
+      '3 replicas': 'main_many_replicas_cpu',
+      'with TLS': 'main_production_cpu',
+    },
   },
   { title: 'Delivery latency at 1,000/s', unit: 'ms', bars: { p50: 'main_paced_p50', p99: 'main_paced_p99' } },
   { title: 'Failover, median', unit: 's', bars: { 'store leader': 'leader_kill_p50', router: 'router_kill_p50' } },
@@ -35,8 +45,9 @@ const CHARTS = [
 // Each item has the text with which a README table row starts, the name of the row's result, and the text that follows
 // the value.
 const README_ROWS = [
-  ['1:1 messages with read receipts', 'main_many_serve', 'per second'],
-  ['The same with three replicas', 'main_many_replicas', 'per second'],
+  ['1:1 messages with TLS', 'main_production', 'per second'],
+  ['The same without TLS, with one edge', 'main_many_replicas', 'per second'],
+  ['The same without TLS or replication', 'main_many_serve', 'per second'],
   ['Direct and group messages', 'main_mix', 'per second'],
   ['1:1 messages without receipts', 'main_direct', 'per second'],
   ['Deliveries in a group of 100', 'main_group', 'per second'],
@@ -48,7 +59,7 @@ const README_ROWS = [
 
 /**
  * Returns the values of each result, one per round. Later files take precedence.
- * @param {string[]} files written by `make bench` or `make bench-compare`
+ * @param {string[]} files written by `make bench`, `make bench-main` or `make bench-compare`
  * @returns {Record<string, number[]>}
  */
 function load(files) {

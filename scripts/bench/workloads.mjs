@@ -49,7 +49,7 @@ const withStores = (m) => ({ ...throughput(m), _store_cpu: (1e6 * m.storeCores) 
 export const WORKLOADS = {
   production: { load: MANY, users: 10000, shape: PRODUCTION, tls: true, long: true, results: throughput },
   tls: {
-    load: 'direct --receipts --rate 1000',
+    load: MANY,
     users: 5000,
     tls: true,
     control: true,
@@ -127,7 +127,7 @@ export async function load(generator, words, nodes, env = process.env) {
  * @param {number} [startAt] the Unix time at which the users begin to send
  * @returns {Promise<Measured>}
  */
-export async function runWorkload(workload, { server, generator, seconds, dir }, startAt) {
+async function runWorkload(workload, { server, generator, seconds, dir }, startAt) {
   const { users, shape } = workload;
   const end = WARM_UP_S + Math.ceil(workload.long ? 2.5 * seconds : seconds);
   const parent = mkdtempSync(join(dir, 'parley-bench-'));

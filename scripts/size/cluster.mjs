@@ -27,6 +27,8 @@ export class Overloaded extends Error {}
 
 /** @type {(values: number[]) => number} */
 export const sum = (values) => values.reduce((total, value) => total + value, 0);
+/** @type {(value: number) => number} */
+export const rounded = (value) => Number(Math.max(0, value).toPrecision(3));
 /** @type {(binary: string, ...words: any[]) => string} */
 const outputOf = (binary, ...words) => execFileSync(binary, words.map(String), { encoding: 'utf8', stdio: 'pipe' });
 /** @type {(...words: any[]) => string} */

@@ -15,6 +15,10 @@ bench: $(B)/parley $(B)/tests/bench/bench
 bench-compare: $(B)/parley
 	+node scripts/bench/compare.mjs --base '$(BASE)' --new $(B) --load $(B)/parley $(COMPARE_ARGS)
 
+# Measures the main figures of this tree alone.
+bench-main: $(B)/parley
+	node scripts/bench/compare.mjs --new $(B) --load $(B)/parley $(COMPARE_ARGS)
+
 # Compares parley with ejabberd (docs/internals/benchmarks.md). PEERS_ARGS passes options to the script.
 bench-peers: $(B)/parley
 	PARLEY=$(B)/parley node scripts/peers/bench.mjs $(PEERS_ARGS)
@@ -58,11 +62,11 @@ $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libpa
 
 # Produce the figures of docs/operations/capacity-planning.md. SIZE_ARGS=--update also writes them to that page, and
 # makes the measured costs the defaults of `parley size`.
-size-measure size-validate: size-%: $(B)/parley
+size-measure size-tls size-validate: size-%: $(B)/parley
 	PARLEY=$(B)/parley node scripts/size/run.mjs $* $(SIZE_ARGS)
 
 size-simulate: $(B)/tests/capacity/capacity
 	node scripts/size/run.mjs simulate $< $(SIZE_ARGS)
 
-.PHONY: size-measure size-validate size-simulate
-.PHONY: bench bench-archive bench-cold bench-compare bench-growth bench-network bench-peers bench-stream build-bench
+.PHONY: size-measure size-tls size-validate size-simulate
+.PHONY: bench bench-archive bench-cold bench-compare bench-growth bench-main bench-network bench-peers bench-stream build-bench

@@ -39,6 +39,12 @@ test('the comparison alternates the order of the builds and prints the ratio of 
   assert.match(run('compare.mjs', '--base', 'a', '--only', 'unknown').stderr, /usage/);
 });
 
+test('without a base, the comparison measures one build', () => {
+  write('order', '');
+  assert.match(run(join(dir, 'stub.mjs'), '--new', 'b').stdout, /\) {2}200 \(100–300\)\n/);
+  assert.equal(read('order').replaceAll('\n', ''), 'bbb');
+});
+
 test('the comparison builds a commit once and then reuses the build', () => {
   write('Makefile', 'build/release/parley:\n\tmkdir -p build/release && touch $@\n');
   const git = (...args) => spawnSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', ...args], { cwd: dir });
@@ -72,7 +78,7 @@ test('the report replaces the measured values and keeps all others', () => {
   assert.equal(row('full_store_of_empty'), '0.9 with 5,000 messages');
   assert.equal(row('router_kill_p50'), before);
   assert.equal(read(PAGE).match(/performance\.svg/g).length, 1);
-  assert.match(read('README.md'), /10,000 users, one process \| 2,000 per second \|/);
+  assert.match(read('README.md'), /in one process \| 2,000 per second \|/);
   assert.match(read('docs/images/performance.svg'), />2,000</);
 });
 
