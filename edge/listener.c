@@ -18,6 +18,9 @@
 #include "mesh/stats.h"
 
 #define RETRY_ACCEPT_MS 1000 /* delay before listening again after running out of descriptors or memory */
+/* File descriptors that are not available for client sockets. They are reserved for links to other nodes, and for a
+ * store in the same process. At most a tenth of the process limit is reserved. */
+#define SPARE_FILES 900
 
 enum { STAT_ACCEPTED, STAT_SOCKETS, STAT_ADDRESSES, STAT_ADDRESS_FULL, STAT_STOPPED, STATS };
 
@@ -51,6 +54,12 @@ struct edge_listener {
 typedef enum accepted { ACCEPT_ONE, ACCEPT_NONE, ACCEPT_EXHAUSTED } accepted;
 
 static void on_accept(uv_poll_t *poll, int status, int events);
+
+size_t edge_listener_capacity(size_t files, bool tls)
+{
+    size_t spare = mesh_min(files / 10, SPARE_FILES) + (tls ? mesh_min(files / 10, EDGE_TLS_SPARE_FILES) : 0);
+    return (files - spare) / (tls ? EDGE_TLS_FILES : 1);
+}
 
 static bool has_capacity(const edge_listener *l)
 {

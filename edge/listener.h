@@ -18,6 +18,9 @@
 
 #define EDGE_LISTENER_BACKLOG 4096
 #define EDGE_LISTENER_BUDGET 256 /* maximum accepts per event, so that new sockets cannot starve existing ones */
+/* Maximum number of file descriptors that the edge uses. libwebsockets allocates a table row for each possible
+ * descriptor, and fails above 10 million rows. */
+#define EDGE_LISTENER_FILES_MAX 1000000
 
 typedef struct edge_listener edge_listener;
 
@@ -35,6 +38,9 @@ typedef struct edge_listener_conf {
     const edge_http_static *http;
     const char *admin_url; /* URL of this process's admin port, or NULL */
 } edge_listener_conf;
+
+/* Returns the number of client sockets for which a process with a limit of `files` descriptors has room. */
+size_t edge_listener_capacity(size_t files, bool tls);
 
 /* Opens the port. Returns MESH_CONFLICT if the port is in use, MESH_IO if the address is not local or binding is not
  * permitted, or an error from edge_tls_new. All errors are logged. */

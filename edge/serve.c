@@ -24,7 +24,6 @@
 #include "edge/media_check.h"
 #include "edge/media_gc.h"
 #include "edge/moderation_client.h"
-#include "edge/net/tls.h"
 #include "edge/reload.h"
 #include "edge/session/stall.h"
 #include "edge/ws/ws.h"
@@ -38,13 +37,6 @@
 #include "mesh/rand.h"
 #include "mesh/system.h"
 #include "mesh/thread.h"
-
-/* Maximum number of file descriptors that the edge uses. libwebsockets allocates a table row for each possible
- * descriptor, and fails above 10 million rows. */
-#define FILES_MAX 1000000
-/* File descriptors that are not available for client sockets. They are reserved for links to other nodes, and for a
- * store in the same process. At most a tenth of the process limit is reserved. */
-#define SPARE_FILES 900
 
 typedef enum serve_state { SERVE_RUN, SERVE_DRAIN, SERVE_STOPPED } serve_state;
 
@@ -356,7 +348,7 @@ static size_t raise_file_limit(void)
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
         return 1024;
     }
-    rlim_t wanted = mesh_min(limit.rlim_max, FILES_MAX);
+    rlim_t wanted = mesh_min(limit.rlim_max, EDGE_LISTENER_FILES_MAX);
     if (limit.rlim_cur != wanted) {
         struct rlimit raised = { .rlim_cur = wanted, .rlim_max = limit.rlim_max };
         wanted = setrlimit(RLIMIT_NOFILE, &raised) == 0 ? wanted : limit.rlim_cur;
@@ -367,9 +359,7 @@ static size_t raise_file_limit(void)
 static size_t max_sockets(const mesh_conf *conf, size_t files)
 {
     bool tls = mesh_conf_str(conf, "edge.tls_cert")[0] != '\0';
-    size_t spare = mesh_min(files / 10, SPARE_FILES) + (tls ? mesh_min(files / 10, EDGE_TLS_SPARE_FILES) : 0);
-    size_t each = tls ? EDGE_TLS_FILES : 1;
-    return mesh_min((size_t)mesh_conf_int(conf, "edge.max_sockets"), (files - spare) / each);
+    return mesh_min((size_t)mesh_conf_int(conf, "edge.max_sockets"), edge_listener_capacity(files, tls));
 }
 
 static mesh_err start_http(serve *s)

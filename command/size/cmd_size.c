@@ -14,8 +14,12 @@ static int print_plan(const size_options *o, mesh_slice text)
 {
     size_costs costs;
     char error[SIZE_ERROR_MAX];
+    const char *name = o->costs != NULL ? o->costs : "built-in costs";
     if (!size_costs_parse(text, &costs, error)) {
-        return cmd_args_fail("%s: %s", o->costs != NULL ? o->costs : "built-in costs", error);
+        return cmd_args_fail("%s: %s", name, error);
+    }
+    if (o->input.tls && !costs.has_tls) {
+        return cmd_args_fail("%s has no \"tls\" costs; copy them from `parley size --print-costs`", name);
     }
     mesh_buf out = { 0 };
     const size_plan plan = size_model_plan(&o->input, &costs);

@@ -67,6 +67,14 @@ static bool parse_role(const json_t *object, const char *role, size_role_costs *
            number(object, role, "network_bytes", &out->network_bytes, error);
 }
 
+static bool parse_tls(const json_t *object, size_tls_costs *out, char *error)
+{
+    return number(object, "tls", "message_cpu_factor", &out->message_cpu_factor, error) &&
+           number(object, "tls", "socket_cpu_factor", &out->socket_cpu_factor, error) &&
+           number(object, "tls", "socket_bytes", &out->socket_bytes, error) &&
+           number(object, "tls", "network_bytes", &out->network_bytes, error);
+}
+
 static bool parse_root(const json_t *root, size_costs *out, char *error)
 {
     const char *source = json_string_value(json_object_get(root, "source"));
@@ -80,10 +88,12 @@ static bool parse_root(const json_t *root, size_costs *out, char *error)
             return false;
         }
     }
-    const json_t *disk = json_object_get(root, "disk");
+    const json_t *disk = json_object_get(root, "disk"), *tls = json_object_get(root, "tls");
+    out->has_tls = tls != NULL;
     return number(disk, "disk", "body_bytes", &out->body_bytes, error) &&
            number(disk, "disk", "message_bytes", &out->disk_message_bytes, error) &&
-           number(disk, "disk", "user_bytes", &out->disk_user_bytes, error);
+           number(disk, "disk", "user_bytes", &out->disk_user_bytes, error) &&
+           (tls == NULL || parse_tls(tls, &out->tls, error));
 }
 
 bool size_costs_parse(mesh_slice json, size_costs *out, char error[SIZE_ERROR_MAX])

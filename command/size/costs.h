@@ -30,11 +30,19 @@ typedef struct size_role_costs {
     double network_bytes;            /* bytes sent and received per message */
 } size_role_costs;
 
+/* What TLS adds to the costs of an edge. */
+typedef struct size_tls_costs {
+    double message_cpu_factor, socket_cpu_factor; /* multiply the points and socket_cores */
+    double socket_bytes, network_bytes;           /* are added */
+} size_tls_costs;
+
 typedef struct size_costs {
     char source[200]; /* describes the hardware and the cluster on which the costs were measured */
     size_role_costs roles[SIZE_ROLES];
     double body_bytes;                          /* mean size of the measured messages */
     double disk_message_bytes, disk_user_bytes; /* in one replica */
+    bool has_tls;                               /* the TLS costs are optional in a file */
+    size_tls_costs tls;
 } size_costs;
 
 mesh_slice size_costs_default(void); /* the text of costs.json */

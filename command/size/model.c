@@ -80,6 +80,19 @@ static void add_resources(const size_input *in, const size_costs *costs, size_pl
     }
 }
 
+static size_costs with_tls(const size_costs *plain)
+{
+    size_costs costs = *plain;
+    size_role_costs *edge = &costs.roles[SIZE_EDGE];
+    for (size_t i = 0; i < edge->n_points; i++) {
+        edge->points[i].cores *= costs.tls.message_cpu_factor;
+    }
+    edge->socket_cores *= costs.tls.socket_cpu_factor;
+    edge->socket_bytes += costs.tls.socket_bytes;
+    edge->network_bytes += costs.tls.network_bytes;
+    return costs;
+}
+
 size_plan size_model_plan(const size_input *in, const size_costs *costs)
 {
     size_plan p = { .mean_rate = in->users * in->messages / SIZE_DAY_S, .sockets = in->users * in->online / 100 };
@@ -95,8 +108,9 @@ size_plan size_model_plan(const size_input *in, const size_costs *costs)
     p.copy_bytes = (p.stored - p.cold_stored) * p.message_bytes + p.cold_stored * SIZE_COLD_INDEX_BYTES +
                    p.stored * in->search_bytes + in->users * costs->disk_user_bytes;
     p.disk_bytes = p.copy_bytes * in->replicas;
-    count_nodes(in, costs, &p);
-    add_resources(in, costs, &p);
+    const size_costs node_costs = in->tls ? with_tls(costs) : *costs;
+    count_nodes(in, &node_costs, &p);
+    add_resources(in, &node_costs, &p);
     const double share = in->utilization / 100;
     p.for_cores = ceil(p.total.cores / (in->machine_cores * share));
     p.for_memory = ceil(p.total.memory_bytes / (in->machine_memory_gb * 1e9 * share));

@@ -26,6 +26,7 @@ typedef struct size_input {
     double utilization;
     double edge_sockets, router_sockets, shard_gb;
     double machine_cores, machine_memory_gb, machine_disk_gb;
+    bool tls; /* the edges terminate TLS; needs costs with has_tls */
 } size_input;
 
 /* The totals of all nodes of one role. */

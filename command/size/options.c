@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "command/node/args.h"
+#include "edge/listener.h"
 #include "mesh/conf/conf.h"
 
 typedef struct number_option {
@@ -64,15 +65,17 @@ static bool parse_number(const number_option *n, const char *text, size_input *i
 
 bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
 {
-    const char *texts[N_NUMBERS] = { 0 }, *json = NULL, *print_costs = NULL;
-    cmd_option options[N_NUMBERS + 4] = { 0 };
+    const char *texts[N_NUMBERS] = { 0 }, *json = NULL, *print_costs = NULL, *tls = NULL;
+    cmd_option options[N_NUMBERS + 5] = { 0 };
     *o = (size_options){ 0 };
     for (size_t i = 0; i < N_NUMBERS; i++) {
         options[i] = (cmd_option){ numbers[i].name, numbers[i].value_name, numbers[i].help, &texts[i] };
     }
-    options[N_NUMBERS] = (cmd_option){ "costs", "FILE", "your own unit costs (default: the built-in ones)", &o->costs };
-    options[N_NUMBERS + 1] = (cmd_option){ "print-costs", NULL, "print the unit costs as JSON and exit", &print_costs };
-    options[N_NUMBERS + 2] = (cmd_option){ "json", NULL, "print the result as JSON", &json };
+    options[N_NUMBERS] = (cmd_option){ "tls", NULL, "the edges terminate TLS (default: a proxy does)", &tls };
+    options[N_NUMBERS + 1] =
+        (cmd_option){ "costs", "FILE", "your own unit costs (default: the built-in ones)", &o->costs };
+    options[N_NUMBERS + 2] = (cmd_option){ "print-costs", NULL, "print the unit costs as JSON and exit", &print_costs };
+    options[N_NUMBERS + 3] = (cmd_option){ "json", NULL, "print the result as JSON", &json };
     const cmd_args args = {
         .usage = "parley size --users N [options]",
         .about = "Calculates the nodes, machines, memory, disk and network that a workload needs, from measured unit "
@@ -83,6 +86,7 @@ bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
         return false;
     }
     *exit_code = CMD_EXIT_USAGE;
+    o->input.tls = tls != NULL;
     o->json = json != NULL;
     o->print_costs = print_costs != NULL;
     for (size_t i = 0; i < N_NUMBERS; i++) {
@@ -96,6 +100,12 @@ bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
     }
     if (o->input.cold_days > 0 && o->input.cold_days < MESH_COLD_AFTER_DAYS_MIN) {
         cmd_args_fail("--cold-days is %g; use 0, or at least %d", o->input.cold_days, MESH_COLD_AFTER_DAYS_MIN);
+        return false;
+    }
+    const size_t tls_sockets = edge_listener_capacity(EDGE_LISTENER_FILES_MAX, true);
+    if (o->input.tls && o->input.edge_sockets > (double)tls_sockets) {
+        cmd_args_fail("--edge-sockets is %.0f; with --tls, an edge has file descriptors for at most %zu",
+                      o->input.edge_sockets, tls_sockets);
         return false;
     }
     if ((unsigned)o->input.replicas % 2 == 0) {

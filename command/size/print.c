@@ -62,6 +62,13 @@ static void put_cold(const size_input *in, const size_costs *costs, const size_p
                     BYTES(local.disk_bytes - p->disk_bytes));
 }
 
+static void put_tls(const size_tls_costs *tls, mesh_buf *out)
+{
+    mesh_buf_printf(
+        out, "tls        edge CPU x %g per message and x %g per socket; + %s per socket, + %s per message\n",
+        tls->message_cpu_factor, tls->socket_cpu_factor, BYTES(tls->socket_bytes), BYTES(tls->network_bytes));
+}
+
 static void put_counts(const size_input *in, const size_plan *p, mesh_buf *out)
 {
     const char *const names[] = { "edges", "routers", "shards" };
@@ -123,6 +130,9 @@ void size_print_text(const size_input *in, const size_costs *costs, const size_p
     put_workload(in, costs, p, out);
     if (p->cold_stored > 0) {
         put_cold(in, costs, p, out);
+    }
+    if (in->tls) {
+        put_tls(&costs->tls, out);
     }
     put_counts(in, p, out);
     mesh_buf_printf(out, "\n%-10s %7s %9s %10s %17s\n", "at peak", "nodes", "cores", "memory", "network in+out");

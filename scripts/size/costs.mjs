@@ -1,6 +1,6 @@
 // Measures the unit costs of `parley size`.
 import { cpus } from 'node:os';
-import { command, Overloaded, ROLES, runTrial } from './cluster.mjs';
+import { command, Overloaded, ROLES, rounded, runTrial } from './cluster.mjs';
 
 const SHAPE = { edges: 2, routers: 2, shards: 3, replicas: 3 };
 const NODES = { edge: 2, router: 2, leader: 3, follower: 6 };
@@ -21,8 +21,6 @@ const AUTO_BUFFER_MIB = 64; // the write buffer of a small store if store.write_
 
 /** @type {(name: string) => number} */
 const setting = (name) => Number(new RegExp(`^\\s*${name} = "?(\\d+)`, 'm').exec(command('config', 'defaults'))[1]);
-/** @type {(value: number) => number} */
-const rounded = (value) => Number(Math.max(0, value).toPrecision(3));
 
 /** @type {(role: string, idle: any, trials: any[]) => object} */
 function roleCosts(role, idle, trials) {

@@ -1,14 +1,16 @@
 // Produces the unit costs of `parley size` and the figures in docs/operations/capacity-planning.md.
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { command } from './cluster.mjs';
 import { costsTable, measureCosts } from './costs.mjs';
+import { measureTls, tlsTable } from './tls.mjs';
 import { validate } from './validate.mjs';
 
-const USAGE = `usage: PARLEY=BINARY node scripts/size/run.mjs measure | validate | plan | simulate PROGRAM [options]
+const USAGE = `usage: PARLEY=BINARY node scripts/size/run.mjs measure | tls | validate | plan | simulate PROGRAM [options]
   measure       measure the unit costs and write them to the costs file
+  tls           measure only the costs of TLS again, and replace them in the costs file
   validate      compare the predictions with three real clusters
   plan          print the plans for 50 million daily users
   simulate      run the program built from tests/capacity
@@ -53,6 +55,7 @@ function plan() {
   publish('plan', `$ parley size ${example}\n${size(example).trimEnd()}`.replace(/^(?=.)/gm, '    '));
   const variants = [
     '--days 30',
+    '--days 30 --tls',
     '--days 365',
     '--days 1825 --cold-days 0',
     '--days 30 --recipients 3',
@@ -79,6 +82,13 @@ const actions = {
     const measured = await measureCosts(scale);
     writeFileSync(costs, `${JSON.stringify(measured, null, 2)}\n`);
     publish('costs', costsTable(measured));
+    await actions.tls();
+  },
+  async tls() {
+    const others = JSON.parse(existsSync(costs) ? readFileSync(costs, 'utf8') : command('size', '--print-costs'));
+    const tls = await measureTls(scale);
+    writeFileSync(costs, `${JSON.stringify({ ...others, tls }, null, 2)}\n`);
+    publish('tls', tlsTable(tls));
     plan();
   },
   validate: async () => publish('validation', await validate(costs, scale)),

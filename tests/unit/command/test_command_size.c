@@ -21,7 +21,12 @@ static const size_role_costs role = { .points = { { 100, 0.1 }, { 1000, 0.2 } },
 static size_costs round_costs(void)
 {
     return (size_costs){
-        .roles = { role, role, role, role }, .body_bytes = 80, .disk_message_bytes = 200, .disk_user_bytes = 1000
+        .roles = { role, role, role, role },
+        .body_bytes = 80,
+        .disk_message_bytes = 200,
+        .disk_user_bytes = 1000,
+        .has_tls = true,
+        .tls = { .message_cpu_factor = 2, .socket_cpu_factor = 3, .socket_bytes = 9000, .network_bytes = 100 },
     };
 }
 
@@ -114,6 +119,44 @@ TEST(every_follower_has_the_whole_load_of_its_shard)
 TEST(memory_stops_growing_when_the_buffers_are_full)
 {
     assert_near(plan_for("--users 4 --stored 1e9 --shards 1").tiers[SIZE_LEADER].memory_bytes, 1e6 + 1000 + 1e8);
+}
+
+TEST(tls_adds_to_the_costs_of_edges_only)
+{
+    size_options o;
+    size_costs costs = round_costs();
+    costs.roles[SIZE_EDGE].socket_cores = 1e-5;
+    assert_true(parse("--users 8000 --rate 2000 --edges 2 --routers 2 --tls", &o));
+    const size_plan tls = size_model_plan(&o.input, &costs);
+    o.input.tls = false;
+    const size_plan plain = size_model_plan(&o.input, &costs);
+    assert_near(tls.tiers[SIZE_EDGE].cores, 2 * (2 * 0.2 + 3 * 0.01 + 2 * 0.001));
+    assert_near(tls.total.cores - plain.total.cores, 2 * (0.2 + 2 * 0.01));
+    assert_near(tls.total.memory_bytes - plain.total.memory_bytes, 2000 * 9000.0);
+    assert_near(tls.total.network_bytes_s - plain.total.network_bytes_s, 2000 * 100.0);
+    assert_near(plan_for("--users 1 --rate 29000 --tls").tiers[SIZE_EDGE].nodes, 20); /* 1,500 a second each */
+    assert_true(prints("--users 1 --tls", "edge CPU x 2 per message and x 3 per socket; + 9 kB per socket"));
+    assert_false(prints("--users 1", "tls"));
+}
+
+TEST(tls_limits_the_sockets_of_an_edge)
+{
+    size_options o;
+    assert_true(parse("--users 1 --edge-sockets 500000", &o));
+    assert_true(parse("--users 1 --edge-sockets 332366 --tls", &o));
+    assert_false(parse("--users 1 --edge-sockets 332367 --tls", &o));
+}
+
+TEST(costs_file_without_tls_is_valid)
+{
+    char text[8192], error[SIZE_ERROR_MAX];
+    size_costs costs;
+    const mesh_slice json = { (const uint8_t *)text, size_costs_default().size };
+    assert_true(json.size < sizeof text);
+    memcpy(text, size_costs_default().data, json.size + 1);
+    assert_true(size_costs_parse(json, &costs, error) && costs.has_tls);
+    strstr(text, "\"tls\"")[1] = 'x';
+    assert_true(size_costs_parse(json, &costs, error) && !costs.has_tls);
 }
 
 TEST(longer_bodies_need_more_disk)
