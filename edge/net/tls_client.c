@@ -293,6 +293,7 @@ bool edge_tls_client_write(edge_tls_client *c, const uint8_t *bytes, size_t size
         return false;
     }
     write_piece(c, &c->down, write_client, bytes, size);
+    (void)write_rest(c, &c->down, write_client); /* the relay gets an event only if the socket is full */
     if (c->down.ended) {
         ERR_clear_error();
         shutdown(c->outside, SHUT_RDWR); /* causes the event on which the relay closes the connection */

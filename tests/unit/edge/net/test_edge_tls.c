@@ -378,6 +378,21 @@ TEST(relay_completes_a_direct_write_that_blocked)
     expect_at_client(f, much, EDGE_TLS_WRITE_MAX);
 }
 
+/* OpenSSL then writes one short record per call. The client does not read yet, because that would wake the relay. */
+TEST(direct_write_is_complete_for_a_client_that_limits_the_record_size)
+{
+    enum { SIZE = 2000 };
+    tls_fixture *f = open_pair(0);
+    const uint8_t *much = make_large_buffer();
+    assert_int_equal(SSL_set_tlsext_max_fragment_length(f->client, TLSEXT_max_fragment_length_512), 1);
+    assert_int_equal(SSL_connect(f->client), 1);
+    assert_int_equal(SSL_write(f->client, "x", 1), 1); /* once this arrives, the relay has no event left */
+    assert_int_equal(take(f, (uint8_t[1]){ 0 }, 1), 1);
+    AWAIT(write_directly(f, much, SIZE));
+    assert_true(recv(f->outside, (uint8_t[2 * SIZE]){ 0 }, 2 * SIZE, MSG_PEEK) > SIZE);
+    expect_at_client(f, much, SIZE);
+}
+
 TEST(failed_direct_write_closes_the_connection)
 {
     tls_fixture *f = open_pair(0);
