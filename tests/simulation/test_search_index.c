@@ -356,6 +356,27 @@ TEST(filter_that_was_built_before_an_edit_is_rejected)
     }
 }
 
+TEST(filter_of_lost_entries_is_not_used_for_those_that_replace_them)
+{
+    world w = start((sim_conf){ .seed = 13 }, 0);
+    store_key key;
+    mesh_buf value = { 0 };
+    Store__SearchFilterRow row = STORE__SEARCH_FILTER_ROW__INIT;
+    row.format = store_search_filter_format();
+    row.bits = (ProtobufCBinaryData){ 1, (uint8_t[1]){ 0 } };
+    mesh_wire_pack(&row, &value);
+    store_key_search_filter(&key, (mesh_slot)sim_slot(w.s, w.qid), w.qid, 1);
+    store_kv_batch *batch = store_kv_batch_new();
+    store_kv_batch_put(batch, store_key_slice(&key), mesh_buf_slice(&value));
+    store_kv_write(leader(&w)->kv, batch, false);
+    store_kv_batch_destroy(&batch);
+    mesh_buf_fini(&value);
+    post(&w, w.ann, "quokka");
+    fill_to(&w, BLOCK);
+    assert_finds(&w, "quokka", "2 ");
+    end(&w);
+}
+
 TEST(block_with_an_open_stream_is_indexed_when_the_stream_ends)
 {
     world w = start((sim_conf){ .seed = 6 }, 0);

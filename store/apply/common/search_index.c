@@ -44,8 +44,14 @@ static void request_filter(store_fsm *fsm, const store_chat *chat, uint64_t firs
 
 void store_search_index_appended(store_fsm *fsm, const store_chat *chat)
 {
-    if (chat->head_seq % STORE_SEARCH_INDEX_ENTRIES == 0) {
-        request_filter(fsm, chat, store_search_index_block_of(chat->head_seq));
+    const uint64_t first_seq = store_search_index_block_of(chat->head_seq);
+    if (chat->head_seq % STORE_SEARCH_INDEX_ENTRIES != 0) {
+        return;
+    }
+    if (find(fsm, chat, first_seq, fsm->arena) == NULL) {
+        request_filter(fsm, chat, first_seq);
+    } else { /* damaged data has lost the chat's last entries, and their seqs were reused */
+        store_search_index_changed(fsm, chat, first_seq);
     }
 }
 
