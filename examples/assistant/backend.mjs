@@ -24,10 +24,11 @@ const about = OPENAI_BASE_URL ? `Model: ${OPENAI_MODEL}` : 'Scripted model. Set 
 const parley = new Backend({ url: chatUrl, key, strict: true });
 const bot = new Bot(parley, (messages, signal) => answer(model, url, messages, signal));
 
-/** @param {string} user @param {{body: string}} question */
-async function createChat(user, { body }) {
+/** @param {string} user @param {{body: string, clientMsgId?: string}} question */
+async function createChat(user, { body, clientMsgId }) {
   const characters = [...body.replace(/[\s\p{Cc}]+/gu, ' ').trim()];
   const { chat } = await parley.call('chat.create', {
+    clientMsgId,
     name: characters.slice(0, TITLE_MAX).join('') + (characters.length > TITLE_MAX ? '…' : ''),
     members: [user],
     metadata: { user },

@@ -269,6 +269,21 @@ test('a paste that exceeds the context is shortened, and so is the history after
   assert.match(await answerInSmallContext(await ask(ann, 'Fix?'), 'Replace it.'), /failed\?\|The disk\.\|Fix\?$/);
 });
 
+test('a reload during the creation of a chat continues with that chat', async () => {
+  await button(ann, 'New chat').click();
+  await ann.getByText('How can I help?').waitFor();
+  await ann.$eval('parley-chat', (chat) => {
+    const create = chat.createChat;
+    chat.createChat = (first) => create(first).then((id) => new Promise(() => (window.created = id)));
+  });
+  await say(ann, 'Interrupted?');
+  const created = await until('the chat exists', () => ann.evaluate(() => window.created));
+  await ann.reload();
+  await (await nextRequest()).end('No.');
+  await shows(ann, 'Interrupted?', 'No.');
+  assert.equal(await ann.getAttribute('parley-chat', 'chat'), created);
+});
+
 test('a bot that is killed in mid-reply replaces that reply, and repeats no other', async () => {
   await (await newChat('Still there?')).say('Half');
   await shows(ann, 'Still there?', 'Half');

@@ -162,6 +162,72 @@ test('createChat runs once for several messages, and loses no text if it fails o
   assert.deepEqual(await run(() => events), ["createChat must return the chat's ID as a string", true]);
 });
 
+test('without an opt-in, only the user makes the element call createChat again', async () => {
+  await run(() => {
+    window.calls = [];
+    window.addFor = (seller) => {
+      const createChat = () => new Promise((_, fail) => calls.push(seller) && (window.fail = fail));
+      add('a', { client: own, createChat });
+    };
+    addFor('first seller');
+    Object.defineProperty(navigator, 'onLine', { value: false, configurable: true });
+  });
+  const isInComposer = async () => (await page.inputValue('#text')) === 'How much?';
+  await say(page, 'How much?');
+  await until('createChat was called', () => run(() => calls.length));
+  await run(() => fail(new Error('offline')));
+  await until('the text is in the composer', isInComposer);
+  await run(() => delete navigator.onLine);
+  await page.press('#text', 'Enter');
+  await see('.mark.sending');
+  await run(async () => {
+    a.remove();
+    await new Promise((done) => setTimeout(done));
+    fail(new Error('aborted'));
+    addFor('second seller');
+  });
+  await until('the text is in the composer', isInComposer);
+  assert.deepEqual(await run(() => calls), ['first seller', 'first seller']);
+  await page.fill('#text', '');
+});
+
+test('erase() deletes the draft and the first messages of a pending chat, with their files', async () => {
+  await run(() => {
+    const client = new ui.Client({ url: location.origin, user: 'bea', token: () => tokens.bea, file: null });
+    add('a', { client, createChat: () => new Promise((_, fail) => (window.fail = fail)) });
+    window.countFiles = () =>
+      new Promise((done) => {
+        indexedDB.open('parley first').onsuccess = ({ target: { result: db } }) => {
+          db.transaction(db.name).objectStore(db.name).count().onsuccess = ({ target }) => done(target.result);
+        };
+      });
+  });
+  const secrets = () => run(() => Object.values(localStorage).filter((value) => value.includes('secret')).length);
+  await page.setInputFiles('#file', 'web/app/settings/icon-192.png');
+  await see('#chosen');
+  await say(page, 'A secret message');
+  await page.fill('#text', 'A secret draft');
+  await until('the file is stored', () => run(() => countFiles()));
+  assert.equal(await secrets(), 2);
+  await run(() => a.client.erase());
+  await run(() => fail(new Error('logged out')));
+  await nextFrame();
+  assert.equal(await secrets(), 0);
+  await until('the file is deleted', async () => (await run(() => countFiles())) === 0);
+});
+
+test('a stored message that had only files creates no chat if the browser did not keep them', async () => {
+  await run(() => {
+    const message = { id: 'lost', fields: { chat: 'key lost', body: '' }, hasFiles: true };
+    window.storedKey = `parley first ${own.url} ${own.tenant} abe key lost\nlost`;
+    localStorage[storedKey] = JSON.stringify(message);
+    window.calls = [];
+    add('a', { client: own, createChat: (first) => void calls.push(first) }).setAttribute('chat-key', 'lost');
+  });
+  await until('the message is deleted', () => run(() => !localStorage[storedKey]));
+  assert.deepEqual(await run(() => calls), []);
+});
+
 test('a card is rebuilt only if a field that it reads changes, and the hook can keep its node even then', async () => {
   await run(async () => {
     const input = (title, node = document.createElement('input')) => Object.assign(node, { title });

@@ -354,10 +354,11 @@ test("another tab takes over a closed tab's message, and all tabs show the answe
   assert.equal(await closed.locator('[part=preview]').count(), 0);
 });
 
-test('without the options, a reload sends a first message, but another page only keeps its text', async (t) => {
+test('with only `resend`, a reload sends a first message, but another page only keeps its text', async (t) => {
   const newTab = await newVisitor(t, () => {
     for (const name of ['remember', 'preview', 'sound', 'chat-key'])
       document.querySelector(`[${name}]`)?.removeAttribute(name);
+    document.querySelector('parley-chat')?.toggleAttribute('resend');
   });
   const page = await newTab();
   await press(page, 'Chat with us');

@@ -10,7 +10,7 @@ import { storage } from './storage.js';
  * @property {string} id
  * @property {import('../client/index.js').NewMessage} fields `chat` is the placeholder's ID until the chat exists.
  * @property {number} atMs
- * @property {string} page The path and query of the page on which the user wrote it.
+ * @property {string} page The path, query and fragment of the page on which the user wrote it.
  * @property {boolean} [hasFiles] Its files are in IndexedDB.
  */
 /** @typedef {() => Promise<boolean>} Deliver Resolves with true if the message is no longer needed. */
@@ -34,6 +34,14 @@ async function withFiles(use) {
 
 /** @param {string} key @returns {FirstMessage | null} */
 const read = (key) => JSON.parse(storage?.getItem(key) ?? 'null');
+/** @param {string} prefix */
+const keysWith = (prefix) => Object.keys(storage ?? {}).filter((key) => key.startsWith(prefix));
+
+/** @param {string} key */
+function remove(key) {
+  if (read(key)?.hasFiles) withFiles((store) => store.delete(key));
+  storage?.removeItem(key);
+}
 
 /** @type {Map<string, Promise<unknown>>} Plain HTTP has no locks, so only the elements of one page take turns. */
 const turns = new Map();
@@ -43,6 +51,11 @@ function claim(key, run) {
   // A browser that blocks storage also refuses locks.
   if (storage && navigator.locks) navigator.locks.request(key, run);
   else turns.set(key, Promise.resolve(turns.get(key)).then(run));
+}
+
+/** Deletes the messages to all pending chats of a user. @param {string} owner */
+export function eraseFirstMessages(owner) {
+  for (const key of keysWith(`${NAME} ${owner} `)) remove(key);
 }
 
 export class FirstMessages {
@@ -78,7 +91,7 @@ export class FirstMessages {
    * @param {(message: FirstMessage, files: Chosen[]) => Promise<boolean>} deliver
    */
   resume(deliver) {
-    const keys = Object.keys(storage ?? {}).filter((key) => key.startsWith(this.#prefix));
+    const keys = keysWith(this.#prefix);
     let reading = Promise.resolve();
     for (const key of keys.sort((a, b) => (read(a)?.atMs ?? 0) - (read(b)?.atMs ?? 0))) {
       claim(key, async () => {
@@ -101,9 +114,7 @@ export class FirstMessages {
       const attachments = queued.find(({ id }) => id === message.id)?.fields.attachments;
       if (attachments) this.update({ ...message, fields: { ...message.fields, attachments } });
     });
-    if (!(await deliver().finally(stop))) return;
-    storage?.removeItem(key);
-    if (message.hasFiles) withFiles((store) => store.delete(key));
+    if (await deliver().finally(stop)) remove(key);
   }
 
   /** Returns false if the storage is blocked or full. @param {FirstMessage} message */

@@ -15,6 +15,7 @@ import { asAttachments, chooseAgain, takeFiles, uploadAndSend } from './media/fi
  * @property {string} [peer] The other user of a direct chat, which the server creates.
  * @property {string} [name] Distinguishes the user's other pending chats.
  * @property {boolean} [isShared] The name means the same chat on every page of the site.
+ * @property {() => boolean} [isRepeatable] The page allows calls of `create` that do not follow the user's action.
  * @property {(first: {body: string, clientMsgId: string}) => Promise<string>} [create] Required without `peer`.
  * @property {(chat: string) => void} [open] Called when a message to the created chat has been sent.
  * @property {(error: unknown) => void} report
@@ -26,7 +27,7 @@ export const placeholderId = ({ peer, name, isShared }) =>
 
 const OFFLINE_POLL_MS = 250;
 
-const thisPage = () => location.pathname + location.search;
+const thisPage = () => location.pathname + location.search + location.hash;
 
 export class PendingChat {
   /** The chat's ID, once it is known. */
@@ -89,12 +90,14 @@ export class PendingChat {
 
   /** @param {FirstMessage} message @param {Chosen[]} files */
   async #resume(message, files) {
-    const { chat } = message.fields;
+    const { chat, body, attachments } = message.fields;
+    if (!body?.trim() && !attachments && files.length === 0) return true; // the browser did not keep its files
     const isWaiting = chat === this.placeholder.id;
     // The `createChat` of another page may be about another product, or lead to another recipient.
     const isOwn = this.#target.isShared || message.page === thisPage();
     if (isOwn && chat && !isWaiting) this.created ||= chat;
-    return isOwn || !isWaiting ? this.#deliver(message, files) : this.#takeBack(message, files);
+    const canSend = !isWaiting || (isOwn && this.#target.isRepeatable?.());
+    return canSend ? this.#deliver(message, files) : this.#takeBack(message, files);
   }
 
   /** Returns a message to the composer. @param {FirstMessage} message @param {Chosen[]} files */
@@ -118,7 +121,7 @@ export class PendingChat {
     const { id, fields } = message;
     try {
       if (fields.chat === this.placeholder.id) fields.chat = await this.#awaitChat(message, files);
-      if (fields.chat === '') return false;
+      if (fields.chat === '' || model.client.connection.erased) return false;
       this.#stored.update(message);
       if (model.signal.aborted && model.client.connection.state === 'closed') return false;
       const isSent = await (files.length > 0 ? uploadAndSend(model, id, fields, files) : model.send(id, fields));
@@ -130,6 +133,7 @@ export class PendingChat {
     } catch (error) {
       if (model.signal.aborted) return false;
       model.unsent.discard(id).catch(() => {});
+      if (model.client.connection.erased) return true;
       this.#target.report(error);
       return this.#takeBack(message, files);
     }
@@ -152,17 +156,17 @@ export class PendingChat {
     }
   }
 
-  /** A failure without a connection is not final. @param {string} clientMsgId @param {string} body */
+  /** A repeatable call waits for a connection. @param {string} clientMsgId @param {string} body */
   async #create(clientMsgId, body) {
     const { client, signal } = this.#model;
-    const isOnline = () => client.connection.live && navigator.onLine;
-    while (!this.created && !signal.aborted) {
+    const mustWait = () => this.#target.isRepeatable?.() && !(client.connection.live && navigator.onLine);
+    while (!this.created && !signal.aborted && !client.connection.erased) {
       await new Promise((done, fail) => {
         this.#endWait = () => done(undefined);
-        if (!isOnline()) return void setTimeout(done, OFFLINE_POLL_MS);
+        if (mustWait()) return void setTimeout(done, OFFLINE_POLL_MS);
         this.#target.create?.({ body, clientMsgId }).then(
           (chat) => this.adopt(this.created || chat),
-          (error) => (isOnline() ? fail(error) : done(undefined)),
+          (error) => (mustWait() ? done(undefined) : fail(error)),
         );
       });
     }

@@ -216,7 +216,7 @@ export class BaseClient extends RequestMethods {
       this.#stoppingLink = isErased ? null : link;
       this.#stopped = link.stop(isErased).then(() => {
         this.#stoppingLink = null;
-        this.#onEvent('connection', { state: 'closed', live: false });
+        this.#onEvent('connection', { state: 'closed', live: false, ...(isErased && { erased: true }) });
       });
     }
     return this.#stopped;

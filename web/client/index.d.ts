@@ -107,6 +107,8 @@ export interface Connection {
   retryAtMs?: number;
   /** Why the connection is offline or closed, if the server or your token callback gave a reason. */
   error?: ErrorData;
+  /** While closed: true if `erase()`, in any tab, has deleted the stored data. */
+  erased?: boolean;
 }
 
 /** README.md describes each error. Newer servers may add more. */

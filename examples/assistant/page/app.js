@@ -97,7 +97,8 @@ byId('about').textContent = about;
 const client = new Client({ url: chatUrl, user, token: () => api('token'), file: null });
 chat.client = list.client = client;
 chat.renderExtra = renderExtra;
-chat.createChat = ({ body }) => api('chat', { body });
+chat.toggleAttribute('resend', true); // a repeated call has the same `clientMsgId`, and returns the same chat
+chat.createChat = ({ body, clientMsgId }) => api('chat', { body, clientMsgId });
 chat.actions = list.actions = (all) => all.filter(({ id }) => id === 'pin-chat');
 new MutationObserver(markLastReply).observe(chat, { childList: true });
 

@@ -172,6 +172,7 @@ export class ParleyChat extends ParleyElement {
     /** @type {PendingChat} */
     const pending = new PendingChat(model, {
       ...target,
+      isRepeatable: () => target.isShared || this.isSet('resend'),
       create: async (first) => {
         const chat = await this.createChat?.(first);
         if (typeof chat !== 'string' || !chat) throw new TypeError("createChat must return the chat's ID as a string");

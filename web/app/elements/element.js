@@ -1,6 +1,7 @@
 // The base class of the elements: their properties, login and lifetime. An element has a model from the time that it is
 // in a page and has a client, until it is removed or its user changes.
 import { offlineNote } from '../connection.js';
+import { eraseFirstMessages } from '../first_messages.js';
 import { errorMessage } from '../format.js';
 import { html, nothing, render } from '../lit.js';
 import { direction, language, t } from '../texts.js';
@@ -194,7 +195,11 @@ export class ParleyElement extends Base {
       if (model.isListed) this.#setUnread(this.countUnread(model));
     });
     model.bindClient(client);
-    model.listen('connection', ({ state, error }) => {
+    model.listen('connection', ({ state, error, erased }) => {
+      if (erased) {
+        model.clearStorage();
+        eraseFirstMessages(model.owner);
+      }
       if (state === 'online') this.#problem = this.#logged = '';
       else if (error && (error.code || state === 'closed')) this.report(error);
     });

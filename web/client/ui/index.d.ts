@@ -34,8 +34,8 @@ export type RenderMessage<M = Metadata> = (
 
 /**
  * Creates a chat with the user as a member, and returns its ID. The element then sends the first message to it. `body` is
- * its text, or else the names of its files. If the page unloads first, the next one repeats the call, with the same
- * `clientMsgId`.
+ * its text, or else the names of its files. With the attribute `resend` or `chat-key`, an interrupted call is repeated,
+ * with the same `clientMsgId`.
  */
 export type CreateChat = (first: { body: string; clientMsgId?: string }) => string | Promise<string>;
 

@@ -28,6 +28,7 @@ export interface ChatProps<M extends Metadata = Metadata> extends SharedProps<M>
   peer?: string | null;
   lazy?: boolean;
   'chat-key'?: string;
+  resend?: boolean;
   createChat?: CreateChat;
   renderMessage?: RenderCard<M>;
   renderExtra?: RenderCard<M>;

@@ -37,6 +37,7 @@ declare module 'react' {
         peer?: string | null;
         lazy?: boolean;
         'chat-key'?: string;
+        resend?: boolean;
         createChat?: CreateChat;
         renderMessage?: RenderMessage<AnyMetadata>;
         renderExtra?: RenderMessage<AnyMetadata>;
