@@ -47,8 +47,8 @@ static void put_workload(const size_input *in, const size_costs *costs, const si
     if (in->search_bytes > 0) {
         mesh_buf_printf(out, " + %s indexed x %s", COUNT(p->stored), BYTES(in->search_bytes));
     }
-    mesh_buf_printf(out, " + %s users x %s = %s; x %g replicas = %s\n", COUNT(in->users), BYTES(costs->disk_user_bytes),
-                    BYTES(p->copy_bytes), in->replicas, BYTES(p->disk_bytes));
+    mesh_buf_printf(out, " + %s users x %s = %s;\n           x %g replicas = %s\n", COUNT(in->users),
+                    BYTES(costs->disk_user_bytes), BYTES(p->copy_bytes), in->replicas, BYTES(p->disk_bytes));
 }
 
 static void put_cold(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)

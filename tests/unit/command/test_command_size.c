@@ -93,8 +93,8 @@ TEST(each_count_follows_its_tighter_limit)
 TEST(search_index_counts_for_local_and_cold_messages)
 {
     const size_plan p = plan_for("--users 1e6 --days 100");
-    assert_near(p.copy_bytes - plan_for("--users 1e6 --days 100 --search-bytes 0").copy_bytes, 4e9 * 13.5);
-    assert_true(prints("--users 1e6 --days 100", "4G indexed x 13.5 B"));
+    assert_near(p.copy_bytes - plan_for("--users 1e6 --days 100 --search-bytes 0").copy_bytes, 4e9 * 13.8);
+    assert_true(prints("--users 1e6 --days 100", "4G indexed x 13.8 B"));
 }
 
 TEST(old_messages_leave_only_their_index_on_the_stores)
@@ -161,7 +161,7 @@ TEST(costs_file_without_tls_is_valid)
 
 TEST(longer_bodies_need_more_disk)
 {
-    assert_near(plan_for("--users 1 --stored 1000 --size 180 --replicas 1").disk_bytes, 1000 * 313.5 + 1000);
+    assert_near(plan_for("--users 1 --stored 1000 --size 180 --replicas 1").disk_bytes, 1000 * 313.8 + 1000);
 }
 
 TEST(small_replicated_cluster_survives_the_loss_of_a_machine)
