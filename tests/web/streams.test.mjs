@@ -25,7 +25,9 @@ test('a reply grows, survives a reload, can be stopped, and ends for a former me
   await shows('Once upon');
   pieces.write(`${' a time'.repeat(500)} there was`);
   await shows('there was');
-  await page.waitForFunction(() => deep.one('.stream').getBoundingClientRect().bottom < innerHeight);
+  await until('the end is in view', () =>
+    page.evaluate(() => deep.one('.stream').getBoundingClientRect().bottom < innerHeight),
+  );
   await page.getByRole('button', { name: 'Stop', exact: true }).click();
   await shows('Stopped');
   pieces.end();
