@@ -338,12 +338,17 @@ test('formulas are found in all their notations, but not in prices and escapes',
     ['```math\nx\n```', '{p {formula x}}'],
     ['\\[1\\] \\(see above\\) \\$x\\$ `$x$`', '{p [1] (see above) $x$ {code $x$}}'],
     ['$5 or **$10**', '{p $5 or {strong $10}}'],
+    ['\\[ 2x - 3 \\] \\( area \\) \\[ \\] \\[TODO\\]', '{p {formula 2x - 3} {formula area} [ ] [TODO]}'],
+    ['the $n$th side of $ABCD$ or \\(EFGH\\)', '{p the {formula n}th side of {formula ABCD} or {formula EFGH}}'],
+    ['So $$\na\n$$\nand $$\nb\n$$', '{p So {formula a}\nand {formula b}}'],
+    ['\\[\na \\\\\n\nb\n\\]', '{p {formula a \\\\\n\nb}}'],
   ])
     assert.equal(shownDocument(text), expected);
   for (const text of [
     '$5 and $10',
     '$5-$10',
     '5$ or 6$',
+    '10 $ + 5 $ = 15 $',
     '$HOME/$USER',
     '$$ or $$$',
     'US$5, A$ 7',

@@ -5,7 +5,7 @@
 export const FORMULA = new RegExp(
   [
     /(?<!\$)\$\$(?:[^$`\\]|\\[^`])+\$\$(?!\$)/,
-    /(?<![\w$])\$(?:[^$`\\\n]|\\[^`\n])+\$(?![\w$])/,
+    /(?<![\w$])\$(?!(?<=\d\s\$)\s)(?:[^$`\\\n]|\\[^`\n])+\$(?=th\b|[^\w$]|$)/, // not "5 $ + 6 $", but "$n$th"
     /\\\((?:[^`\\]|\\[^()`])+\\\)/,
     /\\\[(?:[^`\\]|\\[^[\]`])+\\\]/,
   ]
@@ -15,6 +15,7 @@ export const FORMULA = new RegExp(
 );
 const LINES_MAX = 100; // of a formula on its own lines
 const SIGN = /[\\^_=<>+]/;
+const POLYGON = /^[A-Z]{4,6}$/;
 const PROSE = /[a-z]{4}|[a-z]{2} [a-z]{2}|\d [a-z]{2}|[^\0-\u03ff\u2190-\u22ff]/i;
 
 /** @param {string} source A formula with its delimiters. */
@@ -24,7 +25,9 @@ const texOf = (source) => (/^\$[^$]/.test(source) ? source.slice(1, -1) : source
 function isFormula(source) {
   const tex = texOf(source);
   if (source.startsWith('$$')) return /[^\s,/]/.test(tex) && (SIGN.test(tex) || !PROSE.test(tex));
+  if (source.startsWith('\\') && /^ +\S/.test(tex) && tex.endsWith(' ')) return true; // unlike an escaped \[1\]
   if (source.startsWith('\\[')) return SIGN.test(tex);
+  if (POLYGON.test(tex)) return true;
   if (source.startsWith('\\(')) return SIGN.test(tex) || !PROSE.test(tex);
   const spaces = Number(/^\s/.test(tex)) + Number(/\s/.test(tex.slice(-1)));
   return spaces !== 1 && (SIGN.test(tex) || (!PROSE.test(tex) && /^ ?[^\s,/].*(?<![,/(-])$/.test(tex)));
@@ -56,10 +59,13 @@ function blockFormula(state, first, end, silent) {
     if (lines.length === LINES_MAX) return false;
     const line = textAt(first + lines.length);
     isClosed = line.endsWith(closing);
-    if (!isClosed && (line === '' || line.startsWith(opening) || line.includes(closing))) return false;
+    const isBreak = line === '' && lines[0] !== '\\['; // after a stray $$, the next formula's start would close it
+    if (!isClosed && (isBreak || line.startsWith(opening) || line.includes(closing))) return false;
     lines.push(line);
   }
   if (!isClosed && !state.env.isPartial) return false;
+  const paragraph = state.getLines(Math.max(state.line, first - LINES_MAX), first, 0, false);
+  if (opening === '$$' && paragraph.split('$$').length % 2 === 0) return false; // this $$ closes an earlier one
   if (silent) return true;
   const source = lines.join('\n');
   Object.assign(state.push('formula', 'math', 0), { content: isClosed ? texOf(source).trim() : '', markup: source });

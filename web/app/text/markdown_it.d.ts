@@ -32,6 +32,7 @@ export interface BlockState {
   parentType: string;
   line: number;
   env: Env;
+  getLines(begin: number, end: number, indent: number, keepLastLineFeed: boolean): string;
   push(type: string, tag: string, nesting: number): Token;
 }
 
