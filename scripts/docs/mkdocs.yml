@@ -7,7 +7,8 @@ theme:
   palette: { primary: white }
   logo: icon.svg
   favicon: icon.svg
-  features: [navigation.tabs, search.highlight]
+  features: [navigation.tabs, navigation.sections, toc.integrate, search.highlight]
+extra_css: [site.css]
 markdown_extensions:
   - pymdownx.highlight
   - pymdownx.superfences

@@ -58,16 +58,18 @@ export function stagePages(folder) {
   }
 }
 
-/** Returns one section per heading of the index, with the pages in its table or list. @returns {object[]} */
+/** Returns one section per heading and subheading of the index, with the pages that it lists. @returns {object[]} */
 export function navigation() {
   /** @param {string} text */
   const pages = (text) =>
     [...text.matchAll(/^[|-] \[(.+?)\]\((.+?\.md)\)/gm)].map(([, title, path]) => ({
       [title]: sitePath(join('docs', path), '.md'),
     }));
+  /** @param {string} text Starts with the section's title. @returns {object} */
+  const section = (text) => {
+    const [own, ...subsections] = text.split(/^### /m);
+    return { [text.split('\n')[0]]: [...pages(own), ...subsections.map(section)] };
+  };
   const [start, ...sections] = readPage(INDEX).split(/^## /m);
-  return [
-    { 'Getting started': [{ Contents: 'index.md' }, ...pages(start)] },
-    ...sections.map((text) => ({ [text.split('\n')[0]]: pages(text) })),
-  ];
+  return [{ 'Getting started': [{ Introduction: 'index.md' }, ...pages(start)] }, ...sections.map(section)];
 }
