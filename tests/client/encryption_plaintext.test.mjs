@@ -102,3 +102,20 @@ test('devices repeat a conversion that a restore has undone', async (t) => {
   await deliver(await site.login('bob'), direct, 'secret text', owner);
   assert.doesNotMatch(JSON.stringify(site.requests), /secret text/);
 });
+
+test('searchPages pages through the results of an encrypted chat on the device, and obeys its signal', async (t) => {
+  const site = await Site.up(t);
+  const ann = await site.login('ann');
+  const { chat } = await ann.createGroup('Notes', [], { encrypted: true });
+  for (const n of [1, 2, 3, 4]) await deliver(ann, chat, `secret ${n}`, ann);
+  const pages = [];
+  for await (const { messages } of ann.searchPages('secret', { chat, limit: 2 })) {
+    pages.push(messages.map(({ body }) => body));
+    await deliver(ann, chat, 'secret news', ann); // a new match does not shift the pages
+  }
+  assert.deepEqual(pages, [
+    ['secret 4', 'secret 3'],
+    ['secret 2', 'secret 1'],
+  ]);
+  await assert.rejects(ann.searchPages('secret', { chat, signal: AbortSignal.abort() }).next(), { name: 'AbortError' });
+});

@@ -405,12 +405,14 @@ test('offline, a thread shows the loaded replies and queues an answer, and searc
   await people();
   let isCut = false;
   const sockets = [];
-  const { page, context } = await login('cyd', 'Cyd', DESKTOP, (fresh) =>
+  const { page, context } = await login('cyd', 'Cyd', { ...DESKTOP, serviceWorkers: 'allow' }, (fresh) =>
     fresh.routeWebSocket(/./, (socket) => (isCut ? socket.close() : sockets.push(socket) && socket.connectToServer())),
   );
   await startChat(page, 'cyd');
   await say(page, 'Plan');
   await bubble(page, 'Plan').locator('.mark:not(.sending)').waitFor();
+  // The search panel loads on demand, so it needs the worker's cache.
+  await until('the worker controls the page', () => page.evaluate(() => navigator.serviceWorker.controller !== null));
   isCut = true;
   await context.setOffline(true);
   for (const socket of sockets) await socket.close();

@@ -282,6 +282,14 @@ test('search shows results while it continues through empty pages, and stops wit
   await requested('pizz');
   reply({ messages, next: 'a' });
   await page.locator('#people[data-status="Searching…"]', { hasText: 'an old pizza' }).waitFor();
+  await requested('pizz', 'a');
+  await page.focus('#text');
+  reply({ next: 'b' });
+  await say(page, 'hidden');
+  await bubble(page, 'hidden').locator('.mark:not(.sending)').waitFor();
+  assert.equal(requests.at(-1).after, 'a', 'the hidden suggestions do not search');
+  await page.focus('#new-who');
+  await requested('pizz', 'b');
   await page.fill('#new-who', '');
 
   await page.click('#find-all');

@@ -14,6 +14,8 @@ const CLOSED = { name: 'closed', message: 'the client was closed' };
 export class Calls {
   /** @type {Map<number, Call & {frame: Frame}>} By request key. */
   waiting = new Map();
+  /** @type {Map<string, (error: Error) => void>} The queries that wait for a lookup, by ID. */
+  #preparing = new Map();
   #context;
   #isClosed = false;
 
@@ -63,8 +65,22 @@ export class Calls {
     });
   }
 
+  /**
+   * Waits for a lookup that precedes a query, and fails if the query is withdrawn first.
+   * @template T @param {Promise<T>} lookup @param {string} [id]
+   * @returns {Promise<T>}
+   */
+  unlessWithdrawn(lookup, id) {
+    if (!id) return lookup;
+    return new Promise((done, fail) => {
+      this.#preparing.set(id, fail);
+      lookup.finally(() => this.#preparing.delete(id)).then(done, fail);
+    });
+  }
+
   /** Fails a query with `cancelled`, so that it is not sent or retried. @param {string} id */
   withdraw(id) {
+    this.#preparing.get(id)?.(new ParleyError({ name: 'cancelled' }));
     for (const [key, call] of this.waiting) {
       if (call.id !== id) continue;
       this.forget(key);

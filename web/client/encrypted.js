@@ -104,11 +104,16 @@ export class NoCipher {
   status = { state: 'locked', recovery: false };
   #cache;
   #ask;
+  #isCurrent;
 
-  /** @param {import('./chat_cache.js').ChatCache} cache @param {import('./internal.js').Ask} ask */
-  constructor(cache, ask) {
+  /**
+   * @param {import('./chat_cache.js').ChatCache} cache @param {import('./internal.js').Ask} ask
+   * @param {(chat: string) => boolean} isCurrent
+   */
+  constructor(cache, ask, isCurrent) {
     this.#cache = cache;
     this.#ask = ask;
+    this.#isCurrent = isCurrent;
   }
 
   /**
@@ -116,7 +121,7 @@ export class NoCipher {
    * @param {string} type @param {Record<string, any>} fields
    */
   isSecret(type, { chat }) {
-    if (type !== 'search' || this.#cache.get(chat)?.memberCount) return false;
+    if (type !== 'search' || this.#cache.isEncrypted({ chat }) || this.#isCurrent(chat)) return false;
     return this.#ask('chat.get', { chat }).then(
       ({ encrypted }) => Boolean(encrypted),
       (error) => error.name !== 'unknown_type' && Promise.reject(error), // release 0.1.0 has no encrypted chats

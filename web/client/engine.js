@@ -119,7 +119,7 @@ export class Engine {
       cache: this.#cache,
       messages: this.#messages,
       expiry: this.#expiry,
-      cipher: new NoCipher(this.#cache, this.ask.bind(this)),
+      cipher: new NoCipher(this.#cache, this.ask.bind(this), this.#isCurrent.bind(this)),
       isOnline: this.#isOnline.bind(this),
       sendMode: () => this.#driver?.session.sendMode ?? 'none',
       isCurrent: this.#isCurrent.bind(this),
@@ -620,7 +620,10 @@ export class Engine {
     const frame = { ...identified(fields, targetsOf(type, fields, this.#cache), [], this.context.era()), type };
     const send = () => this.#calls.ask(frame, ms, skipsCold, id);
     const lookup = hasPlaintext(frame) && this.context.cipher.isSecret?.(type, fields);
-    return lookup ? lookup.then((isSecret) => (isSecret ? Promise.reject(new ParleyError(WITHHELD)) : send())) : send();
+    if (!lookup) return send();
+    return this.#calls
+      .unlessWithdrawn(lookup, id)
+      .then((isSecret) => (isSecret ? Promise.reject(new ParleyError(WITHHELD)) : send()));
   }
 
   /** @param {string} id */
@@ -673,7 +676,7 @@ export class Engine {
     return this.context.pages?.show(chat, options, shown) ?? shown;
   }
 
-  /** @param {string} words @param {{chat?: string, limit?: number}} [options] */
+  /** @param {string} words @param {{chat?: string, limit?: number, before?: number}} [options] */
   async search(words, options) {
     return this.#withOwn(await this.#channels.searchCurrent(() => this.#messages.search(words, options)));
   }

@@ -2,6 +2,7 @@
 import { invalid } from './arguments.js';
 import { ChannelMethods } from './channels/methods.js';
 import { ParleyError } from './errors.js';
+import { checkAborted } from './files.js';
 
 /**
  * @typedef {import('./protocol.js').Sent} Sent
@@ -9,6 +10,7 @@ import { ParleyError } from './errors.js';
  */
 
 const CARDS_PER_REQUEST = 200; // maximum number of users per `cards` request
+const DEVICE_CURSOR = 'device:'; // precedes a seq in the cursor of a search of an encrypted chat
 
 export class RequestMethods extends ChannelMethods {
   #client;
@@ -270,13 +272,22 @@ export class RequestMethods extends ChannelMethods {
    */
   async searchServer(words, { signal, ...options } = {}) {
     // The server cannot search an encrypted chat, and must not learn the words.
-    const { chat = '', limit } = options;
-    const searchDevice = async () => ({ messages: await this.search(words, { chat, limit }) });
-    if (this.#client.chat(chat)?.encrypted) return searchDevice();
+    const searchDevice = () => this.#searchDevice(words, options).finally(() => checkAborted(signal));
+    if (this.#client.chat(options.chat ?? '')?.encrypted) return searchDevice();
     return this.#client.ask('search', { ...options, query: words }, signal).then(
       ({ messages = [], next, incomplete }) => ({ messages, next, ...(incomplete && { incomplete }) }),
       (error) => (error.name === 'encryption_required' ? searchDevice() : Promise.reject(error)),
     );
+  }
+  /** @param {string} words @param {import('./index.js').SearchOptions} options */
+  async #searchDevice(words, { chat, limit, after }) {
+    limit ??= 50;
+    const before = after?.startsWith(DEVICE_CURSOR) ? Number(after.slice(DEVICE_CURSOR.length)) : undefined;
+    /** @type {Message[]} */
+    const found = await this.#client.call('search', words, { chat, limit: limit + 1, before });
+    const older = found.filter(({ seq }) => !before || seq < before); // a leader tab of release 1.1.0 ignores `before`
+    const messages = older.slice(0, limit);
+    return older.length > limit ? { messages, next: DEVICE_CURSOR + messages.at(-1)?.seq } : { messages };
   }
   /** @param {string} words @param {import('./index.js').SearchOptions} [options] */
   async *searchPages(words, options = {}) {

@@ -83,17 +83,17 @@ export class Search {
   /**
    * Returns the messages that contain all terms of the query, newest first.
    * @param {string} query
-   * @param {{chat?: string, limit?: number}} [options]
+   * @param {{chat?: string, limit?: number, before?: number}} [options] `before` is a seq.
    * @returns {{chat: string, seq: number}[]}
    */
-  find(query, { chat, limit = 50 } = {}) {
+  find(query, { chat, limit = 50, before = Infinity } = {}) {
     const terms = termsOf(query);
     if (terms.length === 0) return [];
     /** @type {Place[]} */
     let found = [];
     for (const block of [...this.#blocks].sort((a, b) => b.newest - a.newest)) {
       if (found.length >= limit && found[limit - 1].ts >= block.newest) break;
-      const more = search(block, terms, chat);
+      const more = search(block, terms, chat).filter(({ seq }) => seq < before);
       if (more.length > 0) found = [...found, ...more].sort((a, b) => b.ts - a.ts || b.seq - a.seq).slice(0, limit);
     }
     return found.map((place) => ({ chat: place.chat, seq: place.seq }));

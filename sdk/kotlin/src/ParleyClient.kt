@@ -185,7 +185,6 @@ class ParleyClient private constructor(
 
     private suspend fun searchPage(request: SearchRequest): SearchResults {
         currentCoroutineContext().ensureActive()
-        if (chat(request.chat)?.encrypted == true) throw cannotEncrypt() // the server must not learn the words
         var call: Call? = null
         try {
             return shell.call { call = session.requests.ask(request, QUERY_TIMEOUT_MS, it.fail, it.done) }

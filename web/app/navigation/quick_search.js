@@ -16,9 +16,9 @@ const SHOWN = 5; // of each kind
 export class QuickSearch extends MessageSearch {
   #model;
 
-  /** @param {Model} model */
-  constructor(model) {
-    super(model, SHOWN);
+  /** @param {Model} model @param {() => boolean} isShown */
+  constructor(model, isShown) {
+    super(model, SHOWN, isShown);
     this.#model = model;
   }
 

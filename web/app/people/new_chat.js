@@ -112,7 +112,7 @@ export function newChatForm(model) {
     id: 'new-who',
     list: 'people',
     placeholder: t.talkTo,
-    others: new QuickSearch(model),
+    others: new QuickSearch(model, () => Boolean(state.sidebar?.box.isOpen)),
   });
   const { box, submit } = state.sidebar;
   const showAll = () => {

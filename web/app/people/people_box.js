@@ -35,6 +35,9 @@ export class PeopleBox {
     if (options.isInline) this.#searchNow();
   }
 
+  get isOpen() {
+    return this.#isOpen;
+  }
   get #query() {
     const text = this.text.trim();
     // a leading @ is dropped unless it is part of a known ID
@@ -81,6 +84,7 @@ export class PeopleBox {
   /** @param {boolean} isOpen */
   #show(isOpen) {
     this.#isOpen = isOpen;
+    if (isOpen) this.#o.others?.resume();
     this.#model.changed();
   }
 
@@ -110,6 +114,7 @@ export class PeopleBox {
     const { text } = this;
     const { others } = this.#o;
     const isUndecided = () => !this.#picked && this.#people.length === 0 && !others?.chatSuggestions.length;
+    if (others && isUndecided()) this.#show(true); // Escape may have paused the search
     if (isUndecided()) await this.#searchNow();
     if (others && isUndecided()) await waitFor([others.finish()]);
     if (text !== this.text) return;

@@ -79,6 +79,12 @@ export class MessageSearch {
     return this.#firstPage;
   }
 
+  /** Continues a search that has paused because it was not shown. */
+  resume() {
+    const { isBusy, isDone, count } = this.remote;
+    if (!isBusy && !isDone && count < this.limit && !this.problem) this.#firstPage = this.searchServer();
+  }
+
   loadMore() {
     if (this.remote.isBusy) return;
     if (this.found.length >= this.limit) this.limit += this.#page;

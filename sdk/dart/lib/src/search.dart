@@ -37,8 +37,6 @@ final class _Search {
   }
 
   Future<SearchResults> _fetch() => _client._shell.call((reply) {
-    // The server must not learn the words.
-    if (_client.chat(_request.chat)?.encrypted == true) return reply.fail(cannotEncrypt);
     final requests = _client._engine.session.requests;
     final call = requests.ask(_request, reply.done, reply.fail, timeoutMs: queryTimeoutMs);
     _withdraw = () => _client._shell.run(() {

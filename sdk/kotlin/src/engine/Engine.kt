@@ -5,6 +5,10 @@ import parley.*
 /** The requests that put the user's content into a chat. */
 private val WITH_CONTENT = setOf("send", "message.edit", "stream.append", "draft", "upload")
 
+/** Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words. */
+private fun hasContent(frame: Json) =
+    frame["type"] in WITH_CONTENT || (frame["type"] == "search" && frame.string("chat").isNotEmpty())
+
 /**
  * The sync engine of one device. It does no I/O and is not thread-safe: the caller sets the time in [context], passes
  * events and calls to the parts, and then executes the output of [step].
@@ -49,7 +53,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits, pre
 
     /** Content waits until the device knows whether its chat is encrypted, which can change while it is offline. */
     override fun mustWait(frame: Json): Boolean {
-        if (sendBeforeSync || frame["type"] !in WITH_CONTENT) return false
+        if (sendBeforeSync || !hasContent(frame)) return false
         if (!session.live) return true
         val chat = cache.target(frame)
         if (chat?.listed == true) return chat.summary.unavailable || (chat.outdated && !list.isComplete)
@@ -58,7 +62,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits, pre
     }
 
     override fun refusal(frame: Json): ParleyException? {
-        if (frame["type"] !in WITH_CONTENT || cache.target(frame)?.summary?.encrypted != true) return null
+        if (!hasContent(frame) || cache.target(frame)?.summary?.encrypted != true) return null
         return cannotEncrypt()
     }
 

@@ -192,16 +192,11 @@ public final class ParleyClient {
   {
     let next = Locked<SearchRequest?>(SearchRequest(query: query, chat: chat, after: after, limit: limit))
     return AsyncThrowingStream(unfolding: { [self] in
-      guard let request = next.withLock({ $0 }) else { return nil }
-      let page = try await searchPage(request)
-      next.withLock { $0 = page.next.isEmpty ? nil : request.patched(["after": page.next]) }
+      guard let search = next.withLock({ $0 }) else { return nil }
+      let page = try await request(search)
+      next.withLock { $0 = page.next.isEmpty ? nil : search.patched(["after": page.next]) }
       return page
     })
-  }
-
-  private func searchPage(_ search: SearchRequest) async throws -> SearchResults {
-    if chat(search.chat)?.encrypted == true { throw ParleyError.cannotEncrypt }  // the server must not learn the words
-    return try await request(search)
   }
 
   /// Subscribes to the ``presence`` of at most 200 users, and replaces the previous list.

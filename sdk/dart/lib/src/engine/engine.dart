@@ -20,6 +20,10 @@ import 'streams.dart';
 /// The requests that put the user's content into a chat.
 const _withContent = {'send', 'message.edit', 'stream.append', 'draft', 'upload'};
 
+/// Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words.
+bool _hasContent(Json frame) =>
+    _withContent.contains(frame['type']) || (frame['type'] == 'search' && (frame['chat'] ?? '') != '');
+
 /// The sync engine of one device. It does no I/O: the caller sets the time in [context], passes events and calls to
 /// the parts, and then executes the output of [step].
 final class Engine implements Gate {
@@ -75,7 +79,7 @@ final class Engine implements Gate {
   /// Content waits until the device knows whether its chat is encrypted, which may have changed while it was offline.
   @override
   bool mustWait(Json frame) {
-    if (sendBeforeSync || !_withContent.contains(frame['type'])) return false;
+    if (sendBeforeSync || !_hasContent(frame)) return false;
     if (!session.live) return true;
     if (cache.target(frame) case final chat? when chat.listed) {
       return chat.summary.unavailable || (chat.outdated && !_list.isComplete);
@@ -87,7 +91,7 @@ final class Engine implements Gate {
 
   @override
   ParleyException? refusal(Json frame) {
-    if (!_withContent.contains(frame['type']) || cache.target(frame)?.summary.encrypted != true) return null;
+    if (!_hasContent(frame) || cache.target(frame)?.summary.encrypted != true) return null;
     return cannotEncrypt;
   }
 

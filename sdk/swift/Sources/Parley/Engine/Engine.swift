@@ -1,6 +1,11 @@
 /// The requests that put the user's content into a chat.
 private let withContent: Set = ["send", "message.edit", "stream.append", "draft", "upload"]
 
+/// Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words.
+private func hasContent(_ frame: JSONObject) -> Bool {
+  withContent.contains(frame.type) || (frame.type == "search" && frame.chat?.isEmpty == false)
+}
+
 /// The sync engine of one device. It does no I/O: the caller sets the time in `context`, passes events and calls to
 /// the parts, and then executes the output of `step`.
 final class Engine: SessionDelegate {
@@ -76,7 +81,7 @@ final class Engine: SessionDelegate {
 
   /// Content waits until the device knows whether its chat is encrypted, which may have changed while it was offline.
   func mustWait(_ frame: JSONObject) -> Bool {
-    guard !sendsBeforeSync, withContent.contains(frame.type) else { return false }
+    guard !sendsBeforeSync, hasContent(frame) else { return false }
     guard session.live else { return true }
     if let chat = cache.target(frame), chat.listed {
       return chat.summary.unavailable || (chat.outdated && !list.isComplete)
@@ -86,7 +91,7 @@ final class Engine: SessionDelegate {
   }
 
   func refusal(_ frame: JSONObject) -> ParleyError? {
-    withContent.contains(frame.type) && cache.target(frame)?.summary.encrypted == true ? .cannotEncrypt : nil
+    hasContent(frame) && cache.target(frame)?.summary.encrypted == true ? .cannotEncrypt : nil
   }
 
   func handle(_ frame: JSONObject) {
