@@ -81,6 +81,57 @@ test('a quote loads a photo that is far back, and loses it when the photo is del
   await page.locator('.quote img').waitFor({ state: 'detached' });
 });
 
+test('an unsent reply loses the thumbnail of a photo that is deleted', async (t) => {
+  const joe = await connect(t, 'joe', 'Joe');
+  const { chat } = await joe.createGroup('Drafts', ['kim']);
+  const { seq } = await joe.send({ chat, attachments: [await upload(joe, chat, 'wrong.png')] });
+  const page = await inElement(t, 'kim', chat);
+  await page.locator(`[data-seq="${seq}"] .more`).press('Enter');
+  await page.getByRole('menuitem', { name: 'Reply', exact: true }).click();
+  await isLoaded(page.locator('#about img'));
+  await page.evaluate(() => {
+    WebSocket.prototype.send = () => {};
+  });
+  await page.fill('#text', 'Nice');
+  await page.press('#text', 'Enter');
+  const thumbnail = page.locator('.bubble:not([data-seq]) .quote img');
+  await thumbnail.waitFor();
+  await joe.remove(chat, seq);
+  await page.locator('.bubble.gone').waitFor();
+  assert.equal(await thumbnail.count(), 0);
+});
+
+test("a page's cards keep their padding, their variables and their full width", async (t) => {
+  const lea = await connect(t, 'lea', 'Lea');
+  const { chat } = await lea.createGroup('Offers', ['max']);
+  for (const body of ['renderMessage', 'renderExtra'])
+    await lea.send({ chat, body, attachments: [await upload(lea, chat, 'bike.png')] });
+  const page = await inElement(t, 'max', chat, { viewport: { width: 500, height: 640 } });
+  await page.locator('.picture').nth(1).waitFor();
+  await page.$eval('parley-chat', (element) => {
+    element.style.cssText = '--fill: 1px; --indent: 2px; --bar: 3px';
+    for (const id of ['renderMessage', 'renderExtra'])
+      element[id] = ({ body }) => body === id && Object.assign(document.createElement('p'), { id, textContent: id });
+  });
+  const found = {};
+  for (const [i, id] of ['renderMessage', 'renderExtra'].entries()) {
+    const card = await page.locator(`#${id}`).boundingBox();
+    found[id] = card.x - (await page.locator('.bubble').nth(i).boundingBox()).x;
+  }
+  found.variables = await page.$eval('#renderMessage', (card) => {
+    card.style.width = '800px';
+    return ['--fill', '--indent', '--bar'].map((name) => getComputedStyle(card).getPropertyValue(name)).join();
+  });
+  found.overflow = await styleOf(page.locator('#messages'), 'overflowX');
+  assert.deepEqual(found, { renderMessage: 12, renderExtra: 12, variables: '1px,2px,3px', overflow: 'auto' });
+});
+
+test('a stream renders in a hidden frame of Firefox, which has no selection', async () => {
+  const { saveSelection } = await import('../../web/app/text/selection.js');
+  globalThis.getSelection = () => null;
+  assert.equal(saveSelection({}), undefined);
+});
+
 test('on a phone, a swipe replies, and the menu button shows only for the keyboard', async (t) => {
   const fay = await connect(t, 'fay', 'Fay');
   const { chat } = await fay.createGroup('Lunch', ['eva']);
@@ -118,6 +169,16 @@ test('on a phone, a swipe replies, and the menu button shows only for the keyboa
   await swipe(bubble(page, 'Ramen?'), 90);
   await page.$eval('parley-chat', (element) => element.toggleAttribute('no-replies'));
   assert.deepEqual(await replies(), []);
+
+  await page.evaluate(async () => (await import('/ui/index.js')).setTranslations('ar'));
+  await swipe(bubble(page, 'Ramen?'), 80);
+  assert.deepEqual(await replies(), []);
+  const arrows = new Set();
+  const readArrow = async () =>
+    arrows.add(await bubble(page, 'Ramen?').evaluate((node) => getComputedStyle(node, '::before').scale));
+  await drag(await centerOf(bubble(page, 'Ramen?')), [-45, 0], 2, readArrow);
+  await until('a swipe to the left replies', async () => (await replies()).join() === 'Ramen?');
+  assert.ok(arrows.has('-1 1'), 'the arrow is mirrored');
   assert.deepEqual(page.problems, []);
 });
 

@@ -206,7 +206,7 @@ function stored(model, chat, message, isNext, root) {
   const card = linkCard(model, message);
   const extra = isPlaceholder ? undefined : model.cards?.render('renderExtra', message, root);
   const custom = isPlaceholder ? undefined : model.cards?.render('renderMessage', message, root);
-  const isPhoto = !isPlaceholder && arePhotos(model, message.attachments, message);
+  const isPhoto = !(isPlaceholder || custom || extra) && arePhotos(model, message.attachments, message);
   const files = message.attachments && attachments(model, message.attachments, message);
   const hasText = !isPhoto || message.body || isAction;
   const isTextLast =
@@ -230,7 +230,7 @@ function stored(model, chat, message, isNext, root) {
       mark,
     });
   return bubble({
-    classes: [...classes, isEmoji && 'emoji', isPhoto && 'photo', !hasText && !custom && isTextLast && 'bare'],
+    classes: [...classes, isEmoji && 'emoji', isPhoto && 'photo', !hasText && isTextLast && 'bare'],
     seq,
     time,
     mark,
@@ -391,6 +391,7 @@ function rowDeps(model, chat, line) {
         line.item.id,
         line.item.error,
         line.item.delay?.name,
+        line.item.fields.replyTo && model.find(line.item.fields.replyTo),
         uploadOf(model, line.item)?.sent,
         state.whole.has(line.item.id),
         names.version,

@@ -12,6 +12,7 @@ function pointsIn(root) {
   // Chromium has a selection for each shadow root, and Safari reveals the nodes only through getComposedRanges().
   const own = /** @type {Partial<Document>} */ (root).getSelection?.();
   const selection = /** @type {any} */ (own ?? getSelection());
+  if (!selection) return []; // Firefox has none in a hidden frame
   const { anchorNode, anchorOffset, focusNode, focusOffset } = selection;
   if (root.contains(anchorNode) && root.contains(focusNode))
     return [
