@@ -145,7 +145,13 @@ test('a notification click reuses an open tab, and reading on another device clo
   await hide(page);
   await say(ann.page, 'and now?');
   await page.locator('.badge', { hasText: '1' }).waitFor();
-  desktop.click((await deliver())[0]);
+  const [id] = await deliver();
+  await page.evaluate(() => {
+    setTimeout(() => {
+      for (const until = Date.now() + 1000; Date.now() < until; ); // the tab is busy when the click arrives
+    });
+  });
+  desktop.click(id);
   await until('the chat is open', async () => (await page.locator('#chat-title').textContent()) === 'Ann');
   assert.equal(pages().length, 1);
   await openChat(page, 'cat');

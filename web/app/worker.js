@@ -7,6 +7,8 @@
 const worker = /** @type {ServiceWorkerGlobalScope & {release?: Release}} */ (/** @type {unknown} */ (globalThis));
 
 const ANSWER_MS = 500; // timeout for a tab to answer a query from the worker
+// After a click on a notification, a busy tab of the app gets this long. Browsers soon stop allowing a new window.
+const OPEN_MS = 3000;
 const OLD_CACHES_MAX = 2; // earlier releases whose files are kept for the tabs that still run them
 
 // ---- offline cache ----
@@ -111,11 +113,11 @@ async function show({ title = 'parley', body, tag, chat }) {
  * @param {{chat: string} | {looks: true}} question
  * @returns {Promise<boolean>}
  */
-function queryTab(page, question) {
+function queryTab(page, question, timeoutMs = ANSWER_MS) {
   const { port1, port2 } = new MessageChannel();
   return new Promise((resolve) => {
     port1.onmessage = (e) => resolve(e.data);
-    setTimeout(() => resolve(false), ANSWER_MS);
+    setTimeout(() => resolve(false), timeoutMs);
     page.postMessage(question, [port2]);
   });
 }
@@ -136,8 +138,10 @@ async function showUnlessSeen({ title, body, chat }) {
  * @param {string} chat
  */
 async function open(chat) {
+  const deadline = Date.now() + OPEN_MS;
   for (const page of await worker.clients.matchAll({ type: 'window', includeUncontrolled: true })) {
-    if (await queryTab(page, { chat })) return page.focus();
+    const isApp = page.url.split(/[?#]/)[0] === worker.registration.scope;
+    if (await queryTab(page, { chat }, Math.max(ANSWER_MS, isApp ? deadline - Date.now() : 0))) return page.focus();
   }
   return worker.clients.openWindow(`./#chat=${chat}`);
 }
