@@ -42,6 +42,11 @@ const attaches = (cluster) =>
 // Checks how many polls and attaches (session registrations) an idle client causes. Then checks the latency and order
 // of messages. `received` is the caller's list of the numbers of the messages that the user `to` has received.
 async function check({ cluster, gateway }, to, received) {
+  await until('the requests of the login have ended', async () => {
+    const earlier = attaches(cluster);
+    await sleep(2000);
+    return attaches(cluster) === earlier;
+  });
   let begun = now();
   let before = { polls: gateway.polls, attaches: attaches(cluster) };
   await sleep(10000);
