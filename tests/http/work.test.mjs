@@ -285,6 +285,9 @@ test('every request type causes a bounded amount of work per token', async () =>
       return (await server.post(token, row.type, { as, ...fields })).frame;
     });
     if (session) session.stop();
+    // The stream's timeout would count as the work of a later request.
+    if (fields.stream)
+      assert.equal((await post('stream.finish', { chat: result.chat, seq: result.seq })).type, 'stream');
     const limit = row.keyOnly ? BACKEND_UNITS_MAX : (1 + charged / TOKEN) * UNITS_PER_TOKEN_MAX;
     if (done > limit) failures.push(`${row.name}: ${done} units of work, ${charged} charged`);
     if (result.type === 'error' && result.name !== (row.error ?? row.outsider))
