@@ -126,7 +126,7 @@ export class PendingChat {
       if (model.signal.aborted && model.client.connection.state === 'closed') return false;
       const isSent = await (files.length > 0 ? uploadAndSend(model, id, fields, files) : model.send(id, fields));
       if (model.signal.aborted) return Boolean(isSent);
-      const error = model.unsent.items.find((item) => item.id === id)?.error;
+      const error = [...model.unsent.items, ...model.client.pending].find((item) => item.id === id)?.error;
       if (error && !fields.attachments && files.length === 0) throw error; // failed files stay in their bubble
       if (fields.chat === this.created) this.#target.open?.(this.created);
       return true;
