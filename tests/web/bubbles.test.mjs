@@ -72,7 +72,7 @@ test('a quote loads a photo that is far back, and loses it when the photo is del
   const dan = await connect(t, 'dan', 'Dan');
   const { chat } = await dan.createGroup('Notes', []);
   const { seq } = await dan.send({ chat, attachments: [await upload(dan, chat, 'old.png')] });
-  await Promise.all(numbered('line', 120).map((body) => dan.send({ chat, body })));
+  await Promise.all(numbered('line', 220).map((body) => dan.send({ chat, body }))); // more than a reload fetches
   await dan.send({ chat, body: 'Remember?', replyTo: seq });
   const page = await inElement(t, 'dan', chat);
   await isLoaded(page.locator('.quote img'));

@@ -93,6 +93,7 @@ test('the settings and the look', async (t) => {
   });
 
   await t.test('one notice says that the app is offline, and the settings still work', async () => {
+    assert.ok(!(await stored(page)).settings.hideRead); // also loads the test's module while there is a network
     await context.setOffline(true);
     await page.locator('#why-offline', { hasText: 'No internet connection.' }).waitFor();
     const notices = await page
