@@ -10,7 +10,7 @@
 #include "tests/simulator/impl.h"
 
 #define BLOCK STORE_SEARCH_INDEX_ENTRIES
-#define WORDS 600 /* so many that most blocks lack a given one */
+#define WORDS 600 /* a block has 256 words, so most blocks lack a given one */
 #define TEXT_MAX 128
 #define ENTRIES_MAX 2048
 

@@ -5,7 +5,7 @@
 
 const NEAR_PX = 80; // scrolling down to within this distance of the end resumes following
 const IDLE_MS = 700; // a gesture is over after this long without input or movement
-const SPARE_ROWS = 8; // the rows that can stand in for an anchor that disappears
+const SPARE_ROWS = 8; // the rows that can replace an anchor that disappears
 
 const endOf = (/** @type {HTMLElement} */ box) => box.scrollHeight - box.clientHeight;
 
