@@ -38,6 +38,10 @@ async function coldChat(site) {
   for (const [i, { body }] of ircLines().slice(0, MESSAGES).entries())
     ({ chat } = await ann.call('send', { to: 'bob', client_msg_id: `m${i}`, body }));
   const history = await ann.history(chat);
+  // The search indexer would otherwise fetch the first block after the offload, which puts it into the cache.
+  await until('the first block is indexed', async () =>
+    /^parley_store_search_blocks_indexed_total\S* [1-9]/m.test(await command(site, 'status', '--metrics')),
+  );
   assert.ok((await offload(site)) > 0.9 * MESSAGES);
   return { ann, chat, history };
 }
