@@ -196,6 +196,9 @@ typedef enum edge_request_flag {
     /* ---- Push notifications ---- */                                                                                 \
     X(DEVICE_PUSH, device_push, edge_handle_device_push, OWN, CONNECTION, 0, "done", "",                               \
       "Register the device for push notifications. A request without fields unregisters it.")                          \
+    X(PUSH_REMOVE, push_remove, edge_handle_push_remove, NONE, WRITE, EDGE_REQUEST_PUBLIC, "done",                     \
+      "user device secret",                                                                                            \
+      "Unregister a device from push notifications with the secret of its registration, without a token.")             \
     X(PUSHES, pushes, edge_handle_pushes, READ, READ, 0, "pushes", "",                                                 \
       "List the devices registered for push notifications, and the delivery results.")                                 \
     /* ---- End-to-end encryption ---- */                                                                              \

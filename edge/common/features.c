@@ -22,6 +22,7 @@ static const struct feature {
     { "backlog", EDGE_FEATURE_BACKLOG, 0 },
     { "deflate", EDGE_FEATURE_DEFLATE, 0 },
     { "pipelining", 0, STORE_GROUP_LEVEL_V1_1 },
+    { "push_secret", 0, STORE_GROUP_LEVEL_V1_2 },
     /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)

@@ -1,6 +1,6 @@
-/* Handlers for push notifications: `device.push` registers or unregisters a device, and `pushes` lists the delivery
- * results. The edge rejects a registration to which no notification could ever be delivered, and the device then
- * keeps its previous registration. */
+/* Handlers for push notifications: `device.push` registers or unregisters a device, `push.remove` unregisters it
+ * without a token, and `pushes` lists the delivery results. The edge rejects a registration to which no notification
+ * could ever be delivered, and the device then keeps its previous registration. */
 #include "edge/handler/handle_push.h"
 
 #include <assert.h>
@@ -9,13 +9,19 @@
 #include <string.h>
 
 #include "edge/auth/p256.h"
+#include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
+#include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
+#include "mesh/alloc.h"
 #include "mesh/base64.h"
 #include "mesh/fault.h"
+#include "mesh/version.h"
 
 #define AUTH_BYTES 16
+#define SECRET_MIN 22 /* 128 bits in base64 */
+#define SECRET_MAX 128
 
 static bool is_plain(const char *text, size_t max)
 {
@@ -129,6 +135,35 @@ static const char *validate_sizes(const edge_ctx *ctx, const Client__DevicePush 
     return error == NULL ? edge_field_check_bytes(ctx, "app", push->app, EDGE_PUSH_APP_MAX) : error;
 }
 
+static const char *validate_secret(const char *secret)
+{
+    return strlen(secret) >= SECRET_MIN && is_plain(secret, SECRET_MAX)
+               ? NULL
+               : "secret: must have 22 to 128 printable ASCII characters";
+}
+
+/* Returns the value that the stores keep in place of a secret. It is never 0. */
+static uint64_t hash_secret(const char *secret)
+{
+    uint8_t digest[crypto_hash_sha256_BYTES];
+    uint64_t hash = 0;
+    crypto_hash_sha256(digest, (const uint8_t *)secret, strlen(secret));
+    for (size_t i = 0; i < sizeof hash; i++) {
+        hash = hash << 8 | digest[i];
+    }
+    return hash | 1;
+}
+
+static bool on_registered(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    (void)saved;
+    const bool is_spent = response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_CONFLICT;
+    if (is_spent) {
+        edge_ctx_error(ctx, FAULT_CONFLICT, "secret: was already used by push.remove; create a new one");
+    }
+    return is_spent;
+}
+
 void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push)
 {
     Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
@@ -142,6 +177,7 @@ void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push
                 : web                                                         ? web_target(ctx->turn, push, &target)
                 : push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_NONE ? "platform: must be apns, fcm or web"
                                                                               : app_target(push, &target);
+        error = error == NULL && push->secret[0] != '\0' ? validate_secret(push->secret) : error;
         if (error != NULL) {
             edge_upstream_invalid(ctx, error);
             return;
@@ -151,9 +187,79 @@ void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push
             return;
         }
         to.target = &target;
+        if (push->secret[0] != '\0' && mesh_ring_level(ctx->core->ring) >= STORE_GROUP_LEVEL_V1_2) {
+            to.secret = hash_secret(push->secret);
+        }
     }
     MESH_MSG(msg, PUSH_SET, push_set, &to);
-    edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
+    edge_request *r = edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
+    if (r != NULL) {
+        r->on_response = on_registered;
+    }
+}
+
+/* ---- removal with a secret ---- */
+
+static void continue_removal(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg,
+                             Mesh__Msg__BodyCase answer, edge_on_response *next)
+{
+    if (!edge_multi_step_continue(ctx, request, msg, ctx->session->user, answer, next)) {
+        edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
+    }
+}
+
+static bool on_secret_checked(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    if (!response->account->has_push_secret) {
+        edge_ctx_done(ctx);
+        return true;
+    }
+    const Client__Request *request = edge_multi_step_request(ctx, saved);
+    Mesh__PushSet to = MESH__PUSH_SET__INIT;
+    to.user = ctx->session->user;
+    to.device = request->push_remove->device;
+    to.secret = hash_secret(request->push_remove->secret);
+    MESH_MSG(msg, PUSH_SET, push_set, &to);
+    continue_removal(ctx, request, &msg, MESH__MSG__BODY_DONE, NULL);
+    return true;
+}
+
+/* Reads before it writes, so that a caller without the secret adds nothing to a shard's log. */
+void edge_handle_push_remove(const edge_ctx *ctx, const Client__PushRemove *remove)
+{
+    edge_session *s = ctx->session;
+    mesh_qid user;
+    if (s->web == NULL || s->web->long_poll) {
+        edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, "push.remove must be sent as a single HTTP request.");
+        return;
+    }
+    const char *error = edge_field_check_user(ctx, "user", remove->user);
+    error = error == NULL ? edge_field_check_id(ctx, "device", remove->device) : error;
+    error = error == NULL ? validate_secret(remove->secret) : error;
+    if (error != NULL ||
+        mesh_qid_make(remove->tenant[0] != '\0' ? remove->tenant : "default", remove->user, &user) != MESH_OK) {
+        edge_upstream_invalid(ctx, error != NULL ? error : "tenant: must be a valid ID");
+        return;
+    }
+    if (!edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_2, "push.remove") ||
+        !edge_auth_throttle_hello(ctx->turn, ctx->core, s, ctx->id)) {
+        return;
+    }
+    s->user = mesh_strdup(user.s);
+    edge_session_move(s, EDGE_SINGLE_REQUEST);
+    edge_session_schedule(ctx->core, s);
+    Mesh__AccountAsk ask = MESH__ACCOUNT_ASK__INIT;
+    ask.user = s->user;
+    ask.device = remove->device;
+    ask.push_secret = hash_secret(remove->secret);
+    MESH_MSG(msg, ACCOUNT_ASK, account_ask, &ask);
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_PUSH_REMOVE;
+    request.push_remove = (Client__PushRemove *)(uintptr_t)remove;
+    continue_removal(ctx, &request, &msg, MESH__MSG__BODY_ACCOUNT, on_secret_checked);
 }
 
 /* ---- delivery results ---- */

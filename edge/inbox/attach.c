@@ -156,6 +156,14 @@ static void put_rates(const edge_core *core, const edge_session *s, Client__Limi
     limits->requests = EDGE_REQUESTS_MAX;
 }
 
+/* Returns the tenant of a qualified ID, or "" for the default tenant. */
+static char *named_tenant(mesh_arena *arena, const char *qid)
+{
+    char *tenant = mesh_arena_strdup(arena, qid);
+    tenant[strcspn(tenant, "/")] = '\0';
+    return strcmp(tenant, "default") != 0 ? tenant : (char *)"";
+}
+
 static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     char session[17];
@@ -180,6 +188,7 @@ static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
     welcome.node = (char *)(uintptr_t)mesh_conf_node(core->conf, core->self)->name;
     if ((s->features & EDGE_FEATURE_NAMED) != 0) {
         edge_features_put(turn->arena, mesh_ring_level(core->ring), &welcome);
+        welcome.tenant = named_tenant(turn->arena, s->user);
         welcome.push_key = (char *)(uintptr_t)mesh_conf_str(core->conf, "push.web_public_key");
         welcome.default_previews = mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1 &&
                                    mesh_conf_tenant_of(core->conf, s->user, MESH_TENANT_PUSH_PREVIEWS) == 1;

@@ -36,6 +36,8 @@ struct edge_core {
     /* Queue of edge_media_use_result: the stores' responses on whether a message still uses a file. */
     mesh_buf file_use_results;
     mesh_buf owner_verdicts; /* queue of edge_media_verdict */
+    /* `upload` requests that wait for the bucket; NULL without multipart uploads. Owned by the I/O layer. */
+    struct edge_media_multipart *multipart;
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;
     bool key_missing; /* True if a token has matched no key since the last call of edge_core_clear_key_missing. */

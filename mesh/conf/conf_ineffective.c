@@ -36,6 +36,7 @@ static const struct {
     { "media.s3_prefix", "media.s3_url", NULL },
     { "media.s3_region", "media.s3_url", NULL },
     { "media.s3_clean", "media.s3_url", NULL },
+    { "media.s3_part_mib", "media.s3_url", NULL },
     { "media.s3_key_file", "media.s3_url", NULL },
     { "media.s3_credentials", "media.s3_url", NULL },
     { "backup.s3_prefix", "backup.s3_url", NULL },

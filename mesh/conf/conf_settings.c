@@ -370,6 +370,9 @@ const mesh_setting mesh_conf_settings[] = {
     INT("media.s3_write_once", EDGE, 0, "0", 0, 1,
         "1 prevents an S3 upload URL from overwriting a file; clients must then send If-None-Match. 0 allows "
         "overwriting."),
+    INT("media.s3_part_mib", EDGE, 0, "0", 0, 5120,
+        "Part size of multipart uploads to the S3 bucket, in MiB: at least 5, or 0 to disable them. An interrupted "
+        "upload of a larger file repeats only one part. Needs media.s3_clean."),
     TEXT("media.s3_credentials", EDGE, LOCAL, "key_file",
          "Source of the credentials for media.s3_url: key_file, or web_identity or container for temporary credentials "
          "from the AWS_* environment variables. The last two need media.s3_ref_key_file."),
@@ -457,6 +460,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "backup.keep_days", "1.1.0" },
     { "backup.interval_s", "1.1.0" },
     { "store.search_index", "1.1.0" },
+    { "media.s3_part_mib", "1.1.0" },
     { NULL, NULL },
 };
 

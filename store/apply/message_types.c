@@ -183,6 +183,11 @@ static uint32_t change_level(const Mesh__Msg *msg)
     return msg->change->epoch != 0 || msg->change->metadata_only ? STORE_GROUP_LEVEL_V1 : 0;
 }
 
+static uint32_t push_set_level(const Mesh__Msg *msg)
+{
+    return msg->push_set->secret != 0 ? STORE_GROUP_LEVEL_V1_2 : 0;
+}
+
 static uint32_t report_level(const Mesh__Msg *msg)
 {
     return msg->report->text[0] != '\0' ? STORE_GROUP_LEVEL_V1 : 0;
@@ -321,7 +326,7 @@ static const store_message_type types[] = {
         .level = STORE_GROUP_LEVEL_CONVERSATION },
     [MESH__MSG__BODY_PUSH_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_push_set, .keyed = true, .validate = store_validate_push_set,
-        .level = STORE_GROUP_LEVEL_CONVERSATION, .purpose = store_purpose_push_set },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = push_set_level, .purpose = store_purpose_push_set },
     [MESH__MSG__BODY_REVOKE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_revoke, .keyed = true, .validate = store_validate_revoke,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = revoke_level, .purpose = store_purpose_revoke },

@@ -371,6 +371,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('chat.event', { chat: listed.chat, name: 'progress', data: '1' });
   await call('chat.delete', { chat: listed.chat, client_msg_id: 'o-delete' });
   await call('about', {});
+  await call('push.remove', { user: owner, device: 'phone', secret: 's'.repeat(32) });
   await call('account.code', { code: 'none', client_msg_id: 'o-14' }, 401);
   const all = Object.keys(document.paths)
     .map((path) => path.slice(4))
@@ -384,6 +385,7 @@ test('requests and responses match /v1/openapi.json', async () => {
     about: 200,
     'chat.preview': 400,
     'account.code': 400,
+    'push.remove': 400,
     'account.create': NO_ACCOUNTS,
     'account.login': NO_ACCOUNTS,
   };

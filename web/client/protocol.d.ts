@@ -421,6 +421,11 @@ export interface DevicePush {
   auth?: string;
   /** the server's public key that was used to subscribe */
   key?: string;
+  /**
+   * A random text of 22 to 128 printable ASCII characters, with which `push.remove` can delete this registration.
+   * Create one for each login. It is ignored unless `welcome` lists the feature "push_secret".
+   */
+  secret?: string;
 }
 
 /** The server's limits, sent in `welcome`. */
@@ -479,6 +484,8 @@ export interface Welcome {
   pushKey?: string;
   /** push notifications show previews unless the user opts out */
   defaultPreviews?: boolean;
+  /** the user's tenant, for `push.remove`; absent for the tenant "default" */
+  tenant?: string;
 }
 
 /**
@@ -507,6 +514,14 @@ export interface Link {
   ref: string;
   /** the PUT must have the header `If-None-Match: *`; status 412 means the file is already stored */
   writeOnce?: boolean;
+  /** the URL also accepts HEAD and PATCH of the tus protocol 1.0 */
+  resumable?: boolean;
+  /** the position of the next part in the file; the bytes before it are stored */
+  partOffset?: number;
+  /** If not 0, PUT only this many bytes of the file, from `part_offset`. Then repeat `upload` with `ref`. */
+  partSize?: number;
+  /** all parts have arrived and the file is stored; ignore `url` */
+  complete?: boolean;
 }
 
 export type SentState =

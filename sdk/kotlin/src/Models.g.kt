@@ -1086,6 +1086,31 @@ class Welcome(json: Json) : Model(json) {
         node: String? = null,
         pushKey: String? = null,
         defaultPreviews: Boolean? = null,
+        tenant: String? = null,
+    ) : this(jsonOf(
+        Field("session", session),
+        Field("user", user),
+        Field("name", name),
+        Field("server_time_ms", serverTimeMs),
+        Field("heartbeat_ms", heartbeatMs),
+        Field("limits", limits),
+        Field("features", features),
+        Field("node", node),
+        Field("push_key", pushKey),
+        Field("default_previews", defaultPreviews),
+        Field("tenant", tenant),
+    ))
+    constructor(
+        session: String? = null,
+        user: String? = null,
+        name: String? = null,
+        serverTimeMs: Long? = null,
+        heartbeatMs: Long? = null,
+        limits: Limits? = null,
+        features: List<String>? = null,
+        node: String? = null,
+        pushKey: String? = null,
+        defaultPreviews: Boolean? = null,
     ) : this(jsonOf(
         Field("session", session),
         Field("user", user),
@@ -1117,6 +1142,8 @@ class Welcome(json: Json) : Model(json) {
     val pushKey: String get() = json.string("push_key")
     /** push notifications show previews unless the user opts out */
     val defaultPreviews: Boolean get() = json.bool("default_previews")
+    /** the user's tenant, for `push.remove`; absent for the tenant "default" */
+    val tenant: String get() = json.string("tenant")
 }
 
 /**
@@ -1154,6 +1181,25 @@ class FileLink(json: Json) : Model(json) {
         untilMs: Long? = null,
         ref: String? = null,
         writeOnce: Boolean? = null,
+        resumable: Boolean? = null,
+        partOffset: Long? = null,
+        partSize: Long? = null,
+        complete: Boolean? = null,
+    ) : this(jsonOf(
+        Field("url", url),
+        Field("until_ms", untilMs),
+        Field("ref", ref),
+        Field("write_once", writeOnce),
+        Field("resumable", resumable),
+        Field("part_offset", partOffset),
+        Field("part_size", partSize),
+        Field("complete", complete),
+    ))
+    constructor(
+        url: String? = null,
+        untilMs: Long? = null,
+        ref: String? = null,
+        writeOnce: Boolean? = null,
     ) : this(jsonOf(
         Field("url", url),
         Field("until_ms", untilMs),
@@ -1168,6 +1214,14 @@ class FileLink(json: Json) : Model(json) {
     val ref: String get() = json.string("ref")
     /** the PUT must have the header `If-None-Match: *`; status 412 means the file is already stored */
     val writeOnce: Boolean get() = json.bool("write_once")
+    /** the URL also accepts HEAD and PATCH of the tus protocol 1.0 */
+    val resumable: Boolean get() = json.bool("resumable")
+    /** the position of the next part in the file; the bytes before it are stored */
+    val partOffset: Long get() = json.long("part_offset")
+    /** If not 0, PUT only this many bytes of the file, from `part_offset`. Then repeat `upload` with `ref`. */
+    val partSize: Long get() = json.long("part_size")
+    /** all parts have arrived and the file is stored; ignore `url` */
+    val complete: Boolean get() = json.bool("complete")
 }
 
 /** Confirms that an entry is stored. It is sent as the event `ack`. */
@@ -4944,6 +4998,27 @@ class DevicePushRequest(json: Json) : Request<Done>("device.push", json) {
         p256dh: String? = null,
         auth: String? = null,
         key: String? = null,
+        secret: String? = null,
+    ) : this(jsonOf(
+        Field("platform", platform),
+        Field("token", token),
+        Field("app", app),
+        Field("sandbox", sandbox),
+        Field("endpoint", endpoint),
+        Field("p256dh", p256dh),
+        Field("auth", auth),
+        Field("key", key),
+        Field("secret", secret),
+    ))
+    constructor(
+        platform: PushPlatform? = null,
+        token: String? = null,
+        app: String? = null,
+        sandbox: Boolean? = null,
+        endpoint: String? = null,
+        p256dh: String? = null,
+        auth: String? = null,
+        key: String? = null,
     ) : this(jsonOf(
         Field("platform", platform),
         Field("token", token),
@@ -4974,6 +5049,11 @@ class DevicePushRequest(json: Json) : Request<Done>("device.push", json) {
     val auth: String get() = json.string("auth")
     /** the server's public key that was used to subscribe */
     val key: String get() = json.string("key")
+    /**
+     * A random text of 22 to 128 printable ASCII characters, with which `push.remove` can delete this
+     * registration. Create one for each login. It is ignored unless `welcome` lists the feature "push_secret".
+     */
+    val secret: String get() = json.string("secret")
 }
 
 /**
@@ -4992,6 +5072,32 @@ class PushesRequest(json: Json) : Request<PushList>("pushes", json) {
     val chat: String get() = json.string("chat")
     /** position of the message whose notification to report */
     val seq: Long get() = json.long("seq")
+}
+
+/**
+ * Deletes a device's push registration without a token, for example after a logout. It must be a single HTTP
+ * request. The response is `done` whether or not a registration has this secret.
+ */
+class PushRemoveRequest(json: Json) : Request<Done>("push.remove", json) {
+    constructor(
+        user: String? = null,
+        device: String? = null,
+        secret: String? = null,
+        tenant: String? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("device", device),
+        Field("secret", secret),
+        Field("tenant", tenant),
+    ))
+    override fun readResponse(frame: Json) = Done(frame)
+    val user: String get() = json.string("user")
+    /** ID of the registered device */
+    val device: String get() = json.string("device")
+    /** the `secret` of `device.push`, which no later registration can use */
+    val secret: String get() = json.string("secret")
+    /** `tenant` in `welcome`; "default" if absent */
+    val tenant: String get() = json.string("tenant")
 }
 
 /**
@@ -5370,6 +5476,21 @@ class UploadRequest(json: Json) : Request<FileLink>("upload", json) {
         to: String? = null,
         contentType: String? = null,
         size: Long? = null,
+        resumable: Boolean? = null,
+        ref: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("to", to),
+        Field("content_type", contentType),
+        Field("size", size),
+        Field("resumable", resumable),
+        Field("ref", ref),
+    ))
+    constructor(
+        chat: String? = null,
+        to: String? = null,
+        contentType: String? = null,
+        size: Long? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("to", to),
@@ -5385,6 +5506,13 @@ class UploadRequest(json: Json) : Request<FileLink>("upload", json) {
     val contentType: String get() = json.string("content_type")
     /** file size in bytes */
     val size: Long get() = json.long("size")
+    /** the client supports `resumable`, `part_size` and `complete` in the response */
+    val resumable: Boolean get() = json.bool("resumable")
+    /**
+     * Continues the upload that has this ref and the same other fields, without another charge to the quota. If
+     * that is impossible, a new upload starts, and the response has another ref.
+     */
+    val ref: String get() = json.string("ref")
 }
 
 /** Requests a signed URL for downloading an attachment of the message seq. */

@@ -245,6 +245,8 @@ static mesh_err load_device(store_users *users, store_user *user, mesh_slice id,
                               .attempt = row->attempt,
                               .session = row->session,
                               .seen_ms = row->seen_ms,
+                              .push_secret = row->push_secret,
+                              .spent_push_secret = row->spent_push_secret,
                               .seen = row->seen };
     if (row->push != NULL) {
         device->push = mesh_alloc(sizeof *device->push);
@@ -346,6 +348,8 @@ void store_user_save_device(const store_user *user, const store_device *device, 
     row.session = device->session;
     row.seen_ms = device->seen_ms;
     row.seen = device->seen;
+    row.push_secret = device->push_secret;
+    row.spent_push_secret = device->spent_push_secret;
     Store__PushRow push = STORE__PUSH_ROW__INIT;
     if (device->push != NULL) {
         push.number = device->push->number;

@@ -67,6 +67,8 @@ typedef struct store_device {
     uint64_t attempt; /* Hello.attempt of the device's current session; 0 if it sent none */
     uint64_t session; /* ID of the device's current session; 0 if unknown */
     uint64_t seen_ms; /* time of the last attach or ack from an active session */
+    /* Hashes of removal secrets, or 0; see store/apply/user/push.h. */
+    uint64_t push_secret, spent_push_secret;
 } store_device;
 
 /* One revocation; see store/apply/model/revoked_tokens.h. */

@@ -182,10 +182,13 @@ void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     Mesh__Account *account = mesh_arena_alloc(arena, sizeof *account);
     mesh__account__init(account);
     if (store_users_get(fsm->users, ask->user, &user) != MESH_OK || load(fsm, arena, user, &row) != MESH_OK ||
-        store_user_ban_get(fsm, arena, user, fsm->read_ms, &account->ban) != MESH_OK) {
+        store_user_ban_get(fsm, arena, user, fsm->read_ms, &account->ban) != MESH_OK ||
+        (ask->push_secret != 0 && store_users_load_devices(fsm->users, user) != MESH_OK)) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
+    const store_device *device = ask->push_secret != 0 ? store_user_device(user, ask->device) : NULL;
+    account->has_push_secret = device != NULL && device->push_secret == ask->push_secret;
     account->password = row.password;
     account->name = mesh_arena_strdup(arena, user->name);
     account->revoked_ms = store_revoked_tokens_until(user, ask->device);

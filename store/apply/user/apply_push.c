@@ -333,6 +333,15 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         return;
     }
     store_device *device = store_user_device(user, set->device);
+    const bool removes_by_secret = set->target == NULL && set->secret != 0;
+    if (removes_by_secret && (device == NULL || device->push_secret != set->secret)) {
+        store_entry_respond_done(fsm->arena, answer);
+        return;
+    }
+    if (device != NULL && set->secret != 0 && set->secret == device->spent_push_secret) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
+        return;
+    }
     if (device == NULL || store_notice_budget_spent(fsm)) {
         store_entry_respond_fault(fsm->arena, answer, device == NULL ? FAULT_NOT_FOUND : FAULT_BUSY);
         return;
@@ -340,8 +349,13 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     uint32_t n_before = user->n_push_devices;
     if (set->target != NULL) {
         register_device(fsm, user, device, set->target);
+        device->push_secret = set->secret;
     } else {
         unregister(fsm, user, device);
+    }
+    if (removes_by_secret) {
+        device->spent_push_secret = set->secret;
+        device->push_secret = 0;
     }
     store_user_save_device(user, device, fsm->rows);
     if (user->n_push_devices != n_before) {

@@ -18,6 +18,10 @@
  * registration. When another device registers the token, the previous device is unregistered. These updates travel as
  * notices (store/apply/common/notice.h).
  *
+ * A registration can have a secret, with which the app removes it after a logout, without a token. The device row keeps
+ * the secret's hash until the next registration, even if the device is unregistered meanwhile. A removal spends the
+ * secret, so that a registration that was delayed in the network cannot undo the logout.
+ *
  * A phone keeps showing its notification after the user has read everything on another device, until the next
  * notification replaces it or the app is opened. Phones are therefore also sent a silent push to clear it, at most
  * twice an hour. The platform may not deliver it.

@@ -241,6 +241,9 @@ export const rows = [
   row('about', 'about', none, PUBLIC, { get: true }),
   row('connect', 'connect', none, PUBLIC, { get: true }),
   row('chat.preview', 'chat', wrongLink, PUBLIC, { via: 'http', error: 'not_found' }),
+  row('push.remove', 'done', (f) => ({ user: f.name, device: 'phone', secret: 's'.repeat(32) }), PUBLIC, {
+    via: 'http',
+  }),
   row('account.code', 'account', (f) => ({ code: f.server.code, client_msg_id: 'repeated' }), SIGN_IN),
   row('account.create', 'account', (f) => ({ user: `${f.name}-new`, password: PASSWORD }), SIGN_IN, { slow: true }),
   row('account.login', 'account', (f) => ({ user: `${f.name}-new`, password: PASSWORD }), SIGN_IN, { slow: true }),

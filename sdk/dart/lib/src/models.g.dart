@@ -877,6 +877,7 @@ final class Welcome extends Model {
       String? node,
       String? pushKey,
       bool? defaultPreviews,
+      String? tenant,
   })
     : super(writeFields({
       'session': session,
@@ -889,6 +890,7 @@ final class Welcome extends Model {
       'node': node,
       'push_key': pushKey,
       'default_previews': defaultPreviews,
+      'tenant': tenant,
   }));
   const Welcome.fromJson(super.json);
   /// ID of this session
@@ -910,6 +912,8 @@ final class Welcome extends Model {
   String get pushKey => json['push_key'] as String? ?? '';
   /// push notifications show previews unless the user opts out
   bool get defaultPreviews => json['default_previews'] as bool? ?? false;
+  /// the user's tenant, for `push.remove`; absent for the tenant "default"
+  String get tenant => json['tenant'] as String? ?? '';
 }
 
 /// The last frame of a long polling response. To confirm that the response arrived, copy this frame into
@@ -929,8 +933,26 @@ final class Polled extends Model {
 
 /// A signed URL for an upload or download. It needs no token: anyone who has the URL can use it until it expires.
 final class FileLink extends Model {
-  FileLink({String? url, int? untilMs, String? ref, bool? writeOnce})
-    : super(writeFields({'url': url, 'until_ms': untilMs, 'ref': ref, 'write_once': writeOnce}));
+  FileLink({
+      String? url,
+      int? untilMs,
+      String? ref,
+      bool? writeOnce,
+      bool? resumable,
+      int? partOffset,
+      int? partSize,
+      bool? complete,
+  })
+    : super(writeFields({
+      'url': url,
+      'until_ms': untilMs,
+      'ref': ref,
+      'write_once': writeOnce,
+      'resumable': resumable,
+      'part_offset': partOffset,
+      'part_size': partSize,
+      'complete': complete,
+  }));
   const FileLink.fromJson(super.json);
   /// relative to the server's URL if it begins with "/"
   String get url => json['url'] as String? ?? '';
@@ -940,6 +962,14 @@ final class FileLink extends Model {
   String get ref => json['ref'] as String? ?? '';
   /// the PUT must have the header `If-None-Match: *`; status 412 means the file is already stored
   bool get writeOnce => json['write_once'] as bool? ?? false;
+  /// the URL also accepts HEAD and PATCH of the tus protocol 1.0
+  bool get resumable => json['resumable'] as bool? ?? false;
+  /// the position of the next part in the file; the bytes before it are stored
+  int get partOffset => json['part_offset'] as int? ?? 0;
+  /// If not 0, PUT only this many bytes of the file, from `part_offset`. Then repeat `upload` with `ref`.
+  int get partSize => json['part_size'] as int? ?? 0;
+  /// all parts have arrived and the file is stored; ignore `url`
+  bool get complete => json['complete'] as bool? ?? false;
 }
 
 /// Confirms that an entry is stored. It is sent as the event `ack`.
@@ -3578,6 +3608,7 @@ final class DevicePushRequest extends Request<Done> {
       String? p256dh,
       String? auth,
       String? key,
+      String? secret,
   })
     : super(writeFields({
       'platform': platform,
@@ -3588,6 +3619,7 @@ final class DevicePushRequest extends Request<Done> {
       'p256dh': p256dh,
       'auth': auth,
       'key': key,
+      'secret': secret,
   }));
   const DevicePushRequest.fromJson(super.json);
   @override String get type => 'device.push';
@@ -3609,6 +3641,9 @@ final class DevicePushRequest extends Request<Done> {
   String get auth => json['auth'] as String? ?? '';
   /// the server's public key that was used to subscribe
   String get key => json['key'] as String? ?? '';
+  /// A random text of 22 to 128 printable ASCII characters, with which `push.remove` can delete this registration.
+  /// Create one for each login. It is ignored unless `welcome` lists the feature "push_secret".
+  String get secret => json['secret'] as String? ?? '';
 }
 
 /// Lists the user's registered devices and the delivery results of the last 7 days of notifications. If chat and
@@ -3622,6 +3657,23 @@ final class PushesRequest extends Request<PushList> {
   String get chat => json['chat'] as String? ?? '';
   /// position of the message whose notification to report
   int get seq => json['seq'] as int? ?? 0;
+}
+
+/// Deletes a device's push registration without a token, for example after a logout. It must be a single HTTP
+/// request. The response is `done` whether or not a registration has this secret.
+final class PushRemoveRequest extends Request<Done> {
+  PushRemoveRequest({String? user, String? device, String? secret, String? tenant})
+    : super(writeFields({'user': user, 'device': device, 'secret': secret, 'tenant': tenant}));
+  const PushRemoveRequest.fromJson(super.json);
+  @override String get type => 'push.remove';
+  @override Done readResponse(Json frame) => Done.fromJson(frame);
+  String get user => json['user'] as String? ?? '';
+  /// ID of the registered device
+  String get device => json['device'] as String? ?? '';
+  /// the `secret` of `device.push`, which no later registration can use
+  String get secret => json['secret'] as String? ?? '';
+  /// `tenant` in `welcome`; "default" if absent
+  String get tenant => json['tenant'] as String? ?? '';
 }
 
 /// Changes the caller's key directory. The server does not interpret key material: each value is at most 8,192
@@ -3913,8 +3965,15 @@ final class ConnectRequest extends Request<Edges> {
 /// Requests a signed URL for uploading a file that will be attached to a message in this chat. The attachment must
 /// have the same content_type and size.
 final class UploadRequest extends Request<FileLink> {
-  UploadRequest({String? chat, String? to, String? contentType, int? size})
-    : super(writeFields({'chat': chat, 'to': to, 'content_type': contentType, 'size': size}));
+  UploadRequest({String? chat, String? to, String? contentType, int? size, bool? resumable, String? ref})
+    : super(writeFields({
+      'chat': chat,
+      'to': to,
+      'content_type': contentType,
+      'size': size,
+      'resumable': resumable,
+      'ref': ref,
+  }));
   const UploadRequest.fromJson(super.json);
   @override String get type => 'upload';
   @override FileLink readResponse(Json frame) => FileLink.fromJson(frame);
@@ -3926,6 +3985,11 @@ final class UploadRequest extends Request<FileLink> {
   String get contentType => json['content_type'] as String? ?? '';
   /// file size in bytes
   int get size => json['size'] as int? ?? 0;
+  /// the client supports `resumable`, `part_size` and `complete` in the response
+  bool get resumable => json['resumable'] as bool? ?? false;
+  /// Continues the upload that has this ref and the same other fields, without another charge to the quota. If that
+  /// is impossible, a new upload starts, and the response has another ref.
+  String get ref => json['ref'] as String? ?? '';
 }
 
 /// Requests a signed URL for downloading an attachment of the message seq.

@@ -1331,6 +1331,14 @@ class Link(TypedDict, total=False):
     """Use this as Attachment.ref."""
     write_once: bool
     """The PUT must have the header `If-None-Match: *`; status 412 means the file is already stored."""
+    resumable: bool
+    """The URL also accepts HEAD and PATCH of the tus protocol 1.0."""
+    part_offset: int
+    """The position of the next part in the file; the bytes before it are stored."""
+    part_size: int
+    """If not 0, PUT only this many bytes of the file, from `part_offset`. Then repeat `upload` with `ref`."""
+    complete: bool
+    """All parts have arrived and the file is stored; ignore `url`."""
 
 
 class DraftArguments(TypedDict, total=False):
@@ -1908,6 +1916,24 @@ class ProfileArguments(TypedDict, total=False):
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
 
+class PushRemoveArguments(TypedDict, total=False):
+    """The fields of `push.remove`."""
+    user: Required[UserId]
+    """ID of the user."""
+    device: Required[str]
+    """ID of the registered device."""
+    secret: Required[str]
+    """The `secret` of `device.push`, which no later registration can use."""
+    tenant: str | None
+    """`tenant` in `welcome`; \"default\" if absent."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
 class PushesArguments(TypedDict, total=False):
     """The fields of `pushes`."""
     chat: str | None
@@ -2340,6 +2366,10 @@ class UploadArguments(TypedDict, total=False):
     """Such as image/png."""
     size: Required[int]
     """File size in bytes."""
+    resumable: bool | None
+    """The client supports `resumable`, `part_size` and `complete` in the response."""
+    ref: str | None
+    """Continues the upload that has this ref and the same other fields, without another charge to the quota. If that is impossible, a new upload starts, and the response has another ref."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

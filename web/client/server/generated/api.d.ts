@@ -322,6 +322,11 @@ export interface Requests<M = protocol.Metadata> {
     request: { name: string; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
+  /** Unregister a device from push notifications with the secret of its registration, without a token. */
+  'push.remove': {
+    request: { user: string; device: string; secret: string; tenant?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { id?: number; type: "done" };
+  };
   /** List the devices registered for push notifications, and the delivery results. */
   'pushes': {
     request: { chat?: string; seq?: number; as?: string; asName?: string; strict?: boolean };
@@ -399,7 +404,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Get a signed URL for uploading a file, which a message can then attach. */
   'upload': {
-    request: { chat?: string; to?: string; contentType: string; size: number; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
+    request: { chat?: string; to?: string; contentType: string; size: number; resumable?: boolean; ref?: string; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
     response: protocol.Link & IgnoredData & { id?: number; type: "link" };
   };
   /** Ban a user from the tenant, permanently or until a time, or lift the ban. */

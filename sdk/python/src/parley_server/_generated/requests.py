@@ -310,6 +310,10 @@ class Requests(ABC):
         """Set the user's display name. An API key needs the `manage` permission."""
         return cast(types.Done, self.request("profile", **known("profile", types.ProfileArguments, fields)))
 
+    def push_remove(self, **fields: Unpack[types.PushRemoveArguments]) -> types.Done:
+        """Unregister a device from push notifications with the secret of its registration, without a token."""
+        return cast(types.Done, self.request("push.remove", **known("push.remove", types.PushRemoveArguments, fields)))
+
     def pushes(self, **fields: Unpack[types.PushesArguments]) -> types.PushList:
         """List the devices registered for push notifications, and the delivery results. An API key needs the `read` permission."""
         return cast(types.PushList, self.request("pushes", **known("pushes", types.PushesArguments, fields)))
@@ -745,6 +749,10 @@ class AsyncRequests(ABC):
     async def profile(self, **fields: Unpack[types.ProfileArguments]) -> types.Done:
         """Set the user's display name. An API key needs the `manage` permission."""
         return cast(types.Done, await self.request("profile", **known("profile", types.ProfileArguments, fields)))
+
+    async def push_remove(self, **fields: Unpack[types.PushRemoveArguments]) -> types.Done:
+        """Unregister a device from push notifications with the secret of its registration, without a token."""
+        return cast(types.Done, await self.request("push.remove", **known("push.remove", types.PushRemoveArguments, fields)))
 
     async def pushes(self, **fields: Unpack[types.PushesArguments]) -> types.PushList:
         """List the devices registered for push notifications, and the delivery results. An API key needs the `read` permission."""

@@ -1030,7 +1030,8 @@ public struct Welcome: ParleyModel {
     features: [String]? = nil,
     node: String? = nil,
     pushKey: String? = nil,
-    defaultPreviews: Bool? = nil
+    defaultPreviews: Bool? = nil,
+    tenant: String? = nil
   ) {
     json = JSONObject()
     json.set("session", session)
@@ -1043,6 +1044,7 @@ public struct Welcome: ParleyModel {
     json.set("node", node)
     json.set("push_key", pushKey)
     json.set("default_previews", defaultPreviews)
+    json.set("tenant", tenant)
   }
   /// ID of this session
   public var session: String { json.get("session", or: "") }
@@ -1063,6 +1065,8 @@ public struct Welcome: ParleyModel {
   public var pushKey: String { json.get("push_key", or: "") }
   /// push notifications show previews unless the user opts out
   public var defaultPreviews: Bool { json.get("default_previews", or: false) }
+  /// the user's tenant, for `push.remove`; absent for the tenant "default"
+  public var tenant: String { json.get("tenant", or: "") }
 }
 
 /// The last frame of a long polling response. To confirm that the response arrived, copy this frame into
@@ -1089,12 +1093,25 @@ public struct Polled: ParleyModel {
 public struct FileLink: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(url: String? = nil, untilMs: Int? = nil, ref: String? = nil, writeOnce: Bool? = nil) {
+  public init(
+    url: String? = nil,
+    untilMs: Int? = nil,
+    ref: String? = nil,
+    writeOnce: Bool? = nil,
+    resumable: Bool? = nil,
+    partOffset: Int? = nil,
+    partSize: Int? = nil,
+    complete: Bool? = nil
+  ) {
     json = JSONObject()
     json.set("url", url)
     json.set("until_ms", untilMs)
     json.set("ref", ref)
     json.set("write_once", writeOnce)
+    json.set("resumable", resumable)
+    json.set("part_offset", partOffset)
+    json.set("part_size", partSize)
+    json.set("complete", complete)
   }
   /// relative to the server's URL if it begins with "/"
   public var url: String { json.get("url", or: "") }
@@ -1104,6 +1121,14 @@ public struct FileLink: ParleyModel {
   public var ref: String { json.get("ref", or: "") }
   /// the PUT must have the header `If-None-Match: *`; status 412 means the file is already stored
   public var writeOnce: Bool { json.get("write_once", or: false) }
+  /// the URL also accepts HEAD and PATCH of the tus protocol 1.0
+  public var resumable: Bool { json.get("resumable", or: false) }
+  /// the position of the next part in the file; the bytes before it are stored
+  public var partOffset: Int { json.get("part_offset", or: 0) }
+  /// If not 0, PUT only this many bytes of the file, from `part_offset`. Then repeat `upload` with `ref`.
+  public var partSize: Int { json.get("part_size", or: 0) }
+  /// all parts have arrived and the file is stored; ignore `url`
+  public var complete: Bool { json.get("complete", or: false) }
 }
 
 /// Confirms that an entry is stored. It is sent as the event `ack`.
@@ -4186,7 +4211,8 @@ public struct DevicePushRequest: ParleyRequest {
     endpoint: String? = nil,
     p256dh: String? = nil,
     auth: String? = nil,
-    key: String? = nil
+    key: String? = nil,
+    secret: String? = nil
   ) {
     json = JSONObject()
     json.set("platform", platform)
@@ -4197,6 +4223,7 @@ public struct DevicePushRequest: ParleyRequest {
     json.set("p256dh", p256dh)
     json.set("auth", auth)
     json.set("key", key)
+    json.set("secret", secret)
   }
   /// the push service
   public var platform: PushPlatform { json.get("platform", or: .fallback) }
@@ -4215,6 +4242,9 @@ public struct DevicePushRequest: ParleyRequest {
   public var auth: String { json.get("auth", or: "") }
   /// the server's public key that was used to subscribe
   public var key: String { json.get("key", or: "") }
+  /// A random text of 22 to 128 printable ASCII characters, with which `push.remove` can delete this registration.
+  /// Create one for each login. It is ignored unless `welcome` lists the feature "push_secret".
+  public var secret: String { json.get("secret", or: "") }
 }
 
 /// Lists the user's registered devices and the delivery results of the last 7 days of notifications. If chat and
@@ -4232,6 +4262,29 @@ public struct PushesRequest: ParleyRequest {
   public var chat: String { json.get("chat", or: "") }
   /// position of the message whose notification to report
   public var seq: Int { json.get("seq", or: 0) }
+}
+
+/// Deletes a device's push registration without a token, for example after a logout. It must be a single HTTP
+/// request. The response is `done` whether or not a registration has this secret.
+public struct PushRemoveRequest: ParleyRequest {
+  public typealias Response = Done
+  public var type: String { "push.remove" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(user: String? = nil, device: String? = nil, secret: String? = nil, tenant: String? = nil) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("device", device)
+    json.set("secret", secret)
+    json.set("tenant", tenant)
+  }
+  public var user: String { json.get("user", or: "") }
+  /// ID of the registered device
+  public var device: String { json.get("device", or: "") }
+  /// the `secret` of `device.push`, which no later registration can use
+  public var secret: String { json.get("secret", or: "") }
+  /// `tenant` in `welcome`; "default" if absent
+  public var tenant: String { json.get("tenant", or: "") }
 }
 
 /// Changes the caller's key directory. The server does not interpret key material: each value is at most 8,192
@@ -4602,12 +4655,21 @@ public struct UploadRequest: ParleyRequest {
   public var type: String { "upload" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(chat: String? = nil, to: String? = nil, contentType: String? = nil, size: Int? = nil) {
+  public init(
+    chat: String? = nil,
+    to: String? = nil,
+    contentType: String? = nil,
+    size: Int? = nil,
+    resumable: Bool? = nil,
+    ref: String? = nil
+  ) {
     json = JSONObject()
     json.set("chat", chat)
     json.set("to", to)
     json.set("content_type", contentType)
     json.set("size", size)
+    json.set("resumable", resumable)
+    json.set("ref", ref)
   }
   /// set exactly one of chat and to, as in `send`
   public var chat: String { json.get("chat", or: "") }
@@ -4617,6 +4679,11 @@ public struct UploadRequest: ParleyRequest {
   public var contentType: String { json.get("content_type", or: "") }
   /// file size in bytes
   public var size: Int { json.get("size", or: 0) }
+  /// the client supports `resumable`, `part_size` and `complete` in the response
+  public var resumable: Bool { json.get("resumable", or: false) }
+  /// Continues the upload that has this ref and the same other fields, without another charge to the quota. If that
+  /// is impossible, a new upload starts, and the response has another ref.
+  public var ref: String { json.get("ref", or: "") }
 }
 
 /// Requests a signed URL for downloading an attachment of the message seq.
