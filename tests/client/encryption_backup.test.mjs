@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { selectKeys } from '../../web/client/encryption/backup_cleaner.js';
 import { until } from '../lib/cluster.mjs';
-import { createGroup, deliver, readHistory, Site } from './lib/encryption/site.mjs';
+import { createGroup, deliver, readHistory, recoveryKeyOf, Site } from './lib/encryption/site.mjs';
 
-const FULL = { type: 'error', name: 'invalid', code: 103, message: 'keys: the backup would exceed its limit' };
+const FULL = { type: 'error', name: 'invalid', code: 103, message: 'any text' };
 
 const countKeys = async (client) => (await client.request('keys.restore', { list: true })).entries.length;
 function ageKeys({ entries = [] }) {
@@ -83,6 +83,45 @@ test('a reset that fills the backup makes room before it resolves', async (t) =>
   const recoveryKey = await ann.encryption.reset();
   assert.deepEqual([dropped, ann.encryption.error], [[1], undefined]);
   assert.deepEqual(await readHistory(await site.login('ann', { recoveryKey }), newest.chat), ['note']);
+});
+
+test('history that is only in the backup survives any number of resets, also if the backup refuses writes', async (t) => {
+  const site = await Site.up(t);
+  const first = await site.login('ann');
+  const [{ chat }] = await notes(first, 1);
+  await first.erase();
+  await (await site.login('ann')).erase(); // it empties the dehydrated device
+  await (await site.wire('ann')).request('chat.update', { chat, name: 'Renamed', client_msg_id: 'last' });
+
+  const ann = await site.login('ann'); // it does not read the note, so it never holds that key
+  const reset = async (count) => {
+    for (let i = 0; i < count; i++) await ann.encryption.reset(recoveryKeyOf('ann'));
+    return (await ann.request('keys.query')).members[0].sealed.length;
+  };
+  const isWrite = ({ id }) => site.requests.findLast((request) => request.id === id)?.type === 'keys.backup';
+  ann.tamper = (frame) => isWrite(frame) && Object.assign(frame, FULL);
+  const long = await reset(12);
+  ann.tamper = undefined;
+  assert.ok((await reset(2)) < long, 'the secrets do not grow without end');
+  assert.deepEqual(await readHistory(await site.login('ann'), chat), ['note']);
+});
+
+test('a reset that deletes the backup reports it', async (t) => {
+  const site = await Site.up(t);
+  for (const [user, recoveryKey] of [
+    ['locked', undefined],
+    ['disabled', false],
+  ]) {
+    const first = await site.login(user);
+    const [{ chat, seq }] = await notes(first, 1);
+    await first.close();
+    const client = await site.login(user, { recoveryKey });
+    if (recoveryKey === false) await client.encryption.unlock(recoveryKeyOf(user));
+    const dropped = [];
+    client.on('keysDropped', (detail) => void dropped.push(detail));
+    await client.encryption.reset();
+    assert.deepEqual(dropped, [{ count: 1, chats: [{ chat, seq }], reset: true }]);
+  }
 });
 
 test('a flood of recent keys displaces neither the key of a message nor the newest keys', () => {

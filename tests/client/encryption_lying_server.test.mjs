@@ -119,6 +119,17 @@ test('a cleared `encrypted` flag causes no plaintext send', async (t) => {
   for (const { type, content_type } of site.requests) if (type === 'send') assert.equal(content_type, ENCRYPTED);
 });
 
+test('ciphertext that is rejected as invalid is retried once, whatever the text of the error', async (t) => {
+  const site = await Site.up(t);
+  const ann = await site.login('ann');
+  const chat = await createGroup(ann);
+  ann.tamper = (frame) => frame.type === 'error' && Object.assign(frame, { name: 'invalid', message: 'any text' });
+  for (const count of [2, 4]) {
+    await assert.rejects(ann.send({ chat, body: 'reply', replyTo: 999 }), { name: 'invalid', message: 'any text' });
+    assert.equal(site.requests.filter(({ type }) => type === 'send').length, count);
+  }
+});
+
 test('a replaced identity is reported, and gets no key in place of a verified one until it is accepted', async (t) => {
   const site = await Site.up(t);
   const [ann, bob] = await site.logins(['ann', 'bob']);

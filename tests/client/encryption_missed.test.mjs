@@ -97,6 +97,83 @@ test("another implementation can resend its own key, but cannot displace another
   await eventuallyReads(bob, chat, ['from ann', 'from eve']);
 });
 
+test('a sender delivers what it can before it leaves, reports the rest, and continues after its return', async (t) => {
+  const site = await Site.up(t);
+  const [owner, first] = await site.logins(['owner', 'ann']);
+  const chat = await createGroup(owner, first, { user: 'bob' }, { user: 'cat' });
+  await deliver(first, chat, 'hello');
+  await first.close();
+  const bob = await site.login('bob');
+
+  const ann = site.client('ann', { rows: first.rows });
+  const events = eventsOf(ann);
+  await ann.connect();
+  await ann.leave(chat);
+  await until('the rest is reported', () => events.some((event) => event.startsWith('dropped')));
+  assert.deepEqual(events, ['sent bob', 'dropped cat']);
+  await eventuallyReads(bob, chat, ['hello']);
+
+  const cat = await site.login('cat');
+  await owner.addMembers(chat, ['ann']);
+  await eventuallyReads(cat, chat, ['hello']);
+  await until('the sender is done', () => events.length > 3);
+  assert.deepEqual(events.slice(2), ['waiting cat', 'sent cat']);
+});
+
+// Returns two chats whose message Bob cannot read. Their senders are offline.
+async function unreadableChats(site, options) {
+  const senders = await site.logins(['ann', 'cat']);
+  const chats = [];
+  for (const sender of senders) {
+    chats.push((await deliver(sender, await createGroup(sender, { user: 'bob' }), 'late')).chat);
+    await sender.close();
+  }
+  const bob = await site.login('bob', options);
+  for (const chat of chats) await eventuallyReads(bob, chat, ['<no_key>']);
+  await bob.close();
+  return { ann: senders[0], bob, chats };
+}
+
+// Unlike eventuallyReads(), this does not fetch the message itself.
+const shows = (client, chat, body) => until(`the chat shows ${body}`, () => client.chat(chat)?.last?.body === body);
+
+test('a restarted device fetches an unreadable chat again only when its key arrives', async (t) => {
+  const site = await Site.up(t);
+  const { ann, bob, chats } = await unreadableChats(site);
+  site.requests.length = 0;
+  const restarted = await site.login('bob', { rows: bob.rows });
+  await site.login('ann', { rows: ann.rows });
+  await shows(restarted, chats[0], 'late');
+  const fetched = site.requests.filter(({ type, by }) => type === 'history' && by === 'bob').map(({ chat }) => chat);
+  assert.deepEqual([...new Set(fetched)], [chats[0]]);
+});
+
+test('a key that another device has backed up is found, and its refetch survives a restart', async (t) => {
+  const site = await Site.up(t);
+  const { ann, bob, chats } = await unreadableChats(site);
+  const other = await site.login('bob');
+  await site.login('ann', { rows: ann.rows });
+  await shows(other, chats[0], 'late');
+  await site.login('bob'); // a login empties the dehydrated device
+
+  const interrupted = site.client('bob', { rows: bob.rows });
+  const asked = new Promise((done) => {
+    interrupted.delay = ({ type }) => type === 'history' && new Promise(() => done());
+  });
+  await Promise.all([interrupted.connect(), asked]);
+  await interrupted.close();
+  await shows(await site.login('bob', { rows: bob.rows }), chats[0], 'late');
+});
+
+test('a message that an earlier release has stored without its key becomes readable', async (t) => {
+  const site = await Site.up(t);
+  const { ann, bob, chats } = await unreadableChats(site);
+  await bob.rows.write({ clear: [['e/wanted/', 'e/wanted0']], put: [['e/tracked', undefined]] });
+  const upgraded = await site.login('bob', { rows: bob.rows });
+  await site.login('ann', { rows: ann.rows });
+  await shows(upgraded, chats[0], 'late');
+});
+
 test('the oldest missed key is dropped and reported at the limit', async (t) => {
   const site = await Site.up(t);
   const ann = await site.login('ann');

@@ -334,7 +334,7 @@ export class BaseClient extends RequestMethods {
     const value = /** @type {any} */ (detail);
     if (event === 'erased') return void this.#stop(true);
     if (event === 'held') return this.#listeners.warnUnless('pending', `a message is waiting: ${value.message}`);
-    if (event === 'keysDropped') this.#listeners.warnUnless(event, `the full key backup drops ${value.count} keys`);
+    if (event === 'keysDropped') this.#listeners.warnUnless(event, `the key backup drops ${value.count} keys`);
     // Skip the event if an engine snapshot has already reported this connection state.
     if (event === 'connection' && value === this.connection) return;
     if (event === 'connection') this.connection = value;

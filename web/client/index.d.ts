@@ -465,7 +465,8 @@ export interface Encryption extends Readonly<EncryptionStatus> {
   unlock(key: string): Promise<void>;
   /**
    * Replaces the user's identity and recovery key, and locks all other devices. Without `key`, generates one, unless
-   * recovery is disabled. Resolves with the new key. On a locked device, this also deletes the key backup.
+   * recovery is disabled. Resolves with the new key. On a locked device, or if recovery is disabled, this also deletes
+   * the key backup, and emits `keysDropped`.
    */
   reset(key?: string): Promise<string | undefined>;
   /**
@@ -539,10 +540,11 @@ export interface Events<M = Metadata> {
   recipients: { chat: string; added: string[]; removed: string[] };
   missedKeys: MissedKeys;
   /**
-   * The key backup is full, and drops `count` keys that may be needed. A new device may be unable to read the messages
-   * of `chats` up to `seq`. Without a listener, this is logged to the console.
+   * The key backup drops `count` keys that may be needed, because it is full or, with `reset`, because a reset cannot
+   * keep it. A new device may be unable to read the messages of `chats` up to `seq`. Without a listener, this is logged
+   * to the console.
    */
-  keysDropped: { count: number; chats: { chat: string; seq: number }[] };
+  keysDropped: { count: number; chats: { chat: string; seq: number }[]; reset?: true };
   /**
    * A listener threw or its promise was rejected. Without an `error` listener, this becomes an uncaught exception.
    *

@@ -511,7 +511,7 @@ export class Messages {
 
   /**
    * Lists the messages that lack a key for their text or quote, in the order of their seqs.
-   * @returns {Promise<import('./protocol.js').MessageAt[]>}
+   * @returns {Promise<Message[]>}
    */
   unreadable() {
     return this.serialize(async () => {

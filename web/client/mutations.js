@@ -391,8 +391,7 @@ export class Mutations {
       this.#cancelling.delete(item);
       this.#endRequest(key, item);
       const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
-      const needsKeys =
-        hasText && (cipher.recover?.(fields, frame.name, frame.message) || uploads?.recover(fields, frame.name));
+      const needsKeys = hasText && (cipher.recover?.(fields, frame.name) || uploads?.recover(fields, frame.name));
       const isTemporary = frame.type === 'error' && (frame.retry ?? 'no') !== 'no';
       if (predecessor && (needsKeys || isTemporary)) return this.#putBack(item);
       if (needsKeys) this.outbox.stopFollowers(item);

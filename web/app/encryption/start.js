@@ -10,7 +10,7 @@ import { t } from '../texts.js';
 /** @param {Model} model */
 export function startEncryption(model) {
   const load = () => model.encryption.value || model.encryption.load().then((ui) => ui && model.changed());
-  model.listen('keysDropped', ({ chats }) => chats.length > 0 && showToast(model, t.keysDropped));
+  model.listen('keysDropped', ({ chats, reset }) => !reset && chats.length > 0 && showToast(model, t.keysDropped));
   model.onChange(() => model.hasEncryptedChat && load());
 }
 

@@ -3,10 +3,11 @@
 import { backoff } from '../backoff.js';
 import { isCiphertext } from '../encrypted.js';
 import { isNoAccess, ParleyError } from '../errors.js';
+import { listBackup } from './device/backup_list.js';
 
 /**
- * @typedef {Required<import('../protocol.js').BackupEntry>} Entry
- * @typedef {{entries: Entry[], maxKeys: number, maxBytes: number}} Backup
+ * @typedef {import('./device/backup_list.js').Entry} Entry
+ * @typedef {import('./device/backup_list.js').Backup} Backup
  * @typedef {Map<string, {chat: string, seq: number, tsMs: number}>} Uses Session ID -> its newest message.
  * @typedef {import('../protocol.js').Summary} Summary
  */
@@ -56,7 +57,7 @@ export class BackupCleaner {
   }
 
   get #isFull() {
-    return Boolean(this.#keyring.status.error?.message.startsWith('keys: the backup'));
+    return this.#keyring.isBackupFull;
   }
 
   /** Cleans the backup if it is full or due. Call it whenever the device has updated the backup. */
@@ -97,7 +98,7 @@ export class BackupCleaner {
     const startMs = Math.min(clock.wall(), expiry?.now ?? Infinity); // the server's clock overrules a fast one
     const chats = await this.#encryptedChats();
     if (!this.#isFull && chats.reduce((sum, { last }) => sum + (last?.seq ?? 0), 0) > maxEntries) return 0;
-    const backup = await this.#list(); // before the scan, which would miss the messages of later keys
+    const backup = await listBackup(ask); // before the scan, which would miss the messages of later keys
     /** @type {Uses} */
     const uses = new Map();
     for (const { chat, role = 'none' } of chats)
@@ -115,18 +116,15 @@ export class BackupCleaner {
     return sessions.length;
   }
 
-  /** @returns {Promise<Backup>} */
-  async #list() {
-    const entries = [];
-    for (let after; ; ) {
-      /** @type {import('../protocol.js').KeysRestored} */
-      const { maxKeys, maxBytes = 0, ...page } = await this.#context.ask('keys.restore', { list: true, after });
-      if (!maxKeys) throw new ParleyError({ name: 'unsupported', message: 'this server cannot delete backup keys' });
-      for (const { session = '', size = 0, storedMs = 0 } of page.entries ?? [])
-        entries.push({ session, size, storedMs });
-      if (!page.next) return { entries, maxKeys, maxBytes };
-      after = page.next;
-    }
+  /** Reports what a reset is about to delete. A list that cannot be read must not prevent the reset. */
+  async reportReset() {
+    const { ask, cache, emit } = this.#context;
+    const { entries } = await listBackup(ask).catch(() => ({ entries: [] }));
+    const cached = () =>
+      cache.ids.filter((chat) => cache.isEncrypted({ chat })).map((chat) => ({ chat, last: cache.get(chat)?.last }));
+    const summaries = await this.#encryptedChats().catch(cached);
+    const chats = summaries.flatMap(({ chat, last }) => (last ? { chat, seq: last.seq } : []));
+    if (entries.length + chats.length > 0) emit('keysDropped', { count: entries.length, chats, reset: true });
   }
 
   /**

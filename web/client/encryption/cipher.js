@@ -17,13 +17,16 @@ export class Cipher {
   #incoming;
   #outgoing;
   #cleaner;
+  /** @type {Set<string | undefined>} The chats whose last ciphertext was rejected as `invalid`, and is being retried. */
+  #doubted = new Set();
   #prepared = { chat: '', atMs: 0 };
 
   /** @param {import('./internal.js').CipherContext} context */
   constructor(context) {
     this.#context = context;
     this.#keyring = new Keyring(context, {
-      keys: (sessions) => this.#incoming.keysArrived(sessions),
+      keys: (chats) => this.#incoming.keysArrived(chats),
+      clearsBackup: () => this.#cleaner.reportReset(),
       synced: () => this.#cleaner.check(),
       ready: () => {
         this.#incoming.retry();
@@ -91,10 +94,13 @@ export class Cipher {
   }
 
   /** @param {Record<string, any>} fields @param {string} error */
-  recover({ chat, to, epoch }, error, message = '') {
+  recover({ chat, to, epoch }, error) {
     const { cache } = this.#context;
     const id = chat ?? cache.directWith(to);
-    if (error === 'stale_keys' || (epoch && message.includes('exists without encryption'))) this.#refresh(id);
+    // `invalid` may mean that a restore has undone the chat's conversion. One retry finds that out, and repairs it.
+    const isDoubted = !this.#doubted.delete(id) && epoch && error === 'invalid';
+    if (isDoubted) this.#doubted.add(id);
+    if (isDoubted || error === 'stale_keys') this.#refresh(id);
     else if (error === 'encryption_required' && !epoch) cache.markEncrypted(id, to);
     else return false;
     return true;

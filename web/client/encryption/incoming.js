@@ -1,10 +1,11 @@
 // Decrypts inbox entries, history pages and chat summaries before the engine stores them. An unreadable message is stored
-// with its reason, so it does not block the inbox, and is fetched again when its key may have arrived.
+// with its reason, so it does not block the inbox, and is fetched again later. For `no_key`, the device says when.
 import { backoff } from '../backoff.js';
 import { ENCRYPTED_TYPE, isCiphertext, withoutCiphertext } from '../encrypted.js';
 import { isNoAccess } from '../errors.js';
 import { quoteBody } from '../text.js';
-import { contentOf, withPayload } from './payload.js';
+import { contentOf } from './content.js';
+import { succeedsWithin } from './deadline.js';
 
 /** @typedef {import('../protocol.js').Message} Message */
 
@@ -13,25 +14,33 @@ const LOAD_WAIT_MS = 15000; // a starting device gets longer, once, so that a bo
 const RETRY_BASE_MS = 100;
 const RETRY_CAP_MS = 10000;
 const PAGE = 200;
+const TRACKED = 'e/tracked'; // set once the device knows the sessions of the `no_key` messages that 1.1.0 has stored
 
 /** @param {Message} entry @returns {import('./internal.js').Ciphertext} */
-function ciphertextOf({ chat, sender, body = '' }) {
+function ciphertextOf({ chat, sender, body = '', kind, seq, refSeq, clientMsgId }) {
   const [session, ciphertext = ''] = body.split('.');
-  return { chat, sender, session, ciphertext };
+  return { chat, sender, session, ciphertext, ...(kind === 'edited' ? { seq: refSeq } : { seq, id: clientMsgId }) };
 }
 
 /** @param {Message} message */
 const isWaiting = ({ undecryptable, quote }) => undecryptable === 'waiting' || quote?.undecryptable === 'waiting';
+/** @param {Message} message */
+const isUndecided = ({ undecryptable, quote }) =>
+  [undecryptable, quote?.undecryptable].some((reason) => reason === 'waiting' || reason === 'locked');
 
 export class Incoming {
   #context;
   #keyring;
-  /** @type {Set<string>} The sessions of messages that had no key. */
-  #missing = new Set();
+  /** @type {Set<string>} The chats for which a key has arrived since their last refetch began. */
+  #due = new Set();
+  /** @type {Set<Promise<unknown>>} The running calls of decrypt(). */
+  #decrypting = new Set();
   /** @type {Promise<boolean> | undefined} */
   #loading;
   /** @type {any} */
   #timer;
+  /** @type {Promise<boolean>} */
+  #isTracked;
   #attempts = 0;
   #isRetrying = false;
   #isClosed = false;
@@ -41,10 +50,29 @@ export class Incoming {
     this.#context = context;
     this.#keyring = keyring;
     context.messages.onDecrypted = context.emitChanged;
+    this.#isTracked = this.#loadTracked().catch(() => false);
+  }
+
+  async #loadTracked() {
+    const { rows, messages } = this.#context;
+    if ((await rows.get([TRACKED]))[0]) return true;
+    return (await messages.unreadable()).length === 0 && this.#setTracked();
+  }
+
+  async #setTracked() {
+    await this.#context.rows.write({ put: [[TRACKED, true]] });
+    return true;
+  }
+
+  /** @param {Message[]} entries @returns {Promise<Message[]>} */
+  decrypt(entries) {
+    const result = this.#decrypt(entries).finally(() => this.#decrypting.delete(result));
+    this.#decrypting.add(result);
+    return result;
   }
 
   /** @param {Message[]} entries */
-  async decrypt(entries) {
+  async #decrypt(entries) {
     const plain = await this.#decryptBodies(entries);
     const result = await Promise.all(plain.map((entry) => this.#withQuote(entry, plain)));
     if (result.some(isWaiting)) this.#scheduleRetry();
@@ -68,7 +96,9 @@ export class Incoming {
       entries.map((entry) => {
         const result = results[sealed.indexOf(entry)];
         if (!result) return this.#isSealed(entry) ? withoutCiphertext(entry, 'invalid') : entry;
-        return result.reason ? this.#unreadable(entry, result.reason) : withPayload(entry, result);
+        if (result.reason === 'invalid') return withoutCiphertext(entry, 'invalid');
+        if (result.reason) return this.#unreadable(entry, result.reason);
+        return { ...withoutCiphertext(entry), ...result.content, ...(result.unverified && { unverifiedSender: true }) };
       }),
     );
   }
@@ -79,35 +109,20 @@ export class Incoming {
    */
   async #open(messages) {
     const keyring = this.#keyring;
-    this.#loading ??= this.#succeedsWithin(LOAD_WAIT_MS, keyring.loaded());
+    this.#loading ??= succeedsWithin(this.#context.clock, LOAD_WAIT_MS, keyring.loaded());
     await this.#loading;
     const results = await keyring.decrypt(messages);
     const lacking = messages.filter((_, i) => results[i]?.needsKeys);
     let isFinal = false;
     if (lacking.length > 0 && keyring.status.state === 'ready') {
       const fetching = keyring.use((device) => device.fetchKeys(lacking));
-      isFinal = await this.#succeedsWithin(KEY_WAIT_MS, fetching);
+      isFinal = await succeedsWithin(this.#context.clock, KEY_WAIT_MS, fetching);
       for (const [i, result] of (await keyring.decrypt(lacking)).entries())
         results[messages.indexOf(lacking[i])] = result;
     }
-    return messages.map(({ session }, i) => {
+    return messages.map((_, i) => {
       if (results[i] && results[i].reason !== 'no_key') return results[i];
-      this.#missing.add(session);
       return { reason: keyring.status.state === 'locked' ? 'locked' : isFinal ? 'no_key' : 'waiting' };
-    });
-  }
-
-  /** @param {number} ms @param {Promise<unknown>} work @returns {Promise<boolean>} */
-  #succeedsWithin(ms, work) {
-    const { clock } = this.#context;
-    return new Promise((done) => {
-      const timer = clock.set(() => done(false), ms);
-      work
-        .then(
-          () => done(true),
-          () => done(false),
-        )
-        .finally(() => clock.clear(timer));
     });
   }
 
@@ -158,12 +173,14 @@ export class Incoming {
 
   // ---- retries ----
 
-  /** @param {string[]} sessions */
-  keysArrived(sessions) {
-    if (sessions.filter((session) => this.#missing.delete(session)).length > 0) this.retry();
+  /** @param {string[]} chats */
+  async keysArrived(chats) {
+    await Promise.allSettled(this.#decrypting); // their unreadable messages are not stored yet
+    for (const chat of chats) this.#due.add(chat);
+    this.retry();
   }
 
-  /** Tries the unreadable messages again soon. */
+  /** Tries the messages again soon whose key may be available. */
   retry() {
     this.#context.clock.clear(this.#timer);
     this.#timer = undefined;
@@ -184,13 +201,29 @@ export class Incoming {
     this.#timer = undefined;
     if (this.#isRetrying || this.#keyring.status.state === 'loading') return this.#scheduleRetry();
     this.#isRetrying = true;
-    const places = await this.#context.messages.unreadable().catch(() => []);
-    for (const chat of new Set(places.map((place) => place.chat))) {
-      const seqs = places.filter((place) => place.chat === chat).map(({ seq }) => seq);
-      await this.#retryChat(chat, seqs).catch((error) => isNoAccess(error) || this.#scheduleRetry());
-    }
+    await this.#refetch().catch(() => {}); // the storage has failed, and the next start repeats the device's reports
     this.#isRetrying = false;
     if (!this.#timer) this.#attempts = 0;
+  }
+
+  async #refetch() {
+    const due = this.#due;
+    this.#due = new Set();
+    const [isTracked, unreadable] = await Promise.all([this.#isTracked, this.#context.messages.unreadable()]);
+    const places = unreadable.filter((one) => !isTracked || due.has(one.chat) || isUndecided(one));
+    let isComplete = true;
+    for (const chat of new Set([...due, ...places.map((place) => place.chat)])) {
+      const seqs = places.filter((place) => place.chat === chat).map(({ seq }) => seq);
+      try {
+        await this.#retryChat(chat, seqs).catch((error) => isNoAccess(error) || Promise.reject(error));
+        if (due.has(chat) && !this.#due.has(chat)) await this.#keyring.use((device) => device.refetched(chat));
+      } catch {
+        if (due.has(chat)) this.#due.add(chat);
+        isComplete = false;
+        this.#scheduleRetry();
+      }
+    }
+    if (isComplete && !isTracked) this.#isTracked = this.#setTracked().catch(() => false);
   }
 
   /**

@@ -27,7 +27,7 @@ export interface Cipher {
   /** Runs a method of `client.encryption`. */
   call(method: string, args: Json[]): Promise<Json>;
   /** Handles the server's error for these fields. Returns true if the item should be prepared again. */
-  recover?(fields: Fields, error: string, message?: string): boolean;
+  recover?(fields: Fields, error: string): boolean;
   /** Decides whether a request's text must stay on the device. It asks the server about a chat that it does not know. */
   isSecret?(type: string, fields: Fields): false | Promise<boolean>;
   /** Sees `welcome` and each inbox frame on arrival, before it is stored. */
@@ -80,8 +80,11 @@ export interface Host {
     event: E,
     detail: InnerEvents[E],
   ): Promise<void>;
-  report(status: EncryptionStatus): Promise<void>;
-  keysArrived(sessions: string[]): Promise<void>;
+  report(status: EncryptionStatus, isBackupFull: boolean): Promise<void>;
+  /** Messages of these chats that had `no_key` may be readable now. Each check() repeats this until refetched(). */
+  keysArrived(chats: string[]): Promise<void>;
+  /** A reset is about to delete the backup and the dehydrated device. */
+  clearsBackup(): Promise<void>;
 }
 
 export interface Secrets {
@@ -149,21 +152,27 @@ export interface LibraryRequest {
   event_type?: string;
 }
 
-export interface Payload extends Pick<Message, 'body' | 'contentType' | 'metadata' | 'forwarded'> {
-  from: string;
-  /** The message's `clientMsgId`. An edit has its target's `seq` instead. */
+export type Content = Pick<Message, 'body' | 'contentType' | 'metadata' | 'attachments' | 'forwarded'>;
+/** Ties a ciphertext to one entry. A new message is encrypted with `id`, and an edit with `seq`. */
+export interface Binding {
+  /** The message's `clientMsgId`. An entry of the kind `edited` has none. */
   id?: string;
+  /** The `seq` of the message, which in an entry of the kind `edited` is `refSeq`. */
   seq?: number;
+}
+export interface Payload extends Binding, Omit<Content, 'attachments'> {
+  from: string;
   files?: Attachment[];
 }
-export interface Ciphertext {
+export interface Ciphertext extends Binding {
   chat: string;
   sender: string;
   session: string;
   ciphertext: string;
 }
 export interface Decrypted {
-  payload?: Payload;
+  /** Validated, and bound to the entry. */
+  content?: Content;
   unverified?: boolean;
   reason?: Message['undecryptable'];
   /** True if fetchKeys() may improve the result. */

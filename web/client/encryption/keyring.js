@@ -20,6 +20,7 @@ const PERMANENT = /^(unsupported|unknown_type|invalid|denied|closed)$/;
 export class Keyring {
   /** @type {Status} */
   status = { state: 'loading', recovery: false };
+  isBackupFull = false;
   #context;
   #events;
   /** @type {import('./internal.js').Thread | undefined} */
@@ -40,7 +41,8 @@ export class Keyring {
 
   /**
    * @param {import('./internal.js').CipherContext} context
-   * @param {{ready: () => void, synced: () => void, keys: (sessions: string[]) => void}} events
+   * @param {{ready: () => void, synced: () => void, keys: (chats: string[]) => void,
+   *   clearsBackup: () => Promise<void>}} events
    */
   constructor(context, events) {
     this.#context = context;
@@ -195,11 +197,13 @@ export class Keyring {
         return recoveryKeyOf(typeof given === 'function' ? await given() : given);
       },
       emit: async (event, detail) => void emit(event, detail),
-      report: async (status) => {
+      report: async (status, isBackupFull) => {
+        this.isBackupFull = isBackupFull;
         this.#setStatus(status);
         this.#events.synced();
       },
-      keysArrived: async (sessions) => this.#events.keys(sessions),
+      keysArrived: async (chats) => this.#events.keys(chats),
+      clearsBackup: () => this.#events.clearsBackup(),
     };
   }
 

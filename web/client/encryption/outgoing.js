@@ -2,10 +2,10 @@
 // is encrypted.
 import { invalid } from '../arguments.js';
 import { isExternal } from '../chat_files.js';
-import { bytesOf, lengthOf } from '../codec.js';
 import { ENCRYPTED_TYPE, encryptionRequired } from '../encrypted.js';
 import { isOffline, ParleyError } from '../errors.js';
-import { contentOf, payloadOf } from './payload.js';
+import { contentOf } from './content.js';
+import { succeedsWithin } from './deadline.js';
 
 /**
  * @typedef {import('../internal.js').OutboxItem} OutboxItem
@@ -14,7 +14,7 @@ import { contentOf, payloadOf } from './payload.js';
 
 const REPORT_MAX = 4000; // code points
 const METADATA_BYTES = 2048;
-const CIPHERTEXT_MAX = 100000; // characters of base64
+const FLUSH_MS = 10000; // how long a request to leave waits for the chat's missed keys
 
 export class Outgoing {
   #context;
@@ -39,7 +39,15 @@ export class Outgoing {
     if (type === 'message.edit') return this.#edit(fields);
     if (type === 'report') return this.#report(fields);
     if (type === 'draft') return this.#draft(fields);
+    if (type === 'chat.leave' && this.#context.cache.isEncrypted(fields)) return this.#leave(fields);
     return undefined;
+  }
+
+  /** @param {Record<string, any>} fields */
+  async #leave(fields) {
+    const flushing = this.#keyring.use((device) => device.flush(fields.chat));
+    await succeedsWithin(this.#context.clock, FLUSH_MS, flushing);
+    return fields;
   }
 
   /** @param {Record<string, any>} fields */
@@ -209,26 +217,22 @@ export class Outgoing {
   /**
    * @param {string} chat
    * @param {Partial<import('../protocol.js').Message>} message
-   * @param {{id?: string, seq?: number}} binding
+   * @param {import('./internal.js').Binding} binding
    */
   async #encrypt(chat, message, binding) {
     const { length } = new TextEncoder().encode(JSON.stringify(message.metadata));
     if (length > METADATA_BYTES) throw invalid(`metadata has ${length} bytes; the limit is ${METADATA_BYTES}`);
-    const payload = payloadOf(message, { ...binding, from: this.#context.user });
-    const encrypt = () => this.#keyring.use((device) => device.encrypt(chat, payload));
-    const fields = await encrypt().catch(async (error) => {
-      if (error.message !== 'the server denies that the chat is encrypted') throw error;
-      await this.convertAgain(chat);
-      return encrypt();
-    });
-    if (fields.body.length > CIPHERTEXT_MAX) throw tooLong(payload);
+    const content = JSON.parse(JSON.stringify(contentOf(message))); // a worker cannot receive every object
+    const encrypt = () => this.#keyring.use((device) => device.encrypt(chat, content, binding));
+    const fields = await encrypt()
+      .catch(async (error) => {
+        if (error.name !== 'not_encrypted') throw error;
+        await this.convertAgain(chat);
+        return encrypt();
+      })
+      .catch((error) => {
+        throw error.name === 'not_encrypted' ? new ParleyError({ name: 'invalid', message: error.message }) : error;
+      });
     return { ...fields, metadata: undefined };
   }
-}
-
-/** @param {import('./internal.js').Payload} payload */
-function tooLong(payload) {
-  const size = `${lengthOf(payload.body ?? '')} characters, and the message ${bytesOf(JSON.stringify(payload))} bytes`;
-  const message = `the text has ${size}; the limit in an encrypted chat is about 74000 bytes`;
-  return new ParleyError({ name: 'text_too_long', message, code: 104 });
 }

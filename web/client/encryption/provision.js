@@ -28,7 +28,7 @@ export async function provision({ url, user, token }, recoveryKey) {
   if (own.user !== user)
     throw new ParleyError({ name: 'wrong_user', message: `the token is for ${own.user}, not for ${user}` });
   if (own.identity) return false;
-  const { device, stop } = startThread({ ask, load: async () => undefined });
+  const { device, stop } = startThread({ ask, load: async () => undefined, list: async () => [] });
   try {
     await device.open(user);
     return await device.provision(recoveryKey);

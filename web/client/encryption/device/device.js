@@ -11,9 +11,10 @@ import { Identities } from './identities.js';
 import { Megolm } from './megolm.js';
 import { Missed } from './missed.js';
 import { Olm } from './olm.js';
-import { backUp, dehydrate, dehydratedReader, restore } from './recovery.js';
+import { backUp, dehydrate, dehydratedReader, inheritedBackups, restore } from './recovery.js';
 import { Repair } from './repair.js';
 import { createSecrets, openSecrets } from './secrets.js';
+import { Wanted } from './wanted.js';
 
 /**
  * @typedef {import('../internal.js').Ciphertext} Ciphertext
@@ -27,6 +28,12 @@ const CHECKED_MAX = 10000;
 
 const locked = () => new ParleyError({ name: 'locked', message: 'this device is locked; unlock or approve it first' });
 
+/**
+ * The backup survives a reset only if the new secrets inherit its keys.
+ * @param {OwnDirectory} own @param {Secrets | undefined} before @param {Secrets} after
+ */
+const clearsBackup = (own, before, after) => Boolean(own.sealed) && !(before?.sealed && after.sealed);
+
 export class Device {
   #host;
   /** @type {import('../internal.js').DeviceState} */
@@ -35,8 +42,12 @@ export class Device {
   #context;
   /** @type {{olm: Olm, megolm: Megolm, missed: Missed, repair: Repair, approvals: Approvals} | undefined} */
   #current;
+  #wanted;
+  /** True until the wanted sessions were looked up in the backup, on this connection and with these secrets. */
+  #needsLookup = true;
   #isRegistered = false;
   #hasRecovery = false;
+  #isBackupFull = false;
   #returnedMs = -Infinity;
   /** @type {string | undefined} The identity that this device has held since it started. */
   #heldIdentity;
@@ -48,6 +59,7 @@ export class Device {
   /** @param {import('../internal.js').Host} host */
   constructor(host) {
     this.#host = host;
+    this.#wanted = new Wanted(host);
     this.#context = {
       host,
       user: '',
@@ -66,10 +78,21 @@ export class Device {
     await matrix.initAsync();
     Object.assign(this.#context, { user, store });
     Object.assign(this.#state, await this.#host.load('device'));
+    await this.#wanted.load();
     if (!store || !this.#state.device) return;
     await this.#context.save({}); // fails in a tab that is no longer the leader
-    const olm = await Olm.open(this.#state.device, this.#context).catch(() => {}); // check() replaces a damaged store
+    const olm = await this.#openOlm(this.#state.device).catch(() => {}); // check() replaces a damaged store
     if (olm) this.#use(olm);
+  }
+
+  /** @param {string} id */
+  async #openOlm(id) {
+    const olm = await Olm.open(id, this.#context);
+    olm.machine.registerRoomKeyUpdatedCallback(async (keys) => {
+      const sessions = new Set(keys.map(({ sessionId }) => sessionId));
+      await this.#wanted.remove(sessions).catch(() => {}); // the host reports a failure of its storage
+    });
+    return olm;
   }
 
   /** @param {Olm} olm */
@@ -80,9 +103,7 @@ export class Device {
     const repair = new Repair(olm, { wake: (chat) => missed.wake(chat), repaired: (peer) => megolm.repaired(peer) });
     this.#current = { olm, megolm, missed, repair, approvals: new Approvals(olm) };
     this.#checked.clear();
-    olm.machine.registerRoomKeyUpdatedCallback((keys) =>
-      this.#host.keysArrived(keys.map(({ sessionId }) => sessionId)),
-    );
+    this.#needsLookup = true;
   }
   get #registered() {
     if (!this.#current || !this.#isRegistered) throw locked();
@@ -96,7 +117,8 @@ export class Device {
   #report() {
     const state = this.#isRegistered && this.#state.secrets ? 'ready' : 'locked';
     if (state === 'ready') this.#heldIdentity = this.#state.secrets?.identity;
-    return this.#host.report({ state, recovery: this.#hasRecovery, ...(this.#error && { error: this.#error }) });
+    const status = { recovery: this.#hasRecovery, ...(this.#error && { error: this.#error }) };
+    return this.#host.report({ state, ...status }, state === 'ready' && this.#isBackupFull);
   }
 
   // ---- registration ----
@@ -104,6 +126,8 @@ export class Device {
   /** Compares the device with the server. Continues as this device if that is safe, and otherwise replaces or locks it. */
   async check() {
     const state = this.#state;
+    this.#needsLookup = true;
+    await this.#wanted.repeat();
     const own = await fetchOwn(this.#host);
     await this.#openInterrupted(own);
     const listed = own.devices.find(({ id }) => id === state.device);
@@ -126,7 +150,7 @@ export class Device {
   async #openInterrupted({ devices }) {
     const published = devices.find(({ id }) => id === this.#state.next?.device && id !== this.#state.device);
     if (!published || !this.#context.store) return;
-    const olm = await Olm.open(published.id, this.#context).catch(() => {});
+    const olm = await this.#openOlm(published.id).catch(() => {});
     if (!olm || !published.keys?.includes(olm.key)) return olm?.machine.close();
     this.#use(olm);
     await this.#context.save({ device: olm.id, key: olm.key, era: undefined });
@@ -175,7 +199,8 @@ export class Device {
   /** @param {string | false} [key] Omit it to generate one. @returns {Promise<Secrets>} */
   async #newSecrets(key) {
     const generated = key === undefined ? newRecoveryKey() : undefined;
-    return { ...(await createSecrets(this.#context.user, key || generated, this.#state.secrets?.backups)), generated };
+    const backups = key === false ? [] : await inheritedBackups(this.#host, this.#state.secrets?.backups);
+    return { ...(await createSecrets(this.#context.user, key || generated, backups)), generated };
   }
 
   /**
@@ -185,7 +210,7 @@ export class Device {
    */
   async #register(own, secrets) {
     const { save, store } = this.#context;
-    const olm = await Olm.open(randomText(9), this.#context);
+    const olm = await this.#openOlm(randomText(9));
     try {
       await save({ next: { device: olm.id, secrets } });
       if (secrets) await olm.machine.importSecretsBundle(matrix.SecretsBundle.from_json(secrets.bundle));
@@ -237,7 +262,7 @@ export class Device {
       const isBackedUp = await this.#backUp(olm, old);
       if (isNew) {
         const { identity, sealed } = secrets;
-        return { identity, sealed, put, ...read, clearBackup: Boolean(own.sealed) && !(sealed && old?.sealed) };
+        return { identity, sealed, put, ...read, clearBackup: clearsBackup(own, old, secrets) };
       }
       if (isBackedUp && !isLastAttempt) return { put, ...read };
       return devices.length > 0 ? { put: devices } : undefined; // the old dehydrated device keeps its keys
@@ -251,9 +276,11 @@ export class Device {
    */
   async #backUp(olm, secrets) {
     this.#error = undefined;
+    this.#isBackupFull = false;
     await backUp(olm, secrets).catch((error) => {
       if (!error.code || isOffline(error)) throw error;
       this.#error = { name: error.name, message: error.message, code: error.code };
+      this.#isBackupFull = error.name === 'invalid'; // the request itself is well-formed
     });
     return !this.#error;
   }
@@ -269,6 +296,9 @@ export class Device {
     else if ((await this.#backUp(olm, secrets)) && secrets.sealed && waiting >= DEHYDRATED_WAITING)
       await this.#publish(olm, secrets.identity, secrets, []);
     await this.#report();
+    if (!this.#needsLookup) return;
+    await restore(olm, this.#wanted.sample());
+    this.#needsLookup = false;
   }
 
   /**
@@ -321,6 +351,7 @@ export class Device {
     const own = await fetchOwn(this.#host);
     await this.#reviewSecrets(own);
     const secrets = await this.#newSecrets(key);
+    if (clearsBackup(own, this.#state.secrets, secrets)) await this.#host.clearsBackup();
     await this.#register(own, secrets);
     await this.sync();
     return key || secrets.generated;
@@ -402,14 +433,19 @@ export class Device {
   /** @param {string} [chat] */
   async refresh(chat) {
     this.#current?.megolm.refresh(chat);
+    if (chat) this.#current?.missed.wake(chat); // this user may have left or returned
   }
   /** @param {string} chat */
   async prepare(chat) {
     await this.#unlocked.megolm.prepare(chat);
   }
-  /** @param {string} chat @param {import('../internal.js').Payload} payload */
-  async encrypt(chat, payload) {
-    return this.#unlocked.megolm.encrypt(chat, payload);
+  /**
+   * Rejects with `not_encrypted` if the server has lost the chat's conversion.
+   * @param {string} chat @param {import('../internal.js').Content} content
+   * @param {import('../internal.js').Binding} binding
+   */
+  async encrypt(chat, content, binding) {
+    return this.#unlocked.megolm.encrypt(chat, content, binding);
   }
 
   /**
@@ -440,11 +476,29 @@ export class Device {
     };
     if ((await select('no_key')).length > 0) await this.sync();
     await restore(olm, new Map((await select('no_key')).map(({ session, chat }) => [session, chat])));
-    repair.want(await select('no_key'));
+    const lacking = await select('no_key');
+    await this.#wanted.add(lacking);
+    repair.want(lacking);
     const unverified = await select(undefined);
     await olm.directory.querySenders(unverified);
     if (this.#checked.size > CHECKED_MAX) this.#checked.clear();
     for (const { session } of unverified) this.#checked.add(session);
+  }
+
+  /**
+   * Confirms that the chat's unreadable messages were fetched again after the host's keysArrived().
+   * @param {string} chat
+   */
+  refetched(chat) {
+    return this.#wanted.confirm(chat);
+  }
+
+  /**
+   * Sends the chat's missed keys now. Call it before the user leaves, because a former member cannot.
+   * @param {string} chat
+   */
+  async flush(chat) {
+    await this.#unlocked.missed.flush(chat);
   }
 
   /** Sends some missed keys, repairs and reminders. Returns the delay in ms until the next call, or Infinity. */

@@ -3,6 +3,7 @@ import { ParleyError } from '../../errors.js';
 import { matrix } from '../libraries.js';
 import { createProof } from './carrier.js';
 import { deviceName, openEvent, roomIdOf, sealEvent, userIdOf } from './format.js';
+import { checkSize, openPayload, payloadOf } from './payload.js';
 
 /**
  * @typedef {import('../internal.js').Ciphertext} Ciphertext
@@ -88,7 +89,8 @@ export class Megolm {
       session = { startedMs: Date.now(), sharedMs: 0, count: 0, reached: new Set(), added: new Map(), missed: [] };
     }
     const { epoch, members } = await this.#olm.directory.query(chat);
-    if (!epoch) throw new ParleyError({ name: 'invalid', message: 'the server denies that the chat is encrypted' });
+    if (!epoch)
+      throw new ParleyError({ name: 'not_encrypted', message: 'the server denies that the chat is encrypted' });
     await this.#checkRecipients(chat, members);
     await this.#reportRecipients(chat, members);
     this.#sessions.delete(chat); // a session that fails to be shared is not used again
@@ -171,9 +173,11 @@ export class Megolm {
   /**
    * Returns the fields of `send` or `message.edit`.
    * @param {string} chat
-   * @param {import('../internal.js').Payload} payload
+   * @param {import('../internal.js').Content} content
+   * @param {import('../internal.js').Binding} binding
    */
-  async encrypt(chat, payload) {
+  async encrypt(chat, content, binding) {
+    const payload = payloadOf(content, { ...binding, from: this.#olm.context.user });
     const session = await this.prepare(chat);
     const room = await roomIdOf(chat);
     if (!isUsable(session)) throw staleKeys();
@@ -186,11 +190,12 @@ export class Megolm {
       session.id = id;
     }
     session.added.clear();
+    checkSize(body, payload);
     return { epoch: session.epoch, body };
   }
 
   /**
-   * Decrypts with the keys that the device holds. The caller must compare the payload with the entry.
+   * Decrypts with the keys that the device holds.
    * @param {Ciphertext} message
    * @returns {Promise<import('../internal.js').Decrypted>}
    */
@@ -200,7 +205,8 @@ export class Megolm {
     const { changed } = await this.#olm.context.identities.get(message.sender);
     try {
       const event = await openEvent(this.#olm.machine, message, EVENT_TYPE);
-      return event ? { payload: event.content, unverified: changed || !event.isSigned } : { reason: 'invalid' };
+      const content = openPayload(event?.content, message);
+      return content ? { content, unverified: changed || !event?.isSigned } : { reason: 'invalid' };
     } catch (error) {
       const { code } = /** @type {matrix.MegolmDecryptionError} */ (error);
       return { reason: code === MissingRoomKey || code === UnknownMessageIndex ? 'no_key' : 'invalid' };

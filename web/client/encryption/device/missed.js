@@ -10,7 +10,8 @@ import { restore } from './recovery.js';
  * @property {string} user
  * @property {string} identity The user's pinned identity when the message was sent, or else the first one seen since.
  * @property {string[]} [devices] Absent while none of the user's devices has the key.
- * @typedef {{chat: string, session: string, proof: string, key?: object, atMs: number, to: Recipient[]}} Row
+ * @typedef {{chat: string, session: string, proof: string, key?: object, atMs: number, to: Recipient[],
+ *   isDenied?: boolean}} Row `isDenied` is set while this user is known not to be a member.
  * @typedef {{sessions: {session: string, proof: string}[], counts: Record<string, number>}} Recent A chat's last
  *   sessions, newest first. `counts` says for each device how many of them it was sent from index 0.
  */
@@ -148,18 +149,45 @@ export class Missed {
     }
     this.#poll();
     const [chat] = this.#woken; // one at a time, because sends wait for this method
-    const waiting = this.#woken.delete(chat) && this.#chats.get(chat);
-    if (waiting) {
-      waiting.dueMs = performance.now() + backoff(waiting.attempts++, POLL_MS, POLL_CAP_MS);
-      await this.#resendChat(chat, [...waiting.rows]).catch(async (error) => {
-        if (error.name === 'not_found') for (const row of waiting.rows) await this.#drop(row);
-        else if (error.name !== 'denied') {
-          waiting.dueMs = performance.now() + POLL_MS;
-          throw error;
-        }
-      });
-    }
+    await this.#attempt(chat);
     return this.#woken.size > 0 ? 0 : this.#rows.size > 0 ? POLL_MS : Infinity;
+  }
+
+  /**
+   * Sends all keys of the chat whose recipients can receive them now.
+   * @param {string} chat
+   */
+  async flush(chat) {
+    await this.#load();
+    this.wake(chat);
+    while (this.#woken.has(chat)) await this.#attempt(chat);
+  }
+
+  /** @param {string} chat */
+  async #attempt(chat) {
+    const waiting = this.#woken.delete(chat) && this.#chats.get(chat);
+    if (!waiting) return;
+    waiting.dueMs = performance.now() + backoff(waiting.attempts++, POLL_MS, POLL_CAP_MS);
+    await this.#resendChat(chat, [...waiting.rows]).catch(async (error) => {
+      if (error.name === 'not_found') for (const row of waiting.rows) await this.#drop(row);
+      else if (error.name === 'denied') await this.#setDenied(chat, [...waiting.rows], true);
+      else {
+        waiting.dueMs = performance.now() + POLL_MS;
+        throw error;
+      }
+    });
+  }
+
+  /**
+   * A former member cannot reach the chat's mailboxes, so its keys are reported as dropped, once. The records stay,
+   * because the user may be added again.
+   * @param {string} chat @param {Row[]} rows @param {boolean} isDenied
+   */
+  async #setDenied(chat, rows, isDenied) {
+    const changed = rows.filter((row) => Boolean(row.isDenied) !== isDenied);
+    const recipients = changed.flatMap(({ to }) => to);
+    if (recipients.length > 0) await this.#report(chat, recipients, isDenied ? 'dropped' : 'waiting');
+    for (const row of changed) await this.#save(Object.assign(row, { isDenied }), row.to);
   }
 
   async #load() {
@@ -182,6 +210,7 @@ export class Missed {
   /** @param {string} chat @param {Row[]} rows */
   async #resendChat(chat, rows) {
     const { members } = await this.#olm.directory.query(chat);
+    await this.#setDenied(chat, rows, false);
     const waiting = new Set(rows.flatMap(({ to }) => to.map(({ user }) => user)));
     for (const user of members.filter((one) => waiting.has(one)))
       if (this.#olm.directory.loaded.get(user)?.hasKeys) await this.#resendUser(chat, user, rows);

@@ -1,6 +1,7 @@
 // What a recovery key unlocks: the backup of Megolm keys, and the dehydrated device, which receives keys while the user
 // has no other device.
 import { base64url, matrix } from '../libraries.js';
+import { listBackup } from './backup_list.js';
 import { batches, CARRIER, roomIdOf, uploadOf } from './format.js';
 
 /**
@@ -10,6 +11,7 @@ import { batches, CARRIER, roomIdOf, uploadOf } from './format.js';
 
 const BACKUP_VERSION = '1'; // required by the library; parley has one backup per user
 const KEYS_PER_REQUEST = 100;
+const BACKUP_KEYS = 10; // a reset in release 1.1.0 keeps only 11 earlier keys
 
 /** @param {Secrets} secrets */
 const dehydrationKeyOf = ({ dehydration = '' }) =>
@@ -52,6 +54,40 @@ export async function restore({ machine, context }, wanted) {
       const rooms = new Map([[await roomIdOf(chat), new Map([[session, key]])]]);
       await machine.importBackedUpRoomKeys(rooms, () => {}, BACKUP_VERSION).catch(() => {}); // skips a malformed key
     }
+  }
+}
+
+/**
+ * Returns the backup keys that the secrets after a reset must inherit. The sealed secrets have a size limit, so a long
+ * list is reduced to its newest key, but only after all of the backup has been encrypted for that key.
+ * @param {import('../internal.js').Host} host
+ * @param {string[]} [backups]
+ */
+export async function inheritedBackups(host, backups = []) {
+  if (backups.length < BACKUP_KEYS) return backups;
+  try {
+    await encryptAgain(host, backups);
+    return backups.slice(0, 1);
+  } catch {
+    return backups; // a reset may be urgent, and the next one tries again
+  }
+}
+
+/** @param {import('../internal.js').Host} host @param {string[]} backups */
+async function encryptAgain(host, [newest, ...older]) {
+  const { publicKeyBase64 } = matrix.BackupDecryptionKey.fromBase64(newest).megolmV1PublicKey;
+  const cipher = matrix.PkEncryption.fromKey(new matrix.Curve25519PublicKey(publicKeyBase64));
+  const { entries } = await listBackup((type, fields) => host.ask(type, fields));
+  for (const some of batches(entries, KEYS_PER_REQUEST)) {
+    const stored = await host.ask('keys.restore', { sessions: some.map(({ session }) => session) });
+    const keys = [];
+    for (const { session, index, data } of stored.keys ?? []) {
+      const key = openBackupKey(data, older);
+      if (!key) continue;
+      const { ephemeralKey: ephemeral, mac, ciphertext } = cipher.encryptString(JSON.stringify(key)).toBase64();
+      keys.push({ session, index, data: JSON.stringify({ ephemeral, mac, ciphertext }) });
+    }
+    if (keys.length > 0) await host.ask('keys.backup', { keys });
   }
 }
 

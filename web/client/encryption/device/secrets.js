@@ -7,7 +7,6 @@ import { userIdOf } from './format.js';
 
 /** @typedef {import('../internal.js').Secrets} Secrets */
 
-const BACKUP_KEYS = 12; // history stays readable through this many generations of secrets
 const HEADER = { alg: 'dir', enc: 'A256GCM' };
 
 /**
@@ -22,7 +21,7 @@ export async function createSecrets(user, recoveryKey, oldBackups = []) {
   const signing = { identity: uploadSigningKeysRequest.body, bundle: (await machine.exportSecretsBundle()).to_json() };
   machine.close();
   if (!recoveryKey) return signing;
-  const backups = [matrix.BackupDecryptionKey.createRandomKey().toBase64(), ...oldBackups].slice(0, BACKUP_KEYS);
+  const backups = [matrix.BackupDecryptionKey.createRandomKey().toBase64(), ...oldBackups];
   const secrets = { ...signing, backups, dehydration: randomText(32) };
   const sealed = await new CompactEncrypt(new TextEncoder().encode(JSON.stringify(secrets)))
     .setProtectedHeader(HEADER)
