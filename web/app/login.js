@@ -6,6 +6,7 @@ import { Client } from '../client/index.js';
 import { request } from './accounts.js';
 import { countSends } from './media/files.js';
 import { model } from './model.js';
+import { unsubscribe } from './notify.js';
 import { hasStorage, browserStorage, tabStorage } from './storage.js';
 import { t } from './texts.js';
 import { claimsOf, userOf } from './token.js';
@@ -120,6 +121,7 @@ function replace(user) {
   const here = read(tabStorage);
   if (!here || here.user === user) return;
   removeLogin(here.user);
+  unsubscribe(here.user).catch(() => {});
   clientOf(here)
     .erase()
     .catch(() => {}); // erase() also closes the previous user's clients in other tabs.

@@ -98,9 +98,14 @@ export async function setNotifications(on) {
 // Disables notifications. It does not wait for the server's response, because cancelling the browser's push
 // subscription already stops delivery.
 export async function stopNotifying() {
-  if (!isMine()) return;
+  if (isMine()) model.client.registerPush().catch(() => {});
+  await unsubscribe(model.me);
+}
+
+/** Cancels the browser's push subscription if it is this user's. It needs no connection. @param {string} user */
+export async function unsubscribe(user) {
+  if (readRegistration()?.user !== user) return;
   browserStorage.removeItem('notified');
-  model.client.registerPush().catch(() => {});
   const worker = await navigator.serviceWorker.getRegistration();
   await (await worker?.pushManager?.getSubscription())?.unsubscribe();
   for (const one of (await worker?.getNotifications()) ?? []) one.close();

@@ -142,7 +142,7 @@ export class Engine {
   /** Loads the persisted state and starts connecting. */
   async start() {
     const { rows, clock, newId, encryption } = this.#options;
-    await this.context.changes?.load();
+    for (const part of this.#observers) await part.load?.();
     const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = '', skewMs = 0] = await rows.get(
       ['device', 'attempt', 'cursor', 'me', 'failed', 'skew'].map((key) => `k/${key}`),
     );
@@ -241,6 +241,7 @@ export class Engine {
       ...((await this.context.uploads?.rescue()) ?? []),
       ...keys.map((key, i) => /** @type {import('./internal.js').Put} */ ([key, values[i]])),
       ...this.#mutations.rows,
+      ...this.#observers.flatMap((part) => part.rows ?? []),
     ];
   }
 
@@ -606,7 +607,7 @@ export class Engine {
   }
   /** @param {string} id */
   cancel(id) {
-    return this.context.changes?.cancel(id) ?? this.#mutations.cancel(id);
+    return this.context.changes?.cancel(id) ?? this.context.actions?.cancel(id) ?? this.#mutations.cancel(id);
   }
 
   // ---- queries ----

@@ -31,7 +31,7 @@ export class History {
     before ||= undefined;
     if (before || around) after = undefined;
     const fields = { chat, before, after, around, limit, thread, messagesOnly };
-    if (thread) return this.#remote(fields);
+    if (thread) return this.#thread(fields);
     // In some cases, the server is asked first and the local rows are used only while offline. One case is a chat that
     // the user has left: a former member receives no inbox entries, so the local rows may still hold messages that have
     // since been deleted.
@@ -50,6 +50,23 @@ export class History {
     }
     const found = await (around ? this.#around(chat, around, limit) : this.#range(chat, { before, after, limit }));
     return messagesOnly ? { ...found, messages: found.messages.filter(isMessage) } : found;
+  }
+
+  /** Offline, returns the thread's stored messages, if there are any. @param {Record<string, any>} fields @returns {Promise<Found>} */
+  async #thread(fields) {
+    const { chat, thread, before = Infinity, after, around, limit } = fields;
+    try {
+      return await this.#remote(fields);
+    } catch (error) {
+      const all = isOffline(error) ? await this.#context.messages.thread(chat, thread) : [];
+      const found = all.filter(({ seq }) => seq > (after ?? 0) && seq < before);
+      if (found.length === 0) throw error;
+      const skipped = around ? found.filter(({ seq }) => seq > around).slice(limit / 2).length : 0;
+      const start = after === undefined ? Math.max(0, found.length - skipped - limit) : 0;
+      const isComplete = all[0].seq === thread && all.length > (all[0].replies ?? 0);
+      const hasMore = !isComplete || (after === undefined ? start > 0 : found.length > limit);
+      return { messages: found.slice(start, start + limit), hasMore, from: 'device' };
+    }
   }
 
   /** @param {string} chat @param {{before?: number, after?: number, limit: number}} where @returns {Promise<Found>} */

@@ -201,6 +201,13 @@ export interface Chat<M = Metadata> {
   restriction?: Restriction;
   /** The chat's newest message, or null if it has none. Changes of roles and rules do not count. */
   last: Message<M> | null;
+  /**
+   * With the option `pendingInList` of `@parley/client/offline`: the unsent message to show instead of `last`. If it
+   * starts a new direct chat, the row's `id` is empty.
+   */
+  pendingMessage?: Pending;
+  /** With `pendingInList`: the outbox has a rejected message for this chat. */
+  failed?: boolean;
   /** The time of the last imported message, or 0 if the chat was not imported or has a regular message. */
   importedMs: number;
   /** In a channel that is not open, this is a lower bound until `heads()` is called. */

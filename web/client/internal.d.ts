@@ -339,9 +339,17 @@ export interface OptionalParts {
   overlay: import('./offline/overlay.js').Overlay;
   pages: import('./offline/pages.js').Pages;
   prefetch: import('./offline/prefetch.js').Prefetch;
+  liveness: import('./offline/liveness.js').Liveness;
+  notifications: import('./offline/notifications.js').Notifications;
+  actions: import('./offline/push_actions.js').PushActions;
+  registration: import('./offline/registration.js').Registration;
   methods: import('./offline/methods.js').Methods;
 }
 export interface Observer {
+  /** Runs before the engine loads its own rows. */
+  load?(): Promise<void>;
+  /** What a new engine needs after the storage has failed. */
+  readonly rows?: Put[];
   /** Runs before the `connection` event. */
   connected?(connection: Connection): void;
   /** Runs after the application has seen a change of the connection, of the outbox or of these chats. */
@@ -365,6 +373,7 @@ export interface LocalFile extends Partial<Attachment> {
 export interface OfflineOptions extends EngineOptions {
   put: PutFile;
   prefetchChats: number;
+  pendingInList?: boolean;
   /** True while a call of `once('message')` waits. */
   isMessageAwaited: () => boolean;
   logouts: import('./offline/logout.js').Logouts;

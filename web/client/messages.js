@@ -499,6 +499,12 @@ export class Messages {
     return messages.map(toPublicMessage);
   }
 
+  /** Returns the stored messages of a thread. @param {string} chat @param {number} first @returns {Promise<Message[]>} */
+  async thread(chat, first) {
+    const rows = await this.#rows.range(rowOf(chat, first), `m/${chat}0`);
+    return rows.filter((row) => isDisplayed(row) && (row.seq === first || row.thread === first)).map(toPublicMessage);
+  }
+
   /**
    * Returns those of the given messages that are stored locally.
    * @param {{chat: string, seq: number}[]} places

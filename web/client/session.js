@@ -347,6 +347,7 @@ export class Session {
     if (this.#phase !== 'greeting' && this.#phase !== 'online') return;
     this.#lastReceivedAt = now;
     this.#pingedAt = 0;
+    this.#background?.received();
     const isProbed = this.#watchdog.hasPinged;
     this.#watchdog.received(now);
     this.#handle(frame, now, isProbed);

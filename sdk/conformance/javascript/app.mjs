@@ -5,6 +5,7 @@ import { Conversation, pendingIn } from '../../../web/client/react/conversation.
 /** @typedef {import('../runner/match.mjs').Json} Json */
 
 const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search'];
+const LIFECYCLE = ['push_actions', 'push_secret', 'suspension', 'pending_list', 'offline_threads'];
 
 /** @param {Json} file */
 const toFile = ({ text, ...file }) => ({ ...file, bytes: Buffer.from(text) });
@@ -12,6 +13,8 @@ const toFile = ({ text, ...file }) => ({ ...file, bytes: Buffer.from(text) });
 export class App {
   #client;
   #report;
+  /** @type {Json[]} The chat list as a listener last saw it. */
+  #chats = [];
   /** @type {{chat: string, to?: string, conversation: Conversation, unsubscribe: () => void, typing: string[]} | undefined} */
   #open;
   #search = new AbortController();
@@ -25,6 +28,7 @@ export class App {
     client.on('typing', ({ chat, users }) => {
       if (chat === this.#open?.chat) this.#open.typing = users;
     });
+    for (const event of ['chats', 'reset']) client.on(event, () => (this.#chats = client.chats));
     client.on('chats', () => {
       const { chat, to } = this.#open ?? {};
       if (!chat && client.directWith(to)) this.#show({ to });
@@ -46,12 +50,17 @@ export class App {
   }
 
   view() {
-    const { connection, chats, pending, presence } = this.#client;
+    const { connection, pending, presence } = this.#client;
     const state = this.#open?.conversation.snapshot();
     const value = {
-      capabilities: CAPABILITIES,
+      capabilities: [...CAPABILITIES, ...LIFECYCLE],
       connection: connection.state,
-      chats: chats.map(({ id, ...chat }) => ({ chat: id, ...chat })),
+      live: connection.live,
+      chats: this.#chats.map(({ id, pendingMessage, ...chat }) => ({
+        chat: id,
+        ...chat,
+        pending: pendingMessage?.fields,
+      })),
       ...state,
       openPending: state && pendingIn(this.#client, pending, this.#open ?? {}, state).map(({ fields }) => fields),
       changes: this.#changes.map(({ type, error }) => ({ type, error: error?.name })),
@@ -75,9 +84,17 @@ export class App {
   async #invoke(method, args) {
     const client = this.#client;
     const { chat, seq, ...options } = args;
+    const payload = args.payload && toWireNames(args.payload);
     const methods = {
       send: () => client.send({ ...args, files: args.files?.map(toFile) }),
-      push_reply: () => client.send(args), // in React Native, a push handler shares the app's client
+      // In React Native, a push handler shares the app's client.
+      push_reply: () =>
+        payload ? client.reply(payload, args.body, { clientMsgId: args.clientMsgId }) : client.send(args),
+      push_read: async () => ({ done: await client.markRead(payload, { receivedMs: args.receivedMs }) }),
+      push_fetch: () => client.fetchPush(payload),
+      resolve_push: () => client.resolvePush(payload),
+      register_push: () => client.registerPush({ platform: 'apns', token: args.token }),
+      logout: async () => ({ result: await client.logout() }),
       retry: () => client.retry(args.clientMsgId),
       edit_pending: () => client.editPending(args.clientMsgId, args.body),
       cancel_change: () => client.cancel(this.#changes[args.index ?? 0].id),

@@ -1,5 +1,5 @@
 // The conformance driver of @parley/client.
-// usage: node driver.mjs [live URL USER TOKEN STORAGE_FILE]
+// usage: node driver.mjs [live URL USER TOKEN STORAGE_FILE | finish_logout URL USER STORAGE_FILE]
 import { createInterface } from 'node:readline';
 import { Client } from '../../../web/client/offline/node.js';
 import { App } from './app.mjs';
@@ -19,6 +19,9 @@ if (mode === 'live') {
   await app.started;
   for await (const command of commands()) app[command.do](command);
   await client.close();
+} else if (mode === 'finish_logout') {
+  const client = new Client({ url, user, token: () => '', file: process.argv.at(-1) });
+  console.log(await client.finishLogout());
 } else {
   const simulation = new Simulation();
   for await (const command of commands()) print(await simulation.execute(command));

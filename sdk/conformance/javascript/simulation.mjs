@@ -14,6 +14,8 @@ export class Simulation {
   /** @type {Json[]} */
   #effects = [];
   #now = 0;
+  #suspendedMs = 0; // counts only on the wall clock
+  #wakeups = 0;
   /** @type {Set<{at: number, call: () => void}>} */
   #timers = new Set();
   /** @type {string[]} The completed writes. */
@@ -27,7 +29,8 @@ export class Simulation {
 
   // The client has no option for its clock, so this replaces the clock of the whole process.
   constructor() {
-    for (const clock of [Date, performance]) Object.defineProperty(clock, 'now', { value: () => this.#now });
+    Object.defineProperty(Date, 'now', { value: () => this.#now + this.#suspendedMs });
+    Object.defineProperty(performance, 'now', { value: () => this.#now });
     Object.assign(globalThis, {
       setTimeout: (call, ms = 0) => {
         const timer = { at: this.#now + Math.ceil(ms), call };
@@ -50,6 +53,7 @@ export class Simulation {
     this.#timers.clear(); // the previous client is idle, so it never runs again
     this.#log.length = writes;
     this.#now = now_ms;
+    this.#suspendedMs = this.#wakeups = 0;
     Math.random = () => random;
     const token = () =>
       new Promise((resolve, reject) => {
@@ -64,8 +68,11 @@ export class Simulation {
     };
     const options = { url: 'ws://parley.invalid/v1/ws', user, token };
     const prefetchChats = needs.includes('prefetch') ? undefined : 0;
+    const pendingInList = needs.includes('pending_list');
     const client =
-      needs.length > 0 ? new OfflineClient({ ...options, prefetchChats }, platform) : new BaseClient(options, platform);
+      needs.length > 0
+        ? new OfflineClient({ ...options, prefetchChats, pendingInList }, platform)
+        : new BaseClient(options, platform);
     this.#app = new App(client, (effect) => this.#effects.push(effect), in_background);
   }
 
@@ -100,6 +107,11 @@ export class Simulation {
   }
   view() {
     this.#app.view();
+    Object.assign(this.#effects.at(-1)?.value, { wakeups: this.#wakeups });
+  }
+  /** @param {Json} command */
+  suspend({ ms }) {
+    this.#suspendedMs += ms;
   }
 
   /** @param {Json} command */
@@ -115,6 +127,7 @@ export class Simulation {
     const [timer] = [...this.#timers].sort((a, b) => a.at - b.at);
     if (!timer || timer.at > end) return false;
     this.#timers.delete(timer);
+    if (timer.at > this.#now) this.#wakeups++;
     this.#now = Math.max(this.#now, timer.at);
     timer.call();
     return true;

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { expectedChats, expectedMessages, withoutOptional } from './expected.mjs';
 import { mismatches } from './match.mjs';
+import { idle, payloadOf } from './phone.mjs';
 import { START_MS, USER } from './world.mjs';
 
 /** @typedef {import('./match.mjs').Json} Json */
@@ -37,6 +38,7 @@ export class Steps {
   #calls = 0;
   #attempt = 0;
   #helloId = 0;
+  #device = '';
 
   /** @param {import('./world.mjs').World} world */
   constructor(world) {
@@ -81,6 +83,7 @@ export class Steps {
     assert.ok(!features.includes('deflate'), 'hello asks for compression, but this transport delivers only text');
     this.#attempt = attempt;
     this.#helloId = this.#matched.frame.id;
+    this.#device = this.#matched.frame.device;
   }
 
   /** @param {Json} fields */
@@ -141,6 +144,17 @@ export class Steps {
   /** @param {string} method @param {Json} args */
   call(method, args) {
     return this.#world.execute({ do: 'call', id: ++this.#calls, method, args });
+  }
+
+  /** @param {string} method @param {Json} options */
+  notification(method, { about, device = this.#device, payload, ...args }) {
+    return this.call(method, { ...args, payload: { ...payloadOf(device, about), ...payload } });
+  }
+
+  /** @param {number} ms */
+  suspend(ms) {
+    this.#world.now += ms;
+    return this.#world.execute({ do: 'suspend', ms });
   }
 
   /** @param {number} bytes */
@@ -210,6 +224,12 @@ export class Steps {
     const messages = withoutOptional(world.view.messages);
     const span = { first: messages[0], last: messages.at(-1), count: messages.length };
     this.#check(pattern, { ...world.view, messages, span });
+  }
+
+  /** @param {number} ms @param {Json} options */
+  async idle(ms, { wakeups_max }) {
+    const wakeups = await idle(this.#world, ms);
+    assert.ok(wakeups > 0 && wakeups <= wakeups_max, `the SDK's timers woke it up ${wakeups} times`);
   }
 
   /** @param {string} chat */

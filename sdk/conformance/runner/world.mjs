@@ -62,7 +62,8 @@ export class World {
     this.socket = 'closed';
     this.sent = [];
     this.transfers = [];
-    if (this.needs.includes('files')) this.#directory ??= mkdtempSync(join(tmpdir(), 'parley-conformance-'));
+    if (this.needs.some((name) => name === 'files' || name === 'push_actions'))
+      this.#directory ??= mkdtempSync(join(tmpdir(), 'parley-conformance-'));
     const options = { random, writes, in_background, needs: this.needs, directory: this.#directory };
     return this.execute({ do: 'start', user: USER, now_ms: this.now + clock_ahead_ms, ...options });
   }

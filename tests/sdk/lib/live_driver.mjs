@@ -7,13 +7,13 @@ import { run, sleep, tempDir, until } from '../../lib/cluster.mjs';
 
 export class LiveDriver {
   results = new Map(); // call ID -> its `result` effect
-  file = join(tempDir('sdk'), 'storage');
   #command;
   #child;
   #view;
   #calls = 0;
 
-  constructor(command, cluster, user) {
+  constructor(command, cluster, user, file = join(tempDir('sdk'), 'storage')) {
+    this.file = file;
     const url = `ws://127.0.0.1:${cluster.port}/v1/ws`;
     this.#command = [...command, 'live', url, user, cluster.token(user), this.file];
     this.user = user;

@@ -10,14 +10,16 @@ const CLOSE_REPLACED = 4001;
 export class Background {
   pausedUntil = 0; // the end of the long backoff
   #clock;
+  #liveness;
   #random;
   #isActive = false;
   #wasReplaced = false;
   #failures = 0;
   #onlineSince = Infinity;
 
-  /** @param {import('../internal.js').EngineOptions} options */
-  constructor({ clock, random }) {
+  /** @param {import('../internal.js').EngineOptions} options @param {() => import('./liveness.js').Liveness} liveness */
+  constructor({ clock, random }, liveness) {
+    this.#liveness = liveness;
     this.#clock = clock;
     this.#random = random;
   }
@@ -45,7 +47,12 @@ export class Background {
   activityChanged(activity) {
     const hasReturned = activity === 'active' && !this.#isActive;
     this.#isActive = activity === 'active';
+    if (hasReturned && this.#onlineSince < Infinity) this.#liveness().check();
     return hasReturned && this.#wasReplaced;
+  }
+
+  received() {
+    this.#liveness().received();
   }
 
   /** Lets the next attempt follow the backoff of the foreground. */

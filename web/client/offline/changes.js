@@ -38,12 +38,12 @@ export class Changes {
 
   /** Returns the rows to write for an item that the server has confirmed. @param {OutboxItem} item @returns {Put[]} */
   confirmed(item) {
-    const { cache, confirmed, messages, persist } = this.#context;
+    const { cache, confirmed, messages, persist, registration } = this.#context;
     // The chat's row has the result of a change such as muting. A running resync must write its rows first.
     if (item.type !== 'send' && !item.type.startsWith('message.'))
       messages.serialize(() => persist({ put: cache.takeDirtyRows() }));
     const kept = confirmed.items.find(({ id }) => id === item.id);
-    return kept ? [this.#newRow(kept)] : [];
+    return kept ? [this.#newRow(kept)] : registration.confirmed(item);
   }
 
   /** Returns the rows to write for a rejected item. @param {OutboxItem} item @returns {Put[]} */
@@ -51,7 +51,8 @@ export class Changes {
     if (item.type === 'send' || item.type === 'read') return [];
     const kept = { ...item };
     this.rejected.push(kept);
-    return [this.#newRow(kept), ...this.remove(this.rejected.slice(0, -REJECTED_MAX))];
+    const dropped = this.remove(this.rejected.slice(0, -REJECTED_MAX));
+    return [this.#newRow(kept), ...dropped, ...this.#context.registration.refused(item)];
   }
 
   /** @param {OutboxItem} item @returns {Put} */

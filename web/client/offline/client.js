@@ -4,6 +4,8 @@ import { BaseClient } from '../client.js';
 import { toAttachment } from './copies.js';
 import { createEngine } from './engine.js';
 import { Logouts } from './logout.js';
+import { HANDLER_MS, subjectOf } from './notifications.js';
+import { rowsWithPending } from './pending_rows.js';
 
 const PREFETCH_CHATS = 20;
 const FILES_BYTES_MAX = 32 * 1024 * 1024; // a message's files pass through memory
@@ -27,6 +29,17 @@ function withFiles({ files: given, ...message }) {
   return { ...message, attachments: [...(message.attachments ?? []), ...files.map(toAttachment)] };
 }
 
+const payload = is('an object', (value) => Boolean(value) && typeof value === 'object');
+/** @param {Record<string, import('../arguments.js').Check>} fields @returns {import('../arguments.js').Check} */
+const optionsOf = (fields) => (value, name) => object(fields)(value ?? {}, name);
+
+/** @param {Record<string, unknown>} data @param {string} method */
+function requireSubject(data, method) {
+  const subject = subjectOf(data);
+  if (!subject) throw invalid(`${method}: the payload has neither \`chat\` nor \`chat_id\``);
+  return subject;
+}
+
 /** Equals the plain client's private name for its database. @param {BaseClient} client */
 const storageNameOf = ({ tenant, user, url }) => `parley${tenant === 'default' ? '' : `:${tenant}`} ${user} ${url}`;
 
@@ -37,18 +50,43 @@ function ignoreClosed(error) {
 
 export class OfflineClient extends BaseClient {
   #logouts;
+  #newId;
+  #pendingInList;
+  /** @type {{sources: unknown[], rows: import('../index.js').Chat[]}} */
+  #list = { sources: [], rows: [] };
   #onceCalls = 0; // calls of once() that wait for a message
   /** @type {Promise<import('./index.js').LogoutResult> | undefined} */
   #loggingOut;
 
   /** @param {import('./index.js').Options} options @param {import('../internal.js').Platform} platform */
-  constructor({ prefetchChats, ...options }, platform) {
-    checkOptions({ prefetchChats }, object({ prefetchChats: count }));
+  constructor({ prefetchChats, pendingInList, ...options }, platform) {
+    checkOptions({ prefetchChats, pendingInList }, object({ prefetchChats: count, pendingInList: flag }));
     const logouts = new Logouts(() => platform.rows(storageNameOf(this), options), platform.open);
     const isMessageAwaited = () => this.#onceCalls > 0;
     const added = { logouts, isMessageAwaited, put: platform.put, prefetchChats: prefetchChats ?? PREFETCH_CHATS };
-    super(options, { ...platform, createEngine: (given) => createEngine({ ...given, ...added }) });
+    super(options, { ...platform, createEngine: (given) => createEngine({ ...given, ...added, pendingInList }) });
     this.#logouts = logouts;
+    this.#newId = platform.newId;
+    this.#pendingInList = pendingInList;
+  }
+
+  get chats() {
+    const chats = super.chats;
+    if (!this.#pendingInList) return chats;
+    const sources = [chats, this.pending, this.me];
+    if (sources.some((source, i) => source !== this.#list.sources[i]))
+      this.#list = { sources, rows: rowsWithPending(chats, this.pending, this.me.contacts) };
+    return this.#list.rows;
+  }
+  /** @param {string} id */
+  chat(id) {
+    const chat = super.chat(id);
+    return (chat && this.#pendingInList && this.chats.find((row) => row.id === id)) || chat;
+  }
+  /** @param {string} user */
+  directWith(user) {
+    const chat = super.directWith(user);
+    return chat?.id ? chat : undefined;
   }
 
   /** @param {keyof import('../index.js').Events} event @param {(detail: any) => unknown} [listener] */
@@ -71,12 +109,34 @@ export class OfflineClient extends BaseClient {
     await BaseClient.callEngine(this, 'logout')
       .catch(ignoreClosed)
       .finally(() => this.close());
-    return this.#logouts.finish();
+    const result = await this.#logouts.finish();
+    this.#logouts.keepTrying();
+    return result;
   }
   /** @returns {Promise<import('./index.js').LogoutResult>} */
   async finishLogout() {
     if (this.#loggingOut) return this.#loggingOut;
     return (await BaseClient.callEngine(this, 'finishLogout').catch(ignoreClosed)) ?? this.#logouts.finish();
+  }
+
+  /** @param {Record<string, unknown>} data @param {{timeoutMs?: number}} [options] */
+  async resolvePush(data, { timeoutMs = HANDLER_MS } = {}) {
+    const subject = subjectOf(data);
+    return subject ? BaseClient.callEngine(this, 'resolvePush', subject, timeoutMs) : null;
+  }
+  /** @param {Record<string, unknown>} data */
+  async fetchPush(data) {
+    const subject = subjectOf(data);
+    return subject ? BaseClient.callEngine(this, 'fetchPush', subject) : null;
+  }
+  /** @param {Record<string, unknown>} data @param {string} body @param {{clientMsgId?: string}} [options] */
+  async reply(data, body, { clientMsgId } = {}) {
+    return BaseClient.callEngine(this, 'reply', requireSubject(data, 'reply'), body, clientMsgId || this.#newId());
+  }
+  /** @param {Record<string, unknown>} data @param {{receivedMs?: number}} [options] */
+  async markRead(data, { receivedMs } = {}) {
+    const subject = requireSubject(data, 'markRead');
+    return BaseClient.callEngine(this, 'markRead', subject, receivedMs || Date.now(), this.#newId());
   }
 
   /** @param {import('../index.js').NewMessage & {files?: import('./index.js').OutgoingFile[]}} message */
@@ -102,4 +162,14 @@ export class OfflineClient extends BaseClient {
   }
 }
 
+checkArguments(
+  OfflineClient,
+  {
+    resolvePush: { payload, options: optionsOf({ timeoutMs: count }) },
+    fetchPush: { payload },
+    reply: { payload, body: id, options: optionsOf({ clientMsgId: text }) },
+    markRead: { payload, options: optionsOf({ receivedMs: count }) },
+  },
+  'reject',
+);
 checkArguments(OfflineClient, { retry: { id }, editPending: { id, body: text }, pendingFileUrl: { id } }, 'reject');

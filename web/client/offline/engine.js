@@ -5,10 +5,15 @@ import { Background } from './background.js';
 import { Changes } from './changes.js';
 import { Damaged } from './damage.js';
 import { Gate } from './gate.js';
+import { Liveness } from './liveness.js';
 import { Methods } from './methods.js';
+import { Notifications } from './notifications.js';
 import { Overlay } from './overlay.js';
 import { Pages } from './pages.js';
+import { listedPartOf } from './pending_rows.js';
 import { Prefetch } from './prefetch.js';
+import { PushActions } from './push_actions.js';
+import { Registration } from './registration.js';
 import { Uploads } from './uploads.js';
 
 // The time online after which a confirmed change that the server has not reported counts as lost, as after a restore.
@@ -20,6 +25,13 @@ export class SessionEnded extends Error {}
 
 /** @param {import('../internal.js').OfflineOptions} options @returns {Engine} */
 export function createEngine(options) {
+  let listed = '';
+  /** The client derives the rows from `pending`, so the event names no chat. @param {any} pending */
+  function showInList(pending) {
+    const before = listed;
+    listed = listedPartOf(pending);
+    if (listed !== before) options.emit('chats', []);
+  }
   async function token() {
     try {
       return await options.token();
@@ -38,6 +50,7 @@ export function createEngine(options) {
     const isAwaited = event === 'message' && options.isMessageAwaited();
     const listening = /** @type {Promise<unknown[]> | undefined} */ (options.emit(event, detail));
     if (event === 'message') listening?.then((errors) => errors.forEach(report));
+    if (event === 'pending' && options.pendingInList) showInList(detail);
     if (isAwaited) return new Promise((done) => options.clock.set(() => done([]), 0));
   }
   /** @type {Engine} */
@@ -49,7 +62,7 @@ export function createEngine(options) {
     confirmedMs: CONFIRMED_MS,
     cancelsDelayed: true,
     detachesListeners: true,
-    background: new Background(options),
+    background: new Background(options, () => /** @type {Liveness} */ (engine.context.liveness)),
     parts: (context, engine) => ({
       gate: new Gate(context, options),
       uploads: new Uploads(context, options),
@@ -57,6 +70,10 @@ export function createEngine(options) {
       overlay: new Overlay(context),
       pages: new Pages(context),
       prefetch: new Prefetch(engine, options.prefetchChats, options.keep),
+      liveness: new Liveness(context, engine),
+      notifications: new Notifications(context),
+      actions: new PushActions(context),
+      registration: new Registration(context, options),
       methods: new Methods(context, engine, options),
     }),
   });

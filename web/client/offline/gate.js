@@ -13,6 +13,10 @@ export class Gate {
   #isWaiting = false; // an item has found the gate closed
   /** @type {Set<number>} The keys of the requests that the session must not repeat yet. */
   #held = new Set();
+  /** @type {WeakSet<OutboxItem>} The items that have found the gate closed. */
+  #stopped = new WeakSet();
+  /** @type {(() => void)[]} Each function resumes an item that waits for a connection. */
+  #sleeping = [];
 
   /** @param {import('../internal.js').OfflineContext} context @param {import('../internal.js').EngineOptions} options */
   constructor(context, { encryption }) {
@@ -33,14 +37,17 @@ export class Gate {
    * @param {OutboxItem} item @param {import('../encryption/internal.js').Rewrite} rewrite
    */
   async prepare(item, rewrite) {
-    const { cipher, cache, uploads } = this.#context;
+    const { cipher, cache, uploads, registration, isOnline } = this.#context;
+    // Otherwise the outbox would wake up every 5 s for as long as the device is offline.
+    if (this.#stopped.has(item) && !isOnline()) await new Promise((done) => this.#sleeping.push(() => done(undefined)));
     const isRefused = !this.#canEncrypt && cache.isEncrypted(item.fields);
     if (isRefused) return cipher.prepare(item, rewrite) ?? item.fields;
     this.#pass(item);
     if (!uploads.advance(item)) throw WAITING;
     const { body } = item.fields;
     const ready = withoutCopies(item);
-    const fields = await (cipher.prepare(ready, rewrite) ?? ready.fields);
+    const preparing = item.type === 'device.push' ? registration.prepare(ready.fields) : cipher.prepare(ready, rewrite);
+    const fields = await (preparing ?? ready.fields);
     if (item.fields.body !== body) throw WAITING;
     if (!item.tried && item.type !== 'read') {
       item.tried = true;
@@ -51,15 +58,19 @@ export class Gate {
   }
 
   /** @param {OutboxItem} item */
-  #pass({ type, fields }) {
-    if (!hasPlaintext({ ...fields, type }) || this.isOpen(fields)) return;
+  #pass(item) {
+    const { type, fields } = item;
+    // A registration needs the features of `welcome`.
+    if (type === 'device.push' ? this.#isLive : !hasPlaintext({ ...fields, type }) || this.isOpen(fields)) return;
     this.#isWaiting = true;
+    this.#stopped.add(item);
     throw WAITING;
   }
 
   /** @param {import('../index.js').Connection} connection */
   connected({ live }) {
     this.#isLive = live;
+    if (live) for (const resume of this.#sleeping.splice(0)) resume();
   }
 
   update() {

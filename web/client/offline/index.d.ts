@@ -3,11 +3,30 @@
  * @module @parley/client/offline
  */
 import { Client as PlainClient } from '../index.js';
-import type { Attachment, Metadata, NewMessage, Options as PlainOptions, Sent } from '../index.js';
+import type { Attachment, Message, Metadata, NewMessage, Options as PlainOptions, Sent } from '../index.js';
+import type { Summary } from '../protocol.js';
 
 export interface Options extends PlainOptions {
   /** How many chats at the top of the list get their newest 50 messages without being opened. Default: 20. */
   prefetchChats?: number;
+  /**
+   * Shows unsent messages in `chats`: as `Chat.pendingMessage` and `Chat.failed`, in the order, and as a row with an empty `id`
+   * for a direct chat that does not exist yet. Default: false.
+   */
+  pendingInList?: boolean;
+}
+
+/** FCM's `data`, APNs' `userInfo` or the JSON of a Web Push message. */
+export type PushPayload = Readonly<Record<string, unknown>>;
+/** The chat of a notification. `seq` is the message's, if the payload has it. */
+export interface PushTarget {
+  chat: string;
+  seq?: number;
+}
+/** A notification's chat, and the unread messages among its newest 20, oldest first. */
+export interface PushContent<M = Metadata> {
+  chat: Omit<Summary<M>, 'last'>;
+  messages: Message<M>[];
 }
 
 export interface OutgoingFile extends Omit<Attachment, 'ref' | 'key' | 'size'> {
@@ -16,8 +35,9 @@ export interface OutgoingFile extends Omit<Attachment, 'ref' | 'key' | 'size'> {
 
 /**
  * Whether a logout has ended the device's push notifications. The user's data is deleted in each case.
- * - `pending`: the server was unreachable. The storage keeps the URL, the user and device IDs and the last token.
- * - `deletePushToken`: the client has no valid token. Delete the app's push token at the push service instead.
+ * - `pending`: the server was unreachable. The storage keeps the URL, the IDs, the removal secret and the last token.
+ * - `deletePushToken`: the registration has no removal secret, and the client has no valid token. Delete the app's push
+ *   token at the push service instead. `finishLogout()` repeats this result until the storage registers again.
  */
 export type LogoutResult = 'done' | 'pending' | 'deletePushToken';
 
@@ -43,9 +63,23 @@ export declare class Client<M extends Metadata = Metadata> extends PlainClient<M
   logout(): Promise<LogoutResult>;
   /**
    * Tries a `pending` logout again. Any client on the same storage can do so, without `connect()` or a token. A client
-   * that is online does so by itself.
+   * also does so by itself, when it starts and on each connection.
    */
   finishLogout(): Promise<LogoutResult>;
+  /** Finds the chat of a notification, or resolves with null. Waits up to `timeoutMs` (10 s) for a new chat to arrive. */
+  resolvePush(payload: PushPayload, options?: { timeoutMs?: number }): Promise<PushTarget | null>;
+  /** Loads what a notification is about. Resolves with null if it names no chat of the user. Needs the network. */
+  fetchPush(payload: PushPayload): Promise<PushContent<M> | null>;
+  /**
+   * Stores a reply to a notification at once, and sends it when its chat is known. Resolves with null if the server has
+   * not confirmed it within 10 s; it then stays in `pending`. Calls with the same `clientMsgId` send one message.
+   */
+  reply(payload: PushPayload, body: string, options?: { clientMsgId?: string }): Promise<Sent | null>;
+  /**
+   * Marks a notification's chat as read: up to the payload's `seq`, or else up to the time `receivedMs` (default: now).
+   * Resolves with false if the server has not confirmed it within 10 s; the request then stays stored.
+   */
+  markRead(payload: PushPayload, options?: { receivedMs?: number }): Promise<boolean>;
   /** Moves a rejected item of `pending` to the end of the outbox. Resolves with false if there is none. */
   retry(id: string): Promise<boolean>;
   /** Replaces the text of a pending or rejected message. Resolves with false if the server may already have it. */

@@ -1,4 +1,6 @@
 // A logout leaves a row `l/DEVICE` until the server has deleted the device's push registration.
+import { httpUrlOf } from '../address.js';
+import { backoff } from '../backoff.js';
 import { CLOCK } from '../client.js';
 import { ConnectionDriver } from '../connection.js';
 import { Session } from '../session.js';
@@ -6,13 +8,16 @@ import { ALL_TRANSPORTS_TRIED } from '../transport/fallback.js';
 import { retryIfDamaged } from './damage.js';
 
 /**
- * @typedef {{url: string, user: string, device: string, attempt: number, token: string}} Login
+ * @typedef {{url: string, user: string, device: string, attempt: number, token: string, stuck?: boolean}
+ *   & import('./registration.js').Removal} Login `stuck` is true once neither the secret nor the token has sufficed.
  * @typedef {import('./index.js').LogoutResult} Result
  * @typedef {import('../internal.js').Put} Put
  * @typedef {import('../internal.js').Rows} Rows
  */
 
 const TIMEOUT_MS = 5000;
+const RETRY_BASE_MS = 5000;
+const RETRY_CAP_MS = 300000;
 /** @type {Result[]} */
 const FAILURES = ['deletePushToken', 'pending']; // worst first
 
@@ -21,12 +26,32 @@ const rowOf = ({ device }, value) => [`l/${device}`, value];
 /** @param {Rows} rows @returns {Promise<Login[]>} */
 const loginsIn = (rows) => rows.range('l/', 'l0');
 
+/** @param {Login} login @returns {Promise<'done' | 'pending' | 'unsupported'>} */
+async function removeBySecret({ url, tenant, user, device, secret }) {
+  const body = JSON.stringify({ tenant, user, device, secret });
+  const headers = { 'Content-Type': 'application/json' };
+  const controller = new AbortController();
+  const timer = CLOCK.set(() => controller.abort(), TIMEOUT_MS); // unlike withTimeout(), it keeps a program running
+  try {
+    const request = { method: 'POST', headers, body, signal: controller.signal };
+    const response = await fetch(httpUrlOf(url, 'push.remove'), request);
+    const { type, name } = await response.json(); // a captive portal sends the status 200 too
+    if (response.ok && type === 'done') return 'done';
+    const isRefused = type === 'error' && ([400, 401, 404].includes(response.status) || name === 'unsupported');
+    return isRefused ? 'unsupported' : 'pending';
+  } catch {
+    return 'pending';
+  } finally {
+    CLOCK.clear(timer);
+  }
+}
+
 /**
  * Opens a short session, because `device.push` needs one.
  * @param {Login} login @param {import('../internal.js').OpenTransport} open
  * @returns {Promise<Result>}
  */
-function unregister({ url, token, ...login }, open) {
+function removeByToken({ url, token, user, device, attempt }, open) {
   return new Promise((done) => {
     const end = (/** @type {Result} */ result) => {
       done(result);
@@ -45,7 +70,7 @@ function unregister({ url, token, ...login }, open) {
       else if (action.state === 'closed' || action.error?.name === 'no_token') end('deletePushToken');
       else if (action.state === 'offline' && ++failures === ALL_TRANSPORTS_TRIED) end('pending');
     };
-    const session = new Session({ ...login, random: Math.random, wall: CLOCK.wall });
+    const session = new Session({ user, device, attempt, random: Math.random, wall: CLOCK.wall });
     const driver = new ConnectionDriver(session, { url, open, act, clock: CLOCK, token: () => tokens.pop() ?? '' });
     driver.update((_, now) => {
       session.request({ type: 'device.push' }, now);
@@ -53,6 +78,15 @@ function unregister({ url, token, ...login }, open) {
     });
   });
 }
+
+/** @param {Login} login @param {import('../internal.js').OpenTransport} open @returns {Promise<Result>} */
+async function unregister(login, open) {
+  const result = login.secret ? await removeBySecret(login) : 'unsupported';
+  return result === 'pending' || (result === 'done' && login.covered) ? result : removeByToken(login, open);
+}
+
+/** Returns false for a login that has never registered. @param {Login} login */
+const mayBeRegistered = ({ secret, covered }) => Boolean(secret) || !covered;
 
 export class Logouts {
   #openRows;
@@ -75,22 +109,63 @@ export class Logouts {
     });
   }
 
-  /** Tries each logout once, and returns the worst result. @param {Rows} [rows] Those of a running engine. */
-  async finish(rows) {
+  /**
+   * Tries each logout once, and returns the worst result.
+   * @param {Rows} [rows] Those of a running engine.
+   * @param {{user: string, token: string}} [current] That engine's login. Its token also serves earlier ones of the user.
+   */
+  async finish(rows, current) {
     for (const login of await this.#update([], rows)) this.#unfinished.set(login.device, login);
-    const logins = [...this.#unfinished.values()];
-    const results = await Promise.all(logins.map((login) => unregister(login, this.#open)));
-    const ended = logins.filter((_, i) => results[i] !== 'pending');
-    for (const { device } of ended) this.#unfinished.delete(device);
+    /** @type {Put[]} */
+    const put = [];
+    const attempts = [...this.#unfinished.values()].map(async (login) => {
+      const token = login.user === current?.user ? current.token : login.token;
+      const result = await unregister({ ...login, token }, this.#open);
+      if (result === 'done' || (result !== 'pending' && !mayBeRegistered(login))) put.push(this.#set(login));
+      else if (result !== 'pending' && !login.stuck) put.push(this.#set(login, { ...login, token: '', stuck: true }));
+      return result;
+    });
+    const results = await Promise.all(attempts);
     // A new client may have opened the storage meanwhile. It then repeats these logouts.
-    if (ended.length > 0) await this.#update(ended, rows).catch(() => {});
+    if (put.length > 0) await this.#update(put, rows).catch(() => {});
     return FAILURES.find((one) => results.includes(one)) ?? 'done';
   }
 
-  /** Deletes these logins, and returns the others. @param {Login[]} ended @param {Rows} [rows] @returns {Promise<Login[]>} */
-  async #update(ended, rows) {
-    if (!rows) return this.#withRows((opened) => this.#update(ended, opened));
-    const put = ended.map((login) => rowOf(login));
+  /**
+   * Retries the secrets for as long as the program runs. It leaves the rows to finish(), because opening the storage
+   * could lock out the next client.
+   */
+  keepTrying(attempt = 0) {
+    const logins = [...this.#unfinished.values()].filter(({ secret, stuck }) => secret && !stuck);
+    if (logins.length === 0) return;
+    const retry = async () => {
+      const results = await Promise.all(logins.map(removeBySecret));
+      if (results.includes('pending')) this.keepTrying(attempt + 1);
+    };
+    /** @type {any} */ (CLOCK.set(retry, backoff(attempt, RETRY_BASE_MS, RETRY_CAP_MS))).unref?.();
+  }
+
+  /**
+   * Ends the logouts whose result was `deletePushToken`. Call it after a new registration, which has either taken over
+   * their push token or has a new one.
+   * @param {Rows} rows
+   */
+  async dropStuck(rows) {
+    const put = (await loginsIn(rows)).filter(({ stuck }) => stuck).map((login) => this.#set(login));
+    if (put.length > 0) await rows.write({ put });
+  }
+
+  /** @param {Login} login @param {Login} [value] Omit it to end the logout. */
+  #set(login, value) {
+    if (value) this.#unfinished.set(login.device, value);
+    else this.#unfinished.delete(login.device);
+    return rowOf(login, value);
+  }
+
+  /** Writes these rows, and returns the remaining logins. @param {Put[]} changes @param {Rows} [rows] @returns {Promise<Login[]>} */
+  async #update(changes, rows) {
+    if (!rows) return this.#withRows((opened) => this.#update(changes, opened));
+    const put = [...changes];
     const [device] = await rows.get(['k/device']);
     if (!device) put.push(['k/user', undefined]); // opening has reserved the storage for this user again
     if (put.length > 0) await rows.write({ put, purge: true });

@@ -4,10 +4,13 @@ import { ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
 import { filesOf, readChunks } from './copies.js';
 
+/** @typedef {import('./notifications.js').Subject} Subject */
+
 export class Methods {
   #context;
   #engine;
   #options;
+  #hasStarted = false;
 
   /**
    * @param {import('../internal.js').OfflineContext} context
@@ -22,20 +25,48 @@ export class Methods {
 
   /** @param {import('../index.js').Connection} connection */
   connected({ live }) {
-    if (live) this.finishLogout().catch(() => {}); // the next connection tries again
+    const isFirst = !this.#hasStarted; // a secret needs no login
+    this.#hasStarted = true;
+    if (live || isFirst) this.finishLogout().catch(() => {}); // the next connection tries again
   }
 
   logout() {
     const { url, user, logouts, emit } = this.#options;
     return this.#engine.erase(async ({ login }) => {
-      await logouts.begin({ url, user, ...login });
+      await logouts.begin({ url, user, ...login, ...this.#context.registration.removal });
       for (const event of /** @type {const} */ (['reset', 'chats', 'pending'])) emit(event, []);
       emit('me', newMe());
     });
   }
 
   finishLogout() {
-    return this.#options.logouts.finish(this.#context.rows);
+    const { rows, user, updateSession } = this.#context;
+    let token = '';
+    updateSession((session) => (token = session.online ? session.login.token : ''));
+    return this.#options.logouts.finish(rows, token ? { user, token } : undefined);
+  }
+
+  /** @param {Subject} subject @param {number} timeoutMs */
+  resolvePush(subject, timeoutMs) {
+    return this.#context.notifications.resolve(subject, timeoutMs);
+  }
+
+  /** @param {Subject} subject */
+  fetchPush(subject) {
+    return this.#context.notifications.fetch(subject);
+  }
+
+  /** @param {Subject} subject @param {string} body @param {string} id */
+  reply(subject, body, id) {
+    const { actions, clock } = this.#context;
+    return actions.add({ id, type: 'send', subject, fields: { body }, atMs: clock.wall() });
+  }
+
+  /** @param {Subject} subject @param {number} atMs @param {string} id */
+  async markRead(subject, atMs, id) {
+    const { actions, era } = this.#context;
+    const fields = { seq: subject.seq, cursorEra: era() };
+    return (await actions.add({ id, type: 'read', subject, fields, atMs })) !== null;
   }
 
   /** @param {string} id */
@@ -49,7 +80,7 @@ export class Methods {
   async retry(id) {
     const { mutations, changes, persist } = this.#context;
     const item = [...changes.rejected, ...mutations.items].find((one) => one.id === id && one.error);
-    if (!item) return false;
+    if (!item) return this.#context.actions.retry(id) ?? false;
     const problem = mutations.validate(item.type, item.fields);
     if (problem) throw new ParleyError(problem);
     mutations.outbox.remove(item);
@@ -64,7 +95,7 @@ export class Methods {
     const problem = mutations.validate('send', { body });
     if (problem) throw new ParleyError(problem);
     const item = mutations.items.find((one) => one.id === id && one.type === 'send' && (one.error || !one.tried));
-    if (!item) return false;
+    if (!item) return this.#context.actions.edit(id, body) ?? false;
     item.fields = { ...item.fields, body };
     await persist({ put: [rowOf(item, item)] });
     mutations.notify();

@@ -38,7 +38,10 @@ export class Overlay {
     if (event === 'message' || event === 'changed') return this.showQuote(detail);
     if (event === 'chats') return this.#showChats(detail);
     if (event === 'refused') return this.#showItem(detail);
-    if (event === 'pending') return [...this.#context.changes.rejected, ...detail].map((item) => this.#showItem(item));
+    const { changes, actions, liveness } = this.#context;
+    if (event === 'pending')
+      return [...changes.rejected, ...detail, ...actions.pending].map((item) => this.#showItem(item));
+    if (event === 'connection' && liveness.isInDoubt) return { ...detail, live: false };
     return detail;
   }
 

@@ -5,7 +5,13 @@
 import type { Metadata, Storage } from '../index.js';
 import { Client as OfflineClient, type Options as OfflineOptions } from '../offline/index.js';
 
-export { type LogoutResult, SessionEnded } from '../offline/index.js';
+export {
+  type LogoutResult,
+  type PushContent,
+  type PushPayload,
+  type PushTarget,
+  SessionEnded,
+} from '../offline/index.js';
 
 export interface Options extends Omit<OfflineOptions, 'file' | 'encryption'> {
   /** The result of `sqliteStorage()`, or a custom storage that admits one client at a time. */

@@ -37,7 +37,7 @@ export function pendingIn(client, outbox, { chat, to }, { messages, hasNewer }) 
   const peer = to ?? (chat ? client.chat(chat)?.peer : undefined);
   return outbox.filter(
     ({ id, type, fields }) =>
-      type === 'send' && (fields.to ? fields.to === peer : fields.chat === chat) && !own.has(id),
+      type === 'send' && (fields.to ? fields.to === peer : chat && fields.chat === chat) && !own.has(id),
   );
 }
 

@@ -18,7 +18,7 @@ export declare function ParleyProvider<M extends Metadata = Metadata>(props: {
 export declare function useClient<M extends Metadata = Metadata>(): Client<M>;
 /** Returns the current state of the connection. */
 export declare function useConnection(): Connection;
-/** Returns all chats, in the order of `client.chats`. */
+/** Returns all chats, in the order of `client.chats`. With `pendingInList`, use `chat.peer || chat.id` as the key. */
 export declare function useChats<M extends Metadata = Metadata>(): Chat<M>[];
 /** Returns one chat, or undefined if the client does not know it. */
 export declare function useChat<M extends Metadata = Metadata>(chat: ChatId): Chat<M> | undefined;
