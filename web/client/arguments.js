@@ -27,7 +27,8 @@ export const is = (expected, isValid) => (value, name) => {
  * Makes an argument optional. `null` counts as absent, as it does on the server.
  * @param {Check} check @returns {Check}
  */
-const optional = (check) => (value, name) => (value === undefined || value === null ? undefined : check(value, name));
+export const optional = (check) => (value, name) =>
+  value === undefined || value === null ? undefined : check(value, name);
 /** @param {string[]} values */
 const oneOf = (...values) => is(`one of ${values.join(', ')}`, (value) => values.includes(value));
 /** @param {number} min @param {number} [max] */

@@ -7,12 +7,13 @@ import { ChatFiles } from './chat_files.js';
 import { EncryptionMethods } from './encrypted.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
-import { checkAborted, Files } from './files.js';
+import { Files } from './files.js';
 import { Listeners } from './listeners.js';
 import { RequestMethods } from './request_methods.js';
 import { MemoryRows } from './storage/memory.js';
 import { writeStream } from './streams/writer.js';
 import { LocalEngine, SharedEngine } from './tabs.js';
+import { checkAborted } from './transfer.js';
 import { withEdges } from './transport/edges.js';
 
 const EVENT_TIMEOUT_MS = 3000; // sendEvent() fails after this long, because the event would be outdated by then

@@ -3,50 +3,28 @@
 import { httpUrlOf } from './address.js';
 import { jitteredBackoff } from './backoff.js';
 import { ParleyError } from './errors.js';
+import {
+  checkAborted,
+  DENIED,
+  DOWNLOAD_RETRIES,
+  errorOf,
+  isTemporary,
+  PART_STORED,
+  receiveRest,
+  sendRest,
+  sleep,
+  STORED,
+} from './transfer.js';
 
 /**
  * @typedef {import('./internal.js').PutFile} Put
  * @typedef {import('./protocol.js').Link} Link
  */
 
-const RETRY_FOR_MS = 14 * 60000; // a failed upload is retried for this long; its URL is valid for at least 15 minutes
+const RETRY_FOR_MS = 14 * 60000; // an upload without progress is retried for this long; its URL lasts 15 minutes
 const URL_CACHE_MS = 10 * 60000; // download URLs are cached for this long
-const STALLED_MS = 60000; // an upload without progress for this long is aborted
 const BACKOFF_BASE_MS = 500;
 const BACKOFF_CAP_MS = 10000;
-
-// A 4xx status fails an upload permanently, because the file or the URL is invalid. The statuses in RETRYABLE are
-// exceptions: they are retried, as 5xx statuses are.
-const CLIENT_ERROR = 400;
-export const RETRYABLE = new Set([408, 409, 425, 429]);
-const DENIED = 403; // HTTP status if the signed URL has expired
-// HTTP status if a write-once URL was already used. An earlier attempt then succeeded, but its response was lost.
-const EXISTS = 412;
-
-/** React Native has neither throwIfAborted() nor `reason`. @param {AbortSignal} [signal] */
-export function checkAborted(signal) {
-  if (signal?.aborted) throw signal.reason ?? new ParleyError({ name: 'cancelled' });
-}
-
-/** @param {number} ms @param {AbortSignal} [signal] */
-export const sleep = (ms, signal) =>
-  new Promise((done) => {
-    const timer = setTimeout(done, ms);
-    const wake = () => {
-      clearTimeout(timer);
-      done(undefined);
-    };
-    signal?.addEventListener('abort', wake, { once: true });
-  });
-
-/** @param {{status: number, text: string}} answer */
-function errorOf({ status, text }) {
-  try {
-    return new ParleyError(JSON.parse(text));
-  } catch {
-    return new ParleyError({ name: 'refused', message: `the file storage responded with HTTP ${status}` });
-  }
-}
 
 /** @param {Blob | Uint8Array} file @param {{name?: string, contentType?: string}} options */
 export function describeFile(file, { name, contentType }) {
@@ -71,34 +49,6 @@ export async function untilOnline(query, signal, end = performance.now() + RETRY
     }
     await sleep(BACKOFF_BASE_MS, signal);
     checkAborted(signal);
-  }
-}
-
-/**
- * @param {Put} put
- * @param {string} url
- * @param {Blob | Uint8Array} file
- * @param {Record<string, string>} headers
- * @param {AbortSignal | undefined} signal
- * @param {import('./internal.js').OnProgress} onProgress
- */
-export async function tryPut(put, url, file, headers, signal, onProgress) {
-  const own = new AbortController();
-  const stop = () => own.abort();
-  let timer = setTimeout(stop, STALLED_MS);
-  const onSent = (/** @type {number} */ sent) => {
-    clearTimeout(timer);
-    timer = setTimeout(stop, STALLED_MS);
-    onProgress(sent);
-  };
-  signal?.addEventListener('abort', stop);
-  try {
-    return await put(url, file, { headers, signal: own.signal, onSent });
-  } catch {
-    return undefined; // the connection failed
-  } finally {
-    clearTimeout(timer);
-    signal?.removeEventListener('abort', stop);
   }
 }
 
@@ -129,52 +79,67 @@ export class Files {
   async upload({ chat, to }, file, { name, contentType, signal, onProgress = () => {} }) {
     const description = describeFile(file, { name, contentType });
     const { size, contentType: type } = description;
-    const end = performance.now() + RETRY_FOR_MS;
-    for (let isFirst = true; ; isFirst = false) {
+    let end = performance.now() + RETRY_FOR_MS;
+    /** @type {Link | undefined} */
+    let link;
+    /** @type {string | undefined} */
+    let ref;
+    let stored = 0;
+    let failures = 0;
+    let wasDenied = false;
+    const onSent = (/** @type {number} */ sent) => onProgress({ sent, size });
+    const onStored = (/** @type {number} */ offset) => {
+      if (offset > stored) [failures, wasDenied, end] = [0, false, performance.now() + RETRY_FOR_MS];
+      stored = offset;
+    };
+    const request = () => this.#ask('upload', { chat, to, contentType: type, size, resumable: true, ref });
+    for (;;) {
       checkAborted(signal);
-      /** @type {Link} */
-      const link = await untilOnline(() => this.#ask('upload', { chat, to, contentType: type, size }), signal, end);
-      const headers = { 'Content-Type': type, ...(link.writeOnce && { 'If-None-Match': '*' }) };
-      const answer = await this.#send(httpUrlOf(this.#server, link.url), file, {
-        headers,
-        end,
-        signal,
-        onProgress: (sent) => onProgress({ sent, size }),
-      });
-      if (answer.status < 300 || (link.writeOnce && answer.status === EXISTS)) return { ref: link.ref, ...description };
-      if (answer.status !== DENIED || !isFirst) throw errorOf(answer);
-    }
-  }
-
-  /**
-   * Uploads to one signed URL, and retries until there is a final response or the deadline has passed.
-   * @param {string} url
-   * @param {Blob | Uint8Array} file
-   * @param {import('./internal.js').UploadOptions} options
-   */
-  async #send(url, file, { headers, end, signal, onProgress }) {
-    for (let n = 0; ; n++) {
-      const answer = await tryPut(this.#put, url, file, headers, signal, onProgress);
+      link ??= /** @type {Link} */ (await untilOnline(request, signal, end));
+      const url = httpUrlOf(this.#server, link.url ?? '');
+      const isNew = link.ref !== ref;
+      ref = link.ref;
+      const answer = await sendRest(file, { put: this.#put, url, link, type, size, isNew, signal, onSent, onStored });
       checkAborted(signal);
-      const isFull = answer?.text.includes('disk_full');
-      if (answer && (answer.status < CLIENT_ERROR || isFull || (answer.status < 500 && !RETRYABLE.has(answer.status))))
-        return answer;
-      if (performance.now() >= end)
+      if (answer === STORED) return { ref, ...description };
+      /** @type {boolean} */
+      const isExpired = answer?.status === DENIED && !wasDenied;
+      wasDenied ||= isExpired;
+      const isFinal = (!isTemporary(answer) && !isExpired) || answer?.text.includes('disk_full');
+      if (isFinal || performance.now() >= end)
         throw answer
           ? errorOf(answer)
           : new ParleyError({ name: 'unavailable', message: 'the file storage does not respond' });
-      onProgress(0);
-      await sleep(jitteredBackoff(n, BACKOFF_BASE_MS, BACKOFF_CAP_MS), signal);
-      checkAborted(signal);
+      // The link of a single PUT is used again, because a new one counts towards the quota.
+      if (isExpired || link.resumable || link.partSize) link = undefined;
+      else onSent(0);
+      if (answer === PART_STORED && failures === 0)
+        failures++; // until the next link confirms the part
+      else await sleep(jitteredBackoff(failures++, BACKOFF_BASE_MS, BACKOFF_CAP_MS), signal);
     }
   }
 
   /** @param {string} chat @param {number} seq @param {string} ref */
   async download(chat, seq, ref) {
-    const offline = () => Promise.reject(new ParleyError({ name: 'offline', message: 'the download failed' }));
-    const response = await fetch(await this.url(chat, seq, ref)).catch(offline);
-    if (!response.ok) throw errorOf({ status: response.status, text: await response.text() });
-    return response.blob().catch(offline);
+    /** @type {any[]} */
+    const parts = [];
+    /** @type {import('./internal.js').Sink} */
+    const sink = {
+      size: 0,
+      type: '',
+      add(bytes) {
+        parts.push(bytes);
+        sink.size += bytes.length;
+      },
+      clear: () => (sink.size = parts.length = 0),
+      ended: (isComplete) => isComplete,
+    };
+    const urlOf = (/** @type {boolean} */ isExpired) => {
+      if (isExpired) this.#links.clear();
+      return this.url(chat, seq, ref);
+    };
+    await receiveRest(sink, urlOf, { failures: DOWNLOAD_RETRIES }); // only a download that has begun is retried
+    return new Blob(parts, { type: sink.type });
   }
 
   /** @param {string} chat @param {number} seq @param {string} ref @returns {Promise<string>} */

@@ -235,12 +235,18 @@ export type OnResponse = (frame: Frame) => void;
 export type OnError = (error: Error) => void;
 /** Receives the number of bytes uploaded so far. */
 export type OnProgress = (sent: number) => void;
-/** Uploads a file with PUT. Resolves with the response, whatever its status, and rejects if there is no response. */
+/** The response of the file storage. `offset` is the header `Upload-Offset`. */
+export interface HttpAnswer {
+  status: number;
+  text: string;
+  offset?: number;
+}
+/** Sends a request of an upload. Resolves with the response, whatever its status, and rejects if there is none. */
 export type PutFile = (
   url: string,
   file: Blob | Uint8Array,
-  options: { headers: Record<string, string>; signal: AbortSignal; onSent: OnProgress },
-) => Promise<{ status: number; text: string }>;
+  options: { method?: string; headers: Record<string, string>; signal: AbortSignal; onSent: OnProgress },
+) => Promise<HttpAnswer>;
 
 /** The functions that settle a promise. */
 export interface Promised {
@@ -270,6 +276,8 @@ export interface Platform {
   idle?: () => Promise<void>;
   open: OpenTransport;
   put: PutFile;
+  /** For the downloads of the offline client. */
+  fetch?: typeof fetch;
   rows: (name: string, options: Options) => Promise<Rows>;
   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox;
 }
@@ -335,6 +343,8 @@ export interface Parts {
 export interface OptionalParts {
   gate: import('./offline/gate.js').Gate;
   uploads: import('./offline/uploads.js').Uploads;
+  files: import('./offline/file_cache.js').FileCache;
+  downloads: import('./offline/downloads.js').Downloads;
   changes: import('./offline/changes.js').Changes;
   overlay: import('./offline/overlay.js').Overlay;
   pages: import('./offline/pages.js').Pages;
@@ -365,13 +375,43 @@ export interface OfflineContext extends Services, Parts, OptionalParts {
 }
 /** An attachment in the outbox whose bytes are in the storage. It has no `ref` until it is uploaded. */
 export interface LocalFile extends Partial<Attachment> {
-  local: { id: string; chunks: number; uploadedMs?: number };
+  local: Copy & {
+    /** The ref of an unfinished upload. */
+    begun?: string;
+    /** When the server first issued the ref. */
+    uploadedMs?: number;
+    /** The ciphertext. It is stored because an upload can continue only with the same bytes. */
+    sealed?: Copy & { key: string };
+  };
+}
+/** The rows `f/ID/0` and so on. */
+export interface Copy {
+  id: string;
+  chunks: number;
+}
+/** A message that has a cached file. With `isAhead`, the server has confirmed it, and its entry has yet to arrive. */
+export interface Holder extends MessageAt {
+  isAhead?: boolean;
+}
+/** The row `i/ID`, which describes a cached file or the beginning of one. The rows `b/ID/` have its chunks. */
+export interface CachedFile extends Copy {
+  ref: string;
+  type: string;
+  size: number;
+  isComplete: boolean;
+  /** Orders the files by their last use. */
+  used: number;
+  holders: Holder[];
+  /** The file is only passing through, and has no rows. */
+  isTransient?: boolean;
 }
 
 // ---- options ----
 
 export interface OfflineOptions extends EngineOptions {
   put: PutFile;
+  fetch?: typeof fetch;
+  fileCacheBytes: number;
   prefetchChats: number;
   pendingInList?: boolean;
   /** True while a call of `once('message')` waits. */
@@ -454,10 +494,27 @@ export interface ClientCalls {
   set: (type: string, fields: Record<string, Json>) => Promise<void>;
   chat: (id: string) => Chat | undefined;
 }
-export interface UploadOptions {
-  headers: Record<string, string>;
-  /** The time after which a failed upload is no longer retried. */
-  end: number;
+export interface UploadAttempt {
+  put: PutFile;
+  url: string;
+  link: import('./protocol.js').Link;
+  type: string;
+  size: number;
+  /** No earlier attempt has used the link's ref. */
+  isNew: boolean;
   signal?: AbortSignal;
-  onProgress: OnProgress;
+  /** Receives the position in the file. */
+  onSent: OnProgress;
+  /** Receives the number of bytes that the file storage has confirmed. */
+  onStored: OnProgress;
+}
+/** Receives a download. */
+export interface Sink {
+  size: number;
+  type: string;
+  /** Without streams, the whole body is one Blob. */
+  add(bytes: Json): void;
+  clear(): void;
+  /** Runs after each request. Returns true if the file is complete. */
+  ended(isComplete: boolean): boolean;
 }

@@ -550,7 +550,7 @@ export class Mutations {
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#context.clock.wall());
     // Until its state update arrives, a confirmed draft exists only in the chat's row. The next engine must find it.
-    const rows = this.#endRows(item, changes?.confirmed(item));
+    const rows = this.#endRows({ ...item, sent: /** @type {any} */ (answer) }, changes?.confirmed(item));
     persist({ put: [...rows, ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });
     this.#context.channels.confirmed(item, answer);
     this.#settle(item, ({ done }) => done(answer));

@@ -2,7 +2,7 @@
 import { invalid } from './arguments.js';
 import { ChannelMethods } from './channels/methods.js';
 import { ParleyError } from './errors.js';
-import { checkAborted } from './files.js';
+import { checkAborted } from './transfer.js';
 
 /**
  * @typedef {import('./protocol.js').Sent} Sent

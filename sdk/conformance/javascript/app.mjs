@@ -6,9 +6,14 @@ import { Conversation, pendingIn } from '../../../web/client/react/conversation.
 
 const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search'];
 const LIFECYCLE = ['push_actions', 'push_secret', 'suspension', 'pending_list', 'offline_threads'];
+const FILES = ['resume', 'file_cache', 'photos'];
 
 /** @param {Json} file */
-const toFile = ({ text, ...file }) => ({ ...file, bytes: Buffer.from(text) });
+const toFile = ({ text, base64, thumbnail, ...file }) => ({
+  ...file,
+  bytes: base64 ? Buffer.from(base64, 'base64') : Buffer.from(text),
+  thumbnail: thumbnail && toFile(thumbnail),
+});
 
 export class App {
   #client;
@@ -53,7 +58,7 @@ export class App {
     const { connection, pending, presence } = this.#client;
     const state = this.#open?.conversation.snapshot();
     const value = {
-      capabilities: [...CAPABILITIES, ...LIFECYCLE],
+      capabilities: [...CAPABILITIES, ...LIFECYCLE, ...FILES],
       connection: connection.state,
       live: connection.live,
       chats: this.#chats.map(({ id, pendingMessage, ...chat }) => ({
@@ -95,6 +100,8 @@ export class App {
       resolve_push: () => client.resolvePush(payload),
       register_push: () => client.registerPush({ platform: 'apns', token: args.token }),
       logout: async () => ({ result: await client.logout() }),
+      download: async () => ({ base64: (await client.fileDataUrl(chat, seq, args.ref)).split(',')[1] }),
+      clear_file_cache: () => client.clearFileCache(),
       retry: () => client.retry(args.clientMsgId),
       edit_pending: () => client.editPending(args.clientMsgId, args.body),
       cancel_change: () => client.cancel(this.#changes[args.index ?? 0].id),

@@ -7,6 +7,7 @@ import { SessionEnded } from '../../../web/client/offline/engine.js';
 import { MemoryRows } from '../../../web/client/storage/memory.js';
 import { OwnRows } from '../../../web/client/storage/own.js';
 import { App } from './app.mjs';
+import { FakeHttp, filesIn } from './files.mjs';
 
 /** @typedef {import('../runner/match.mjs').Json} Json */
 
@@ -26,6 +27,8 @@ export class Simulation {
   #socket;
   #token;
   #upload;
+  #http;
+  #rows;
 
   // The client has no option for its clock, so this replaces the clock of the whole process.
   constructor() {
@@ -49,7 +52,7 @@ export class Simulation {
   }
 
   /** @param {Json} command */
-  start({ user, now_ms, random, writes, needs = [], in_background }) {
+  start({ user, now_ms, random, writes, needs = [], in_background, file_cache_bytes }) {
     this.#timers.clear(); // the previous client is idle, so it never runs again
     this.#log.length = writes;
     this.#now = now_ms;
@@ -66,12 +69,14 @@ export class Simulation {
       rows: () => OwnRows.open(() => this.#openStorage(), user),
       put: (url, bytes, options) => this.#put(url, bytes, options),
     };
+    this.#http = new FakeHttp((effect) => this.#effects.push(effect));
+    if (needs.includes('resume')) Object.assign(platform, { put: this.#http.put, fetch: this.#http.fetch });
     const options = { url: 'ws://parley.invalid/v1/ws', user, token };
     const prefetchChats = needs.includes('prefetch') ? undefined : 0;
     const pendingInList = needs.includes('pending_list');
     const client =
       needs.length > 0
-        ? new OfflineClient({ ...options, prefetchChats, pendingInList }, platform)
+        ? new OfflineClient({ ...options, prefetchChats, pendingInList, fileCacheBytes: file_cache_bytes }, platform)
         : new BaseClient(options, platform);
     this.#app = new App(client, (effect) => this.#effects.push(effect), in_background);
   }
@@ -105,9 +110,13 @@ export class Simulation {
     if (status) this.#upload.resolve({ status, text: '' });
     else this.#upload.reject(new Error('the connection failed'));
   }
+  /** @param {Json} command */
+  http(command) {
+    this.#http.receive(command);
+  }
   view() {
     this.#app.view();
-    Object.assign(this.#effects.at(-1)?.value, { wakeups: this.#wakeups });
+    Object.assign(this.#effects.at(-1)?.value, { wakeups: this.#wakeups, stored_files: filesIn(this.#rows) });
   }
   /** @param {Json} command */
   suspend({ ms }) {
@@ -172,6 +181,7 @@ export class Simulation {
 
   #openStorage() {
     const rows = new MemoryRows();
+    this.#rows = rows;
     for (const text of this.#log) rows.apply(JSON.parse(text));
     rows.write = async (batch) => {
       const text = JSON.stringify(batch);

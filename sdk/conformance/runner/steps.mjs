@@ -1,6 +1,7 @@
 // The steps of a scenario, one method each. README.md describes them.
 import assert from 'node:assert/strict';
 import { expectedChats, expectedMessages, withoutOptional } from './expected.mjs';
+import { contentsOnDevice, withVectors } from './file_contents.mjs';
 import { mismatches } from './match.mjs';
 import { idle, payloadOf } from './phone.mjs';
 import { START_MS, USER } from './world.mjs';
@@ -143,7 +144,7 @@ export class Steps {
 
   /** @param {string} method @param {Json} args */
   call(method, args) {
-    return this.#world.execute({ do: 'call', id: ++this.#calls, method, args });
+    return this.#world.execute({ do: 'call', id: ++this.#calls, method, args: withVectors(args) });
   }
 
   /** @param {string} method @param {Json} options */
@@ -167,7 +168,43 @@ export class Steps {
     return this.#world.execute({ do: 'put_done', status });
   }
 
+  /** @param {Json} settings */
+  async file_server(settings) {
+    const world = this.#world;
+    for (const command of world.fileServer.update(settings)) await world.execute(command);
+  }
+
   // ---- expectations ----
+
+  /** @param {Json} pattern @param {Json} options */
+  async transferred(pattern, { within_ms = SETTLE_MS }) {
+    const { fileServer } = this.#world;
+    const expected = withVectors(pattern);
+    await this.#world.advance(within_ms, () => mismatches(expected, fileServer.totals).length === 0);
+    this.#check(expected, fileServer.totals);
+  }
+
+  /** @param {(string | null)[]} texts @param {Json} options */
+  async downloaded(texts, { within_ms = SETTLE_MS }) {
+    const { results } = this.#world;
+    const ids = texts.map((_, i) => this.#calls - texts.length + 1 + i);
+    assert.ok(await this.#world.advance(within_ms, () => ids.every((id) => results.has(id))), 'a call has not ended');
+    const textOf = (/** @type {Json} */ { error, value }) =>
+      error ? null : Buffer.from(value?.base64 ?? '', 'base64').toString();
+    assert.deepEqual(
+      ids.map((id) => textOf(results.get(id))),
+      texts,
+    );
+  }
+
+  /** @param {Json} expected */
+  async device({ has = [], lacks = [] }) {
+    await this.view({});
+    const contents = contentsOnDevice(this.#world);
+    const isKept = (text) => contents.some((bytes) => bytes.includes(text));
+    for (const text of has) assert.ok(isKept(text), `the device lacks "${text}"`);
+    for (const text of lacks) assert.ok(!isKept(text), `the device still has "${text}"`);
+  }
 
   /** @param {Json | null} pattern @param {Json} options */
   async transfer(pattern, { within_ms = SETTLE_MS }) {

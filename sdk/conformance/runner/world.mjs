@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { FileServer } from './file_server.mjs';
 import { encode } from './match.mjs';
 import { Server } from './server.mjs';
 
@@ -18,6 +19,7 @@ const ROUNDS_MAX = 500; // automatic responses without any time passing
 
 export class World {
   server = new Server();
+  fileServer = new FileServer();
   now = START_MS; // the server's clock
   settings = {
     clock_ahead_ms: 0,
@@ -57,15 +59,20 @@ export class World {
 
   /** Starts the SDK from the first `writes` storage writes. */
   start(writes = this.#writes) {
-    const { clock_ahead_ms, random, in_background } = this.settings;
+    const { clock_ahead_ms, random, in_background, file_cache_bytes } = this.settings;
     this.#writes = writes;
     this.socket = 'closed';
     this.sent = [];
     this.transfers = [];
+    this.fileServer.forgetRequests();
     if (this.needs.some((name) => name === 'files' || name === 'push_actions'))
       this.#directory ??= mkdtempSync(join(tmpdir(), 'parley-conformance-'));
-    const options = { random, writes, in_background, needs: this.needs, directory: this.#directory };
+    const options = { random, writes, in_background, file_cache_bytes, needs: this.needs, directory: this.#directory };
     return this.execute({ do: 'start', user: USER, now_ms: this.now + clock_ahead_ms, ...options });
+  }
+
+  get directory() {
+    return this.#directory;
   }
 
   close() {
@@ -107,6 +114,7 @@ export class World {
   #apply(effect) {
     if (effect.is === 'token') return this.settings.unanswered.includes('token') ? [] : [this.#tokenCommand()];
     if (effect.is === 'send') return this.#takeMessage(effect.text);
+    if (effect.is === 'http' || effect.is === 'http_abort') return this.fileServer.take(effect, this.now);
     if (effect.is === 'open') {
       assert.ok(this.socket === 'closed', 'the SDK has opened a second socket');
       this.socket = 'opening';
@@ -128,7 +136,7 @@ export class World {
     this.sent.push(...message.map((frame) => ({ frame, writes: this.#writes, message })));
     const responses = message
       .filter(({ type }) => !this.settings.unanswered.includes(type))
-      .flatMap((frame) => this.server.answer(frame));
+      .flatMap((frame) => this.fileServer.answer(frame, this.now) ?? this.server.answer(frame));
     return responses.length > 0 ? [this.#receiveCommand(responses)] : [];
   }
 

@@ -49,22 +49,32 @@ export function expoSqlite(folder, beforeStatement = () => {}) {
 class Upload {
   upload = {};
   #headers = {};
+  #method;
   #url;
+  #offset;
   #abort = new AbortController();
 
-  open(_, url) {
+  open(method, url) {
+    this.#method = method;
     this.#url = url;
   }
   setRequestHeader(name, value) {
     this.#headers[name] = value;
+  }
+  getResponseHeader(name) {
+    return name === 'Upload-Offset' ? (this.#offset?.toString() ?? null) : null;
   }
   abort() {
     this.#abort.abort();
   }
   send(bytes) {
     const onSent = (loaded) => this.upload.onprogress({ loaded });
-    put(this.#url, Buffer.from(bytes), { headers: this.#headers, signal: this.#abort.signal, onSent }).then(
-      ({ status, text }) => Object.assign(this, { status, responseText: text }).onload(),
+    const options = { method: this.#method, headers: this.#headers, signal: this.#abort.signal, onSent };
+    put(this.#url, Buffer.from(bytes ?? []), options).then(
+      ({ status, text, offset }) => {
+        this.#offset = offset;
+        Object.assign(this, { status, responseText: text }).onload();
+      },
       () => this.onerror(),
     );
   }

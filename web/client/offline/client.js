@@ -1,21 +1,38 @@
 // The methods that index.d.ts adds to the plain client.
-import { checkArguments, checkOptions, count, flag, id, invalid, is, list, object, text } from '../arguments.js';
+import {
+  ASYNCHRONOUS,
+  checkArguments,
+  checkOptions,
+  count,
+  flag,
+  id,
+  invalid,
+  is,
+  list,
+  object,
+  optional,
+  text,
+} from '../arguments.js';
 import { BaseClient } from '../client.js';
-import { toAttachment } from './copies.js';
+import { noOption } from '../encrypted.js';
+import { toAttachments, toChunks } from './copies.js';
 import { createEngine } from './engine.js';
 import { Logouts } from './logout.js';
 import { HANDLER_MS, subjectOf } from './notifications.js';
 import { rowsWithPending } from './pending_rows.js';
 
 const PREFETCH_CHATS = 20;
+const FILE_CACHE_BYTES = 64 * 1024 * 1024;
 const FILES_BYTES_MAX = 32 * 1024 * 1024; // a message's files pass through memory
 
 const bytes = is(
   'a Uint8Array or an ArrayBuffer',
   (value) => ArrayBuffer.isView(value) || value instanceof ArrayBuffer,
 );
+const content = { bytes, contentType: text, width: count, height: count };
+const thumbnail = optional(object(content, { some: ['bytes'] }));
 const checkFiles = list(
-  object({ bytes, name: text, contentType: text, width: count, height: count, preview: flag }, { some: ['bytes'] }),
+  object({ ...content, name: text, preview: flag, thumbnail, stripMetadata: flag }, { some: ['bytes'] }),
 );
 
 /** @param {Record<string, any>} message */
@@ -23,10 +40,10 @@ function withFiles({ files: given, ...message }) {
   /** @type {import('./index.js').OutgoingFile[]} */
   const files = checkFiles(given, 'send: message.files');
   if (files.length === 0) return message;
-  const size = files.reduce((sum, file) => sum + file.bytes.byteLength, 0);
+  const size = files.reduce((sum, file) => sum + file.bytes.byteLength + (file.thumbnail?.bytes.byteLength ?? 0), 0);
   if (size > FILES_BYTES_MAX)
     throw invalid(`send: the files have ${size} bytes; the limit is ${FILES_BYTES_MAX}. Use upload() instead.`);
-  return { ...message, attachments: [...(message.attachments ?? []), ...files.map(toAttachment)] };
+  return { ...message, attachments: [...(message.attachments ?? []), ...files.flatMap(toAttachments)] };
 }
 
 const payload = is('an object', (value) => Boolean(value) && typeof value === 'object');
@@ -54,17 +71,29 @@ export class OfflineClient extends BaseClient {
   #pendingInList;
   /** @type {{sources: unknown[], rows: import('../index.js').Chat[]}} */
   #list = { sources: [], rows: [] };
+  #encryption;
   #onceCalls = 0; // calls of once() that wait for a message
   /** @type {Promise<import('./index.js').LogoutResult> | undefined} */
   #loggingOut;
 
   /** @param {import('./index.js').Options} options @param {import('../internal.js').Platform} platform */
-  constructor({ prefetchChats, pendingInList, ...options }, platform) {
-    checkOptions({ prefetchChats, pendingInList }, object({ prefetchChats: count, pendingInList: flag }));
+  constructor({ prefetchChats, pendingInList, fileCacheBytes = FILE_CACHE_BYTES, ...options }, platform) {
+    checkOptions(
+      { prefetchChats, pendingInList, fileCacheBytes },
+      object({ prefetchChats: count, pendingInList: flag, fileCacheBytes: count }),
+    );
     const logouts = new Logouts(() => platform.rows(storageNameOf(this), options), platform.open);
     const isMessageAwaited = () => this.#onceCalls > 0;
-    const added = { logouts, isMessageAwaited, put: platform.put, prefetchChats: prefetchChats ?? PREFETCH_CHATS };
+    const added = {
+      logouts,
+      isMessageAwaited,
+      put: platform.put,
+      fetch: platform.fetch,
+      fileCacheBytes,
+      prefetchChats: prefetchChats ?? PREFETCH_CHATS,
+    };
     super(options, { ...platform, createEngine: (given) => createEngine({ ...given, ...added, pendingInList }) });
+    this.#encryption = /** @type {import('../encryption/internal.js').Provider | undefined} */ (options.encryption);
     this.#logouts = logouts;
     this.#newId = platform.newId;
     this.#pendingInList = pendingInList;
@@ -160,6 +189,37 @@ export class OfflineClient extends BaseClient {
   pendingFileUrl(id) {
     return BaseClient.callEngine(this, 'pendingFileUrl', id);
   }
+
+  /** @param {string} chat @param {number} seq @param {string} ref @returns {Promise<Blob>} */
+  async file(chat, seq, ref) {
+    try {
+      return await this.#toBlob(await BaseClient.callEngine(this, 'file', chat, seq, ref));
+    } catch (error) {
+      // A leader tab of release 1.1.0 lacks the method.
+      if (/** @type {Error} */ (error).name === 'TypeError') return super.file(chat, seq, ref);
+      throw error;
+    }
+  }
+  /** @param {string} chat @param {number} seq @param {string} ref */
+  async fileDataUrl(chat, seq, ref) {
+    let file = await BaseClient.callEngine(this, 'file', chat, seq, ref);
+    if (file.attachment.key) {
+      const plain = await this.#toBlob(file);
+      file = { type: plain.type, bytes: new Uint8Array(await plain.arrayBuffer()) };
+    }
+    return `data:${file.type};base64,${toChunks(file.bytes).join('')}`;
+  }
+  /** @param {{bytes: Uint8Array<ArrayBuffer>, type: string, attachment: import('../index.js').Attachment}} file */
+  async #toBlob({ bytes, type, attachment }) {
+    const blob = new Blob([bytes], { type });
+    if (!attachment.key) return blob;
+    if (!this.#encryption) throw noOption();
+    return (await this.#encryption.files()).decryptFile(blob, attachment);
+  }
+  /** @returns {Promise<void>} */
+  clearFileCache() {
+    return BaseClient.callEngine(this, 'clearFileCache');
+  }
 }
 
 checkArguments(
@@ -173,3 +233,4 @@ checkArguments(
   'reject',
 );
 checkArguments(OfflineClient, { retry: { id }, editPending: { id, body: text }, pendingFileUrl: { id } }, 'reject');
+checkArguments(OfflineClient, { file: ASYNCHRONOUS.file, fileDataUrl: ASYNCHRONOUS.file }, 'reject');

@@ -3,14 +3,16 @@
 // In the outbox, such a file is an attachment without a `ref`. If the plain client opens the storage, the server
 // therefore rejects the message instead of storing it without the file.
 import { ParleyError } from '../errors.js';
+import { stripMetadata } from '../metadata/index.js';
 
 /**
+ * @typedef {import('../internal.js').Copy} Copy
  * @typedef {import('../internal.js').LocalFile} LocalFile
  * @typedef {import('../internal.js').Put} Put
  */
 
 // Both are multiples of 3, so that their base64 can be concatenated.
-const CHUNK_BYTES = 3 * 65536;
+export const CHUNK_BYTES = 3 * 65536;
 const ARGUMENTS_MAX = 3 * 1024;
 
 /** @param {Uint8Array} bytes @param {number} size */
@@ -18,20 +20,48 @@ const split = (bytes, size) =>
   Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) => bytes.subarray(i * size, (i + 1) * size));
 
 /** @param {Uint8Array} bytes */
-const toBase64 = (bytes) =>
+export const toBase64 = (bytes) =>
   split(bytes, ARGUMENTS_MAX)
     .map((part) => btoa(Reflect.apply(String.fromCharCode, null, part)))
     .join('');
 
-/** @param {LocalFile} file */
-const keysOf = ({ local }) => Array.from({ length: local.chunks }, (_, i) => `f/${local.id}/${i}`);
+/** @param {Uint8Array} bytes */
+export const toChunks = (bytes) => split(bytes, CHUNK_BYTES).map(toBase64);
 
-/** Returns a file in a form that can pass to the engine, even in another tab. @param {import('./index.js').OutgoingFile} file */
-export function toAttachment({ bytes, contentType, ...rest }) {
-  const view =
+/** @param {string[]} chunks */
+export function fromChunks(chunks) {
+  const texts = chunks.map((chunk) => atob(chunk));
+  const bytes = new Uint8Array(texts.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const text of texts) for (let i = 0; i < text.length; i++) bytes[at++] = text.charCodeAt(i);
+  return bytes;
+}
+
+/** @param {Copy} copy */
+export const keysOf = ({ id, chunks }, table = 'f') => Array.from({ length: chunks }, (_, i) => `${table}/${id}/${i}`);
+
+/** @param {LocalFile} file @returns {Copy[]} */
+export const copiesOf = ({ local }) => (local.sealed ? [local, local.sealed] : [local]);
+
+/**
+ * Returns a file and its thumbnail in a form that can pass to the engine, even in another tab.
+ * @param {import('./index.js').OutgoingFile} file
+ * @returns {Record<string, any>[]}
+ */
+export function toAttachments({ bytes, contentType, thumbnail, stripMetadata: strips, ...rest }) {
+  const given =
     'buffer' in bytes ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength) : new Uint8Array(bytes);
-  const base64 = split(view, CHUNK_BYTES).map(toBase64);
-  return { ...rest, contentType: contentType || 'application/octet-stream', size: view.length, base64 };
+  const view = strips ? stripMetadata(given) : given;
+  const file = {
+    ...rest,
+    contentType: contentType || 'application/octet-stream',
+    size: view.length,
+    base64: toChunks(view),
+  };
+  return [
+    file,
+    ...(thumbnail ? toAttachments({ ...thumbnail, name: rest.name, stripMetadata: strips, preview: true }) : []),
+  ];
 }
 
 /**
@@ -44,7 +74,7 @@ export function extractCopies(fields, newId) {
   const attachments = fields.attachments?.map((/** @type {Record<string, any>} */ { base64, ...attachment }) => {
     if (attachment.ref || !base64) return attachment;
     const file = { ...attachment, local: { id: newId(), chunks: base64.length } };
-    for (const [i, key] of keysOf(file).entries()) rows.push([key, base64[i]]);
+    for (const [i, key] of keysOf(file.local).entries()) rows.push([key, base64[i]]);
     return file;
   });
   return { fields: attachments ? { ...fields, attachments } : fields, rows };
@@ -54,34 +84,20 @@ export function extractCopies(fields, newId) {
 export const filesOf = ({ fields }) =>
   fields.attachments?.filter((/** @type {LocalFile} */ file) => file.local?.chunks >= 0) ?? [];
 
-/** @param {import('../index.js').Pending} item @returns {Put[]} */
-export const deleteCopies = (item) =>
-  filesOf(item)
-    .flatMap(keysOf)
-    .map((key) => [key, undefined]);
-
 /** @param {import('../internal.js').Rows} rows @param {import('../index.js').Pending[]} items @returns {Promise<Put[]>} */
 export async function readCopies(rows, items) {
-  const keys = items.flatMap(filesOf).flatMap(keysOf);
+  const keys = items
+    .flatMap(filesOf)
+    .flatMap(copiesOf)
+    .flatMap((copy) => keysOf(copy));
   return (await rows.get(keys)).map((chunk, i) => [keys[i], chunk]);
 }
 
-/** @param {import('../internal.js').Rows} rows @param {LocalFile} file @returns {Promise<string[]>} */
-export async function readChunks(rows, file) {
-  const chunks = await rows.get(keysOf(file));
+/** @param {import('../internal.js').Rows} rows @param {LocalFile} file @param {Copy} copy @returns {Promise<string[]>} */
+export async function readChunks(rows, file, copy = file.local) {
+  const chunks = await rows.get(keysOf(copy));
   if (!chunks.includes(undefined)) return chunks;
   throw new ParleyError({ name: 'storage', message: `the storage no longer has the file "${file.name ?? ''}"` });
-}
-
-/** @param {import('../internal.js').Rows} rows @param {LocalFile} file */
-export async function readBytes(rows, file) {
-  const bytes = new Uint8Array(file.size ?? 0);
-  let at = 0;
-  for (const chunk of await readChunks(rows, file)) {
-    const text = atob(chunk);
-    for (let i = 0; i < text.length; i++) bytes[at++] = text.charCodeAt(i);
-  }
-  return bytes;
 }
 
 /** Returns an item whose files are uploaded as the server must see it. @param {import('../internal.js').OutboxItem} item */

@@ -4,6 +4,8 @@ import { ParleyError, report } from '../errors.js';
 import { Background } from './background.js';
 import { Changes } from './changes.js';
 import { Damaged } from './damage.js';
+import { Downloads } from './downloads.js';
+import { FileCache, watchWrites } from './file_cache.js';
 import { Gate } from './gate.js';
 import { Liveness } from './liveness.js';
 import { Methods } from './methods.js';
@@ -58,6 +60,7 @@ export function createEngine(options) {
     ...options,
     token,
     emit,
+    rows: watchWrites(options.rows, (batch) => engine.context.files?.written(batch)),
     broken: (error) => options.broken(error instanceof Damaged ? REOPEN : error),
     confirmedMs: CONFIRMED_MS,
     cancelsDelayed: true,
@@ -66,6 +69,8 @@ export function createEngine(options) {
     parts: (context, engine) => ({
       gate: new Gate(context, options),
       uploads: new Uploads(context, options),
+      files: new FileCache(context, options.fileCacheBytes),
+      downloads: new Downloads(context, options),
       changes: new Changes(context),
       overlay: new Overlay(context),
       pages: new Pages(context),

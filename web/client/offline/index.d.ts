@@ -9,6 +9,8 @@ import type { Summary } from '../protocol.js';
 export interface Options extends PlainOptions {
   /** How many chats at the top of the list get their newest 50 messages without being opened. Default: 20. */
   prefetchChats?: number;
+  /** The size of the cache for downloaded and sent files. A file may take half of it. Default: 64 MiB. 0 disables it. */
+  fileCacheBytes?: number;
   /**
    * Shows unsent messages in `chats`: as `Chat.pendingMessage` and `Chat.failed`, in the order, and as a row with an empty `id`
    * for a direct chat that does not exist yet. Default: false.
@@ -31,6 +33,10 @@ export interface PushContent<M = Metadata> {
 
 export interface OutgoingFile extends Omit<Attachment, 'ref' | 'key' | 'size'> {
   bytes: Uint8Array | ArrayBuffer;
+  /** A small version of a photo or video. It becomes the next attachment, with `preview` set. */
+  thumbnail?: Pick<OutgoingFile, 'bytes' | 'contentType' | 'width' | 'height'>;
+  /** Removes the location and similar metadata, as `@parley/client/metadata` does. */
+  stripMetadata?: boolean;
 }
 
 /**
@@ -86,4 +92,13 @@ export declare class Client<M extends Metadata = Metadata> extends PlainClient<M
   editPending(id: string, body: string): Promise<boolean>;
   /** Returns one of `Pending.files` as a `data:` URL, for a preview. */
   pendingFileUrl(id: string): Promise<string>;
+  /**
+   * Returns an attachment from the cache, or downloads it. Unless the client is connected or connects within 5 s, an
+   * uncached file fails with `offline`. The next call continues an interrupted download.
+   */
+  file(chat: string, seq: number, ref: string): Promise<Blob>;
+  /** Like `file`, but returns a `data:` URL. In React Native, only this method uses the cache. */
+  fileDataUrl(chat: string, seq: number, ref: string): Promise<string>;
+  /** Deletes the cached files. Those of pending messages stay. */
+  clearFileCache(): Promise<void>;
 }

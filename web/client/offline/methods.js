@@ -76,6 +76,16 @@ export class Methods {
     return `data:${file.contentType};base64,${(await readChunks(this.#context.rows, file)).join('')}`;
   }
 
+  /** @param {string} chat @param {number} seq @param {string} ref */
+  async file(chat, seq, ref) {
+    const attachment = (await this.#engine.find(chat, seq))?.attachments?.find((one) => one.ref === ref);
+    return { attachment, ...(await this.#context.downloads.get({ chat, seq }, ref, attachment)) };
+  }
+
+  clearFileCache() {
+    return this.#context.files.clear();
+  }
+
   /** @param {string} id */
   async retry(id) {
     const { mutations, changes, persist } = this.#context;

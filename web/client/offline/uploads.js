@@ -1,9 +1,9 @@
-// Uploads the files of outbox items, and stores each `ref` before the message is sent.
+// Uploads the files of outbox items, and stores each `ref` before its first byte is sent.
 import { httpUrlOf } from '../address.js';
 import { isOffline, ParleyError } from '../errors.js';
-import { RETRYABLE, sleep, tryPut } from '../files.js';
 import { rowOf } from '../mutations.js';
-import { deleteCopies, extractCopies, filesOf, readBytes, readCopies } from './copies.js';
+import { DENIED, isTemporary, PART_STORED, sendRest, sleep, STORED } from '../transfer.js';
+import { copiesOf, extractCopies, filesOf, fromChunks, keysOf, readChunks, readCopies, toChunks } from './copies.js';
 
 /**
  * @typedef {import('../internal.js').LocalFile} LocalFile
@@ -11,19 +11,25 @@ import { deleteCopies, extractCopies, filesOf, readBytes, readCopies } from './c
  * @typedef {object} Upload The state of an item's next file.
  * @property {number} failures
  * @property {number} sentBytes
+ * @property {number} storedBytes As the file storage last reported them.
  * @property {AbortController} [running]
  * @property {AbortController} [pause]
  * @property {string} [file] The ID of the copy.
- * @property {import('../protocol.js').Link} [link] Retries use the same link, because each one counts against a quota.
- * @property {{bytes: Blob | Uint8Array, key: string}} [sealed] The link may already have stored this ciphertext.
+ * @property {Uint8Array} [bytes]
+ * @property {import('../protocol.js').Link} [link] That of a single PUT is reused, because each counts against a quota.
+ * @property {boolean} [isPlaintext]
+ * @property {boolean} [hasUnconfirmedPart] Until a link shows progress, another stored part counts as a failure.
  * @property {unknown} [error]
  */
 
 const RUNNING_MAX = 3;
 const PAUSE_MS = 1000; // doubles with each failure
-const FAILURES_MAX = 8; // on one connection, so that a broken file storage does not block the chat
+const FAILURES_MAX = 8; // without progress on one connection, so that a broken file storage does not block the chat
 const LINK_MS = 60000;
 const REF_MS = 23 * 3600000; // the server accepts a ref for 24 hours
+
+/** Returns the current state of a file's copy. @param {OutboxItem} item @param {LocalFile} file */
+const localOf = (item, { local }) => filesOf(item).find((file) => file.local.id === local.id)?.local ?? local;
 
 export class Uploads {
   #context;
@@ -47,9 +53,18 @@ export class Uploads {
     return rows;
   }
 
-  /** Returns the rows to write when an item leaves the outbox. @param {OutboxItem} item */
+  /**
+   * Returns the rows to write when an item leaves the outbox. The files of a sent message move to the cache.
+   * @param {OutboxItem} item @returns {import('../internal.js').Put[]}
+   */
   ended(item) {
-    return deleteCopies(item);
+    return filesOf(item).flatMap((file) => {
+      const uploaded = copiesOf(file).find((copy) => ('key' in copy ? copy.key : undefined) === file.key);
+      if (item.sent && uploaded) this.#context.files.adopt(file, uploaded, item.sent);
+      return copiesOf(file)
+        .flatMap((copy) => keysOf(copy))
+        .map((key) => /** @type {[string, undefined]} */ ([key, undefined]));
+    });
   }
 
   /** Returns the rows of all files, as far as a failed storage still has them. */
@@ -59,7 +74,7 @@ export class Uploads {
 
   /** Returns true if all files are uploaded. Otherwise makes an attempt when possible. @param {OutboxItem} item */
   advance(item) {
-    const upload = this.#uploads.get(item) ?? { failures: 0, sentBytes: 0 };
+    const upload = this.#uploads.get(item) ?? { failures: 0, sentBytes: 0, storedBytes: 0 };
     if (upload.error) throw upload.error;
     if (upload.running || upload.pause) return false;
     const isEncrypted = this.#context.cache.isEncrypted(item.fields);
@@ -75,7 +90,7 @@ export class Uploads {
   update() {
     const { mutations, cache } = this.#context;
     for (const [item, upload] of this.#uploads) {
-      const leaks = upload.link && !upload.sealed && cache.isEncrypted(item.fields);
+      const leaks = upload.isPlaintext && cache.isEncrypted(item.fields);
       if (mutations.outbox.isBusy(item) && !leaks) continue;
       this.#uploads.delete(item);
       (upload.running ?? upload.pause)?.abort();
@@ -124,37 +139,45 @@ export class Uploads {
     return { ...item, files, fields: { ...item.fields, attachments: item.fields.attachments.slice(0, -files.length) } };
   }
 
-  /** @param {OutboxItem} item @param {LocalFile} file @param {Partial<LocalFile>} change */
-  #change(item, file, change) {
-    const changed = (/** @type {LocalFile} */ one) => (one === file ? { ...file, ...change } : one);
+  /**
+   * @param {OutboxItem} item @param {LocalFile} file @param {Partial<LocalFile>} change
+   * @param {Partial<LocalFile['local']>} [local] @param {import('../internal.js').Put[]} [rows]
+   */
+  #change(item, file, change, local = {}, rows = []) {
+    const changed = (/** @type {LocalFile} */ one) =>
+      one.local?.id === file.local.id ? { ...one, ...change, local: { ...one.local, ...local } } : one;
     item.fields = { ...item.fields, attachments: item.fields.attachments.map(changed) };
     item.tried = false;
-    return this.#context.persist({ put: [rowOf(item, item)] });
+    return this.#context.persist({ put: [...rows, rowOf(item, item)] });
   }
 
   /** @param {OutboxItem} item @param {LocalFile} file @param {Upload} upload */
   async #run(item, file, upload) {
-    const { mutations, expiry } = this.#context;
+    const { mutations } = this.#context;
     upload.file = file.local.id;
     upload.running = new AbortController();
     this.#uploads.set(item, upload);
     const { signal } = upload.running;
-    const ref = await this.#attempt(item, file, upload, signal).catch((error) => {
+    const isOver = () => signal.aborted || !mutations.outbox.isBusy(item);
+    const answer = await this.#attempt(item, file, upload, { signal, isOver }).catch((error) => {
       // A delay that outlasts the request means that a quota is exhausted. The user decides when to try again.
       if (!isOffline(error) || error.afterMs > LINK_MS) upload.error = { ...error, message: error.message };
     });
-    if (signal.aborted || !mutations.outbox.isBusy(item)) return mutations.resume();
-    if (ref) {
-      await this.#change(item, file, {
-        ref,
-        key: upload.sealed?.key,
-        local: { ...file.local, uploadedMs: expiry.now },
-      });
+    if (isOver()) return mutations.resume();
+    if (answer === STORED) {
+      const { begun, sealed } = localOf(item, file);
+      await this.#change(item, file, { ref: begun, key: sealed?.key }, { begun: undefined });
       this.#uploads.delete(item);
-    }
-    upload.sentBytes = 0;
+    } else if (answer && !isTemporary(answer)) {
+      await this.#change(item, file, {}, { begun: undefined });
+      upload.error = new ParleyError({
+        name: 'transfer',
+        message: `the file storage responded with HTTP ${answer.status}`,
+      });
+    } else if (answer === PART_STORED && !upload.hasUnconfirmedPart) upload.hasUnconfirmedPart = true;
+    else if (!upload.error) this.#failed(upload);
+    if (upload.link) upload.sentBytes = 0;
     upload.running = undefined;
-    if (!ref && !upload.error) this.#failed(upload);
     mutations.notify();
     mutations.resume();
   }
@@ -172,35 +195,63 @@ export class Uploads {
     this.#context.mutations.resume();
   }
 
+  /** Stores the ciphertext of a file for an encrypted chat. @param {OutboxItem} item @param {LocalFile} file @param {() => boolean} isOver */
+  async #seal(item, file, isOver) {
+    const { rows, cipher, newId } = this.#context;
+    const { encryption } = this.#options;
+    const { chat, to } = item.fields;
+    if (!encryption || file.local.sealed || !(await cipher.call('destination', [{ chat, to }]))) return false;
+    const { bytes, key = '' } = await (await encryption.files()).encryptFile(fromChunks(await readChunks(rows, file)));
+    if (isOver()) return false;
+    const chunks = toChunks(bytes);
+    const sealed = { id: newId(), chunks: chunks.length, key };
+    await this.#change(
+      item,
+      file,
+      {},
+      { sealed, begun: undefined },
+      keysOf(sealed).map((row, i) => [row, chunks[i]]),
+    );
+    return true;
+  }
+
   /**
-   * Returns the file's ref, or nothing after a temporary failure.
-   * @param {OutboxItem} item @param {LocalFile} file @param {Upload} upload @param {AbortSignal} signal
+   * Returns the result of sendRest(), or nothing if the attempt must be repeated.
+   * @param {OutboxItem} item @param {LocalFile} file @param {Upload} upload
+   * @param {{signal: AbortSignal, isOver: () => boolean}} run
    */
-  async #attempt({ fields: { chat, to } }, file, upload, signal) {
-    const { rows, cipher, ask, expiry, gate, mutations } = this.#context;
-    const { encryption, put, url } = this.#options;
-    const plain = await readBytes(rows, file);
-    if (encryption && !upload.sealed && (await cipher.call('destination', [{ chat, to }])))
-      Object.assign(upload, { link: undefined, sealed: await (await encryption.files()).encryptFile(plain) });
-    const bytes = upload.sealed?.bytes ?? plain;
-    const contentType = (!upload.sealed && file.contentType) || 'application/octet-stream';
-    const size = 'size' in bytes ? bytes.size : bytes.length;
+  async #attempt(item, file, upload, { signal, isOver }) {
+    const { rows, ask, expiry, gate, mutations } = this.#context;
+    const { chat, to } = item.fields;
+    if (await this.#seal(item, file, isOver)) upload.link = upload.bytes = undefined;
+    const { begun, sealed } = localOf(item, file);
+    upload.bytes ??= fromChunks(await readChunks(rows, file, sealed));
+    if (isOver()) return;
+    const type = (!sealed && file.contentType) || 'application/octet-stream';
+    const size = upload.bytes.length;
     /** @type {import('../protocol.js').Link} */
     const link =
       upload.link && upload.link.untilMs > expiry.now
         ? upload.link
-        : await ask('upload', { chat, to, contentType, size }, LINK_MS);
-    upload.link = link;
+        : await ask('upload', { chat, to, contentType: type, size, resumable: true, ref: begun }, LINK_MS);
+    upload.link = link.resumable || link.partSize ? undefined : link;
+    upload.isPlaintext = !sealed;
+    const isNew = link.ref !== begun;
+    if (isNew && !isOver()) await this.#change(item, file, {}, { begun: link.ref, uploadedMs: expiry.now });
     this.update();
-    if (signal.aborted || !gate.isOpen({ chat, to })) return;
-    const headers = { 'Content-Type': contentType, ...(link.writeOnce && { 'If-None-Match': '*' }) };
-    const response = await tryPut(put, httpUrlOf(url, link.url), bytes, headers, signal, (sent) => {
+    if (isOver() || !gate.isOpen({ chat, to })) return;
+    const onSent = (/** @type {number} */ sent) => {
       upload.sentBytes = sent;
       mutations.notify();
-    });
-    const status = response?.status;
-    if (!status || status >= 500 || RETRYABLE.has(status) || (status === 403 && link.untilMs <= expiry.now)) return;
-    if (status < 300 || (status === 412 && link.writeOnce)) return link.ref;
-    throw new ParleyError({ name: 'transfer', message: `the file storage responded with HTTP ${status}` });
+    };
+    const onStored = (/** @type {number} */ offset) => {
+      if (offset > upload.storedBytes) Object.assign(upload, { failures: 0, hasUnconfirmedPart: false });
+      upload.storedBytes = offset;
+      onSent(offset);
+    };
+    const { put } = this.#options;
+    const url = httpUrlOf(this.#options.url, link.url ?? '');
+    const answer = await sendRest(upload.bytes, { put, url, link, type, size, isNew, signal, onSent, onStored });
+    return answer?.status === DENIED && link.untilMs <= expiry.now ? undefined : answer;
   }
 }

@@ -3,6 +3,7 @@ import { Client as PlainClient } from '../index.js';
 import { OfflineClient } from '../offline/client.js';
 import { retryIfDamaged } from '../offline/damage.js';
 import { OwnRows } from '../storage/own.js';
+import { fetchInPieces } from './pieces.js';
 
 export { SessionEnded } from '../offline/engine.js';
 export { sqliteStorage } from './sqlite.js';
@@ -24,7 +25,7 @@ export class Client extends OfflineClient {
     if (!options.storage) throw new TypeError('storage: is required; pass the result of sqliteStorage()');
     const { newId, open, put } = /** @type {any} */ (PlainClient).platform;
     // Unlike a browser, do not fall back to memory if the storage is locked, because messages would be lost.
-    super(options, { newId, open, put, rows: () => OwnRows.open(options.storage, options.user) });
+    super(options, { newId, open, put, fetch: fetchInPieces, rows: () => OwnRows.open(options.storage, options.user) });
     this.#appState = appState;
     this.#netInfo = netInfo;
   }
@@ -45,6 +46,11 @@ export class Client extends OfflineClient {
 
   erase() {
     return retryIfDamaged(() => super.erase());
+  }
+
+  /** React Native cannot create a Blob from bytes. @param {string} chat @param {number} seq @param {string} ref */
+  file(chat, seq, ref) {
+    return PlainClient.prototype.file.call(this, chat, seq, ref);
   }
 
   #follow() {

@@ -1,4 +1,4 @@
-// Uploads a file with PUT in Node. The file is streamed in chunks, with backpressure.
+// Uploads a file in Node. The file is streamed in chunks, with backpressure.
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 import { pipeline } from 'node:stream/promises';
@@ -15,7 +15,7 @@ async function* pieces(file, size) {
 }
 
 /** @type {import('../files.js').Put} */
-export const put = (url, file, { headers: given, signal, onSent }) =>
+export const put = (url, file, { method = 'PUT', headers: given, signal, onSent }) =>
   new Promise((done, fail) => {
     const size = file instanceof Uint8Array ? file.byteLength : file.size;
     const headers = { ...given, 'Content-Length': size };
@@ -23,20 +23,17 @@ export const put = (url, file, { headers: given, signal, onSent }) =>
     // ignored.
     let isAnswered = false;
     const lose = (/** @type {unknown} */ error) => isAnswered || fail(error);
-    const request = (url.startsWith('https:') ? secure : plain)(
-      url,
-      { method: 'PUT', headers, signal },
-      async (response) => {
-        isAnswered = true;
-        let text = '';
-        try {
-          for await (const part of response.setEncoding('utf8')) text += part;
-          done({ status: response.statusCode ?? 0, text });
-        } catch (error) {
-          fail(error);
-        }
-      },
-    );
+    const request = (url.startsWith('https:') ? secure : plain)(url, { method, headers, signal }, async (response) => {
+      isAnswered = true;
+      let text = '';
+      try {
+        for await (const part of response.setEncoding('utf8')) text += part;
+        const offset = response.headers['upload-offset'];
+        done({ status: response.statusCode ?? 0, text, offset: offset ? Number(offset) : undefined });
+      } catch (error) {
+        fail(error);
+      }
+    });
     request.on('error', lose);
     let sent = 0;
     const counted = async function* () {

@@ -1,23 +1,25 @@
-// Uploads a file with PUT in browsers. It uses XMLHttpRequest, which reports upload progress (fetch does not) and
+// Uploads a file in browsers. It uses XMLHttpRequest, which reports upload progress (fetch does not) and
 // streams the file from disk.
 
 /** @type {import('../files.js').Put} */
-export const put = (url, file, { headers, signal, onSent }) =>
+export const put = (url, file, { method = 'PUT', headers, signal, onSent }) =>
   new Promise((done, fail) => {
     const request = new XMLHttpRequest();
     const stop = () => request.abort();
     const over = () => signal.removeEventListener('abort', stop);
-    request.open('PUT', url);
+    request.open(method, url);
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded }) => onSent(loaded);
     request.onload = () => {
       over();
-      done({ status: request.status, text: request.responseText });
+      // Browsers log an error for a header that CORS does not expose, as that of a bucket.
+      const offset = method === 'PUT' ? null : request.getResponseHeader('Upload-Offset');
+      done({ status: request.status, text: request.responseText, offset: offset ? Number(offset) : undefined });
     };
     request.onerror = request.onabort = () => {
       over();
       fail(new TypeError('the upload connection failed'));
     };
     signal.addEventListener('abort', stop);
-    request.send(/** @type {XMLHttpRequestBodyInit} */ (file));
+    request.send(method === 'HEAD' ? null : /** @type {XMLHttpRequestBodyInit} */ (file));
   });

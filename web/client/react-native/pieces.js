@@ -1,0 +1,31 @@
+// React Native's fetch returns a body only when it is complete, so an interrupted download would leave nothing to
+// continue from. This one streams the body by requesting one range at a time.
+
+const PIECE_BYTES = 256 * 1024;
+
+/** Implements as much of fetch as receiveRest() uses. @type {any} */
+export async function fetchInPieces(/** @type {string} */ url, /** @type {any} */ { signal, headers }) {
+  let at = Number(/\d+/.exec(headers.Range ?? '0')?.[0]);
+  const request = () => fetch(url, { signal, headers: { Range: `bytes=${at}-${at + PIECE_BYTES - 1}` } });
+  const first = await request();
+  /** @type {Response | undefined} */
+  let unread = first;
+  let isLast = false;
+  async function read() {
+    if (isLast) return {};
+    const response = unread ?? (await request());
+    unread = undefined;
+    if (response.status === 416) return {};
+    if (response !== first && response.status !== 206) throw new Error(`the status is ${response.status}`);
+    const value = new Uint8Array(await response.arrayBuffer());
+    at += value.length;
+    isLast = response.status === 200 || value.length < PIECE_BYTES;
+    return { value };
+  }
+  return {
+    status: first.status,
+    headers: first.headers,
+    text: () => first.text(),
+    body: { getReader: () => ({ read }) },
+  };
+}
