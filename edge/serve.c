@@ -24,6 +24,7 @@
 #include "edge/media_check.h"
 #include "edge/media_gc.h"
 #include "edge/moderation_client.h"
+#include "edge/multipart_client.h"
 #include "edge/reload.h"
 #include "edge/session/stall.h"
 #include "edge/ws/ws.h"
@@ -47,11 +48,12 @@ typedef struct serve {
     mesh_ms stop_at;
     edge_reload *reload;
     edge_timezones zones;
-    edge_media *media;           /* NULL if file storage is disabled */
-    edge_media_conns *files;     /* NULL unless files are stored in a directory */
-    edge_media_gc *media_gc;     /* NULL if file storage is disabled */
-    edge_media_sharing *sharing; /* NULL unless files are stored in a directory */
-    edge_media_check *check;     /* NULL if files are not checked for damage */
+    edge_media *media;                /* NULL if file storage is disabled */
+    edge_media_conns *files;          /* NULL unless files are stored in a directory */
+    edge_media_gc *media_gc;          /* NULL if file storage is disabled */
+    edge_media_sharing *sharing;      /* NULL unless files are stored in a directory */
+    edge_media_check *check;          /* NULL if files are not checked for damage */
+    edge_multipart_client *multipart; /* NULL without multipart uploads */
     size_t max_sockets;
     mesh_loop *loop;
     edge_password_worker *passwords;
@@ -327,6 +329,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     next = mesh_earlier(next, edge_media_tick(s->media, now.mono));
     next = mesh_earlier(next, edge_media_gc_turn(s->media_gc, now));
     next = mesh_earlier(next, edge_media_check_turn(s->check, now.mono));
+    edge_multipart_client_turn(s->multipart);
     /* Call edge_reload_tick a second time. edge_ws_resume may have handled input whose token has an unknown key,
      * which should start a key fetch. */
     next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
@@ -396,6 +399,7 @@ static void start_files(serve *s)
     }
     edge_handle_media_open(s->core, s->media);
     s->check = edge_media_check_new(uv, s->conf, s->media, s->core);
+    s->multipart = edge_multipart_client_new(uv, s->media, s->core, s->out);
     if (s->media != NULL) {
         s->media_gc = edge_media_gc_new(uv, s->conf, s->media, s->check, s->core, s->out);
     }
@@ -520,6 +524,7 @@ static void stop(serve *s)
 {
     s->state = SERVE_STOPPED;
     if (s->core) {
+        edge_multipart_client_destroy(&s->multipart);
         edge_media_gc_destroy(&s->media_gc);
         edge_media_check_destroy(&s->check);
         edge_media_sharing_destroy(&s->sharing);

@@ -15,12 +15,19 @@
 #include "mesh/id.h"
 #include "mesh/version.h"
 
+#define SEND_MARGIN_MS (3600 * 1000) /* an upload is continued only if its ref stays valid for this long */
+
 static const char NO_FILES[] = "File storage is disabled on this server: neither media.dir nor media.s3_url is set.";
 static const char NO_CREDENTIALS[] = "The server has no valid credentials for its file storage. Try again later.";
 
 void edge_handle_media_open(edge_core *core, const edge_media *media)
 {
     core->media = media;
+}
+
+void edge_handle_media_set_multipart(edge_core *core, edge_media_multipart *queue)
+{
+    core->multipart = queue;
 }
 
 void edge_handle_media_set_clock(edge_core *core, mesh_time calendar)
@@ -34,17 +41,16 @@ static mesh_ms date(const mesh_turn *turn, const edge_core *core)
     return at->wall == 0 ? turn->now.wall : at->wall + turn->now.mono - at->mono;
 }
 
-static void put_link(const edge_ctx *ctx, mesh_buf *url, mesh_ms until, const char *ref, bool write_once)
+/* Responds with `link`, after adding the URL, which it frees. */
+static void put_link(const edge_ctx *ctx, Client__Link *link, mesh_buf *url, mesh_ms until, const char *ref)
 {
-    Client__Link link = CLIENT__LINK__INIT;
-    link.write_once = write_once;
     Client__Event event = CLIENT__EVENT__INIT;
     mesh_buf_put(url, "", 1);
-    link.url = (char *)url->data;
-    link.until_ms = (uint64_t)until;
-    link.ref = (char *)(uintptr_t)ref;
+    link->url = (char *)url->data;
+    link->until_ms = (uint64_t)until;
+    link->ref = (char *)(uintptr_t)ref;
     event.body_case = CLIENT__EVENT__BODY_LINK;
-    event.link = &link;
+    event.link = link;
     edge_ctx_reply(ctx, &event);
     mesh_buf_fini(url);
 }
@@ -79,23 +85,73 @@ static char *chat_of(const edge_ctx *ctx, const char *chat, const char *to)
 
 /* ---- upload ---- */
 
-static void put_upload(const edge_ctx *ctx, const Client__Upload *upload)
+static edge_media_file file_of(const edge_ctx *ctx, const Client__Upload *upload)
+{
+    return (edge_media_file){ .user = ctx->session->user,
+                              .chat = chat_of(ctx, upload->chat, upload->to),
+                              .type = upload->content_type,
+                              .size = upload->size };
+}
+
+/* Before the upgrade is finalized, an edge of an earlier release may receive the next request. */
+static bool is_resumable(const edge_ctx *ctx, const Client__Upload *upload)
+{
+    return upload->resumable && mesh_ring_level(ctx->core->ring) >= STORE_GROUP_LEVEL_V1_2;
+}
+
+static bool exceeds_one_part(const edge_ctx *ctx, const Client__Upload *upload)
+{
+    return ctx->core->multipart != NULL && upload->size > edge_media_part_size(ctx->core->media);
+}
+
+static bool is_multipart(const edge_ctx *ctx, const Client__Upload *upload)
+{
+    return is_resumable(ctx, upload) && exceeds_one_part(ctx, upload);
+}
+
+/* Responds with a URL for the whole file. */
+static void put_upload(const edge_ctx *ctx, const Client__Upload *upload, const char *ref)
+{
+    const edge_media *media = ctx->core->media;
+    char id[EDGE_MEDIA_ID + 1];
+    mesh_buf url = { 0 };
+    bool ours = edge_media_ref_id(ref, id);
+    assert(ours);
+    Client__Link link = CLIENT__LINK__INIT;
+    link.write_once = edge_media_is_write_once(media);
+    link.resumable = is_resumable(ctx, upload) && edge_media_get_dir(media) != NULL;
+    mesh_ms until =
+        edge_media_put_upload(media, id, url_user(ctx), upload->content_type, upload->size, ctx->turn->now.wall, &url);
+    put_link(ctx, &link, &url, until, ref);
+}
+
+/* Responds with a URL for the file `ref`, or queues the job that finds its next part. */
+static void serve_upload(const edge_ctx *ctx, const Client__Request *request, const char *ref, bool is_new)
+{
+    const Client__Upload *upload = request->upload;
+    const bool has_parts = is_multipart(ctx, upload);
+    if (has_parts && edge_media_multipart_has_room(ctx->core->multipart, ctx->session->user)) {
+        edge_media_multipart_job *job =
+            edge_media_multipart_add(ctx->core->multipart, ctx->session->user, ref, upload->size,
+                                     edge_media_part_size(ctx->core->media), is_new);
+        job->session = ctx->session->id;
+        job->client_id = ctx->id;
+        mesh_wire_pack(request, &job->request);
+    } else if (has_parts && !is_new) {
+        edge_upstream_busy(ctx);
+    } else {
+        put_upload(ctx, upload, ref);
+    }
+}
+
+static void create_upload(const edge_ctx *ctx, const Client__Request *request)
 {
     char ref[EDGE_MEDIA_REF_SIZE];
-    char name[EDGE_MEDIA_ID + 1];
-    mesh_buf url = { 0 };
-    edge_media_file file = { .user = ctx->session->user,
-                             .chat = chat_of(ctx, upload->chat, upload->to),
-                             .type = upload->content_type,
-                             .size = upload->size };
+    const edge_media_file file = file_of(ctx, request->upload);
     const uint64_t random[2] = { mesh_rand_next(&ctx->core->rand), mesh_rand_next(&ctx->core->rand) };
     edge_media_ref_create(edge_media_key(ctx->core->media), &file, random, edge_media_is_cleaned(ctx->core->media),
                           date(ctx->turn, ctx->core), ref);
-    bool ours = edge_media_ref_id(ref, name);
-    assert(ours);
-    mesh_ms until =
-        edge_media_put_upload(ctx->core->media, name, url_user(ctx), file.type, file.size, ctx->turn->now.wall, &url);
-    put_link(ctx, &url, until, ref, edge_media_is_write_once(ctx->core->media));
+    serve_upload(ctx, request, ref, true);
 }
 
 static bool on_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
@@ -103,7 +159,7 @@ static bool on_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response, mes
     if (response->body_case == MESH__MSG__BODY_FAULT) {
         return false;
     }
-    put_upload(ctx, edge_multi_step_request(ctx, saved)->upload);
+    create_upload(ctx, edge_multi_step_request(ctx, saved));
     return true;
 }
 
@@ -112,7 +168,7 @@ static void charge_upload(const edge_ctx *ctx, const Client__Request *request)
 {
     uint64_t limit = edge_daily_quota_limit(ctx->session, MESH_TENANT_UPLOADS) * 1024 * 1024;
     if (limit == 0) {
-        put_upload(ctx, request->upload);
+        create_upload(ctx, request);
         return;
     }
     if (request->upload->size > limit) { /* the file exceeds the whole daily quota, so a retry would never succeed */
@@ -129,12 +185,72 @@ static void charge_upload(const edge_ctx *ctx, const Client__Request *request)
     edge_multi_step_start(ctx, request, &msg, ctx->session->user, MESH__MSG__BODY_DONE, on_quota_charged);
 }
 
+/* Returns true if the request continues an earlier upload. A URL that can replace a stored file is never renewed. */
+static bool continues(const edge_ctx *ctx, const Client__Upload *upload)
+{
+    const edge_media *media = ctx->core->media;
+    const edge_media_file file = file_of(ctx, upload);
+    const bool is_safe = exceeds_one_part(ctx, upload)
+                             ? is_resumable(ctx, upload)
+                             : edge_media_get_dir(media) != NULL || edge_media_is_write_once(media);
+    return is_safe && edge_media_ref_verify(edge_media_key(media), &file, upload->ref,
+                                            date(ctx->turn, ctx->core) + SEND_MARGIN_MS) == NULL;
+}
+
+static void start_upload(const edge_ctx *ctx, const Client__Request *request)
+{
+    if (continues(ctx, request->upload)) {
+        serve_upload(ctx, request, request->upload->ref, false);
+    } else if (is_multipart(ctx, request->upload) &&
+               !edge_media_multipart_has_room(ctx->core->multipart, ctx->session->user)) {
+        edge_upstream_busy(ctx); /* before the quota is charged */
+    } else {
+        charge_upload(ctx, request);
+    }
+}
+
+static void put_part(const edge_ctx *ctx, const edge_media_multipart_job *job)
+{
+    Client__Link link = CLIENT__LINK__INIT;
+    mesh_buf url = { 0 };
+    mesh_ms until = ctx->turn->now.wall;
+    if (job->step == EDGE_MULTIPART_STORED) {
+        link.complete = true;
+        mesh_buf_puts(&url, "about:blank"); /* every link has a URL */
+    } else {
+        link.part_offset = job->n_parts * job->part_size;
+        link.part_size = edge_media_multipart_next_size(job);
+        until = edge_media_put_next_part(ctx->core->media, job, ctx->turn->now.wall, &url);
+    }
+    put_link(ctx, &link, &url, until, job->ref);
+}
+
+void edge_handle_media_on_multipart(edge_core *core, const edge_media_multipart_job *job, mesh_time now, mesh_out *out)
+{
+    edge_session *s = edge_session_find(core, job->session);
+    if (s == NULL || s->state == EDGE_CLOSED) {
+        return;
+    }
+    mesh_arena_reset(core->arena);
+    const edge_ctx ctx = { &(mesh_turn){ now, out, core->arena }, core, s, job->client_id };
+    const Client__Request *request = edge_multi_step_request(&ctx, mesh_buf_slice(&job->request));
+    if (job->step == EDGE_MULTIPART_LOST) {
+        charge_upload(&ctx, request);
+    } else if (job->step != EDGE_MULTIPART_FAILED) {
+        put_part(&ctx, job);
+    } else if (job->is_new) { /* the quota is already charged, and an error would make the client pay again */
+        put_upload(&ctx, request->upload, job->ref);
+    } else {
+        edge_ctx_error(&ctx, FAULT_UNAVAILABLE, "The file storage does not respond. Try again later.");
+    }
+}
+
 static bool on_membership_checked(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     if (response->body_case == MESH__MSG__BODY_FAULT) {
         return false;
     }
-    charge_upload(ctx, edge_multi_step_request(ctx, saved));
+    start_upload(ctx, edge_multi_step_request(ctx, saved));
     return true;
 }
 
@@ -177,7 +293,10 @@ void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
         return;
     }
     if (upload->to[0] != '\0') {
-        charge_upload(ctx, &request);
+        /* Requests to the bucket count towards the rate limit, as the membership check does. */
+        if (!is_multipart(ctx, upload) || edge_upstream_charge(ctx, &(Mesh__Msg)MESH__MSG__INIT)) {
+            start_upload(ctx, &request);
+        }
         return;
     }
     static char first[] = "";
@@ -227,7 +346,7 @@ static void put_download(const edge_ctx *ctx, const Client__Download *download, 
     }
     mesh_ms until = edge_media_put_download(ctx->core->media, name, url_user(ctx), file->content_type, file->name,
                                             ctx->turn->now.wall, &url);
-    put_link(ctx, &url, until, file->ref, false);
+    put_link(ctx, &(Client__Link)CLIENT__LINK__INIT, &url, until, file->ref);
 }
 
 static bool on_message_read(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)

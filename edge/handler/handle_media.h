@@ -2,7 +2,8 @@
  *
  * `upload` first checks membership with the chat's store, so that a client does not upload a large file in vain. The
  * check is skipped if the request names a recipient (`to`) instead of a chat, because their direct chat may not exist
- * yet. If `media.user_mib` sets a daily quota, the user's store then charges the file size to that quota.
+ * yet. If `media.user_mib` sets a daily quota, the user's store then charges the file size to that quota. A request
+ * that continues an earlier upload names its ref, and is not charged again.
  *
  * In `send`, each attachment has a ref (a file reference). If this server issued the ref, the attachment must match the
  * `upload` request that created it. The edge marks the file as used by the message (edge/media/media_usage.h), and
@@ -14,6 +15,7 @@
 #ifndef EDGE_HANDLE_MEDIA_H
 #define EDGE_HANDLE_MEDIA_H
 
+#include "edge/media/media_multipart.h"
 #include "edge/media/media_owner.h"
 #include "edge/session/ctx.h"
 #include "edge/upstream/attachments.h"
@@ -33,6 +35,11 @@ bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core,
 /* ---- for the I/O layer ---- */
 /* Sets the file storage, which must outlive the core. NULL, the default, disables attachments. */
 void edge_handle_media_open(edge_core *core, const edge_media *media);
+
+/* Sets the queue for the jobs of multipart uploads. NULL, the default, disables them. */
+void edge_handle_media_set_multipart(edge_core *core, edge_media_multipart *queue);
+/* Continues the `upload` request of a job that has its result. This can add another job. */
+void edge_handle_media_on_multipart(edge_core *core, const edge_media_multipart_job *job, mesh_time now, mesh_out *out);
 
 /* Sets the clock for file timestamps, which replaces the edge's own clock (edge/media/media_clock.h). */
 void edge_handle_media_set_clock(edge_core *core, mesh_time calendar);

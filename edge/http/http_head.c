@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "edge/http/http_head_priv.h"
+#include "edge/media/media_signed_url.h"
 #include "mesh/num.h"
 
 bool edge_http_head_is(mesh_slice s, const char *text)
@@ -116,6 +117,7 @@ typedef struct reading { /* parser state for the llhttp callbacks */
     mesh_slice host; /* the Host header; a host in the request target overrides it */
     mesh_slice upgrade;
     bool connection;
+    bool as_patch;   /* X-HTTP-Method-Override: PATCH, from a tus client that cannot send that method */
     mesh_slice name; /* name and value of the current header line */
     mesh_slice value;
     unsigned lines;
@@ -150,6 +152,22 @@ static void take_forwarded_for(edge_http_head *head, mesh_slice value)
     head->forwarded_for[head->n_forwarded_for++] = value;
 }
 
+static mesh_err take_file_header(reading *r, mesh_slice name, mesh_slice value)
+{
+    if (edge_http_head_is(name, "range")) {
+        return set_once(&r->head.range, value);
+    } else if (edge_http_head_is(name, "if-range")) {
+        return set_once(&r->head.if_range, value);
+    } else if (edge_http_head_is(name, "tus-resumable")) {
+        return set_once(&r->head.tus_version, value);
+    } else if (edge_http_head_is(name, "upload-offset")) {
+        return set_once(&r->head.upload_offset, value);
+    } else if (edge_http_head_is(name, "x-http-method-override")) {
+        r->as_patch = edge_http_head_is(value, "PATCH");
+    }
+    return MESH_OK;
+}
+
 static mesh_err take_header(reading *r)
 {
     edge_http_head *head = &r->head;
@@ -169,10 +187,6 @@ static mesh_err take_header(reading *r)
         take_codings(r, value);
     } else if (edge_http_head_is(name, "last-event-id")) {
         head->last_event = value;
-    } else if (edge_http_head_is(name, "range")) {
-        return set_once(&head->range, value);
-    } else if (edge_http_head_is(name, "if-range")) {
-        return set_once(&head->if_range, value);
     } else if (edge_http_head_is(name, "expect")) {
         head->awaits_continue = edge_http_head_is(value, "100-continue");
     } else if (edge_http_head_is(name, "access-control-request-method")) {
@@ -196,6 +210,8 @@ static mesh_err take_header(reading *r)
         take_forwarded_for(head, value);
     } else if (edge_http_head_is(name, "forwarded")) {
         head->forwarded = true;
+    } else {
+        return take_file_header(r, name, value);
     }
     return MESH_OK;
 }
@@ -256,6 +272,8 @@ static edge_method method_of(const llhttp_t *parser)
         return EDGE_POST;
     case HTTP_PUT:
         return EDGE_PUT;
+    case HTTP_PATCH:
+        return EDGE_PATCH;
     default:
         return EDGE_OTHER_METHOD;
     }
@@ -271,6 +289,9 @@ static int on_end(llhttp_t *parser)
      * lists more than one coding, flag the request so that it is rejected later. */
     r->head.unknown_coding = r->codings > 1;
     r->head.method = method_of(parser);
+    if (r->as_patch && r->head.method == EDGE_POST && edge_http_head_starts(r->head.path, EDGE_MEDIA_PATH)) {
+        r->head.method = EDGE_PATCH;
+    }
     r->head.http10 = parser->http_minor == 0;
     r->head.length = parser->content_length;
     r->head.body = (parser->flags & F_TRANSFER_ENCODING) != 0 || parser->content_length > 0;

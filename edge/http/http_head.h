@@ -18,7 +18,15 @@
 #define EDGE_HTTP_HEAD_FORWARDED 4
 #define EDGE_HTTP_HEAD_TOKEN_MAX EDGE_CALL_TOKEN_MAX
 
-typedef enum edge_method { EDGE_GET, EDGE_HEAD, EDGE_OPTIONS, EDGE_POST, EDGE_PUT, EDGE_OTHER_METHOD } edge_method;
+typedef enum edge_method {
+    EDGE_GET,
+    EDGE_HEAD,
+    EDGE_OPTIONS,
+    EDGE_POST,
+    EDGE_PUT,
+    EDGE_PATCH,
+    EDGE_OTHER_METHOD
+} edge_method;
 
 typedef struct edge_http_head { /* slices point into the parsed bytes; an absent one has NULL data */
     edge_method method;
@@ -35,6 +43,8 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     mesh_slice last_event;   /* Last-Event-ID */
     mesh_slice range;        /* the Range header; it and If-Range apply to file downloads */
     mesh_slice if_range;
+    mesh_slice tus_version; /* Tus-Resumable; it and Upload-Offset apply to resumable uploads */
+    mesh_slice upload_offset;
     bool upgrade; /* Upgrade: websocket and Connection: upgrade */
     bool version13;
     /* True if the client offered at least one of parley's WebSocket subprotocols. `kind` is the codec of the first such

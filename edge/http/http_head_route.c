@@ -122,9 +122,10 @@ static unsigned route_api_request(edge_http_head *head)
         return refuse(head, 405, poll ? "only POST is allowed" : "only GET is allowed");
     }
     bool file = edge_http_head_starts(head->path, EDGE_MEDIA_PATH);
-    bool may = file ? head->method == EDGE_PUT || head->method == EDGE_HEAD : head->method == EDGE_POST;
+    bool may = file ? head->method == EDGE_PUT || head->method == EDGE_PATCH || head->method == EDGE_HEAD
+                    : head->method == EDGE_POST;
     if (!may && head->method != EDGE_GET) {
-        head->allow = file ? "GET, HEAD, PUT, OPTIONS" : "GET, POST, OPTIONS";
+        head->allow = file ? "GET, HEAD, PUT, PATCH, OPTIONS" : "GET, POST, OPTIONS";
         return refuse(head, 405,
                       file ? "use PUT with the raw bytes to upload a file, and GET to download it"
                            : "only GET and POST are allowed");
@@ -153,7 +154,7 @@ unsigned edge_http_head_route(edge_http_head *head, const char *origins)
     if (edge_http_head_api_path(head).data != NULL) {
         return route_api_request(head);
     }
-    if (head->method == EDGE_OTHER_METHOD || head->method == EDGE_POST || head->method == EDGE_PUT) {
+    if (head->method != EDGE_GET && head->method != EDGE_HEAD && head->method != EDGE_OPTIONS) {
         return 405;
     }
     if (head->method == EDGE_OPTIONS && head->preflight && is_description(head->path)) {

@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "edge/http/http_tus.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"
@@ -46,6 +47,7 @@ typedef struct transfer {
     /* ID of the pending query that asks the store whether the user named in the signed URL is banned; 0 if there is
      * none. The transfer waits for the response until `deadline`. */
     uint64_t check;
+    bool is_held; /* a HEAD that waits for a PATCH of the same upload, until `deadline` */
 } transfer;
 
 TAILQ_HEAD(transfer_list, transfer);
@@ -55,6 +57,7 @@ struct edge_media_conns {
     struct transfer_list all, ready;
     size_t count;
     size_t checking; /* transfers that wait for a ban check */
+    size_t held;     /* transfers with is_held */
     unsigned jobs;
     bool stopping;
     mesh_ms scan_at;
@@ -132,7 +135,8 @@ static void on_socket(uv_poll_t *poll, int status, int events)
     (void)events;
     transfer *t = poll->data;
     uv_poll_stop(poll);
-    status < 0 ? move(t, EDGE_MEDIA_CLOSE) : queue(t);
+    /* The bytes that arrived before a reset can still be read, and a resumable upload keeps them. */
+    status < 0 && t->m.stage != EDGE_MEDIA_RECEIVE ? move(t, EDGE_MEDIA_CLOSE) : queue(t);
 }
 
 static void await_socket(transfer *t)
@@ -152,13 +156,26 @@ static void refuse(transfer *t, uint32_t fault, unsigned status, const char *det
 {
     mesh_stats_add(t->set->stats, STAT_REFUSED, 1);
     mesh_buf_clear(&t->m.reply);
-    edge_http_media_response_put_error(fault, status, detail, t->head.origin, &t->m.reply);
+    edge_http_media_response_put_error(fault, status, detail, &t->head, t->m.file.size, &t->m.reply);
     t->m.span = (edge_media_span){ 0 };
     move(t, EDGE_MEDIA_RESPOND);
 }
 
+static void refuse_offset(transfer *t)
+{
+    refuse(t, FAULT_CONFLICT, 409, "Upload-Offset is not the number of stored bytes; get it with HEAD");
+}
+
 static void refuse_by_disk(transfer *t)
 {
+    if (t->m.is_resumable && t->m.err == MESH_AGAIN) {
+        refuse(t, FAULT_BUSY, 423, "another request is writing to this upload");
+        return;
+    }
+    if (t->m.is_resumable && t->m.err == MESH_NOT_FOUND) {
+        refuse_offset(t);
+        return;
+    }
     if (t->m.err == MESH_NOT_FOUND) {
         refuse(t, FAULT_NOT_FOUND, 0, "this file has not been uploaded yet, or was deleted");
         return;
@@ -176,11 +193,55 @@ static void begin_upload(transfer *t)
          * a short wait. */
         (void)send(t->m.fd, continue_100, sizeof continue_100 - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     }
-    t->m.span = (edge_media_span){ 0, t->m.link.size };
+    t->m.span.to = t->m.chunked ? t->m.link.size : t->m.span.from + t->head.length;
     if (t->m.chunked) {
         edge_http_body_open(&t->m.chunks, 0, 0);
     }
     move(t, EDGE_MEDIA_RECEIVE);
+}
+
+static void respond_offset(transfer *t, uint64_t offset)
+{
+    edge_http_tus_put_offset(&t->head, offset, t->m.link.size, &t->m.reply);
+    t->m.span = (edge_media_span){ 0 };
+    move(t, EDGE_MEDIA_RESPOND);
+}
+
+/* Closes the requests that wait for more of the same resumable upload. Their client has given up on them. */
+static void close_earlier(const transfer *t)
+{
+    for (transfer *other = TAILQ_FIRST(&t->set->all); other != NULL; other = TAILQ_NEXT(other, all)) {
+        if (other->is_waiting && other->m.is_resumable && other->m.stage == EDGE_MEDIA_RECEIVE &&
+            strcmp(other->m.link.id, t->m.link.id) == 0) {
+            uv_poll_stop(&other->poll);
+            move(other, EDGE_MEDIA_CLOSE);
+        }
+    }
+}
+
+static void resume_upload(transfer *t)
+{
+    if (t->head.method == EDGE_PATCH && t->m.span.from != t->m.offset) {
+        refuse_offset(t);
+    } else if (t->head.method == EDGE_HEAD || t->m.offset == t->m.link.size) {
+        respond_offset(t, t->m.offset);
+    } else {
+        close_earlier(t);
+        move(t, EDGE_MEDIA_OPEN);
+    }
+}
+
+static void end_upload(transfer *t)
+{
+    t->reserves_space = false;
+    mesh_stats_add(t->set->stats, STAT_UPLOADS, t->m.span.from == t->m.link.size);
+    if (t->m.is_resumable) {
+        respond_offset(t, t->m.span.from);
+        return;
+    }
+    edge_http_media_response_put_done(t->head.origin, &t->m.reply);
+    t->m.span = (edge_media_span){ 0 };
+    move(t, EDGE_MEDIA_RESPOND);
 }
 
 static void begin_download(transfer *t)
@@ -201,6 +262,9 @@ static void begin_download(transfer *t)
 static void advance(transfer *t)
 {
     switch (t->m.stage) {
+    case EDGE_MEDIA_LOCATE:
+        resume_upload(t);
+        break;
     case EDGE_MEDIA_OPEN:
         t->m.link.upload ? begin_upload(t) : begin_download(t);
         break;
@@ -208,11 +272,7 @@ static void advance(transfer *t)
         move(t, EDGE_MEDIA_FINISH);
         break;
     case EDGE_MEDIA_FINISH:
-        t->reserves_space = false;
-        mesh_stats_add(t->set->stats, STAT_UPLOADS, 1);
-        edge_http_media_response_put_done(t->head.origin, &t->m.reply);
-        t->m.span = (edge_media_span){ 0 };
-        move(t, EDGE_MEDIA_RESPOND);
+        end_upload(t);
         break;
     case EDGE_MEDIA_VERIFY:
         move(t, EDGE_MEDIA_RESPOND);
@@ -235,6 +295,30 @@ static void advance(transfer *t)
     default:
         end(t);
         break;
+    }
+}
+
+/* Returns true if a PATCH may have received bytes that it has not written yet. A client that retries at once would
+ * otherwise get an outdated offset, and send its next PATCH in vain. */
+static bool is_catching_up(const edge_media_conns *set, const char *id)
+{
+    for (const transfer *t = TAILQ_FIRST(&set->all); t != NULL; t = TAILQ_NEXT(t, all)) {
+        if (t->head.method == EDGE_PATCH && !t->is_waiting && t->m.stage <= EDGE_MEDIA_FINISH &&
+            strcmp(t->m.link.id, id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void release_held(edge_media_conns *set, mesh_ms now)
+{
+    for (transfer *t = TAILQ_FIRST(&set->all); t != NULL && set->held > 0; t = TAILQ_NEXT(t, all)) {
+        if (t->is_held && (now >= t->deadline || !is_catching_up(set, t->m.link.id))) {
+            t->is_held = false;
+            set->held--;
+            move(t, EDGE_MEDIA_LOCATE);
+        }
     }
 }
 
@@ -278,6 +362,7 @@ static void on_worked(uv_work_t *job, int status)
         move(t, EDGE_MEDIA_CLOSE);
         break;
     }
+    release_held(set, mesh_clock_now().mono);
     start_jobs(set);
 }
 
@@ -307,12 +392,23 @@ static bool begin_check(transfer *t)
     return t->check != 0;
 }
 
+static void begin_transfer(transfer *t)
+{
+    if (t->m.is_resumable && t->head.method == EDGE_HEAD && is_catching_up(t->set, t->m.link.id)) {
+        t->is_held = true;
+        t->set->held++;
+        t->deadline = mesh_clock_now().mono + EDGE_MEDIA_OFFSET_MS;
+    } else {
+        move(t, t->m.is_resumable ? EDGE_MEDIA_LOCATE : EDGE_MEDIA_OPEN);
+    }
+}
+
 static void end_check(transfer *t, bool banned)
 {
     t->check = 0;
     t->set->checking--;
-    t->reserves_space = t->m.link.upload && !banned;
-    banned ? refuse(t, FAULT_BANNED, 0, NULL) : move(t, EDGE_MEDIA_OPEN);
+    t->reserves_space = t->reserves_space && !banned;
+    banned ? refuse(t, FAULT_BANNED, 0, NULL) : begin_transfer(t);
 }
 
 bool edge_media_conns_on_response(edge_media_conns *set, const Mesh__Msg *msg)
@@ -333,19 +429,23 @@ bool edge_media_conns_on_response(edge_media_conns *set, const Mesh__Msg *msg)
 
 static void validate_request(transfer *t)
 {
-    bool upload = t->head.method == EDGE_PUT;
+    const bool is_put = t->head.method == EDGE_PUT, upload = is_put || t->m.is_resumable;
     const char *error = edge_media_signed_url_read(edge_media_key(t->set->conf.media), upload, t->head.path,
                                                    t->head.query, mesh_clock_now().wall, &t->m.link);
+    unsigned status = 0;
+    if (error == NULL && t->m.is_resumable) {
+        status = edge_http_tus_validate(&t->head, t->m.link.size, &t->m.span.from, &error);
+    }
     if (error != NULL) {
-        refuse(t, FAULT_DENIED, 0, error);
-    } else if (upload && !t->m.chunked && t->head.length != t->m.link.size) {
+        refuse(t, status != 0 ? FAULT_INVALID : FAULT_DENIED, status, error);
+    } else if (is_put && !t->m.chunked && t->head.length != t->m.link.size) {
         refuse(t, FAULT_INVALID, 0, "Content-Length must equal the size given in the upload request");
-    } else if (upload && count_uploads(t->set, t->m.link.id) >= EDGE_MEDIA_UPLOADS_PER_URL) {
+    } else if (is_put && count_uploads(t->set, t->m.link.id) >= EDGE_MEDIA_UPLOADS_PER_URL) {
         refuse(t, FAULT_BUSY, 0, "too many concurrent uploads to this URL");
     } else {
-        t->reserves_space = upload;
+        t->reserves_space = is_put;
         if (!begin_check(t)) {
-            move(t, EDGE_MEDIA_OPEN);
+            begin_transfer(t);
         }
     }
 }
@@ -374,6 +474,7 @@ void edge_media_conns_add(edge_media_conns *set, int fd, edge_conn_limit *addres
     assert(err == MESH_OK); /* parsing cannot fail: edge/http/http_conn.c has already parsed these bytes */
     t->m.early = (mesh_slice){ t->request.data + size, t->request.size - size };
     t->m.chunked = t->head.body && t->head.length == 0;
+    t->m.is_resumable = edge_http_tus_is_request(&t->head);
     validate_request(t);
 }
 
@@ -433,6 +534,7 @@ mesh_ms edge_media_conns_tick(edge_media_conns *set, mesh_ms now)
             move(t, EDGE_MEDIA_CLOSE);
         }
     }
+    release_held(set, now);
     set->scan_at = now + EDGE_MEDIA_SCAN_MS;
     return set->scan_at;
 }

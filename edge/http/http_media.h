@@ -7,7 +7,8 @@
  *
  * A connection that is idle for EDGE_MEDIA_IDLE_MS is closed. A client retries a failed upload with the same signed
  * URL, so one URL can have several uploads at once. Their number is limited, because each one reserves disk space for
- * the whole file. All functions run on the event loop thread. */
+ * the whole file. A resumable upload (edge/http/http_tus.h) reserves none, and its next request closes the earlier
+ * ones. All functions run on the event loop thread. */
 #ifndef EDGE_HTTP_MEDIA_H
 #define EDGE_HTTP_MEDIA_H
 
@@ -25,6 +26,8 @@
 /* Maximum time that a transfer waits for the store to report whether the user named in the signed URL is banned. After
  * this time the transfer proceeds anyway, so that files stay available while a shard is down. */
 #define EDGE_MEDIA_BAN_CHECK_MS 2000
+/* Maximum time that a request for an upload's offset waits until the bytes that have already arrived are written. */
+#define EDGE_MEDIA_OFFSET_MS 1000
 #define EDGE_MEDIA_SCAN_MS 1000 /* interval between timeout checks */
 
 typedef struct edge_media_conns edge_media_conns;

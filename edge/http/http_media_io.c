@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "edge/media/media_damage.h"
+#include "edge/media/media_resume.h"
 #include "mesh/num.h"
 
 #define BUFFER ((size_t)64 * 1024) /* bytes per socket read */
@@ -47,8 +48,16 @@ static mesh_err note_health(edge_http_media_io *m, edge_media_health health)
     }
 }
 
+static edge_media_end locate_piece(edge_http_media_io *m)
+{
+    return fail(m, edge_media_resume_offset(m->dir, m->link.id, m->link.size, &m->offset));
+}
+
 static edge_media_end open_piece(edge_http_media_io *m)
 {
+    if (m->is_resumable) {
+        return fail(m, edge_media_resume_open(m->dir, m->link.id, m->link.size - m->offset, &m->part));
+    }
     if (m->link.upload) {
         return fail(m, edge_media_dir_begin(m->dir, m->link.id, m->link.size, &m->part));
     }
@@ -71,6 +80,11 @@ static edge_media_end verify_piece(edge_http_media_io *m)
 
 static mesh_err write_all(edge_http_media_io *m, const uint8_t *bytes, size_t size)
 {
+    if (m->is_resumable) {
+        const uint64_t at = m->span.from;
+        m->span.from += size;
+        return edge_media_resume_write(m->dir, &m->part, at, (mesh_slice){ bytes, size });
+    }
     for (size_t done = 0; done < size;) {
         ssize_t n = write(m->part.fd, bytes + done, size - done);
         if (n < 0 && errno != EINTR) {
@@ -97,7 +111,8 @@ static edge_media_end write_chunks(edge_http_media_io *m, mesh_slice bytes)
     if (decoded == MESH_AGAIN && m->received <= CHUNKED_FACTOR * m->span.to + BUFFER) {
         return EDGE_MEDIA_MORE;
     }
-    return decoded == MESH_OK && m->span.from == m->span.to ? EDGE_MEDIA_DONE : EDGE_MEDIA_BAD_BODY;
+    return decoded == MESH_OK && (m->is_resumable || m->span.from == m->span.to) ? EDGE_MEDIA_DONE
+                                                                                 : EDGE_MEDIA_BAD_BODY;
 }
 
 static edge_media_end receive_chunks(edge_http_media_io *m)
@@ -137,7 +152,12 @@ static edge_media_end receive_piece(edge_http_media_io *m)
 
 static edge_media_end finish_piece(edge_http_media_io *m)
 {
-    return fail(m, edge_media_sum_finish(m->dir, m->link.id, &m->part));
+    if (!m->is_resumable) {
+        return fail(m, edge_media_sum_finish(m->dir, m->link.id, &m->part));
+    }
+    edge_media_dir_drop(m->dir, &m->part);
+    const edge_media_end end = locate_piece(m);
+    return end == EDGE_MEDIA_DONE && m->offset < m->span.from ? fail(m, MESH_NOT_FOUND) : end;
 }
 
 static edge_media_end respond_piece(edge_http_media_io *m)
@@ -196,7 +216,7 @@ edge_media_end edge_http_media_io_work(edge_http_media_io *m)
     static edge_media_end (*const pieces[])(edge_http_media_io *) = {
         [EDGE_MEDIA_OPEN] = open_piece,       [EDGE_MEDIA_RECEIVE] = receive_piece, [EDGE_MEDIA_FINISH] = finish_piece,
         [EDGE_MEDIA_RESPOND] = respond_piece, [EDGE_MEDIA_SEND] = send_piece,       [EDGE_MEDIA_LINGER] = linger_piece,
-        [EDGE_MEDIA_VERIFY] = verify_piece,   [EDGE_MEDIA_CLOSE] = close_piece,
+        [EDGE_MEDIA_VERIFY] = verify_piece,   [EDGE_MEDIA_CLOSE] = close_piece,     [EDGE_MEDIA_LOCATE] = locate_piece,
     };
     return pieces[m->stage](m);
 }

@@ -2,6 +2,7 @@
  * one thread at a time accesses an edge_http_media_io.
  *
  * Stages:
+ * - LOCATE: find the offset of a resumable upload.
  * - OPEN: reserve disk space for an upload, or open the file of a download.
  * - RECEIVE: receive the upload.
  * - FINISH: sync the upload and give it its final name.
@@ -9,7 +10,7 @@
  * - RESPOND: write the response head, or the whole response if there is no file to send.
  * - SEND: send the file, and verify each block first. At a damaged block, the connection is closed.
  * - LINGER: wait for the peer to close, as in edge/http/http_conn.h.
- * - CLOSE: close the files and delete an incomplete upload. */
+ * - CLOSE: close the files and delete an incomplete upload unless it is resumable. */
 #ifndef EDGE_HTTP_MEDIA_IO_H
 #define EDGE_HTTP_MEDIA_IO_H
 
@@ -21,6 +22,7 @@
 #define EDGE_MEDIA_PIECE (1024u * 1024) /* maximum bytes per step */
 
 typedef enum edge_media_stage {
+    EDGE_MEDIA_LOCATE,
     EDGE_MEDIA_OPEN,
     EDGE_MEDIA_RECEIVE,
     EDGE_MEDIA_FINISH,
@@ -53,6 +55,8 @@ typedef struct edge_http_media_io {
     bool is_recorded;       /* the file was recorded as damaged when it was opened */
     bool record_changed;    /* a step has created or removed that record */
     edge_media_span span;   /* bytes still to transfer */
+    bool is_resumable;      /* a request of edge/http/http_tus.h */
+    uint64_t offset;        /* the bytes of a resumable upload that LOCATE has found */
     bool chunked;           /* the upload uses chunked encoding, and `chunks` is open */
     edge_http_body chunks;
     uint64_t received; /* bytes of a chunked upload so far, including its framing */

@@ -8,10 +8,12 @@
 
 #include "edge/common/http_date.h"
 #include "edge/http/http_static.h"
+#include "edge/http/http_tus.h"
 #include "edge/media/media.h"
 #include "mesh/num.h"
 
 #define DIGITS_MAX 18
+#define EXPOSED "Access-Control-Expose-Headers: Accept-Ranges, Content-Disposition, Content-Range, ETag\r\n"
 
 /* ---- ranges ---- */
 
@@ -105,19 +107,25 @@ void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_m
                     "Referrer-Policy: no-referrer\r\nConnection: close\r\n",
                     etag, EDGE_MEDIA_SIGNED_URL_MS / 1000);
     if (origin.data != NULL) {
-        mesh_buf_printf(out, "Access-Control-Allow-Origin: %.*s\r\n", (int)origin.size, (const char *)origin.data);
+        mesh_buf_printf(out, "Access-Control-Allow-Origin: %.*s\r\n" EXPOSED, (int)origin.size,
+                        (const char *)origin.data);
     }
     mesh_buf_puts(out, "Vary: Origin\r\n\r\n");
 }
 
-static void put_answer(edge_reply *reply, mesh_slice origin, mesh_buf *out)
+/* Appends a JSON response with further header lines. */
+static void put_answer(edge_reply *reply, mesh_slice origin, const char *headers, bool with_body, mesh_buf *out)
 {
     edge_http_static_reply http;
     mesh_buf page = { 0 };
+    const size_t body = reply->body.size;
     mesh_buf_put(&page, origin.data, origin.size);
     mesh_buf_put(&page, "", 1);
     edge_http_static_respond_api(reply, origin.data != NULL ? (const char *)page.data : NULL, false, &http);
-    mesh_buf_put(out, http.head.data, http.head.size);
+    const size_t lines = http.head.size - body - strlen("\r\n");
+    mesh_buf_put(out, http.head.data, lines);
+    mesh_buf_printf(out, "%s\r\n", headers);
+    mesh_buf_put(out, http.head.data + http.head.size - body, with_body ? body : 0);
     mesh_buf_fini(&http.head);
     mesh_buf_fini(&page);
 }
@@ -126,14 +134,19 @@ void edge_http_media_response_put_done(mesh_slice origin, mesh_buf *out)
 {
     edge_reply reply = { .status = 200, .type = "application/json" };
     mesh_buf_puts(&reply.body, "{\"type\":\"done\"}\n");
-    put_answer(&reply, origin, out);
+    put_answer(&reply, origin, "", true, out);
 }
 
-void edge_http_media_response_put_error(uint32_t fault, unsigned status, const char *detail, mesh_slice origin,
-                                        mesh_buf *out)
+void edge_http_media_response_put_error(uint32_t fault, unsigned status, const char *detail, const edge_http_head *head,
+                                        uint64_t size, mesh_buf *out)
 {
     edge_reply reply;
+    char range[sizeof EXPOSED + 64] = "";
+    if (status == 416) {
+        snprintf(range, sizeof range, "Content-Range: bytes */%" PRIu64 "\r\n" EXPOSED, size);
+    }
     edge_api_request_refuse(fault, detail, &reply);
     reply.status = status != 0 ? status : reply.status;
-    put_answer(&reply, origin, out);
+    put_answer(&reply, head->origin, edge_http_tus_is_request(head) ? EDGE_TUS_HEADERS : range,
+               head->method != EDGE_HEAD, out);
 }

@@ -16,6 +16,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "edge/http/http_head_priv.h"
+#include "edge/http/http_tus.h"
+#include "edge/media/media_signed_url.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -89,8 +92,11 @@ static const struct {
     { 404, "Not Found", "not found\n", "" },
     { 405, "Method Not Allowed", "only GET and HEAD are allowed\n", "Allow: GET, HEAD, OPTIONS\r\n" },
     { 409, "Conflict", "", "" },
+    { 412, "Precondition Failed", "", "" },
     { 413, "Content Too Large", "", "" },
+    { 415, "Unsupported Media Type", "", "" },
     { 416, "Range Not Satisfiable", "", "" },
+    { 423, "Locked", "", "" },
     { 426, "Upgrade Required", "this is a WebSocket endpoint: parley.v1.json or parley.v1.protobuf\n",
       "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" },
     { 431, "Request Header Fields Too Large",
@@ -341,16 +347,20 @@ void edge_http_static_respond_api(edge_reply *from, const char *origin, bool kee
     mesh_buf_fini(&from->body);
 }
 
-/* Allows a CORS preflight request. */
+/* Allows a CORS preflight request. For a file's URL, this is also the OPTIONS response of the tus protocol. */
 static void answer_preflight(const edge_http_head *head, mesh_buf *out)
 {
     put_start(out, 204, "No Content", false);
     mesh_buf_puts(out, "Access-Control-Allow-Origin: ");
     /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): head is NULL only with an error status */
     mesh_buf_put(out, head->origin.data, head->origin.size);
-    mesh_buf_puts(out, "\r\nAccess-Control-Allow-Methods: GET, POST, PUT\r\n"
-                       "Access-Control-Allow-Headers: Authorization, Content-Type, Range, Last-Event-ID\r\n"
-                       "Access-Control-Max-Age: 7200\r\nVary: Origin\r\n\r\n");
+    const bool is_file = edge_http_head_starts(head->path, EDGE_MEDIA_PATH);
+    mesh_buf_printf(out,
+                    "\r\nAccess-Control-Allow-Methods: GET, POST, PUT%s\r\n"
+                    "Access-Control-Allow-Headers: Authorization, Content-Type, Range, Last-Event-ID%s\r\n"
+                    "%sAccess-Control-Max-Age: 7200\r\nVary: Origin\r\n\r\n",
+                    is_file ? ", HEAD, PATCH" : "", is_file ? ", If-Range, " EDGE_TUS_REQUEST_HEADERS : "",
+                    is_file ? EDGE_TUS_HEADERS : "");
 }
 
 /* Appends a plain text response. `why` is one line without a newline, or NULL for the status's default text. */

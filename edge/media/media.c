@@ -28,6 +28,7 @@ struct edge_media {
     const char *types; /* borrowed from the config */
     bool in_bucket;
     bool write_once; /* media.s3_write_once is set and the backend is a bucket */
+    uint64_t part_size;
     edge_media_dir dir;
     mesh_s3 s3;
     edge_media_s3_gc *bucket, *bucket_for_checks;
@@ -139,6 +140,9 @@ static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
                  "a sender can replace a file for up to 30 minutes; set media.s3_write_once = 1 "
                  "(docs/operations/file-storage.md)");
     }
+    if (mesh_conf_int(conf, "media.s3_clean") != 0) {
+        media->part_size = (uint64_t)mesh_conf_int(conf, "media.s3_part_mib") * MIB;
+    }
     media->bucket = connect_bucket(conf, &media->s3);
     media->bucket_for_checks = connect_bucket(conf, &media->s3);
     return MESH_OK;
@@ -238,6 +242,16 @@ const edge_media_dir *edge_media_get_dir(const edge_media *media)
 edge_media_s3_gc *edge_media_get_bucket(const edge_media *media)
 {
     return media == NULL ? NULL : media->bucket;
+}
+
+const mesh_s3 *edge_media_get_s3(const edge_media *media)
+{
+    return &media->s3;
+}
+
+uint64_t edge_media_part_size(const edge_media *media)
+{
+    return media->part_size;
 }
 
 edge_media_s3_gc *edge_media_get_bucket_for_checks(const edge_media *media)
@@ -419,6 +433,20 @@ mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const cha
         edge_media_signed_url_put(edge_media_key(media), &link, url);
     }
     return until;
+}
+
+mesh_ms edge_media_put_next_part(const edge_media *media, const edge_media_multipart_job *job, mesh_ms wall,
+                                 mesh_buf *url)
+{
+    const mesh_s3_request request = { .method = "PUT",
+                                      .name = job->id,
+                                      .wall = edge_media_signed_url_begin(wall),
+                                      .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
+                                      .size = edge_media_multipart_next_size(job),
+                                      .upload_id = job->upload_id,
+                                      .part = job->n_parts + 1 };
+    mesh_s3_put_url(&media->s3, &request, url);
+    return url_expiry(media, request.wall);
 }
 
 static void put_bucket_download(const edge_media *media, const char *id, const char *type, const char *name,

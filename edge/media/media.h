@@ -10,6 +10,7 @@
 
 #include "client.pb-c.h"
 #include "edge/media/media_dir.h"
+#include "edge/media/media_multipart.h"
 #include "edge/media/media_signed_url.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/content_check.h"
@@ -26,6 +27,8 @@ void edge_media_configure_dir(const mesh_conf *conf, edge_media_dir *dir); /* co
 mesh_ms edge_media_tick(edge_media *media, mesh_ms now);
 const edge_media_dir *edge_media_get_dir(const edge_media *media); /* NULL unless the backend is a directory */
 edge_media_s3_gc *edge_media_get_bucket(const edge_media *media);  /* NULL unless the backend is a bucket */
+const mesh_s3 *edge_media_get_s3(const edge_media *media);         /* the bucket's address and current credentials */
+uint64_t edge_media_part_size(const edge_media *media);            /* of multipart uploads; 0 if there are none */
 /* The same bucket with its own connections, for the thread of edge/media_check.h. */
 edge_media_s3_gc *edge_media_get_bucket_for_checks(const edge_media *media);
 /* Returns true if the backend is a bucket and its garbage collection is enabled (`media.s3_clean`). */
@@ -53,6 +56,8 @@ bool edge_media_can_sign(const edge_media *media, mesh_ms wall);
  * the wall-clock time at which the URL or its credentials expire. */
 mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *user, const char *type,
                               uint64_t size, mesh_ms wall, mesh_buf *url);
+mesh_ms edge_media_put_next_part(const edge_media *media, const edge_media_multipart_job *job, mesh_ms wall,
+                                 mesh_buf *url);
 mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *user, const char *type,
                                 const char *name, mesh_ms wall, mesh_buf *url);
 

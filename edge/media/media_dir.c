@@ -112,7 +112,7 @@ void edge_media_dir_path(const char *id, const char *end, char name[EDGE_MEDIA_N
     snprintf(name, EDGE_MEDIA_NAME_SIZE, "%.2s/%.32s%s", id + EDGE_MEDIA_ID - 2, id, end);
 }
 
-static mesh_err sync_shelf(const edge_media_dir *dir, const char *id)
+mesh_err edge_media_dir_sync(const edge_media_dir *dir, const char *id)
 {
     char subdir[3];
     snprintf(subdir, sizeof subdir, "%.2s", id + EDGE_MEDIA_ID - 2);
@@ -124,8 +124,7 @@ static mesh_err sync_shelf(const edge_media_dir *dir, const char *id)
     return err;
 }
 
-/* Opens a file for writing, and creates its subdirectory if necessary. */
-static int create(const edge_media_dir *dir, const char *name, int flags)
+int edge_media_dir_create(const edge_media_dir *dir, const char *name, int flags)
 {
     int all = O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | flags;
     int fd = openat(dir->fd, name, all, 0600);
@@ -144,7 +143,7 @@ static int create(const edge_media_dir *dir, const char *name, int flags)
 
 /* ---- uploads ---- */
 
-static bool has_free_space(const edge_media_dir *dir, uint64_t size)
+bool edge_media_dir_has_space(const edge_media_dir *dir, uint64_t size)
 {
     struct statvfs fs;
     return fstatvfs(dir->fd, &fs) != 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= dir->free_min + size;
@@ -155,14 +154,14 @@ static mesh_err begin_part(const edge_media_dir *dir, const char *id, edge_media
     char end[sizeof PART + 16];
     snprintf(end, sizeof end, "%s%016" PRIx64, PART, mesh_rand_seed());
     edge_media_dir_path(id, end, part->name);
-    part->fd = create(dir, part->name, O_EXCL);
+    part->fd = edge_media_dir_create(dir, part->name, O_EXCL);
     return part->fd < 0 ? mesh_file_error() : MESH_OK;
 }
 
 mesh_err edge_media_dir_begin(const edge_media_dir *dir, const char *id, uint64_t size, edge_media_part *part)
 {
     *part = (edge_media_part){ .fd = -1 };
-    mesh_err err = has_free_space(dir, size) ? begin_part(dir, id, part) : MESH_NO_SPACE;
+    mesh_err err = edge_media_dir_has_space(dir, size) ? begin_part(dir, id, part) : MESH_NO_SPACE;
     if (err != MESH_OK) {
         return err;
     }
@@ -204,7 +203,8 @@ mesh_err edge_media_dir_finish(const edge_media_dir *dir, const char *id, edge_m
     edge_media_part sum = { .fd = -1 };
     mesh_err err = part->sum.size > 0 ? draft_sum(dir, id, part, &sum) : MESH_OK;
     if (err == MESH_OK) {
-        err = fdatasync(part->fd) == 0 && name_upload(dir, id, part, &sum) ? sync_shelf(dir, id) : mesh_file_error();
+        err = fdatasync(part->fd) == 0 && name_upload(dir, id, part, &sum) ? edge_media_dir_sync(dir, id)
+                                                                           : mesh_file_error();
     }
     edge_media_dir_drop(dir, &sum);
     edge_media_dir_drop(dir, part);
@@ -215,7 +215,9 @@ void edge_media_dir_drop(const edge_media_dir *dir, edge_media_part *part)
 {
     if (part->fd >= 0) {
         (void)close(part->fd);
-        (void)unlinkat(dir->fd, part->name, 0);
+        if (!part->is_kept) {
+            (void)unlinkat(dir->fd, part->name, 0);
+        }
         part->fd = -1;
     }
 }
@@ -245,14 +247,14 @@ mesh_err edge_media_dir_append(const edge_media_dir *dir, const char *id, const 
     char name[EDGE_MEDIA_NAME_SIZE];
     size_t size = strlen(text);
     edge_media_dir_path(id, end, name);
-    int fd = create(dir, name, O_APPEND);
+    int fd = edge_media_dir_create(dir, name, O_APPEND);
     if (fd < 0) {
         return mesh_file_error();
     }
     bool good = size == 0 || (write(fd, text, size) == (ssize_t)size && fdatasync(fd) == 0);
     const char subdir[] = { name[0], name[1], '\0' };
     (void)utimensat(dir->fd, subdir, NULL, 0); /* the archiver looks only into directories that have changed */
-    mesh_err err = good ? sync_shelf(dir, id) : mesh_file_error();
+    mesh_err err = good ? edge_media_dir_sync(dir, id) : mesh_file_error();
     (void)close(fd);
     return err;
 }

@@ -8,14 +8,14 @@
  *   <media.dir>/3f/<id>          a complete file; 3f is the last two digits of its ID
  *   <media.dir>/3f/<id>.sum      its size and checksums (edge/media/media_sum.h)
  *   <media.dir>/3f/<id>.named    the messages that reference it (edge/media/media_usage.h)
- *   <media.dir>/3f/<id>.part-*   an upload in progress
+ *   <media.dir>/3f/<id>.part-*   an upload in progress, or an unfinished resumable one (edge/media/media_resume.h)
  *
  * There are 256 subdirectories. All paths are built from validated IDs, relative to an open directory descriptor, so a
  * request cannot reach any other file.
  *
  * edge_media_usage_sweep scans one subdirectory at a time and covers all of them every few hours. It deletes files and
  * their metadata by the rules of edge/media/media_retention.h. It also deletes partial uploads that have been idle for
- * an hour. A crashed edge leaves such uploads behind.
+ * an hour, which a crashed edge leaves behind, and resumable uploads that have expired.
  *
  * Several edges can use one directory on a shared file system. The functions below block on disk I/O, so after startup
  * they are called from the libuv thread pool. The threads share only the edge_media_dir, which is immutable. */
@@ -45,6 +45,7 @@ typedef struct edge_media_part { /* temporary file of an upload in progress */
     int fd;                      /* -1 if there is none */
     char name[EDGE_MEDIA_NAME_SIZE];
     mesh_slice sum; /* borrowed; what edge_media_dir_finish stores as <id>.sum, if anything */
+    bool is_kept;   /* the functions below close the file, but do not delete it */
 } edge_media_part;
 
 /* Opens the directory. If necessary, creates the directory and the key file that signs file references and URLs.
@@ -71,9 +72,15 @@ MESH_MUST mesh_err edge_media_dir_put(const edge_media_dir *dir, const char *nam
 /* Helpers for the other modules that work in the directory. */
 #define EDGE_MEDIA_SUM ".sum"
 #define EDGE_MEDIA_PART ".part-"
+#define EDGE_MEDIA_RESUMABLE EDGE_MEDIA_PART "resumable"
 #define EDGE_MEDIA_NAMED ".named"
 #define EDGE_MEDIA_GONE ".gone"
 void edge_media_dir_path(const char *id, const char *end, char name[EDGE_MEDIA_NAME_SIZE]);
+/* Opens a file for writing, and creates it and its subdirectory if necessary. Returns -1 and sets errno on failure. */
+int edge_media_dir_create(const edge_media_dir *dir, const char *name, int flags);
+bool edge_media_dir_has_space(const edge_media_dir *dir, uint64_t size); /* for `size` more bytes, above free_min */
+/* Syncs the subdirectory of a file. Errors: MESH_NOT_FOUND, MESH_NO_SPACE, MESH_IO. */
+MESH_MUST mesh_err edge_media_dir_sync(const edge_media_dir *dir, const char *id);
 /* Appends text to the file <id><end>, creating it if necessary, and syncs it. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_append(const edge_media_dir *dir, const char *id, const char *end, const char *text);
 /* Opens a subdirectory for listing. Returns NULL if it does not exist or cannot be opened. */

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/media/media_multipart.h"
 #include "edge/media/media_s3_list.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
@@ -344,6 +345,27 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
     return true;
 }
 
+/* If `name` is the record of a multipart upload that has expired, aborts the upload and deletes the record. */
+static void expire_upload(const sweep *s, const char *name)
+{
+    const size_t n = strlen(EDGE_MEDIA_MULTIPART_RECORD);
+    if (strncmp(name, EDGE_MEDIA_MULTIPART_RECORD, n) != 0 || !edge_media_id_valid(name + n) ||
+        !edge_media_id_is_settled(name + n, s->wall)) {
+        return;
+    }
+    char upload_id[EDGE_MEDIA_MULTIPART_ID_SIZE];
+    uint64_t part_size;
+    mesh_s3_call call = { 0 };
+    if (send_request(s->b, &call, "GET", name, NULL) == 200 &&
+        edge_media_multipart_read_record(mesh_buf_slice(&call.response), &part_size, upload_id)) {
+        (void)run(s->b, &call, (mesh_s3_request){ .method = "DELETE", .name = name + n, .upload_id = upload_id });
+    }
+    if (call.err != MESH_IO) {
+        (void)edge_media_s3_gc_drop(s->b, name);
+    }
+    mesh_s3_call_fini(&call);
+}
+
 /* Continues the scan of the bucket from the cursor s->after, and advances the cursor. Each file has one object for its
  * content and several for its metadata, including one per message that references the file. A file is processed once
  * all of its objects, or EDGE_MEDIA_USES of those messages, have been listed. The cursor always stops between files.
@@ -359,6 +381,7 @@ static bool scan(sweep *s)
     memcpy(l.name, s->after, sizeof l.name);
     memcpy(last, s->after, sizeof last);
     for (size_t n = 0; !stopped && next_object(s->b, &l); n++) {
+        expire_upload(s, l.name);
         /* If the object does not belong to `file`, all objects of `file` have been listed. Process that file, then
          * start the next one. */
         if (!edge_media_s3_list_add_sized(&file, l.name, l.size)) {

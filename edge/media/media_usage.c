@@ -233,6 +233,9 @@ static bool should_delete(const edge_media_dir *dir, int subdir, const char *nam
         return false; /* not a parley file */
     }
     const char *end = name + EDGE_MEDIA_ID;
+    if (strcmp(end, EDGE_MEDIA_RESUMABLE) == 0) {
+        return edge_media_id_is_settled(id, wall);
+    }
     if (strncmp(end, EDGE_MEDIA_PART, sizeof EDGE_MEDIA_PART - 1) == 0) {
         return fstatat(subdir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
                (mesh_ms)st.st_mtim.tv_sec * 1000 + EDGE_MEDIA_GRACE_MS < wall;

@@ -20,6 +20,7 @@ void mesh_s3_call_sign(mesh_s3_call *call, const mesh_s3 *s3, mesh_s3_request re
     request.seconds = MESH_S3_CALL_SIGNATURE_S;
     call->method = request.method;
     call->is_listing = request.list != NULL;
+    call->is_multipart = request.creates_upload || request.upload_id != NULL;
     call->is_expired = mesh_s3_is_expired(s3, request.wall);
     mesh_buf_clear(&call->url);
     mesh_s3_put_url(s3, &request, &call->url);
@@ -56,6 +57,9 @@ static bool is_success(const mesh_s3_call *call, const char *type)
     if (call->is_listing) {
         return call->status == 200 && mesh_s3_list_is_complete(mesh_buf_slice(&call->response));
     }
+    if (call->is_multipart && strcmp(call->method, "DELETE") != 0) { /* status 200 can precede an error document */
+        return call->status == 200 && mesh_s3_list_is_multipart_result(mesh_buf_slice(&call->response));
+    }
     if (strcmp(call->method, "GET") != 0) {
         return call->status / 100 == 2 && call->response.size == 0;
     }
@@ -64,7 +68,9 @@ static bool is_success(const mesh_s3_call *call, const char *type)
 
 static const char *explain_denial(const mesh_s3_call *call)
 {
-    return call->is_listing                   ? ": the access key needs s3:ListBucket"
+    return call->is_listing ? ": the access key needs s3:ListBucket"
+           : call->is_multipart
+               ? ": the access key needs s3:PutObject, s3:ListMultipartUploadParts and s3:AbortMultipartUpload"
            : strcmp(call->method, "PUT") == 0 ? ": the access key needs s3:PutObject"
            : strcmp(call->method, "GET") == 0
                ? ": the access key needs s3:GetObject, and s3:ListBucket to detect a missing object"
@@ -99,7 +105,8 @@ unsigned mesh_s3_call_read(mesh_s3_call *call, const char *type, long ahead_s)
     } else if (code[0] == '\0') {
         advice = ": " MESH_S3_CALL_NOT_S3;
     }
-    call->err = no_key && !call->is_listing && call->body.data == NULL ? MESH_NOT_FOUND : MESH_IO;
+    const bool no_upload = call->is_multipart && status == 404 && strcmp(code, "NoSuchUpload") == 0;
+    call->err = no_upload || (no_key && !call->is_listing && call->body.data == NULL) ? MESH_NOT_FOUND : MESH_IO;
     mesh_utf8_format(call->why, sizeof call->why, "HTTP %ld%s%s%s", status, code[0] != '\0' ? " " : "", code, advice);
     return status >= 500 && rule->attempts == 1 ? MESH_S3_CALL_ATTEMPTS : rule->attempts;
 }

@@ -13,17 +13,17 @@
 #define MESH_S3_CALL_NOT_S3 "not an S3 response; check the URL and any gateway"
 
 typedef struct mesh_s3_call {
-    mesh_slice body;       /* request body of a PUT; otherwise its data is NULL */
+    mesh_slice body;       /* request body of a PUT or POST; otherwise its data is NULL */
     uint64_t offset, size; /* the byte range of a GET; a size of 0 requests the whole object */
     mesh_ms timeout_ms;    /* for all attempts together; 0 selects MESH_S3_CLIENT_ANSWER_MS */
     /* Set by mesh_s3_call_sign. */
-    const char *method; /* GET, PUT or DELETE */
-    bool is_listing;
+    const char *method; /* GET, PUT, POST or DELETE */
+    bool is_listing, is_multipart;
     bool is_expired; /* the credentials are missing or have expired, so the call fails without a request */
     char md5[25];    /* of the body, in base64; may be empty */
     mesh_buf url;    /* NUL-terminated */
     /* The result: MESH_OK, also for a range beyond the object's end (status 416); MESH_NOT_FOUND if the storage itself
-     * reports that the object does not exist; otherwise MESH_IO. */
+     * reports that the object or the multipart upload does not exist; otherwise MESH_IO. */
     mesh_err err;
     char why[140]; /* explains an error to the operator */
     long status;   /* HTTP status; 0 if no complete response arrived */

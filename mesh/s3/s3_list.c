@@ -1,4 +1,4 @@
-/* Extracts the few elements of a ListObjectsV2 response that parley needs. */
+/* Extracts the few elements of S3 responses that parley needs. */
 #include "mesh/s3/s3_list.h"
 
 #include <stdio.h>
@@ -114,6 +114,23 @@ bool mesh_s3_list_is_complete(mesh_slice xml)
 {
     /* this prefix matches the closing root tag: ListBucketResult, or ListBucketV2Result in some services */
     return find(xml, "</ListBucket") != NULL;
+}
+
+bool mesh_s3_list_is_multipart_result(mesh_slice xml)
+{
+    return find(xml, "</InitiateMultipartUploadResult>") != NULL || find(xml, "</ListPartsResult>") != NULL ||
+           find(xml, "</CompleteMultipartUploadResult>") != NULL;
+}
+
+bool mesh_s3_list_next_part(mesh_slice *xml, mesh_slice *part)
+{
+    const char *end = find(*xml, "</Part>");
+    if (end == NULL) {
+        return false;
+    }
+    *part = (mesh_slice){ xml->data, (size_t)(end - (const char *)xml->data) + strlen("</Part>") };
+    *xml = (mesh_slice){ xml->data + part->size, xml->size - part->size };
+    return true;
 }
 
 bool mesh_s3_list_is_truncated(mesh_slice xml)

@@ -20,6 +20,10 @@ void mesh_s3_list_token(mesh_slice xml, char token[MESH_S3_LIST_TOKEN_SIZE]);
 /* Returns true if the response is a complete page of a listing. S3 can send status 200 with an error or with incomplete
  * XML. */
 bool mesh_s3_list_is_complete(mesh_slice xml);
+/* The same for a response that creates or completes a multipart upload, or lists its parts. */
+bool mesh_s3_list_is_multipart_result(mesh_slice xml);
+/* Consumes the next part from a ListParts response, and sets *part to its elements. Returns false at the end. */
+bool mesh_s3_list_next_part(mesh_slice *xml, mesh_slice *part);
 /* Reads the code of an error response, such as AccessDenied, or an empty string if there is none. Returns `code`. */
 const char *mesh_s3_list_error(mesh_slice xml, char code[MESH_S3_LIST_ERROR_SIZE]);
 /* Reads the text of the first element with this name, or an empty string. The last 4 bytes of `text` may stay unused.

@@ -95,10 +95,29 @@ static void put_argument(mesh_buf *query, const char *name, const char *value)
 
 static const char *signed_headers(const mesh_s3_request *r)
 {
+    if (r->part > 0) {
+        return "content-length;host";
+    }
     if (r->type == NULL) {
         return r->md5 != NULL ? "content-md5;host" : "host";
     }
     return r->write_once ? "content-length;content-type;host;if-none-match" : "content-length;content-type;host";
+}
+
+static void put_multipart_query(const mesh_s3_request *r, mesh_buf *query)
+{
+    if (r->parts_after > 0) {
+        mesh_buf_printf(query, "&part-number-marker=%u", r->parts_after);
+    }
+    if (r->part > 0) {
+        mesh_buf_printf(query, "&partNumber=%u", r->part);
+    }
+    if (r->upload_id != NULL) {
+        put_argument(query, "uploadId", r->upload_id);
+    }
+    if (r->creates_upload) {
+        put_argument(query, "uploads", "");
+    }
 }
 
 /* Builds the query string to sign. Signature V4 requires the parameters to be sorted by name, in byte order. */
@@ -135,6 +154,7 @@ static void put_query(const mesh_s3 *s3, const mesh_s3_request *r, signing *s)
     if (r->as_type != NULL) {
         put_argument(&s->query, "response-content-type", r->as_type);
     }
+    put_multipart_query(r, &s->query);
 }
 
 /* Appends the host as clients send it in the Host header: in lower case, and without the default port. */
@@ -172,6 +192,8 @@ static void put_canonical_request(const mesh_s3 *s3, const mesh_s3_request *r, c
             mesh_buf_put(out, p, *p == ' ' && (p[1] == ' ' || p[1] == '\0') ? 0 : 1);
         }
         mesh_buf_puts(out, "\n");
+    } else if (r->part > 0) {
+        mesh_buf_printf(out, "content-length:%" PRIu64 "\n", r->size);
     } else if (r->md5 != NULL) {
         mesh_buf_printf(out, "content-md5:%s\n", r->md5);
     }

@@ -45,6 +45,10 @@ typedef struct mesh_s3_request {
     const char *list;       /* GET on the bucket: prefix to list; NULL for other requests */
     const char *list_after; /* list only the names after this one */
     const char *list_token; /* continuation token, which replaces list_after; NULL or empty for none */
+    bool creates_upload;    /* POST: starts a multipart upload */
+    const char *upload_id;  /* the multipart upload that the request concerns; NULL for none */
+    unsigned part;          /* with upload_id: the number of the part to PUT, which has `size` bytes */
+    unsigned parts_after;   /* with upload_id: GET lists only the parts after this number */
 } mesh_s3_request;
 
 /* Parses an access key ID, a secret key and an optional session token, separated by spaces or a newline. Errors:

@@ -1,7 +1,9 @@
-/* Fuzzes the parser of S3 ListObjectsV2 responses, and the cleanup decisions that are derived from the object names. */
+/* Fuzzes the parser of S3 listings, the cleanup decisions that are derived from the object names, and the steps of a
+ * multipart upload. */
 #include <assert.h>
 #include <string.h>
 
+#include "edge/media/media_multipart.h"
 #include "edge/media/media_s3_list.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -31,6 +33,17 @@ static void decide(const edge_media_metadata *file)
     }
 }
 
+/* Makes `response` the response to one step of a multipart upload. */
+static void advance(edge_media_multipart_step step, mesh_slice response)
+{
+    edge_media_multipart_job job = { .step = step, .size = 7, .part_size = 5 };
+    mesh_buf_put(&job.call.response, response.data, response.size);
+    (void)edge_media_multipart_advance(&job);
+    assert(job.n_parts <= 2 && (job.step != EDGE_MULTIPART_NEEDS_PART || edge_media_multipart_next_size(&job) > 0));
+    mesh_s3_call_fini(&job.call);
+    mesh_buf_fini(&job.body);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     mesh_slice xml = { data, size };
@@ -41,6 +54,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)mesh_s3_list_is_complete(xml);
     (void)mesh_s3_list_is_truncated(xml);
     (void)mesh_s3_list_error(xml, name);
+    advance(EDGE_MULTIPART_CREATE, xml);
+    advance(EDGE_MULTIPART_READ_RECORD, xml);
+    advance(EDGE_MULTIPART_LIST_PARTS, xml);
     uint64_t object_size;
     for (mesh_slice rest = xml; mesh_s3_list_next_sized(&rest, name, &object_size);) {
         assert(rest.data + rest.size == data + size);

@@ -62,6 +62,31 @@ static void put_gateways(const char *dir)
     SEED("HTTP/1.1 503 Busy\r\nRetry-After: Thu, 09 Oct 2025 09:00:00 GMT\r\n\r\n{\"errno\":202}");
 }
 
+#define TUS "Tus-Resumable: 1.0.0\r\n"
+#define AT(offset) TUS "Content-Type: application/offset+octet-stream\r\nUpload-Offset: " #offset "\r\n"
+
+/* Writes the seeds for fuzz_upload.c. Each step starts with the number of its connection. */
+static void put_uploads(const char *dir)
+{
+    static const char *const seeds[][6] = {
+        { "0PATCH " AT(0) "Content-Length: 10\r\n\r\nhel", "0lo", "1HEAD " TUS "Origin: http://x\r\n\r\n",
+          "2PATCH " AT(5) "Content-Length: 5\r\n\r\nworld", "0other", "3HEAD " TUS "\r\n" },
+        { "0POST X-HTTP-Method-Override: PATCH\r\n" AT(0) "Transfer-Encoding: chunked\r\n\r\n2\r\nhe\r\n", "00\r\n\r\n",
+          "0", "0PATCH " AT(1) "Content-Length: 1\r\n\r\ne", "1PATCH " AT(2) "Content-Length: 9\r\n\r\n" },
+        { "0PATCH " AT(0) "Expect: 100-continue\r\nContent-Length: 10\r\n\r\n",
+          "1PUT Content-Length: 10\r\n\r\nhelloworld", "0other text", "2PATCH " AT(10) "\r\n" },
+    };
+    mesh_buf out = { 0 };
+    seeds_begin(dir, "upload");
+    for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
+        for (size_t j = 0; j < sizeof *seeds / sizeof **seeds && seeds[i][j] != NULL; j++) {
+            seeds_chunk(&out, NULL, seeds[i][j], strlen(seeds[i][j]));
+        }
+        seeds_put_buf(&out);
+    }
+    mesh_buf_fini(&out);
+}
+
 static void put_listings(const char *dir)
 {
     seeds_begin(dir, "s3_list");
@@ -72,11 +97,15 @@ static void put_listings(const char *dir)
     SEED("<Key>" FILE_ID ".sent.1</Key><Key>" FILE_ID ".refused.1</Key><Key>a&amp;&lt;&#233;&#x1f600;&#;</Key><Key>");
     /* this timestamp overflows when converted to milliseconds */
     SEED("<Key>" FILE_ID ".gone.9223372036854775807</Key>");
+    SEED("<UploadId>a+b</UploadId><Part><PartNumber>1</PartNumber><ETag>&quot;a&quot;</ETag><Size>5</Size></Part>"
+         "<Part><PartNumber>2</PartNumber><ETag>b</ETag><Size>2</Size></Part><IsTruncated>true</IsTruncated>");
+    SEED("5 upload-id");
 }
 
 void seeds_http(const char *dir)
 {
     put_connections(dir);
+    put_uploads(dir);
     put_webhooks(dir);
     put_gateways(dir);
     put_listings(dir);

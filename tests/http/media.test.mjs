@@ -10,6 +10,7 @@ import { after, before, test } from 'node:test';
 import { callApi } from '../lib/api.mjs';
 import { Cluster, environment, freePort, parley, run, sleep, tempDir, until } from '../lib/cluster.mjs';
 import { longId } from '../lib/long_id.mjs';
+import { checkMultipart } from '../lib/multipart.mjs';
 import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 import { Files } from '../../web/client/files.js';
@@ -77,13 +78,13 @@ const files = (server) =>
   readdirSync(join(server.data, 'media'), { recursive: true }).filter((name) => /[0-9a-f]{32}/.test(name));
 
 test('the curl examples in the files guide work', () => {
-  const page = readFileSync('docs/guides/files.md', 'utf8').replaceAll(/\[\n\s+/g, '['); // join wrapped lines
+  const page = readFileSync('docs/guides/files.md', 'utf8').replaceAll(/(?:(\[)|\\)\n\s+/g, '$1'); // join wrapped lines
   const lines = page.split('\n').map((line) => line.trim());
   const dir = tempDir('examples');
   writeFileSync(join(dir, 'cat.png'), Buffer.alloc(48213, 'x'));
   const env = { ...process.env, URL: disk.url, TOKEN: disk.token('ann') };
   const examples = lines.map((line, i) => [line, lines[i + 1]]).filter(([line]) => line.startsWith('curl '));
-  assert.equal(examples.length, 5);
+  assert.equal(examples.length, 6);
   for (const [line, shown] of examples) {
     const output = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], {
       env,
@@ -584,6 +585,13 @@ test('cleanup works with SeaweedFS', { skip: noSeaweed }, async () => {
   const bucket = await weed;
   assert.ifError(bucket.error);
   await checkCleanup(bucket);
+});
+
+test('multipart uploads work with SeaweedFS', { skip: noSeaweed }, async () => {
+  const bucket = await weed;
+  assert.ifError(bucket.error);
+  const settings = { MEDIA_S3_CLEAN: '1', MEDIA_S3_PART_MIB: '5' };
+  await checkMultipart(await serveBucket(bucket, settings), bucket);
 });
 
 test('invalid file storage settings are rejected at startup', async () => {

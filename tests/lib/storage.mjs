@@ -1,6 +1,6 @@
 // Local S3-compatible storage for tests: SeaweedFS as an independent implementation, and a small in-process fake that
 // needs no installation.
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { createRequire } from 'node:module';
@@ -98,10 +98,45 @@ function sendRange(response, object, first, last) {
   return response.writeHead(206, { 'Content-Range': range }).end(part);
 }
 
+const etagOf = (bytes) => `"${createHash('md5').update(bytes).digest('hex')}"`;
+
+function listParts(parts, query) {
+  const numbers = [...parts.keys()].filter((n) => n > Number(query.get('part-number-marker'))).sort((a, b) => a - b);
+  const shown = numbers.slice(0, 2).map((n) => {
+    const etag = etagOf(parts.get(n)).replaceAll('"', '&quot;');
+    return `<Part><PartNumber>${n}</PartNumber><ETag>${etag}</ETag><Size>${parts.get(n).length}</Size></Part>`;
+  });
+  return `<ListPartsResult><IsTruncated>${numbers.length > shown.length}</IsTruncated>${shown.join('')}</ListPartsResult>`;
+}
+
+// Handles the requests of a multipart upload.
+function multipart({ objects, uploads }, method, name, query, body, response) {
+  if (query.has('uploads')) {
+    const id = `${randomUUID()}+/=`;
+    uploads.set(id, new Map());
+    return response.end(`<InitiateMultipartUploadResult><UploadId>${id}</UploadId></InitiateMultipartUploadResult>`);
+  }
+  const parts = uploads.get(query.get('uploadId'));
+  if (!parts) return refuse(response, 404, 'NoSuchUpload');
+  if (method === 'GET') return response.end(listParts(parts, query));
+  if (method === 'PUT') {
+    parts.set(Number(query.get('partNumber')), body);
+    return response.end();
+  }
+  const named = [...body.toString().matchAll(/<PartNumber>(\d+)<\/PartNumber><ETag>([^<]*)</g)];
+  if (named.some(([, n, etag]) => etag !== etagOf(parts.get(Number(n)) ?? '')))
+    return refuse(response, 400, 'InvalidPart');
+  uploads.delete(query.get('uploadId'));
+  if (method === 'DELETE') return response.writeHead(204).end();
+  objects.set(name, Buffer.concat(named.map(([, n]) => parts.get(Number(n)))));
+  return response.end('<CompleteMultipartUploadResult></CompleteMultipartUploadResult>');
+}
+
 // Starts the fake S3 server. While bucket.down is true, it responds to every request with 503. While
 // bucket.shortPages is true, parley gets short listing pages. Assign bucket.key to change the valid credentials.
 // While bucket.hangs is true, requests get no response. bucket.intercept(request, response, name) sees each request
-// first, and returns a truthy value if it has handled it. bucket.objects maps names to contents.
+// first, and returns a truthy value if it has handled it. bucket.objects maps names to contents, and
+// bucket.uploads has the unfinished multipart uploads.
 export async function standIn() {
   const objects = new Map();
   let bucket;
@@ -121,6 +156,8 @@ export async function standIn() {
         return refuse(response, 400, 'BadDigest');
       // Reject a path segment longer than 255 bytes, as MinIO does.
       if (name.split('/').some((segment) => segment.length > 255)) return response.writeHead(400).end();
+      if (query.has('uploads') || query.has('uploadId'))
+        return multipart(bucket, request.method, name, query, Buffer.concat(pieces), response);
       if (request.method === 'PUT' && request.headers['if-none-match'] === '*' && objects.has(name))
         return response.writeHead(412).end();
       if (request.method === 'PUT') objects.set(name, Buffer.concat(pieces));
@@ -129,8 +166,8 @@ export async function standIn() {
       if (query.has('list-type'))
         return response.end(list(objects, query, bucket.shortPages && !request.headers.authorization));
       if (!objects.has(name)) return refuse(response, 404, 'NoSuchKey');
-      const range = /^bytes=(\d+)-(\d+)$/.exec(request.headers.range);
-      if (range) return sendRange(response, objects.get(name), Number(range[1]), Number(range[2]));
+      const range = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range);
+      if (range) return sendRange(response, objects.get(name), Number(range[1]), Number(range[2] || Infinity));
       const type = query.get('response-content-type');
       response.writeHead(
         200,
@@ -144,7 +181,7 @@ export async function standIn() {
     server.closeAllConnections?.();
     server.close();
   });
-  return Object.assign(bucket, { objects });
+  return Object.assign(bucket, { objects, uploads: new Map() });
 }
 
 // Directories to search for `weed`, the SeaweedFS binary. scripts/deps.sh installs it in the last directory.

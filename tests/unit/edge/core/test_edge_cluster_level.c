@@ -34,16 +34,6 @@ EDGE_TEST(edge_without_a_ring_asks_for_a_retry)
     assert_error(w, id, 7, FAULT_UNAVAILABLE);
 }
 
-static void undo_finalize(world *w)
-{
-    Mesh__Ring *message = mesh_ring_message(w->core->ring, w->arena);
-    mesh_ring *older = mesh_ring_new(w->conf);
-    message->level = STORE_GROUP_LEVEL_V1 - 1;
-    assert_int_equal(mesh_ring_set(older, message), MESH_OK);
-    mesh_ring_destroy(&w->core->ring);
-    w->core->ring = older;
-}
-
 static bool keeps_text(world *w)
 {
     return edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE)->change->metadata_only;
@@ -57,7 +47,7 @@ EDGE_TEST(edit_without_body_removes_the_caption_before_finalize)
     edge_session_id id = login(w);
     send_json(w, id, "{%s,\"metadata_only\":true,\"body\":\"x\"}", edit);
     assert_error(w, id, 7, FAULT_INVALID);
-    undo_finalize(w);
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1 - 1);
     send_json(w, id, "{%s,\"metadata_only\":true}", edit);
     assert_error(w, id, 7, FAULT_UNSUPPORTED);
     send_json(w, id, "{%s}", edit);
@@ -84,7 +74,7 @@ EDGE_TEST(encryption_is_rejected_before_finalize)
     };
     world *w = *state;
     edge_session_id id = login(w);
-    undo_finalize(w);
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1 - 1);
     for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
         send_json(w, id, "{\"id\":7,\"type\":%s}", requests[i]);
         assert_error(w, id, 7, FAULT_UNSUPPORTED);
@@ -96,7 +86,7 @@ EDGE_TEST(preview_choice_is_rejected_before_finalize)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    undo_finalize(w);
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1 - 1);
     send_json(w, id, "{\"id\":7,\"type\":\"settings\",\"push\":{\"preview_choice\":\"default\"}}");
     assert_error(w, id, 7, FAULT_UNSUPPORTED);
     assert_mesh_idle(w);
@@ -130,7 +120,7 @@ EDGE_TEST(search_cursor_has_no_prefix_while_another_edge_may_be_older)
     mesh_node_conf *unused = (mesh_node_conf *)(uintptr_t)mesh_conf_node(w->conf, ROUTER2);
     unused->role = MESH_EDGE;
     assert_non_null(strstr(first_search_page(w, id), "\"next\":\"9-"));
-    undo_finalize(w);
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1 - 1);
     assert_non_null(strstr(first_search_page(w, id), "\"next\":\"5.3.g:a\""));
     unused->role = MESH_ROUTER;
     assert_non_null(strstr(first_search_page(w, id), "\"next\":\"9-"));

@@ -7,6 +7,7 @@
 #include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
 
+#include "mesh/version.h"
 #include <unistd.h>
 
 typedef struct place {
@@ -90,6 +91,42 @@ EDGE_TEST(only_members_get_an_upload_url)
     /* An upload with `to` needs no membership check, because the direct chat may not exist yet. */
     assert_non_null(strstr(read_output(w, id), "\"type\":\"link\""));
     assert_mesh_idle(w);
+}
+
+static const char *resume(world *w, edge_session_id id, const char *ref)
+{
+    send_json(w, id,
+              "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9,"
+              "\"resumable\":true,\"ref\":\"%s\"}",
+              ref);
+    allow_upload(w);
+    return read_output(w, id);
+}
+
+EDGE_TEST(upload_is_continued_while_an_hour_remains_to_attach_it)
+{
+    world *w = *state;
+    char ref[EDGE_MEDIA_REF_SIZE];
+    begin(w);
+    edge_session_id id = login(w);
+    upload(w, id, ref);
+    w->now.wall += 23 * 3600 * 1000 - 1000;
+    assert_non_null(strstr(resume(w, id, ref), ref));
+    w->now.wall += 2000;
+    const char *link = resume(w, id, ref);
+    assert_non_null(strstr(link, "\"resumable\":true"));
+    assert_null(strstr(link, ref));
+}
+
+EDGE_TEST(uploads_are_not_resumable_before_finalize)
+{
+    world *w = *state;
+    begin(w);
+    edge_session_id id = login(w);
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1_1);
+    const char *link = resume(w, id, "");
+    assert_non_null(strstr(link, "\"type\":\"link\""));
+    assert_null(strstr(link, "resumable"));
 }
 
 EDGE_TEST(invalid_upload_requests_are_rejected)

@@ -230,3 +230,21 @@ TEST(concurrent_uploads_per_url_are_limited)
     expect(&answer, "HTTP/1.1 200 OK\r\n");
     mesh_buf_fini(&up);
 }
+
+TEST(offset_includes_the_bytes_that_a_dropped_connection_has_delivered)
+{
+    fixture *f = begin();
+    fake_clock_stop(mesh_clock_now());
+    mesh_buf up = { 0 }, answer = { 0 };
+    edge_media_put_upload(f->media, ID, "", "image/png", 10, mesh_clock_now().wall, &up);
+    int fd = request(f, "PATCH", &up,
+                     "Tus-Resumable: 1.0.0\r\nUpload-Offset: 0\r\nContent-Length: 10\r\n"
+                     "Content-Type: application/offset+octet-stream\r\n",
+                     "ha");
+    assert_int_equal(send(fd, "lf", 2, 0), 2);
+    close(fd);
+    talk(f, request(f, "HEAD", &up, "Tus-Resumable: 1.0.0\r\n", ""), NULL, 0, &answer);
+    assert_non_null(strstr((const char *)answer.data, "\r\nUpload-Offset: 4\r\n"));
+    expect(&answer, "HTTP/1.1 200 OK\r\n");
+    mesh_buf_fini(&up);
+}

@@ -1,12 +1,14 @@
 /* Tests file storage in a directory: incomplete uploads, garbage collection, a full disk and incorrect clocks. */
 #include "edge/media/media_clock.h"
 #include "edge/media/media_damage.h"
+#include "edge/media/media_resume.h"
 #include "edge/media/media_usage.h"
 #include "mesh/alloc.h"
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -452,4 +454,35 @@ TEST(sum_that_an_earlier_release_left_behind_is_ignored_and_deleted)
     assert_int_equal(check(p), EDGE_MEDIA_ABSENT);
     assert_int_equal(sweep(p, MADE + 26 * HOUR), 0);
     assert_false(is_there(p, "1f/" ID ".sum"));
+}
+
+TEST(unfinished_resumable_upload_is_kept_until_its_reference_expires)
+{
+    place *p = begin();
+    edge_media_part part;
+    assert_int_equal(edge_media_resume_open(&p->dir, ID, 5, &part), MESH_OK);
+    edge_media_dir_drop(&p->dir, &part);
+    assert_int_equal(edge_media_usage_sweep(&p->dir, 0x1f, MADE + 25 * HOUR), 0);
+    assert_true(is_there(p, part.name));
+    assert_int_equal(edge_media_usage_sweep(&p->dir, 0x1f, MADE + 25 * HOUR + 1), 1);
+    assert_false(is_there(p, part.name));
+}
+
+TEST(resumable_upload_takes_only_the_bytes_that_it_lacks)
+{
+    place *p = begin();
+    edge_media_part one, two;
+    char text[8] = "";
+    assert_int_equal(edge_media_resume_open(&p->dir, ID, 5, &one), MESH_OK);
+    assert_int_equal(edge_media_resume_open(&p->dir, ID, 5, &two), MESH_OK);
+    const mesh_slice abc = { (const uint8_t *)"abc", 3 }, xyz = { (const uint8_t *)"xyz", 3 };
+    assert_int_equal(edge_media_resume_write(&p->dir, &one, 0, abc), MESH_OK);
+    assert_int_equal(edge_media_resume_write(&p->dir, &two, 4, xyz), MESH_NOT_FOUND);
+    assert_int_equal(flock(one.fd, LOCK_EX), 0); /* as by an edge that stalls during a write */
+    assert_int_equal(edge_media_resume_write(&p->dir, &two, 1, xyz), MESH_AGAIN);
+    edge_media_dir_drop(&p->dir, &one);
+    assert_int_equal(edge_media_resume_write(&p->dir, &two, 1, xyz), MESH_OK);
+    assert_int_equal(pread(two.fd, text, sizeof text - 1, 0), 4);
+    assert_string_equal(text, "abcz");
+    edge_media_dir_drop(&p->dir, &two);
 }

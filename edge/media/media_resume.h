@@ -1,0 +1,32 @@
+/* Resumable uploads to `media.dir`. All functions block.
+ *
+ * The bytes so far are in <id>.part-resumable, and the size of that file is the upload's offset. Backups and the
+ * archive skip the file. It is deleted when its reference can no longer be attached (edge_media_id_is_settled).
+ *
+ * Several requests can write at once, also through different edges, because a dead connection stays open for a while.
+ * No request owns the upload. Each locks the file for one write, and appends only the bytes that the file lacks. A
+ * stored byte therefore never changes, and neither does a complete file.
+ *
+ * Only a complete file is synced. A power failure can leave zeros in an unfinished one, so an upload that was last
+ * written before this host started begins again at offset 0. Unfinished uploads reserve no space, since a request of
+ * one byte could otherwise occupy the size of a whole file for a day.
+ *
+ * Errors of all functions: MESH_AGAIN if another request keeps the file locked; MESH_NOT_FOUND if bytes that this
+ * request relies on have been discarded; MESH_NO_SPACE; MESH_IO. */
+#ifndef EDGE_MEDIA_RESUME_H
+#define EDGE_MEDIA_RESUME_H
+
+#include "edge/media/media_dir.h"
+
+/* Sets *offset to the number of bytes that have arrived of a file of `size` bytes. If all have, completes the file
+ * first, so an offset of `size` means that it is durable. */
+MESH_MUST mesh_err edge_media_resume_offset(const edge_media_dir *dir, const char *id, uint64_t size, uint64_t *offset);
+/* Opens the unfinished upload, or creates it, if the disk has room for `missing` more bytes. Close `part` with
+ * edge_media_dir_drop, which keeps the file. */
+MESH_MUST mesh_err edge_media_resume_open(const edge_media_dir *dir, const char *id, uint64_t missing,
+                                          edge_media_part *part);
+/* Stores the bytes that belong at offset `at`. They must not extend beyond the file's size. */
+MESH_MUST mesh_err edge_media_resume_write(const edge_media_dir *dir, const edge_media_part *part, uint64_t at,
+                                           mesh_slice bytes);
+
+#endif

@@ -1,0 +1,108 @@
+/* Runs the jobs of multipart uploads. While is_waiting is true, the worker thread owns `http` and the started calls. */
+#include "edge/multipart_client.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "edge/handler/handle_media.h"
+#include "mesh/alloc.h"
+#include "mesh/log.h"
+#include "mesh/s3/s3_client.h"
+
+struct edge_multipart_client {
+    uv_loop_t *uv;
+    const mesh_s3 *s3;
+    edge_core *core;
+    mesh_out *out;
+    edge_media_multipart queue;
+    mesh_s3_client *http;
+    atomic_bool stopping;
+    bool is_waiting;
+    uv_work_t work;
+};
+
+static void wait_for_calls(uv_work_t *request)
+{
+    edge_multipart_client *c = request->data;
+    mesh_s3_client_wait(c->http);
+}
+
+static void on_waited(uv_work_t *request, int status)
+{
+    (void)status;
+    edge_multipart_client *c = request->data;
+    c->is_waiting = false;
+    for (edge_media_multipart_job *job;
+         !atomic_load(&c->stopping) && (job = (edge_media_multipart_job *)mesh_s3_client_take(c->http)) != NULL;) {
+        job->is_calling = false;
+        if (edge_media_multipart_advance(job)) {
+            continue;
+        }
+        if (job->step == EDGE_MULTIPART_FAILED) {
+            mesh_log(MESH_WARN, "media_bucket_failed", "method=%s error=%s", job->call.method, job->call.why);
+        }
+        edge_handle_media_on_multipart(c->core, job, mesh_clock_now(), c->out);
+        edge_media_multipart_remove(&c->queue, job);
+    }
+}
+
+void edge_multipart_client_turn(edge_multipart_client *c)
+{
+    if (c == NULL || TAILQ_EMPTY(&c->queue.jobs)) {
+        return;
+    }
+    for (edge_media_multipart_job *job = TAILQ_FIRST(&c->queue.jobs); job != NULL; job = TAILQ_NEXT(job, link)) {
+        if (!job->is_calling && c->is_waiting) {
+            mesh_s3_client_wake(c->http);
+        } else if (!job->is_calling) {
+            job->is_calling = true;
+            edge_media_multipart_sign(job, c->s3);
+            mesh_s3_client_start(c->http, &job->call);
+        }
+    }
+    if (!c->is_waiting) {
+        c->is_waiting = true;
+        int rc = uv_queue_work(c->uv, &c->work, wait_for_calls, on_waited);
+        assert(rc == 0);
+    }
+}
+
+edge_multipart_client *edge_multipart_client_new(uv_loop_t *uv, const edge_media *media, edge_core *core, mesh_out *out)
+{
+    if (media == NULL || edge_media_part_size(media) == 0) {
+        return NULL;
+    }
+    edge_multipart_client *c = mesh_alloc(sizeof *c);
+    c->uv = uv;
+    c->s3 = edge_media_get_s3(media);
+    c->core = core;
+    c->out = out;
+    c->http = mesh_s3_client_new(c->s3, &c->stopping);
+    c->work.data = c;
+    TAILQ_INIT(&c->queue.jobs);
+    edge_handle_media_set_multipart(core, &c->queue);
+    return c;
+}
+
+void edge_multipart_client_destroy(edge_multipart_client **client_p)
+{
+    edge_multipart_client *c = *client_p;
+    if (c == NULL) {
+        return;
+    }
+    atomic_store(&c->stopping, true);
+    while (c->is_waiting) {
+        uv_run(c->uv, UV_RUN_ONCE);
+    }
+    do {
+        mesh_s3_client_wait(c->http); /* cancels the running calls */
+    } while (mesh_s3_client_take(c->http) != NULL);
+    for (edge_media_multipart_job *job = TAILQ_FIRST(&c->queue.jobs), *next; job != NULL; job = next) {
+        next = TAILQ_NEXT(job, link);
+        edge_media_multipart_remove(&c->queue, job);
+    }
+    edge_handle_media_set_multipart(c->core, NULL);
+    mesh_s3_client_destroy(&c->http);
+    free(c);
+    *client_p = NULL;
+}

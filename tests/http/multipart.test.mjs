@@ -1,0 +1,121 @@
+// Tests multipart uploads to a bucket (docs/guides/files.md). media.test.mjs repeats the first test with SeaweedFS.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, afterEach, before, test } from 'node:test';
+import { environment } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
+import { refuse, standIn } from '../lib/storage.mjs';
+import { PART, checkMultipart, requestUpload } from '../lib/multipart.mjs';
+
+let bucket, server;
+
+before(async () => {
+  bucket = await standIn();
+  server = await startServer({
+    settings: (data) => {
+      writeFileSync(join(data, 's3.key'), Object.values(bucket.key).join('\n'));
+      const s3 = { MEDIA_S3_URL: bucket.url, MEDIA_S3_REGION: bucket.region, MEDIA_S3_KEY_FILE: join(data, 's3.key') };
+      return { ...s3, MEDIA_S3_CLEAN: 1, MEDIA_S3_PART_MIB: 5, MEDIA_USER_MIB: 13 };
+    },
+  });
+});
+afterEach(() => {
+  bucket.intercept = undefined;
+});
+after(async () => {
+  const { code } = await server.stop();
+  bucket.stop();
+  assert.equal(code, 0, server.log);
+});
+
+const upload = (user, fields, options) => requestUpload(server, user, { size: PART + 1, ...fields }, options);
+const put = async ({ url }, size) => (await fetch(url, { method: 'PUT', body: randomBytes(size) })).status;
+
+test('a large file is uploaded in parts, across a restart, and is charged once', async () => {
+  await checkMultipart(server, bucket);
+  assert.equal((await upload('ann')).name, 'rate_limited');
+});
+
+test('small files and earlier clients get a single PUT, which is not renewed while it can overwrite', async () => {
+  for (const [user, fields] of [
+    ['cyd', { size: PART }],
+    ['dan', { resumable: undefined }],
+  ]) {
+    const link = await upload(user, fields);
+    assert.deepEqual(Object.keys(link).sort(), ['ref', 'type', 'until_ms', 'url']);
+    assert.notEqual((await upload(user, { ...fields, ref: link.ref })).ref, link.ref);
+  }
+});
+
+test('an upload that the bucket has lost starts again with another ref', async () => {
+  const { ref } = await upload('eve');
+  bucket.uploads.clear();
+  const link = await upload('eve', { ref });
+  assert.notEqual(link.ref, ref);
+  assert.equal(link.part_size, PART);
+});
+
+test('an error in a response with status 200 does not complete the upload', async () => {
+  const first = await upload('fay');
+  const { ref } = first;
+  assert.equal(await put(first, PART), 200);
+  assert.equal(await put(await upload('fay', { ref }), 1), 200);
+  bucket.intercept = (request, response) => request.method === 'POST' && refuse(response, 200, 'InvalidPart');
+  assert.equal((await upload('fay', { ref }, { retry: false })).name, 'unavailable');
+  bucket.intercept = undefined;
+  const links = await Promise.all([upload('fay', { ref }), upload('fay', { ref })]);
+  for (const link of links) assert.deepEqual([link.ref, link.complete], [ref, true]);
+});
+
+test('a bucket that refuses multipart uploads gets a single PUT', async () => {
+  bucket.intercept = (request, response) => request.method === 'POST' && refuse(response, 403, 'AccessDenied');
+  const link = await upload('gus');
+  assert.deepEqual([link.type, link.part_size], ['link', undefined]);
+  await server.logged(/media_bucket_failed.*s3:ListMultipartUploadParts/);
+});
+
+test('a user has a limited number of requests at the bucket, which delay no other user', async () => {
+  const { ref } = await upload('hal');
+  bucket.intercept = () => true;
+  const requests = Array.from({ length: 17 }, () => upload('hal', { ref }, { retry: false }).catch(() => ({})));
+  assert.equal((await Promise.race(requests)).name, 'busy');
+  bucket.intercept = undefined;
+  assert.equal((await upload('ida')).part_size, PART);
+  await server.kill();
+  await server.start();
+});
+
+test('the part size must be valid for S3, and needs the cleanup', () => {
+  const check = (settings) =>
+    spawnSync(server.binary, ['config', 'check', join(server.data, 'cluster.conf')], {
+      env: environment({ ...server.settings, ...settings }),
+      encoding: 'utf8',
+    });
+  for (const [settings, error] of [
+    [{ MEDIA_S3_PART_MIB: 4 }, /at least 5 MiB/],
+    [{ MEDIA_S3_CLEAN: 0 }, /s3_part_mib: needs media.s3_clean/],
+  ]) {
+    const { stdout, stderr } = check(settings);
+    assert.match(stdout + stderr, error);
+  }
+});
+
+test('the cleanup aborts expired uploads, and keeps the others', async () => {
+  const old = (digit) =>
+    `parley.upload.${(Math.floor(Date.now() / 1000) - 26 * 3600).toString(16)}m${digit.repeat(23)}`;
+  const { ref } = await upload('joe');
+  await server.kill('SIGTERM');
+  const kept = [...bucket.uploads.keys()];
+  bucket.uploads.set('expired', new Map());
+  await bucket.put(old('1'), `${PART} expired`);
+  await bucket.put(old('2'), `${PART} aborted-earlier`);
+  bucket.objects.delete('parley.sweep');
+  await server.start();
+  await server.until('the scan has ended', () => bucket.objects.has('parley.sweep'), 120000);
+  assert.deepEqual([...bucket.uploads.keys()], kept);
+  assert.ok(![...bucket.objects.keys()].some((name) => /m(1{23}|2{23})$/.test(name)));
+  assert.equal((await upload('joe', { ref })).ref, ref);
+});
