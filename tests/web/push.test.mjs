@@ -165,6 +165,24 @@ test('a notification click reuses an open tab, and reading on another device clo
   await phone.context.close();
 });
 
+test("a login link for another user ends the previous user's notifications", async (t) => {
+  const other = await browser.newContext({ serviceWorkers: 'allow' });
+  t.after(() => other.close());
+  await other.addInitScript(imitate, subscription(gateway));
+  const page = await other.newPage();
+  await page.goto(`${base}#token=${token('cat')}`);
+  await page.locator('#state', { hasText: 'online' }).waitFor();
+  await page.evaluate(async () => {
+    await navigator.serviceWorker.register('worker.js');
+    localStorage.setItem('subscribed', '{"times":1,"key":"BOld"}');
+    localStorage.setItem('notified', '{"user":"cat","devices":[]}');
+  });
+  await page.goto('about:blank');
+  page.once('dialog', (dialog) => dialog.accept());
+  await page.goto(`${base}#token=${token('dan')}`);
+  await until('the subscription is cancelled', () => page.evaluate(() => !JSON.parse(localStorage.subscribed).key));
+});
+
 test('the app resubscribes when the server key changes, and unsubscribes on logout', async () => {
   const [page] = pages();
   const subscribed = () => page.evaluate(() => JSON.parse(localStorage.getItem('subscribed')));

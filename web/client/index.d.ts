@@ -376,7 +376,7 @@ export interface HistoryOptions {
   around?: number;
   /** The page size, 1 to 200. Default: 50. */
   limit?: number;
-  /** Returns only the message with this `seq` and its replies. */
+  /** Returns only the message with this `seq` and its replies. Offline, it returns those that the device has. */
   thread?: number;
   /** Omits changes of roles and rules. The page comes from the server in one request, unless the client is offline. */
   messagesOnly?: boolean;

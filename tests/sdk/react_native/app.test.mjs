@@ -7,6 +7,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { payloadOf } from '../../../sdk/conformance/runner/phone.mjs';
 import { retryIfDamaged } from '../../../web/client/offline/damage.js';
 import { sqliteStorage } from '../../../web/client/react-native/sqlite.js';
 import { Real } from '../../client/lib/real.mjs';
@@ -155,6 +156,57 @@ for (const user of ['online', 'retry', 'restart']) {
     await until('the registration is deleted', isRemoved);
   });
 }
+
+test("the guide's chat list has a row for a new chat, which becomes the chat's row", async (t) => {
+  const { phone, client, press } = await launch(t, 'gil', { isOnline: false });
+  const list = phone.app.renderList(client);
+  const rows = () => [list.toJSON() ?? []].flat().map(({ children }) => children.join(''));
+  press();
+  await until('the list shows the unsent message', () => isDeepStrictEqual(rows(), ['bob: Hello']));
+  phone.setOnline(true);
+  await until('the chat exists', () => client.directWith('bob')?.last && client.pending.length === 0);
+  assert.deepEqual([rows(), client.chats.length], [['bob: Hello'], 1]);
+});
+
+test("the guide's handler answers a notification in flight mode, and opens its chat later", async (t) => {
+  const first = await launch(t, 'hal', { state: 'background' });
+  await first.client.live();
+  const { device } = first.client.connection;
+  first.phone.setOnline(false);
+  const { chat, seq } = await bob.send({ to: 'hal', body: 'question' });
+  const payload = payloadOf(device, chat);
+  for (const action of ['read', 'reply'])
+    first.phone.app.onNotificationAction(first.client, { action, payload, text: 'answer' });
+  await until('the reply is pending', () => first.client.pending.length === 1);
+  await first.client.close();
+
+  const { phone, client, shows } = await launch(t, 'hal');
+  const opened = [];
+  await phone.app.onNotificationAction(client, { payload }, (id) => opened.push(id));
+  assert.deepEqual(opened, [chat]);
+  await shows('question', 'answer');
+  await until('the question is read', () => client.chat(chat).readSeq === seq);
+});
+
+test("the guide's logout after an offline start ends notifications at the next start", async (t) => {
+  const observer = await real.enter('ivy');
+  t.after(() => observer.close());
+  const first = await launch(t, 'ivy');
+  await first.client.registerPush({ platform: 'apns', token: 'cd'.repeat(32) });
+  first.phone.kill();
+  const users = new Set();
+  const app = {
+    addUnfinishedLogout: (user) => users.add(user),
+    removeUnfinishedLogout: (user) => users.delete(user),
+    unfinishedLogouts: () => [...users],
+  };
+  const offline = new Phone(code, folder, { isOnline: false });
+  await offline.app.logOut(await offline.app.logIn(real.wsUrl, 'ivy', () => ''), app);
+  offline.kill();
+  assert.deepEqual([users.size, (await observer.pushes()).devices.length], [1, 1]);
+  await new Phone(code, folder).app.finishLogouts(real.wsUrl, app);
+  assert.deepEqual([users.size, (await observer.pushes()).devices], [0, undefined]);
+});
 
 // Pages have 4,096 bytes. The third one is the index, and the last one belongs to the filler.
 const DAMAGES = {

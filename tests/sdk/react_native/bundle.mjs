@@ -16,8 +16,8 @@ export const require = createRequire(import.meta.url);
 export async function bundle() {
   const project = tempDir('metro');
   unpack(project);
-  const [, example] = /```jsx\n(.*?)```/s.exec(readFileSync('docs/clients/react-native.md', 'utf8'));
-  writeFileSync(join(project, 'guide.js'), example);
+  const examples = readFileSync('docs/clients/react-native.md', 'utf8').matchAll(/```jsx\n(.*?)```/gs);
+  writeFileSync(join(project, 'guide.js'), [...examples].map(([, code]) => code).join('\n'));
   writeFileSync(join(project, 'package.json'), '{}');
   cpSync(join(here, 'entry.js'), join(project, 'entry.js'));
   const substitute = (name) => join(project, `native${NATIVE.indexOf(name)}.js`);

@@ -4,10 +4,14 @@ require('promise/setimmediate/finally');
 const { AbortController, AbortSignal } = require('abort-controller/dist/abort-controller');
 Object.assign(globalThis, { AbortController, AbortSignal });
 
-const { App, logIn } = require('./guide.js');
+const { createElement } = require('react');
+const { create } = require('react-test-renderer');
+const { ParleyProvider } = require('@parley/client/react');
+const { App, ChatList, ...guide } = require('./guide.js');
 
 globalThis.app = {
-  logIn,
-  render: (client) => require('react-test-renderer').create(require('react').createElement(App, { client })),
+  ...guide,
+  render: (client) => create(createElement(App, { client })),
+  renderList: (client) => create(createElement(ParleyProvider, { client }, createElement(ChatList))),
   bytes: (values) => Uint8Array.from(values),
 };

@@ -47,7 +47,7 @@ export class Registration {
   connected({ server }) {
     if (!server) return;
     this.#isSupported = Boolean(server.features?.includes('push_secret'));
-    this.#tenant = /** @type {{tenant?: string}} */ (server).tenant;
+    this.#tenant = server.tenant;
     // The session may repeat a registration on this connection.
     const { secret, covered } = this.removal;
     if (!this.#isSupported && secret && covered) this.#context.persist({ put: this.#set({ covered: false }) });

@@ -1,0 +1,267 @@
+// Push handlers and logout of each phone SDK, against a real server and a mock of APNs.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { after, describe, test } from 'node:test';
+import { promisify } from 'node:util';
+import { payloadOf } from '../../sdk/conformance/runner/phone.mjs';
+import { Client } from '../../web/client/offline/node.js';
+import { until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
+import { version } from '../lib/versions.mjs';
+import { apns, dir, environment, fcm, Gateway } from '../push/lib.mjs';
+import { DRIVERS } from './lib/drivers.mjs';
+import { LiveDriver } from './lib/live_driver.mjs';
+
+const PORTAL = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}';
+const newId = () => randomBytes(8).toString('hex');
+
+// The settings for actions, from the guide.
+const GUIDE = readFileSync('docs/guides/push.md', 'utf8');
+const [, dataOnly, styles] = /### Actions.*?fcm_data_only = (\d).*?```json\n(.*?)```/s.exec(GUIDE);
+const actions = { styles_file: join(dir, 'push-styles.json'), fcm_data_only: dataOnly };
+writeFileSync(actions.styles_file, styles);
+
+const gateway = await Gateway.open(() => ({ body: { access_token: 'a' } }));
+const push = Object.entries(environment({ ...apns(gateway), ...fcm(gateway), ...actions })).filter(([name]) =>
+  name.startsWith('PARLEY_PUSH_'),
+);
+const settings = { ...Object.fromEntries(push), EDGE_RATE: 10000, EDGE_ENCRYPT_CHATS: 'anyone' };
+const current = await startServer({ settings });
+const previous = version('previous');
+const old = previous.binary && (await startServer({ settings, binary: previous.binary }));
+after(async () => {
+  await Promise.all([current.stop(), old?.stop()]);
+  gateway.close();
+});
+
+/** A new user's app, behind a network that is `up`, `down` or a captive `portal`. */
+class Phone {
+  user = newId();
+  #network = 'up';
+  #sockets = new Set();
+
+  static async start(t, command, server = current) {
+    const phone = Object.assign(new Phone(), { command, server });
+    const proxy = createServer((socket) => phone.#accept(socket));
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    phone.port = proxy.address().port;
+    t.after(async () => {
+      await phone.app.kill();
+      phone.setNetwork('down');
+      proxy.close();
+    });
+    await phone.launch();
+    await phone.app.shows({ live: true });
+    return phone;
+  }
+
+  #accept(socket) {
+    socket.on('error', () => {});
+    if (this.#network === 'down') return socket.destroy();
+    if (this.#network === 'portal') return socket.once('data', () => socket.end(PORTAL));
+    const upstream = connect(this.server.port, '127.0.0.1').on('error', () => socket.destroy());
+    socket.pipe(upstream).pipe(socket);
+    this.#sockets.add(socket).add(upstream);
+  }
+
+  setNetwork(network) {
+    this.#network = network;
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  /** Kills the app, and starts it on the same storage. */
+  async launch(token = this.server.token(this.user)) {
+    await this.app?.kill();
+    this.app = new LiveDriver(this.command, { port: this.port, token: () => token }, this.user, this.app?.file);
+    this.app.start();
+  }
+
+  async request(type, fields, user = this.user) {
+    const { frame } = await this.server.call(this.server.token(user), type, { client_msg_id: newId(), ...fields });
+    assert.notEqual(frame.type, 'error', frame.message);
+    return frame;
+  }
+
+  async register() {
+    this.pushToken = newId();
+    await this.app.call('register_push', { token: this.pushToken });
+    [this.device] = await this.devices();
+  }
+
+  async devices() {
+    return ((await this.request('pushes')).devices ?? []).map(({ device }) => device);
+  }
+
+  /** Starts the app without a network or a valid token, and logs out. */
+  async logOutOffline() {
+    this.setNetwork('down');
+    await this.launch('expired');
+    const { result } = await this.app.call('logout', {});
+    await this.app.kill();
+    return result;
+  }
+
+  async finishLogout() {
+    const [program, ...args] = this.command;
+    const url = `ws://127.0.0.1:${this.port}/v1/ws`;
+    const { stdout } = await promisify(execFile)(program, [...args, 'finish_logout', url, this.user, this.app.file]);
+    return stdout.trim();
+  }
+}
+
+async function repliesArriveAfterAKill(t, command) {
+  const phone = await Phone.start(t, command);
+  await phone.register();
+  await phone.app.call('background', {});
+  phone.setNetwork('down');
+  const peer = newId();
+  const { chat, seq } = await phone.request('send', { to: phone.user, body: 'question' }, peer);
+  const { body } = await until('APNs has the notification', () =>
+    gateway.requests.find(({ path }) => path.endsWith(phone.pushToken)),
+  );
+  const payload = JSON.parse(body);
+  for (const [i, text] of ['one', 'two'].entries()) {
+    if (i > 0) phone.app.begin('push_read', { payload });
+    phone.app.begin('push_reply', { payload, body: text });
+    await phone.app.call('foreground', {});
+    await phone.app.shows({ pending: Array(i + 1).fill({}) });
+  }
+  await phone.app.call('push_reply', { payload, body: 'three' }); // returns once it is stored
+  await phone.app.kill();
+  const later = await phone.request('send', { chat, body: 'later' }, peer);
+  phone.setNetwork('up');
+  await phone.launch();
+  await phone.app.shows({ pending: [], chats: [{ read_seq: seq, last: { body: 'three' } }] });
+  const { messages } = await phone.request('history', { chat, after: later.seq });
+  assert.deepEqual(
+    messages.map((message) => message.body),
+    ['one', 'two', 'three'],
+  );
+}
+
+async function handlerActsOnline(t, command) {
+  const phone = await Phone.start(t, command);
+  await phone.register();
+  const peer = newId();
+  const { chat, seq } = await phone.request('send', { to: phone.user, body: 'question' }, peer);
+  const payload = payloadOf(phone.device, chat);
+  assert.deepEqual(await phone.app.call('push_read', { payload }), { done: true });
+  await phone.app.shows({ chats: [{ read_seq: seq }] });
+  const reply = () => phone.app.call('push_reply', { payload, body: 'answer', client_msg_id: 'm1' });
+  assert.deepEqual([(await reply()).seq, (await reply()).seq], [seq + 1, seq + 1]);
+
+  const secret = await phone.request('chat.create', { name: 'Secret', members: [phone.user], encrypted: true }, peer);
+  const refusals = { encryption_required: payloadOf(phone.device, secret.chat), not_found: payloadOf('other', chat) };
+  for (const [error, refused] of Object.entries(refusals))
+    await assert.rejects(phone.app.call('push_reply', { payload: refused, body: error }), new RegExp(error));
+  await phone.app.shows({ pending: Object.keys(refusals).map((error) => ({ body: error, error })) });
+}
+
+async function fetchReturnsUnread(t, command) {
+  const phone = await Phone.start(t, command);
+  await phone.register();
+  const peer = newId();
+  const { chat } = await phone.request('chat.create', { name: 'Team', members: [], history: 'all' }, peer);
+  const say = (body, user = peer) => phone.request('send', { chat, body }, user);
+  const expect = async (...bodies) => {
+    const found = await phone.app.call('push_fetch', { payload: payloadOf(phone.device, chat) });
+    assert.deepEqual(
+      [found.chat.unread ?? 0, ...(found.messages ?? []).map(({ body }) => body)],
+      [bodies.length, ...bodies],
+    );
+  };
+  await say('before joining');
+  await phone.request('chat.add', { chat, members: [phone.user] }, peer);
+  await say('answered');
+  await expect('answered');
+  const own = await say('answer', phone.user);
+  await phone.request('message.delete', { chat, seq: own.seq });
+  await expect();
+  const [read, deleted, hidden] = [await say('read'), await say('deleted'), await say('hidden'), await say('new')];
+  await phone.request('read', { chat, seq: read.seq });
+  await phone.request('message.delete', { chat, seq: deleted.seq }, peer);
+  await phone.request('message.delete', { chat, seq: hidden.seq, for_me: true });
+  await phone.request('message.react', { chat, seq: read.seq, reaction: '👍' });
+  await expect('new');
+  await phone.request('chat.leave', { chat });
+  await expect();
+}
+
+async function logoutNeedsNoToken(t, command) {
+  const phone = await Phone.start(t, command);
+  await phone.register();
+  assert.deepEqual([await phone.logOutOffline(), await phone.finishLogout()], ['pending', 'pending']);
+  phone.setNetwork('portal');
+  assert.deepEqual([await phone.finishLogout(), await phone.devices()], ['pending', [phone.device]]);
+  phone.setNetwork('up');
+  assert.deepEqual([await phone.finishLogout(), await phone.devices()], ['done', []]);
+  phone.setNetwork('down');
+  assert.equal(await phone.finishLogout(), 'done');
+}
+
+async function nextClientFinishesLogout(t, command) {
+  const phone = await Phone.start(t, command);
+  await phone.register();
+  await phone.logOutOffline();
+  phone.setNetwork('up');
+  await phone.launch('expired');
+  await until('the registration is removed', async () => (await phone.devices()).length === 0);
+}
+
+async function logoutWithoutSecret(t, command) {
+  const phone = await Phone.start(t, command, old);
+  await phone.register();
+  assert.equal(await phone.logOutOffline(), 'pending');
+  phone.setNetwork('up');
+  assert.deepEqual([await phone.finishLogout(), await phone.finishLogout()], ['deletePushToken', 'deletePushToken']);
+  assert.deepEqual(await phone.devices(), [phone.device]);
+  await phone.launch();
+  await until("the user's next login removes the registration", async () => (await phone.devices()).length === 0);
+  await phone.register();
+  assert.deepEqual([await phone.app.call('logout', {}), await phone.devices()], [{ result: 'done' }, []]);
+}
+
+test("with the guide's settings, both platforms get payloads that allow actions", async (t) => {
+  const user = newId();
+  const clients = {};
+  for (const platform of ['apns', 'fcm']) {
+    const client = new Client({ url: current.url, user, token: () => current.token(user) });
+    t.after(() => client.close());
+    await client.connect();
+    await client.registerPush({ platform, token: user });
+    clients[platform] = client;
+  }
+  const { frame } = await current.call(current.token('bob'), 'send', { to: user, body: 'hi', client_msg_id: newId() });
+  const received = async (matches) =>
+    JSON.parse((await until('a notification', () => gateway.requests.find(matches))).body);
+  const apple = await received(({ path }) => path.endsWith(user));
+  const { message } = await received(({ body }) => body.includes(`"token":"${user}"`));
+  assert.deepEqual([apple.aps.category, message.apns.payload.aps.category], ['MESSAGE', 'MESSAGE']);
+  assert.deepEqual([message.notification, message.android.notification], [undefined, undefined]);
+  assert.deepEqual(await clients.apns.resolvePush(apple), { chat: frame.chat });
+  assert.deepEqual(await clients.fcm.resolvePush(message.data), { chat: frame.chat });
+});
+
+const TESTS = {
+  'replies to a notification from flight mode survive a kill, and later messages stay unread': repliesArriveAfterAKill,
+  'a handler reads and replies once, and a refused reply stays in pending': handlerActsOnline,
+  'a notification fetches only the unread messages': fetchReturnsUnread,
+  'a logout after an offline start is done only when the registration is removed': logoutNeedsNoToken,
+  'the next client finishes a logout without logging in': nextClientFinishesLogout,
+  'with a server of the previous release, a logout without a token is never done': logoutWithoutSecret,
+};
+
+for (const [sdk, build] of Object.entries(DRIVERS)) {
+  let command;
+  describe(`the ${sdk} SDK`, { concurrency: 2 }, () => {
+    for (const [name, run] of Object.entries(TESTS)) {
+      const skip = run === logoutWithoutSecret && previous.skip;
+      test(`${sdk}: ${name}`, { skip }, async (t) => run(t, await (command ??= build())));
+    }
+  });
+}
