@@ -150,12 +150,14 @@ async function handlerActsOnline(t, command) {
   const peer = newId();
   const { chat, seq } = await phone.request('send', { to: phone.user, body: 'question' }, peer);
   const payload = payloadOf(phone.device, chat);
+  await phone.app.shows({ chats: [{ chat }] }); // a notification follows the inbox entry
   assert.deepEqual(await phone.app.call('push_read', { payload }), { done: true });
   await phone.app.shows({ chats: [{ read_seq: seq }] });
   const reply = () => phone.app.call('push_reply', { payload, body: 'answer', client_msg_id: 'm1' });
   assert.deepEqual([(await reply()).seq, (await reply()).seq], [seq + 1, seq + 1]);
 
   const secret = await phone.request('chat.create', { name: 'Secret', members: [phone.user], encrypted: true }, peer);
+  await phone.app.shows({ chats: [{ encrypted: true }, {}] });
   const refusals = { encryption_required: payloadOf(phone.device, secret.chat), not_found: payloadOf('other', chat) };
   for (const [error, refused] of Object.entries(refusals))
     await assert.rejects(phone.app.call('push_reply', { payload: refused, body: error }), new RegExp(error));
@@ -178,6 +180,7 @@ async function fetchReturnsUnread(t, command) {
   await say('before joining');
   await phone.request('chat.add', { chat, members: [phone.user] }, peer);
   await say('answered');
+  await phone.app.shows({ chats: [{ chat }] });
   await expect('answered');
   const own = await say('answer', phone.user);
   await phone.request('message.delete', { chat, seq: own.seq });
@@ -233,14 +236,14 @@ test("with the guide's settings, both platforms get payloads that allow actions"
     const client = new Client({ url: current.url, user, token: () => current.token(user) });
     t.after(() => client.close());
     await client.connect();
-    await client.registerPush({ platform, token: user });
+    await client.registerPush({ platform, token: platform === 'apns' ? user : `fcm:${user}` });
     clients[platform] = client;
   }
   const { frame } = await current.call(current.token('bob'), 'send', { to: user, body: 'hi', client_msg_id: newId() });
   const received = async (matches) =>
     JSON.parse((await until('a notification', () => gateway.requests.find(matches))).body);
   const apple = await received(({ path }) => path.endsWith(user));
-  const { message } = await received(({ body }) => body.includes(`"token":"${user}"`));
+  const { message } = await received(({ body }) => body.includes(`"token":"fcm:${user}"`));
   assert.deepEqual([apple.aps.category, message.apns.payload.aps.category], ['MESSAGE', 'MESSAGE']);
   assert.deepEqual([message.notification, message.android.notification], [undefined, undefined]);
   assert.deepEqual(await clients.apns.resolvePush(apple), { chat: frame.chat });

@@ -23,8 +23,8 @@ export class PushActions {
   #actions = [];
   /** @type {WeakSet<Action>} The actions that the outbox is storing. */
   #moving = new WeakSet();
-  /** @type {WeakSet<Action>} The actions about which the server was asked on this connection. */
-  #asked = new WeakSet();
+  /** @type {WeakMap<Action, string>} The last type of request that each action has caused on this connection. */
+  #asked = new WeakMap();
   /** @type {Set<{id: string} & import('../internal.js').Promised>} */
   #callers = new Set();
   #lastAction = 0;
@@ -88,7 +88,7 @@ export class PushActions {
   /** @param {import('../index.js').Connection} connection */
   connected({ live }) {
     this.#isLive = live;
-    this.#asked = new WeakSet();
+    this.#asked = new WeakMap();
   }
 
   update() {
@@ -99,14 +99,17 @@ export class PushActions {
       const chat = notifications.find(action.subject);
       if (!chat) unknown.push(action);
       else if (action.type === 'send' || action.fields.seq) this.#move(action, { ...action.fields, chat });
-      else if (this.#mayAsk(action)) this.#readUntil(action, chat);
+      else if (this.#mayAsk(action, 'history')) this.#readUntil(action, chat);
     }
-    if (unknown.length > 0 && listing.isComplete) this.#rejectForeign(unknown.filter((one) => this.#mayAsk(one)));
+    if (unknown.length > 0 && listing.isComplete)
+      this.#rejectForeign(unknown.filter((one) => this.#mayAsk(one, 'chats')));
   }
 
-  /** Returns true once per action and connection. @param {Action} action */
-  #mayAsk(action) {
-    return this.#isLive && !this.#asked.has(action) && Boolean(this.#asked.add(action));
+  /** Returns true once per action, type and connection. @param {Action} action @param {string} type */
+  #mayAsk(action, type) {
+    if (!this.#isLive || this.#asked.get(action) === type) return false;
+    this.#asked.set(action, type);
+    return true;
   }
 
   /** @param {Action} action */
