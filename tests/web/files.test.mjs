@@ -186,13 +186,38 @@ test('files can be pasted, dropped, removed and cancelled, and disallowed files 
   await context.close();
 });
 
+test('an interrupted upload continues, and the SDK downloads an image that the browser could not', async () => {
+  const { page, context } = await login('gus', 'Gus');
+  await startChat(page, 'gus');
+  const buffer = await draw(page, 80, 70);
+  const offsets = [];
+  await page.route('**/v1/media/**', async (route) => {
+    const request = route.request();
+    if (request.resourceType() === 'image') return route.abort();
+    if (request.method() !== 'PATCH' || offsets.push(request.headers()['upload-offset']) > 1) return route.continue();
+    await route.fetch({ postData: buffer.subarray(0, 30) });
+    await route.abort();
+  });
+  await page.setInputFiles('#file', { name: 'a.png', mimeType: 'image/png', buffer });
+  await page.locator('#chosen li').waitFor();
+  await say(page, 'Tunnel');
+  await page.locator('.bubble', { hasText: 'Tunnel' }).locator('.mark.sent, .mark.read, .mark.delivered').waitFor();
+  assert.deepEqual(offsets, ['0', '30']);
+  await page.reload();
+  const isLoaded = (selector) => page.locator(selector).evaluate(({ naturalWidth }) => naturalWidth === 80);
+  await until('the photo is shown', () => isLoaded('.bubble img.picture'));
+  await page.click('.bubble img.picture');
+  await until('the viewer shows the photo', () => isLoaded('#viewer img'));
+  await context.close();
+});
+
 test('a failed message keeps its files, whether or not they were uploaded', async () => {
   const { page, context } = await login('eda', 'Eda');
   await startChat(page, 'eda');
   let puts = 0;
   let isRefused = true;
   await page.route('**/v1/media/**', (route) =>
-    route.request().method() === 'PUT' && ++puts && isRefused ? route.fulfill({ status: 400 }) : route.continue(),
+    route.request().method() === 'PATCH' && ++puts && isRefused ? route.fulfill({ status: 400 }) : route.continue(),
   );
   await page.setInputFiles('#file', noisy('hall.png', await draw(page, 1200, 800)));
   await page.locator('#chosen li').waitFor();

@@ -1,6 +1,6 @@
 // Albums, the photo viewer, media players, location metadata in photos, the thread panel and server-side search.
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
 import {
@@ -90,7 +90,7 @@ async function received(text) {
     const { chat, seq, attachments } = timeline.lines.at(-1);
     const read = async ({ ref, name }) => {
       const blob = await (await fetch(await client.fileUrl(chat, seq, ref))).blob();
-      const { width, height } = await createImageBitmap(blob);
+      const { width, height } = await createImageBitmap(blob).catch(() => ({}));
       return { name, shape: `${width}x${height}`, bytes: [...new Uint8Array(await blob.arrayBuffer())] };
     };
     return Promise.all(attachments.map(read));
@@ -110,12 +110,19 @@ test('photos lose their location and keep their orientation, unless they are sen
   const files = await received('Private');
   assert.deepEqual(
     files.map(({ name, shape }) => `${name} ${shape}`),
-    ['a.jpg 200x300', 'b.png 300x200', 'c.webp 200x300'],
+    ['a.jpg 200x300', 'b.png 300x200', 'c.png 200x300'],
   );
   for (const { name, bytes } of files) assert.ok(!Buffer.from(bytes).includes(PLACE), name);
 
   await sendFiles([jpeg], 'Original', () => ann.getByLabel('Send as file').check());
   assert.deepEqual(Buffer.from((await received('Original'))[0].bytes), jpeg.buffer);
+
+  const vector = (name) => readFileSync(`sdk/conformance/vectors/${name}`);
+  for (const [name, mimeType] of Object.entries({ 'photo.heic': 'image/heic', 'video.mov': 'video/quicktime' })) {
+    await sendFiles([{ name, mimeType, buffer: vector(name) }], `Clean ${name}`);
+    const [{ bytes }] = await received(`Clean ${name}`);
+    assert.ok(vector(name.replace('.', '.clean.')).equals(Buffer.from(bytes)), name);
+  }
 
   const uncleaned = { 'd.heic': 'image/heic', 'e.mov': 'video/quicktime', 'f.HEIC': 'application/octet-stream' };
   for (const [name, mimeType] of Object.entries(uncleaned)) {
@@ -219,7 +226,7 @@ test('a text waits for the file before it, but not for a canceled or lost upload
   async function sendBoth(caption, text) {
     const held = [];
     await ann.route('**/v1/media/**', (route) =>
-      route.request().method() === 'PUT' ? held.push(route) : route.continue(),
+      route.request().method() === 'PATCH' ? held.push(route) : route.continue(),
     );
     await ann.setInputFiles('#file', pdf('Invoice.pdf'));
     await ann.locator('#chosen li').waitFor();

@@ -138,7 +138,8 @@ export class Files {
       if (isExpired) this.#links.clear();
       return this.url(chat, seq, ref);
     };
-    await receiveRest(sink, urlOf, { failures: DOWNLOAD_RETRIES }); // only a download that has begun is retried
+    // Only a download that has begun is retried. React Native reports no progress until it has the whole file.
+    await receiveRest(sink, urlOf, { failures: DOWNLOAD_RETRIES, firstMs: RETRY_FOR_MS });
     return new Blob(parts, { type: sink.type });
   }
 

@@ -351,7 +351,7 @@ export interface UploadOptions {
   name?: string;
   /** The MIME type, such as `image/png`. Default: the type of the `Blob`. */
   contentType?: string;
-  /** Reports the bytes sent so far. The count restarts from 0 when the upload is retried. */
+  /** Reports the bytes sent so far. After a failure, the count goes back to what the server has. */
   onProgress?: (progress: { sent: number; size: number }) => void;
   /** Pass false for the avatar of an encrypted group, which is not encrypted. */
   encrypt?: boolean;
@@ -702,7 +702,7 @@ export declare class Client<M extends Metadata = Metadata> {
 
   /**
    * Uploads a file for a message in `chat`, or `to` a user. Pass the result to `send` in `attachments` within 24 hours.
-   * After a connection failure, the upload is retried for about 15 minutes.
+   * After a connection failure, the upload continues. It fails after about 15 minutes without progress.
    */
   upload(
     where: { chat: string } | { to: string },

@@ -49,10 +49,10 @@ export function errorOf({ status, text }) {
  * @param {AbortSignal | undefined} signal
  * @param {(signal: AbortSignal, alive: () => void) => Promise<Answer>} request
  */
-async function watched(signal, request) {
+async function watched(signal, request, firstMs = STALLED_MS) {
   const own = new AbortController();
   const stop = () => own.abort();
-  let timer = setTimeout(stop, STALLED_MS);
+  let timer = setTimeout(stop, firstMs);
   signal?.addEventListener('abort', stop);
   try {
     checkAborted(signal);
@@ -117,12 +117,14 @@ export async function sendRest(file, { put, url, link, type, size, isNew, signal
  * Downloads the bytes that `sink` lacks. Progress resets the backoff.
  * @param {import('./internal.js').Sink} sink
  * @param {(isExpired: boolean) => Promise<string>} urlOf
- * @param {{fetch?: typeof fetch, signal?: AbortSignal, failures?: number}} options
+ * @param {{fetch?: typeof fetch, signal?: AbortSignal, failures?: number, firstMs?: number}} options
+ *   `firstMs` is how long a request may take until its first bytes.
  */
-export async function receiveRest(sink, urlOf, { fetch = globalThis.fetch, signal, failures = 0 }) {
+export async function receiveRest(sink, urlOf, { fetch = globalThis.fetch, signal, failures = 0, firstMs }) {
   for (let most = sink.size, isExpired = false; ; ) {
     const url = await urlOf(isExpired);
-    const answer = await watched(signal, async (signal, alive) => {
+    /** @type {Parameters<typeof watched>[1]} */
+    const request = async (signal, alive) => {
       const response = await fetch(url, { signal, headers: sink.size ? { Range: `bytes=${sink.size}-` } : {} });
       const { status } = response;
       if (status === NOTHING_LEFT) return STORED;
@@ -136,7 +138,8 @@ export async function receiveRest(sink, urlOf, { fetch = globalThis.fetch, signa
         sink.add(piece.value);
       }
       return STORED;
-    });
+    };
+    const answer = await watched(signal, request, firstMs);
     checkAborted(signal);
     if (sink.ended(answer === STORED)) return;
     if (sink.size > most) [most, failures, isExpired] = [sink.size, 0, false];

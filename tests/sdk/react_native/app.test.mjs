@@ -83,6 +83,11 @@ test('changes and a photo from flight mode survive a kill, and are sent when the
   const [edited, , { seq, attachments }] = (await bob.history(chat)).messages;
   assert.equal(edited.body, 'Héllo');
   assert.ok(photo.equals(Buffer.from(await (await bob.file(chat, seq, attachments[0].ref)).arrayBuffer())));
+
+  await client.clearFileCache();
+  assert.ok((await client.fileDataUrl(chat, seq, attachments[0].ref)) === preview, 'the download differs');
+  phone.setOnline(false);
+  assert.ok((await client.fileDataUrl(chat, seq, attachments[0].ref)) === preview, 'the cached photo differs');
 });
 
 test("the user's activity follows the app's state until the client is closed", async (t) => {

@@ -19,5 +19,12 @@ export function styles() {
   return sheet;
 }
 
-/** Adds the rules of a part that loads on demand. @param {string} rules */
-export const addStyles = (rules) => styles().insertRule(`@media all {${rules}}`, styles().cssRules.length);
+const added = new Set();
+
+/** Adds the rules of a part that loads on demand, once. As in the other rules, rem becomes --rem. @param {string} rules */
+export function addStyles(rules) {
+  if (added.has(rules)) return;
+  added.add(rules);
+  const scaled = rules.replace(/(-?[\d.]+)rem\b/g, 'calc($1*var(--rem))');
+  styles().insertRule(`@media all {${scaled}}`, styles().cssRules.length);
+}

@@ -24,6 +24,7 @@ const UNKNOWN = { width: 4, height: 3 }; // aspect ratio if the sender gave no d
 const NEAR = '600px'; // images within this distance of the viewport are loaded
 const RETRY_MS = 5000; // first retry delay for an image; doubles on each failure
 const RETRY_MAX_MS = 300000; // upper limit of the retry delay
+const BLOB_MS = 60000;
 
 class State {
   /**
@@ -283,6 +284,19 @@ async function onError(model, element, ref, url) {
 }
 
 /**
+ * Browsers do not continue an image whose download was interrupted, so the SDK downloads it instead. The URL is revoked
+ * when an image has had the time to load it.
+ * @param {Model} model @param {{chat: string, seq: number}} at @param {string} ref @param {string} failed
+ */
+export async function downloadedUrl(model, { chat, seq }, ref, failed) {
+  const blob = !failed.startsWith('blob:') && (await model.client.file(chat, seq, ref).catch(() => {}));
+  if (!blob) return;
+  const url = URL.createObjectURL(blob.slice()); // without its type, so that no file can run scripts in this origin
+  setTimeout(() => URL.revokeObjectURL(url), BLOB_MS);
+  return url;
+}
+
+/**
  * Continues playback from a new URL, because a signed URL can expire while its player is on the page.
  * @param {HTMLMediaElement} element
  * @param {string} url
@@ -306,7 +320,14 @@ async function load(model, element, failed) {
     if (element.dataset.ref !== ref) return;
     if (url === failed) return onError(model, element, ref, url);
     const isImage = element instanceof HTMLImageElement;
-    element.onerror = () => (isImage ? onError(model, element, ref, url) : load(model, element, url));
+    element.onerror = async () => {
+      if (!isImage) return load(model, element, url);
+      const copy = await downloadedUrl(model, { chat, seq: Number(at) }, ref, url);
+      if (element.dataset.ref !== ref) return;
+      if (!copy) return onError(model, element, ref, url.startsWith('blob:') ? url : '');
+      element.onerror = () => onError(model, element, ref, copy);
+      element.src = copy;
+    };
     if (isImage) element.src = url;
     else setSource(element, url);
   } catch (error) {

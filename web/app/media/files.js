@@ -19,7 +19,7 @@ import { errorMessage, formatSize } from '../format.js';
  * A selected file.
  * - `address`: the data URL of its preview.
  * - `stored`: set if the file is already uploaded. Holds the file's attachment, then the thumbnail's, if any.
- * - `copy`: the photo without location metadata, or null if the location cannot be removed. The copy is sent instead
+ * - `copy`: the photo or video without location metadata, or null if the location cannot be removed. The copy is sent instead
  *   of `file` unless `isOriginal` is set.
  * - `voice`: set if the file is a recording from the microphone.
  * @typedef {{file: File | null, name: string, size: number, type: string, picture:
@@ -99,16 +99,16 @@ const isFromCamera = (/** @type {File} */ file) =>
   typeOf(file).startsWith('video/') || /\.(hei[cf]|avif|jpe?g|tiff?|dng|cr[23]|nef|arw|mov|mp4|3gp)$/i.test(file.name);
 
 /**
- * Returns a copy of the photo without location metadata. Returns null if the file may contain a location, but a copy
+ * Returns a copy of the file without location metadata. Returns null if the file may contain a location, but a copy
  * cannot be created or would exceed the server's size or type limits. Returns undefined if the file is neither a photo
  * nor a video.
  * @param {Model} model
  * @param {File} file
  */
 async function usableCopy(model, file) {
-  if (!isPhoto(file)) return isFromCamera(file) ? null : undefined;
+  if (!isPhoto(file) && !isFromCamera(file)) return;
   const copy = await privateCopy(file);
-  return copy && isAllowedType(model, copy.type) && copy.size <= model.state(State).limits.fileBytes ? copy : null;
+  return copy && isAllowedType(model, typeOf(copy)) && copy.size <= model.state(State).limits.fileBytes ? copy : null;
 }
 
 /**
@@ -117,8 +117,8 @@ async function usableCopy(model, file) {
  */
 function outgoing({ file, name, size, type, copy, isOriginal }) {
   if (!copy || isOriginal) return { file, name, size, type };
-  const renamed = copy.type === type ? name : `${name.replace(/\.\w+$/, '')}.${copy.type.split('/')[1]}`;
-  return { file: copy, name: renamed, size: copy.size, type: copy.type };
+  const renamed = typeOf(copy) === type ? name : `${name.replace(/\.\w+$/, '')}.${copy.type.split('/')[1]}`;
+  return { file: copy, name: renamed, size: copy.size, type: typeOf(copy) };
 }
 
 /** Returns a promise while selected files are still being read, and null otherwise. */

@@ -1,4 +1,5 @@
 // The section of the info panel that lists a chat's photos, videos and other files, newest first.
+import { addStyles } from '../elements/styles.js';
 import { formatSize, formatTimestamp } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
@@ -12,6 +13,20 @@ import { voiceOf } from './metadata.js';
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('./attachments.js').Pair & {message: import('../../client/index.js').Message}} Item */
 /** @typedef {'photos' | 'files'} Tab */
+
+const STYLES = `
+  .gallery .tabs { display: flex; margin: -.5rem 0 .6rem; }
+  .gallery .tabs button { flex: 1; border-radius: 0; border-bottom: 2px solid var(--line); background: none; color: var(--soft); font-size: .9rem; }
+  .gallery .tabs [aria-pressed=true] { border-color: var(--strong); color: var(--strong); font-weight: 600; }
+  .gallery ul { list-style: none; margin: 0; padding: 0; }
+  .gallery .state { margin: 0; text-align: center; white-space: normal; }
+  .gallery .name { display: block; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; font-size: .9rem; }
+  .gallery .photos { display: grid; grid-template-columns: repeat(3, minmax(0, 1fr)); gap: 3px; }
+  .gallery .photos button { position: relative; display: block; width: 100%; aspect-ratio: 1; padding: .4rem; border-radius: 6px; background: var(--shade); color: var(--soft); }
+  .gallery .picture { position: absolute; inset: 0; width: 100%; height: 100%; object-fit: cover; border-radius: inherit; }
+  .gallery .files li { display: flex; }
+  .shared-file { flex: 1; min-width: 0; display: grid; grid-template-columns: auto minmax(0, 1fr); gap: 0 .7rem; align-items: center; padding: .4rem; background: none; color: inherit; text-align: start; }
+  .shared-file .icon { grid-row: span 2; font-size: 1.3rem; color: var(--strong); }`;
 
 const FIRST = 6; // items shown at first
 const MORE = 30;
@@ -92,6 +107,7 @@ function status({ isLoading, hasFailed, atStart }, isEmpty) {
 
 /** @param {Model} model @param {{id: string}} chat */
 export function gallerySection(model, { id }) {
+  addStyles(STYLES);
   if (!model.has('files')) return nothing;
   const gallery = model.state(Gallery);
   const history = gallery.open(id);

@@ -169,20 +169,16 @@ const PHOTO_QUALITY = 0.92;
 const cleaner = new OnDemand((query) => importModule(() => import('./location.js'), query));
 
 /**
- * Returns a copy of the photo without location metadata. If location.js fails to load or cannot handle the photo, the
- * photo is re-encoded instead.
+ * Returns a copy of the photo or video without location metadata. If location.js fails to load, or has no result that
+ * every browser can show, a photo is re-encoded instead.
  * @param {File} file
- * @returns {Promise<Blob | null>} Null if re-encoding is needed and the browser cannot decode the photo.
+ * @returns {Promise<Blob | null>} Null if neither is possible.
  */
 export async function privateCopy(file) {
-  try {
-    const parts = (await cleaner.load())?.withoutLocation(new Uint8Array(await file.arrayBuffer()));
-    if (parts) return new Blob(parts, { type: file.type });
-    return await read(file, (bitmap) => {
-      const size = [bitmap.width, bitmap.height];
-      return encode(cropAndScale(bitmap, size, size), PHOTO_QUALITY);
-    });
-  } catch {
-    return null;
-  }
+  const { copy = null, isPortable } = (await (await cleaner.load())?.withoutLocation(file).catch(() => {})) ?? {};
+  if (isPortable || !file.type.startsWith('image/')) return copy;
+  return read(file, (bitmap) => {
+    const size = [bitmap.width, bitmap.height];
+    return encode(cropAndScale(bitmap, size, size), PHOTO_QUALITY);
+  }).catch(() => copy);
 }

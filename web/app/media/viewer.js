@@ -1,11 +1,12 @@
 // The full-screen viewer. It steps through the photos and videos of a chat with buttons, arrow keys or a swipe.
+import { addStyles } from '../elements/styles.js';
 import { formatSize, formatTimestamp, authorLabel } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing, render, repeat } from '../lit.js';
 import { isWide } from '../open.js';
 import { showError } from '../text.js';
 import { direction, t } from '../texts.js';
-import { isPicture, isViewable, save, withThumbnails } from './attachments.js';
+import { downloadedUrl, isPicture, isViewable, save, withThumbnails } from './attachments.js';
 import { Playback } from './playback.js';
 import { Zoom, ZOOM_STEP } from './zoom.js';
 
@@ -14,6 +15,26 @@ import { Zoom, ZOOM_STEP } from './zoom.js';
 /** @typedef {ReturnType<typeof itemsOf>[number]} Item */
 /** @typedef {-1 | 1} Step */
 /** @typedef {{lines: Message[], first: number, last?: number, atStart: boolean, atEnd?: boolean}} Source */
+
+const STYLES = `
+  .viewer { width: 100vw; height: 100dvh; max-width: none; max-height: none; border: 0; padding: 0; background: var(--wall); color: var(--ink); }
+  .viewer[open] { display: grid; grid-template-rows: auto minmax(0, 1fr); }
+  .viewer header { display: flex; align-items: center; gap: .6rem; padding: .5rem .9rem; background: var(--paper); border-bottom: 1px solid var(--line); }
+  .viewer .name { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+  .viewer header .plain { margin-inline-start: auto; }
+  .viewer .file { display: grid; place-items: center; padding: .6rem; min-height: 0; min-width: 0; }
+  .viewer img, .viewer video { max-width: 100%; max-height: 100%; width: auto; height: auto; object-fit: contain; min-height: 0; }
+  .viewer[open] { grid-template-columns: minmax(0, 1fr); overscroll-behavior: contain; }
+  .viewer .who { flex: 1; display: grid; min-width: 0; }
+  .viewer .state > * + *::before { content: '·'; margin: 0 .35rem; }
+  .viewer .file { grid-template: minmax(0, 1fr) / minmax(0, 1fr); overflow: clip; touch-action: none; user-select: none; -webkit-user-select: none; }
+  .viewer .zoomed { cursor: grab; }
+  @media (pointer: coarse) { .viewer .zoom { display: none; } }
+  .viewer .step { position: absolute; top: 50%; inset-inline-start: .6rem; width: 48px; height: 48px; padding: 0; border-radius: 50%; font-size: 1.3rem;
+    background: var(--paper); color: var(--ink); box-shadow: 0 2px 10px #0004; }
+  .viewer #viewer-next { inset-inline: auto .6rem; }
+  .viewer .step[aria-disabled=true] { cursor: default; opacity: .4; }
+  .viewer .step[aria-disabled=true]:not(:focus-visible) { opacity: 0; }`;
 
 const PAGE = 200; // messages per history request
 const PAGES_MAX = 10; // maximum pages of history to read when looking for the next photo or video
@@ -102,8 +123,12 @@ class Viewer {
   }
 
   /** If the original fails to display, falls back to the thumbnail, which the browser may still be able to decode. */
-  onError() {
-    const { item } = this;
+  async onError() {
+    const { item, shown, url } = this;
+    const copy =
+      isPicture(this.#model, item.file) && shown && (await downloadedUrl(this.#model, item.message, shown.ref, url));
+    if (item !== this.item) return;
+    if (copy) return Object.assign(this, { url: copy }).draw();
     if (item.small && this.shown !== item.small) return void this.show(item, item.small);
     this.hasFailed = true;
     this.draw();
@@ -201,6 +226,7 @@ class State {
  * @param {Source} [source]
  */
 export function openViewer(model, seq, ref, source) {
+  addStyles(STYLES);
   const own = model.state(State);
   const timeline = source ?? [model.timeline, model.thread].find((one) => one.find(seq));
   const state = timeline && new Viewer(model, timeline, seq, ref);

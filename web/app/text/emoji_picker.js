@@ -1,4 +1,5 @@
 // The emoji picker: search, categories, recently used emoji and skin tones. emoji.js loads it on first use.
+import { addStyles } from '../elements/styles.js';
 import { icon } from '../icons.js';
 import { guard, html, render } from '../lit.js';
 import { openPopup } from '../popup.js';
@@ -11,7 +12,21 @@ import { searchEmoji, withTone } from './emoji_search.js';
 /** @typedef {import('./emoji_search.js').Emoji} Emoji */
 /** @typedef {{title: string, entries: Emoji[], symbol?: unknown}} Section */
 
-const COLUMNS = 8; // as in text.css
+const STYLES = `
+  .emoji-top { display: flex; gap: .4rem; padding: .6rem .6rem .3rem; }
+  .emoji-top input { min-width: 0; padding-block: .45rem; }
+  .emoji-top select { border: 1px solid var(--line); border-radius: 10px; background: var(--paper); color: inherit; font: 1.1rem var(--emoji-font); padding: 0 .3rem; }
+  .emoji-list { position: relative; overflow: hidden auto; padding: 0 .4rem; scroll-padding-top: 2rem; overscroll-behavior: contain; scrollbar-width: thin; }
+  .emoji-list p { margin: 3rem 0; text-align: center; color: var(--soft); }
+  .popup .emoji-list h2 { position: sticky; top: 0; z-index: 1; padding: .3rem; font-size: .8rem; color: var(--soft); background: var(--paper); }
+  .emoji-grid { display: grid; grid-template-columns: repeat(8, minmax(0, 1fr)); grid-auto-rows: var(--cell); height: calc(var(--rows) * var(--cell)); content-visibility: auto; }
+  .emoji-grid button { min-height: 0; padding: 0; border-radius: 8px; background: none; color: inherit; font: 1.5rem/1 var(--emoji-font); overflow: hidden; }
+  .emoji-grid button:focus-visible { outline-offset: -2px; background: var(--shade); }
+  .emoji-tabs { display: flex; padding: 0 .3rem; border-top: 1px solid var(--line); }
+  .emoji-tabs button.quiet { flex: 1; min-width: 0; padding: 0; font-size: 1rem; outline-offset: -3px; }
+  @media (hover: hover) { .emoji-grid button:hover { background: var(--shade); } }`;
+
+const COLUMNS = 8; // as in STYLES
 const RECENT_MAX = 2 * COLUMNS;
 const FOUND_MAX = 12 * COLUMNS;
 const COMMON_VERSION = 13.1; // all supported systems can draw the emoji up to this Unicode Emoji version
@@ -227,6 +242,7 @@ class Picker {
 
 /** @param {Model} model @param {Emoji[]} data The content of lib/emoji.js. */
 export function createEmojiLibrary(model, data) {
+  addStyles(STYLES);
   const all = drawable(
     model,
     data.filter(({ group }) => GROUPS.some(([number]) => number === group)),

@@ -22,7 +22,7 @@ const dialect = (load) =>
   });
 const forChat = dialect(async (query) => (await importModule(() => import('./markdown.js'), query)).createParser);
 const forDocuments = dialect(
-  async (query) => (await importModule(() => import('./document.js'), query)).createDocumentParser,
+  async (query) => (await importModule(() => import('./document_view.js'), query)).createDocumentParser,
 );
 
 /** @type {Set<OnDemand<Parser>>} The parsers that a text needs, and that have not loaded yet. */

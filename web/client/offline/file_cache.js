@@ -90,7 +90,7 @@ export class FileCache {
    */
   adopt({ ref = '', size = 0, contentType = '' }, copy, { chat, seq }) {
     if (!this.#fits(size)) return;
-    const reading = this.#context.rows.get(keysOf(copy)).catch(() => [undefined]);
+    const reading = this.#context.rows.get(keysOf(copy)).catch(() => /** @type {any[]} */ ([undefined]));
     this.#loaded = Promise.all([reading, this.load()]).then(([chunks]) => {
       if (chunks.includes(undefined) || this.#files.has(ref) || this.#isFormerMember({ chat, seq })) return;
       const file = this.use(ref, { chat, seq, isAhead: true }, size);

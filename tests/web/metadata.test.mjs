@@ -1,15 +1,21 @@
-// Tests the removal of location metadata from photos, using files that the tests build. media.test.mjs checks that
-// browsers can decode the result.
+// Tests @parley/client/metadata with unusual and damaged files. The conformance scenarios have real ones, and
+// media.test.mjs checks that browsers can decode the result.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { withoutLocation } from '../../web/app/media/location.js';
+import { stripMetadata } from '../../web/client/metadata/index.js';
 import { exif, jpegSegment, PLACE, pngChunk, webpChunk } from './photos.mjs';
 
 const join = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part, 'latin1')));
 function clean(bytes) {
-  const parts = withoutLocation(new Uint8Array(bytes));
-  return parts && Buffer.concat(parts);
+  try {
+    return Buffer.from(stripMetadata(bytes));
+  } catch (error) {
+    assert.equal(error.name, 'invalid', error.stack);
+    return null;
+  }
 }
+const vector = (name) => readFileSync(`sdk/conformance/vectors/${name}`);
 
 const profile = jpegSegment(0xe2, 'ICC_PROFILE\0colors');
 const scan = join(jpegSegment(0xda, 'scan'), 'a\xff\0b\xff\xd1c');
@@ -33,7 +39,7 @@ function webp(flags, ...chunks) {
 
 test('a JPEG keeps only its image data, color profile and orientation', () => {
   const orientation = 'Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0';
-  assert.deepEqual(clean(jpeg), join('\xff\xd8', jpegSegment(0xe1, orientation), profile, scan, scan, '\xff\xd9'));
+  assert.deepEqual(clean(jpeg), join('\xff\xd8', jpegSegment(0xe1, orientation), profile, scan, scan, '\xff\xff\xd9'));
 });
 
 test('PNG and WebP lose their Exif and text chunks', () => {
@@ -42,14 +48,27 @@ test('PNG and WebP lose their Exif and text chunks', () => {
   assert.deepEqual(clean(webp(0x1c, webpChunk('EXIF', exif(1)), webpChunk('XMP ', PLACE))), webp(0x10));
 });
 
-test('other formats, and rotated PNG and WebP files, must be encoded again', () => {
-  for (const file of [
-    join('\0\0\0\x18ftypheic'),
-    exif(1),
-    png(pngChunk('eXIf', exif(6))),
-    webp(8, webpChunk('EXIF', exif(6))),
-  ])
-    assert.equal(clean(file), null);
+test('a damaged file is cleaned or rejected, and the argument is never modified', () => {
+  for (const name of ['progressive.jpg', 'rotated.png', 'rotated.webp', 'photo.heic', 'video.mov']) {
+    const file = vector(name);
+    for (let at = 0; at < 900; at++)
+      for (const value of [0, 0xff]) {
+        const original = file[at];
+        file[at] = value;
+        clean(file);
+        file[at] = original;
+      }
+    assert.ok(file.equals(vector(name)), name);
+  }
+});
+
+test('a box with a 64-bit size, or one that extends to the end of the file, is emptied', () => {
+  const start = '\0\0\0\x08ftyp';
+  const large = (type, body) => join(`\0\0\0\x01${type}\0\0\0\0\0\0\0\x14`, body);
+  assert.deepEqual(
+    clean(join(start, large('uuid', 'here'), '\0\0\0\0sefdhere')),
+    join(start, large('free', '\0\0\0\0'), '\0\0\0\0free\0\0\0\0'),
+  );
 });
 
 test('a truncated file never keeps its location', () => {
