@@ -8,6 +8,7 @@ import 'dart:math';
 import 'package:parley/parley.dart';
 import 'package:parley/src/sha256.dart';
 
+import 'downloads.dart';
 import 'fakes.dart';
 import 'offline.dart';
 
@@ -18,7 +19,10 @@ Future<void> main(List<String> arguments) async {
   await checkPush();
   await checkOutboxFiles(folder, url, annToken);
   await checkOutboxLimits(folder);
+  await checkDownloads(folder, url, annToken);
   await checkChatList();
+  await checkPendingRows();
+  await checkBackground();
   await checkStoredRows(folder);
   final ann = await ParleyClient.start(url: url, user: 'ann', token: () => annToken, storage: MemoryStorage());
   final bob = await ParleyClient.start(url: url, user: 'bob', token: () => bobToken, storage: MemoryStorage());
@@ -185,10 +189,16 @@ Future<void> checkPush() async {
     expect(await hashed, (chat: 'lunch', seq: null));
     expect(await client.resolvePush({'chat_id': 'new', 'seq': '7'}), (chat: 'new', seq: 7));
     expect(await client.resolvePush({'read': true, 'chat_id': ''}), null);
-    expect(await client.resolvePush({'chat': '00'}, timeout: Duration.zero), null);
+    expect(await world.complete(client.resolvePush({'chat': '00'}, timeout: Duration.zero)), null);
     client.registerPush(PushPlatform.apns, 'ab', app: 'com.example').ignore();
     await world.run();
-    expect(world.sent.last..remove('id'), '{type: device.push, platform: apns, token: ab, app: com.example}');
+    expect(RegExp(r'^[0-9a-f]{32}$').hasMatch('${world.sent.last['secret']}'), true);
+    expect(
+      world.sent.last
+        ..remove('id')
+        ..remove('secret'),
+      '{type: device.push, platform: apns, token: ab, app: com.example}',
+    );
   });
 }
 

@@ -26,6 +26,9 @@ Future<void> main(List<String> arguments) async {
     await commands.forEach(app.execute);
     return client.close();
   }
+  if (arguments case ['finish_logout', _, _, final path]) {
+    return print((await ParleyClient.finishLogout(SqliteStorage(path))).name);
+  }
   await simulate(commands);
 }
 
@@ -36,14 +39,19 @@ Future<void> simulate(Stream<Json> commands) async {
     switch (command) {
       case {'do': 'start', 'user': final String user, 'now_ms': final int now, 'random': final num random}:
         world = World(wallMs: now, writes: world.writes.take(command['writes'] as int));
+        final (needs, directory) = (command['needs'] as List<Object?>, command['directory'] as String?);
         final client = await world.start(
           user,
           random: random.toDouble(),
           inBackground: command['in_background'] == true,
-          prefetchChats: (command['needs'] as List<Object?>).contains('prefetch') ? 20 : 0,
-          directory: command['directory'] as String?,
+          prefetchChats: needs.contains('prefetch') ? 20 : 0,
+          directory: directory,
+          resumes: needs.contains('resume'),
+          fileCacheBytes: command['file_cache_bytes'] as int? ?? 256 << 20,
+          pendingInList: needs.contains('pending_list'),
         );
-        app = App(client, world.effects.add);
+        app = App(client, world.effects.add)
+          ..handler = ParleyBackground('$directory', () => throw Exception('offline'), clock: world);
       case {'do': 'token', 'ended': true}:
         world.token.completeError(const SessionEnded());
       case {'do': 'token', 'token': final String token}:
@@ -58,6 +66,10 @@ Future<void> simulate(Stream<Json> commands) async {
         world.socket.closed(code, '');
       case {'do': 'tick', 'ms': final int ms}:
         await world.run(ms);
+      case {'do': 'suspend', 'ms': final int ms}:
+        world.suspend(ms);
+      case {'do': 'http'}:
+        world.http.receive(command);
       case {'do': 'put_progress', 'bytes': final int bytes}:
         world.put.progress(bytes);
       case {'do': 'put_done', 'status': final int status}:
@@ -66,6 +78,7 @@ Future<void> simulate(Stream<Json> commands) async {
         app.execute(command);
         await world.complete(app.client.cancel('')); // this call waits for the copies
       default:
+        app.view['wakeups'] = world.wakeups;
         app.execute(command);
     }
     await world.run();
@@ -77,7 +90,9 @@ Future<void> simulate(Stream<Json> commands) async {
 /// Executes `call` and `view`. It reports what its listeners received, so that a missing notification shows.
 class App {
   App(this.client, this.report) {
-    client.connection.listen((connection) => view['connection'] = connection.status.name);
+    client.connection.listen(
+      (connection) => view.addAll({'connection': connection.status.name, 'live': connection.live}),
+    );
     client.chats.listen((chats) => view['chats'] = chats.map(describeChat).toList());
     client.pending.listen((all) {
       view['pending'] = [for (final one in all) describePending(one)];
@@ -98,7 +113,24 @@ class App {
   final ParleyClient client;
   final void Function(Json effect) report;
   final Json view = {
-    'capabilities': ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search'],
+    'capabilities': [
+      'changes',
+      'files',
+      'pending',
+      'prefetch',
+      'around',
+      'direct',
+      'phone',
+      'search',
+      'push_actions',
+      'push_secret',
+      'suspension',
+      'pending_list',
+      'offline_threads',
+      'resume',
+      'file_cache',
+      'photos',
+    ],
   };
   late final ParleyBackground handler;
   Conversation? conversation;
@@ -173,12 +205,37 @@ class App {
         await (search = pages.listen(found.add)).asFuture<void>();
       case 'cancel_search':
         await search?.cancel();
-      case 'push_reply':
+      case 'push_reply' when args['payload'] == null:
         return handler.reply(chat, body);
+      case 'push_reply' || 'push_read' || 'push_fetch' || 'resolve_push':
+        return onPush(method, args['payload'] as Json, args);
+      case 'register_push':
+        await client.registerPush(PushPlatform.apns, given('token')!);
+      case 'download':
+        return {'base64': base64.encode(await client.download(chat, seq, given('ref')!).expand((it) => it).toList())};
+      case 'clear_file_cache':
+        await client.clearFileCache();
+      case 'logout':
+        return {'result': (await client.logout()).name};
       default:
         await control(method, args);
     }
     return null;
+  }
+
+  Future<Object?> onPush(String method, Json payload, Json args) async {
+    switch (method) {
+      case 'push_reply':
+        return handler.replyToPush(payload, '${args['body']}', clientMsgId: args['client_msg_id'] as String?);
+      case 'push_read':
+        return {'done': await handler.markPushRead(payload, receivedMs: args['received_ms'] as int?)};
+      case 'push_fetch':
+        final content = await handler.fetch(payload);
+        return {'chat': ?content?.chat, 'messages': ?content?.messages};
+      default:
+        final target = await client.resolvePush(payload);
+        return {'chat': ?target?.chat, 'seq': ?target?.seq};
+    }
   }
 
   Future<void> control(String method, Json args) async {
@@ -220,8 +277,15 @@ class App {
   }
 }
 
-OutgoingFile outgoingFile(Json file) =>
-    OutgoingFile(utf8.encode('${file['text']}'), contentType: '${file['content_type']}', name: '${file['name']}');
+OutgoingFile outgoingFile(Json file) => OutgoingFile(
+  file['base64'] == null ? utf8.encode('${file['text']}') : base64.decode('${file['base64']}'),
+  contentType: '${file['content_type']}',
+  name: file['name'] as String?,
+  width: file['width'] as int?,
+  height: file['height'] as int?,
+  thumbnail: file['thumbnail'] == null ? null : outgoingFile(file['thumbnail'] as Json),
+  stripMetadata: file['strip_metadata'] == true,
+);
 
 Json describePending(PendingMessage message) => {
   ...message.request.json,
@@ -258,4 +322,7 @@ Json describeChat(Chat chat) => {
   'draft': chat.state.draft,
   'draft_reply_to': chat.state.draftReplyTo,
   'last': ?chat.last,
+  'peer': chat.peer,
+  'pending': ?chat.pending?.request,
+  'failed': chat.failed,
 };

@@ -1,4 +1,5 @@
 import 'dart:async';
+import 'dart:convert';
 import 'dart:io';
 
 import 'package:parley/parley.dart';
@@ -13,12 +14,23 @@ class World implements ParleyClock, ParleySocket {
   late Completer<String> token;
   late SocketListener socket;
   late PutListener put;
+  late final http = FakeHttp(effects.add);
   bool isDiskFull = false;
+
+  /// How often the time has advanced for a timer.
+  int wakeups = 0;
+  int _sleptMs = 0;
 
   @override
   int wallMs;
   @override
-  int get elapsedMs => wallMs;
+  int get elapsedMs => wallMs - _sleptMs;
+
+  /// Advances only the wall clock, as a sleeping phone does.
+  void suspend(int ms) {
+    wallMs += ms;
+    _sleptMs += ms;
+  }
 
   Future<ParleyClient> start(
     String user, {
@@ -26,6 +38,9 @@ class World implements ParleyClock, ParleySocket {
     bool inBackground = false,
     int prefetchChats = 0,
     String? directory,
+    bool pendingInList = false,
+    bool resumes = false,
+    int fileCacheBytes = 256 << 20,
     CacheLimits limits = (chats: 100, messages: 200),
   }) => ParleyClient.start(
     url: 'http://parley.test',
@@ -35,7 +50,10 @@ class World implements ParleyClock, ParleySocket {
     clock: this,
     prefetchChats: prefetchChats,
     directory: directory,
-    uploader: _upload,
+    pendingInList: pendingInList,
+    uploader: resumes ? null : _upload,
+    fileTransport: http.start,
+    fileCacheBytes: fileCacheBytes,
     inBackground: inBackground,
     random: () => random,
     token: () {
@@ -64,17 +82,18 @@ class World implements ParleyClock, ParleySocket {
 
   /// Advances the time, and returns when the client is idle.
   Future<void> run([int ms = 0]) async {
-    final end = wallMs + ms;
+    final end = elapsedMs + ms;
     while (true) {
       await Future<void>.delayed(Duration.zero);
       final due = _timers.where((timer) => timer.at <= end);
       if (due.isEmpty) break;
       final next = due.reduce((a, b) => a.at <= b.at ? a : b);
       _timers.remove(next);
-      wallMs = next.at;
+      if (next.at > elapsedMs) wakeups++;
+      wallMs = next.at + _sleptMs;
       next.callback();
     }
-    wallMs = end;
+    wallMs = end + _sleptMs;
   }
 
   /// Runs the client until [call] has ended, which may need real I/O.
@@ -89,7 +108,7 @@ class World implements ParleyClock, ParleySocket {
 
   @override
   void Function() schedule(int delayMs, void Function() callback) {
-    final timer = (at: wallMs + delayMs, callback: callback);
+    final timer = (at: elapsedMs + delayMs, callback: callback);
     _timers.add(timer);
     return () => _timers.remove(timer);
   }
@@ -99,6 +118,50 @@ class World implements ParleyClock, ParleySocket {
 
   @override
   void close() => effects.add({'is': 'close'});
+}
+
+/// Reports each request as an effect, and takes its response from the commands `http`.
+class FakeHttp {
+  FakeHttp(this._report);
+
+  final void Function(Json effect) _report;
+  final _running = <int, void Function(Json command)>{};
+  int _requests = 0;
+
+  void receive(Json command) =>
+      (command['end'] == null ? _running[command['id']] : _running.remove(command['id']))?.call(command);
+
+  TransferCall start(TransferRequest request) {
+    final (:method, :url, :headers, :body) = request;
+    final (id, response, received) = (++_requests, Completer<TransferResponse>(), StreamController<List<int>>());
+    final bytes = body == null ? <int>[] : File(body.path).readAsBytesSync().sublist(body.start, body.end);
+    _report({
+      'is': 'http',
+      'id': id,
+      'method': method,
+      'url': '$url',
+      'headers': headers,
+      'base64': base64.encode(bytes),
+    });
+    _running[id] = (command) {
+      if (command case {'sent': final int sent}) body?.progress(sent);
+      if (command case {'status': final int status}) {
+        final headers = (command['headers'] as Json? ?? {}).cast<String, String>();
+        response.complete((status: status, headers: headers, body: received.stream));
+      }
+      if (command case {'base64': final String text}) received.add(base64.decode(text));
+      const failure = SocketException('the connection failed');
+      if (command['end'] == 'failed')
+        response.isCompleted ? received.addError(failure) : response.completeError(failure);
+      if (command['end'] != null) received.close();
+    };
+    void close() {
+      if (_running.containsKey(id)) _report({'is': 'http_abort', 'id': id});
+      receive({'id': id, 'end': 'failed'});
+    }
+
+    return (response: response.future, close: close);
+  }
 }
 
 class _LoggingStorage extends MemoryStorage {

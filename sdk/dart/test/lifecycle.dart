@@ -1,11 +1,12 @@
 // Checks of the storage lock, repair, push handlers and logout. They write files into the working directory.
 // usage: lifecycle.dart URL UNREACHABLE_URL ANN_TOKEN BOB_TOKEN
+import 'dart:async';
 import 'dart:convert';
 import 'dart:io';
 import 'dart:isolate';
 
 import 'package:parley/parley.dart';
-import 'package:parley/src/push.dart';
+import 'package:parley/src/engine/push_action.dart';
 
 import 'checks.dart';
 import 'fakes.dart';
@@ -223,22 +224,28 @@ Future<void> checkEncrypted() => check('a reply to an encrypted chat never leave
   expect(await failure(tokenless('secret').reply(chat, 'secret')), ErrorKind.encryptionRequired);
 });
 
+/// Runs [work] with HTTP clients that cannot connect.
+T withoutHttp<T>(T Function() work) => HttpOverrides.runZoned(
+  work,
+  createHttpClient: (_) =>
+      Zone.root.run(HttpClient.new)..connectionFactory = (_, _, _) => throw const SocketException('no network'),
+);
+
 Future<void> checkLogout() async {
   final observer = await start('observer');
   for (final name in ['online', 'retry', 'restart']) {
     await check('a logout deletes the data and the push registration ($name)', () async {
-      var isOffline = false;
-      final app = await start(
-        name,
-        transport: (to, listener) => IoSocket(isOffline ? to.replace(port: Uri.parse(down).port) : to, listener),
-      );
+      final isOffline = name != 'online';
+      final app = await start(name);
       Future<bool> isRemoved() async => (await observer.request(PushesRequest())).devices.isEmpty;
       await app.registerPush(PushPlatform.apns, 'ab' * 32);
       await app.send(to: 'bob', body: 'canary');
       app.disconnect();
       app.send(to: 'bob', body: 'canary').ignore();
-      isOffline = name != 'online';
-      expect(await app.logout(), isOffline ? LogoutResult.pending : LogoutResult.done);
+      expect(
+        await (isOffline ? withoutHttp(app.logout) : app.logout()),
+        isOffline ? LogoutResult.pending : LogoutResult.done,
+      );
       expect([await isRemoved(), ...app.chats.value, ...app.pending.value], [!isOffline]);
       expect(File('$name.db').readAsStringSync(encoding: latin1).contains('canary'), false);
       expect(await failure(handler(name).reply('g:a', 'late')), ErrorKind.closed);
@@ -248,6 +255,18 @@ Future<void> checkLogout() async {
       await next?.close();
     });
   }
+  await check("a logout uses the app's own transport if HTTP is unavailable", () async {
+    final root = Zone.current;
+    final app = await start('own', transport: (to, listener) => root.run(() => IoSocket(to, listener)));
+    await app.registerPush(PushPlatform.apns, 'ab' * 32);
+    expect([await withoutHttp(app.logout), ...(await observer.request(PushesRequest())).devices], [LogoutResult.done]);
+  });
+  await check('a logout also removes a registration that has bypassed the outbox', () async {
+    final app = await start('direct');
+    await app.registerPush(PushPlatform.apns, 'ab' * 32);
+    await app.request(DevicePushRequest(platform: PushPlatform.apns, token: 'cd' * 32));
+    expect([await app.logout(), ...(await observer.request(PushesRequest())).devices], [LogoutResult.done]);
+  });
   await observer.close();
   await check('a logout deletes the rows even if it cannot delete the spool', () async {
     final storage = MemoryStorage();

@@ -19,7 +19,7 @@ Future<void> checkOutboxFiles(String folder, String url, String token) async {
   final copies = Directory('$folder/photos.db.files');
   final bytes = List.generate(300000, (i) => i % 251);
   final photo = OutgoingFile(bytes, contentType: 'image/png');
-  await check('an offline file outlives its original, keeps its place, and leaves no copy', () async {
+  await check('an offline file outlives its original, keeps its place, and leaves only a cached copy', () async {
     final original = File('$folder/größe 1.png')..writeAsBytesSync(bytes);
     final offline = await start((_, _) => World());
     final missing = failure(
@@ -47,6 +47,7 @@ Future<void> checkOutboxFiles(String folder, String url, String token) async {
     final view = await screen.view.firstWhere((view) => view.messages.lastOrNull?.body == 'text');
     final sent = view.messages.firstWhere((one) => one.body == 'photo');
     expect(await client.download(sent.chat, sent.seq, sent.attachments.single.ref).expand((it) => it).toList(), bytes);
+    await client.clearFileCache();
     await client.close();
     expect([progress.first.sentBytes, progress.last.sentBytes, ...copies.listSync()], [0, bytes.length]);
   });
@@ -152,6 +153,31 @@ Future<void> checkChatList() async {
     expect([mutedUntilMs, archived, markedUnread, client.chat('a')!.state.markedUnread], [5, true, true, false]);
   });
 }
+
+Future<void> checkPendingRows() => check('unsent messages leave the other rows of the list unchanged', () async {
+  final world = World();
+  final client = await world.start('ann', pendingInList: true);
+  await world.logIn();
+  await world.receive([entry(1, 'a', 1), entry(2, 'b', 1), entry(3, 'c', 1)]);
+  client.send(chat: 'a', body: 'one');
+  client.send(to: 'bob', body: 'two');
+  final before = client.chats.value;
+  client.send(chat: 'b', body: 'three');
+  expect(client.chats.value.toSet().difference(before.toSet()).map((row) => row.pending?.request.body), '(three)');
+  expect([client.chat('a')?.pending?.request.body, client.chat('')], ['one', null]);
+});
+
+Future<void> checkBackground() => check('a disappearing message wakes a hidden app only when it ends', () async {
+  final world = World();
+  final client = await world.start('ann', inBackground: true);
+  await world.logIn();
+  await world.receive([
+    {...entry(1, 'a', 1), 'expires_ms': world.wallMs + 1800000},
+  ]);
+  client.disconnect();
+  await world.run(3600000);
+  expect([client.chat('a')!.last!.deleted, world.wakeups < 5], [true, true]);
+});
 
 Future<void> checkStoredRows(String folder) async {
   final first = World();

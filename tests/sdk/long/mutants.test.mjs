@@ -146,6 +146,10 @@ const ENGINES = {
       ['files', 'upload.dart', '_socket != _session.socket', 'false'],
       ['phone', 'timeline.dart', 'redacted.deadline < deadline', 'false'],
       ['phone', 'history.dart', '_session.isDown || errors.containsKey(chat)', 'false'],
+      ['resume', 'upload.dart', 'bytes > _stored', 'false'],
+      ['file_cache', 'file_cache.dart', 'chat.role == Role.none', 'false'],
+      ['push_actions', 'engine.dart', 'chat.lacksStart', 'false'],
+      ['suspension', 'session.dart', 'silenceMs > _deadMs', 'false'],
     ],
   },
   kotlin: {

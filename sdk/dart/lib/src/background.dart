@@ -1,14 +1,13 @@
 import 'dart:async';
-import 'dart:convert';
 import 'dart:io';
 
+import 'clock.dart';
 import 'engine/chat_list.dart';
-import 'engine/entries.dart';
-import 'engine/requests.dart';
+import 'engine/push_action.dart';
 import 'errors.dart';
+import 'http_api.dart';
 import 'model.dart';
 import 'models.g.dart';
-import 'push.dart';
 import 'spool.dart';
 
 const _timeout = Duration(seconds: 10);
@@ -20,22 +19,51 @@ typedef PushContent = ({ChatSummary chat, List<Message> messages});
 /// Acts on push notifications from any isolate or process. It uses neither a session nor the client's storage.
 final class ParleyBackground {
   /// [directory] is the one that the app passes to `ParleyClient.start`. [token] is called once per operation.
-  ParleyBackground(String directory, FutureOr<String> Function() token) : _spool = Spool(directory), _token = token;
+  ParleyBackground(String directory, FutureOr<String> Function() token, {ParleyClock? clock})
+    : _spool = Spool(directory),
+      _token = token,
+      _clock = clock ?? ParleyClock();
 
   final Spool _spool;
   final FutureOr<String> Function() _token;
+  final ParleyClock _clock;
 
   /// Loads what a notification is about, given FCM's `data` or APNs' `userInfo`. Returns null if it names no chat.
   Future<PushContent?> fetch(Map<Object?, Object?> payload) => _use((api) async {
-    final chat = await _find(api, payload);
+    final subject = PushSubject(payload);
+    final chat = await _find(api, subject, subject.chat);
     if (chat == null) return null;
     final page = await api.request(HistoryRequest(chat: chat.chat, limit: _fetchMax, messagesOnly: true));
-    final messages = [
-      for (final one in page.messages)
-        if (one.kind == EntryKind.text && !one.deleted && one.seq > chat.readSeq && one.sender != api.account.user)
-          one.withoutCiphertext(chat.encrypted),
-    ];
-    return (chat: ChatSummary.fromJson({...chat.json}..remove('last')), messages: messages);
+    return unreadIn(chat, page, api.account.user);
+  });
+
+  /// Like [reply], for the chat of a notification. It also works offline, where that chat cannot be found yet.
+  ///
+  /// A rejected reply throws, and the client also shows it in `pending`. Calls with one [clientMsgId] are one message.
+  Future<Sent?> replyToPush(Map<Object?, Object?> payload, String body, {String? clientMsgId}) => _use((api) {
+    final id = clientMsgId == null || clientMsgId.isEmpty ? newId() : clientMsgId;
+    final action = PushAction.reply(_subjectOf(payload), body, id, _clock.wallMs);
+    return _deliver(action, keepsRejected: true, (file) async {
+      if (api.account.encrypted.any((chat) => api.names(action.subject, chat))) throw cannotEncrypt;
+      final chat = await _chatOf(api, action);
+      return _send(api, chat, action.replyIn(chat.chat), file);
+    });
+  });
+
+  /// Like [markRead], for the chat of a notification. Unless the payload has a `seq`, it covers the messages up to
+  /// [receivedMs], which is a Unix time on the device's clock and by default the current one.
+  Future<bool> markPushRead(Map<Object?, Object?> payload, {int? receivedMs}) => _use((api) async {
+    final action = PushAction.read(_subjectOf(payload), receivedMs ?? _clock.wallMs);
+    final isDone = await _deliver(action, (_) async {
+      final (chat, skewMs) = ((await _chatOf(api, action)).chat, api.account.skewMs);
+      var next = action.requestIn(chat) ?? action.searchRead(chat, skewMs);
+      while (next is HistoryRequest) {
+        next = action.searchRead(chat, skewMs, await api.request(next));
+      }
+      if (next != null) await api.request(next);
+      return true;
+    });
+    return isDone ?? false;
   });
 
   /// Stores a message, and tries to send it. Returns null if it is left for the client to send.
@@ -43,13 +71,7 @@ final class ParleyBackground {
   Future<Sent?> reply(String chat, String body, {int? replyTo, String? replyToId}) => _use((api) {
     if (api.account.encrypted.contains(chat)) throw cannotEncrypt;
     final message = SendRequest(chat: chat, body: body, replyTo: replyTo, replyToId: replyToId, clientMsgId: newId());
-    return _deliver(message, (file) async {
-      final summary = await api.request(ChatGetRequest(chat: chat));
-      if (summary.encrypted) throw cannotEncrypt;
-      if (summary.unavailable) throw const ClientException(ErrorKind.offline, 'the chat is unavailable');
-      await _sendEarlier(api, chat, file);
-      return api.request(message);
-    });
+    return _deliver(message, (file) async => _send(api, await api.request(ChatGetRequest(chat: chat)), message, file));
   });
 
   /// Marks a chat as read up to [seq]. Returns false if the request is left for the client to send.
@@ -71,14 +93,20 @@ final class ParleyBackground {
     }
   }
 
-  Future<ChatSummary?> _find(_Api api, Map<Object?, Object?> payload) async {
-    if (payload['chat_id'] case final String chat when chat.isNotEmpty) return api.request(ChatGetRequest(chat: chat));
-    final hash = payload['chat'];
-    var next = hash is String && hash.isNotEmpty ? ChatsRequest(limit: _fetchMax) : null;
+  Future<ChatSummary> _chatOf(_Api api, PushAction action) async {
+    final PushSubject(:chat) = action.subject;
+    final id = chat != null && api.names(action.subject, chat) ? chat : null;
+    return await _find(api, action.subject, id) ?? (throw unknownPushChat);
+  }
+
+  /// Searches the chat list, unless the [id] is known.
+  Future<ChatSummary?> _find(_Api api, PushSubject subject, String? id) async {
+    if (id != null) return api.request(ChatGetRequest(chat: id));
+    var next = subject.isEmpty ? null : ChatsRequest(limit: _fetchMax);
     while (next != null) {
       final page = await api.request(next);
       for (final chat in page.chats) {
-        if (pushHash(api.account.device, chat.chat) == hash) return chat;
+        if (api.names(subject, chat.chat)) return api.request(ChatGetRequest(chat: chat.chat));
       }
       next = pageAfter(page);
     }
@@ -86,34 +114,48 @@ final class ParleyBackground {
   }
 
   /// A running client may send the spooled request too. The server deduplicates it.
-  Future<R?> _deliver<R>(Request<R> request, Future<R> Function(File) send) async {
-    final file = _spool.add(request);
+  Future<R?> _deliver<R>(Model content, Future<R> Function(File) send, {bool keepsRejected = false}) async {
+    final file = _spool.add(content);
     try {
       final response = await send(file);
       _spool.remove(file);
       return response;
     } on ParleyException catch (error) {
+      _isTemporary(error) || keepsRejected ? _spool.notify() : _spool.remove(file);
       if (_isTemporary(error)) return null;
-      _spool.remove(file);
       rethrow;
     }
   }
 
-  Future<void> _sendEarlier(_Api api, String chat, File own) async {
-    for (final (:file, :request) in _spool.list()) {
-      if (request.json['chat'] != chat || file.path.compareTo(own.path) >= 0) continue;
+  /// Sends the chat's earlier replies first.
+  Future<Sent> _send(_Api api, ChatSummary chat, SendRequest message, File own) async {
+    if (chat.encrypted) throw cannotEncrypt;
+    if (chat.unavailable) throw const ClientException(ErrorKind.offline, 'the chat is unavailable');
+    for (final (:file, :content) in _spool.list().where((one) => one.file.path.compareTo(own.path) < 0)) {
+      final earlier = switch (content) {
+        Request<Object?>() when content.json['chat'] == chat.chat => content,
+        PushAction(isReply: true) when api.names(content.subject, chat.chat) => content.replyIn(chat.chat),
+        _ => null,
+      };
+      if (earlier == null) continue;
       try {
-        await api.request(request);
+        await api.request(earlier);
         _spool.remove(file);
       } on ParleyException catch (error) {
         if (_isTemporary(error)) rethrow; // a rejected message stays, so that the client shows it in `pending`
       }
     }
+    return api.request(message);
   }
 }
 
+PushSubject _subjectOf(Map<Object?, Object?> payload) {
+  final subject = PushSubject(payload);
+  return subject.isEmpty ? throw const ClientException(ErrorKind.invalid, 'the payload names no chat') : subject;
+}
+
 bool _isTemporary(ParleyException error) =>
-    error is ServerException ? error.frame.retry != Retry.no : error.kind != ErrorKind.encryptionRequired;
+    error is ServerException ? error.frame.retry != Retry.no : error != cannotEncrypt && error != unknownPushChat;
 
 final class _Api {
   _Api(this._http, this.account, this._fetchToken);
@@ -123,30 +165,19 @@ final class _Api {
   final FutureOr<String> Function() _fetchToken;
   String? _token;
 
+  bool names(PushSubject subject, String chat) => subject.names(chat, (id) => pushHash(account.device, id));
+
   Future<R> request<R>(Request<R> request) async {
     final Json frame;
     try {
       _token ??= await Future.sync(_fetchToken).timeout(_timeout);
-      frame = await _post(request).timeout(_timeout);
+      // With `as`, the server rejects the token of another user.
+      final (url, fields) = (account.url.resolve('v1/${request.type}'), {...request.json, 'as': account.user});
+      (_, frame) = await postFrame(_http, url, fields, token: _token).timeout(_timeout);
     } catch (error) {
       throw ClientException(_token == null ? ErrorKind.noToken : ErrorKind.offline, '$error');
     }
     if (frame['type'] == 'error') throw ServerException(ErrorFrame.fromJson(frame));
     return request.readResponse(frame);
-  }
-
-  Future<Json> _post(Request<Object?> request) async {
-    // With `as`, the server rejects the token of another user.
-    final body = utf8.encode(encodeFrame({...request.json, 'as': account.user}));
-    final post = await _http.postUrl(account.url.resolve('v1/${request.type}'));
-    post.headers.set(HttpHeaders.authorizationHeader, 'Bearer $_token');
-    post.headers.contentType = ContentType.json;
-    post.contentLength = body.length;
-    post.add(body);
-    final response = await post.close();
-    final frame = tryDecode(await utf8.decodeStream(response));
-    // A proxy's error can be JSON too, and must not count as a success.
-    if (frame is Json && (response.statusCode == 200 ? frame['type'] != null : frame['type'] == 'error')) return frame;
-    throw HttpException('the response with status ${response.statusCode} is not a frame');
   }
 }

@@ -1,17 +1,24 @@
 import 'dart:async';
 import 'dart:math';
 
+import 'chat_listing.dart';
 import 'clock.dart';
+import 'download.dart';
+import 'downloads.dart';
 import 'engine/cache.dart';
 import 'engine/context.dart';
 import 'engine/engine.dart';
 import 'engine/entries.dart';
 import 'engine/history.dart';
 import 'engine/outbox_item.dart';
+import 'engine/push_action.dart';
+import 'engine/registration.dart';
 import 'engine/requests.dart';
 import 'engine/timeline.dart';
+import 'engine/upload.dart';
 import 'engine/window.dart';
 import 'errors.dart';
+import 'file_transport.dart';
 import 'logout.dart';
 import 'model.dart';
 import 'models.g.dart';
@@ -28,13 +35,25 @@ import 'value_stream.dart';
 import 'views.dart';
 
 part 'conversation.dart';
+part 'files.dart';
+part 'push.dart';
 part 'search.dart';
 part 'stream_writer.dart';
 
 /// One user's connection, cache and outbox on this device. Its futures fail with a [ParleyException].
 final class ParleyClient {
-  ParleyClient._(this.url, this._shell, this._keeper, this._logouts, this.storageWasRebuilt) {
+  ParleyClient._(
+    this.url,
+    this._shell,
+    this._downloads,
+    this._keeper,
+    this._logouts,
+    this.storageWasRebuilt,
+    bool pendingInList,
+  ) {
+    _list = ChatListing(_engine, pendingInList ? () => _engine.outbox.pending(_shell.files.pathOf) : null);
     _shell.onStep = _publish;
+    _shell.onTimer = _keeper?.poll;
     _shell.events.stream.drain<void>().then((_) => _closeStreams());
     if (storageWasRebuilt) _shell.log('storage_rebuilt', 'the storage was damaged; unsent changes may be lost');
     connect();
@@ -49,6 +68,10 @@ final class ParleyClient {
   ///
   /// [directory] is shared with `ParleyBackground`. With [inBackground], the user is not active until [foreground].
   /// [log] receives diagnostic events. The newest messages of the first [prefetchChats] chats are loaded in advance.
+  ///
+  /// [fileCacheBytes] limits the downloaded and sent files that stay on the device; one file may take half of it.
+  /// [fileTransport] runs the HTTP requests of `send` and `download`. An [uploader] replaces it for uploads.
+  /// With [pendingInList], [chats] shows the unsent messages, and has rows with an empty ID for new direct chats.
   static Future<ParleyClient> start({
     required String url,
     required String user,
@@ -62,35 +85,42 @@ final class ParleyClient {
     bool inBackground = false,
     void Function(String event, String detail)? log,
     int prefetchChats = 20,
-    Uploader uploader = ioUpload,
+    Uploader? uploader,
+    FileTransport fileTransport = ioFileTransport,
+    int fileCacheBytes = 256 << 20,
+    bool pendingInList = false,
   }) async {
     final base = _baseUrl(url);
     if (min(cacheLimits.chats, cacheLimits.messages) < 1) throw ArgumentError('cacheLimits must be at least 1');
     RangeError.checkNotNegative(prefetchChats, 'prefetchChats');
+    RangeError.checkNotNegative(fileCacheBytes, 'fileCacheBytes');
     clock ??= ParleyClock();
-    final context = Context(user, random ?? Random().nextDouble, newId)..wallMs = clock.wallMs;
+    final context = Context(user, random ?? Random().nextDouble, newId, resumesUploads: uploader == null)
+      ..wallMs = clock.wallMs;
     final rows = Rows(storage);
     try {
       final stored = await rows.load();
-      final engine = Engine(context, stored, cacheLimits, prefetchChats);
-      final files = OutboxFiles(_filesFolder(storage, directory), base, uploader);
+      final folder = _filesFolder(storage, directory);
+      final engine = Engine(context, stored, cacheLimits, prefetchChats, folder == null ? 0 : fileCacheBytes);
+      final files = OutboxFiles(folder, base, fileTransport, uploader);
       context.save('format', {'version': formatVersion});
       if (inBackground) engine.session.setActivity(UserActivity.inactive);
       final shell = Shell(engine, rows, files, clock, (listener) => transport(_socketUrl(base), listener), token, log);
+      files.keepOnly({...engine.outbox.fileIds, ...engine.files.fileIds});
       final keeper = directory == null ? null : SpoolKeeper(Spool(directory), shell, base);
-      files.keepOnly(engine.outbox.fileIds);
-      return ParleyClient._(base, shell, keeper, Logouts(stored, transport, clock), rows.wasRebuilt);
+      final (downloads, logouts) = (Downloads(shell, base, fileTransport), Logouts(stored, transport, clock));
+      return ParleyClient._(base, shell, downloads, keeper, logouts, rows.wasRebuilt, pendingInList);
     } catch (error) {
       await rows.close();
       throw storageError(error);
     }
   }
 
-  /// Retries a [logout] whose result was `pending`, and closes [storage].
+  /// Retries the logouts whose result was not `done`, and closes [storage].
   static Future<LogoutResult> finishLogout(ParleyStorage storage, {Transport transport = IoSocket.new}) async {
     final rows = Rows(storage);
     try {
-      return await Logouts(await rows.load(), transport, ParleyClock()).finish(rows);
+      return await Logouts(await rows.load(), transport, ParleyClock()).finish(rows.save);
     } catch (error) {
       throw storageError(error);
     } finally {
@@ -104,12 +134,16 @@ final class ParleyClient {
   /// The server's HTTP address.
   final Uri url;
   final Shell _shell;
+  final Downloads _downloads;
   final SpoolKeeper? _keeper;
   final Logouts _logouts;
+  late final ChatListing _list;
   final _conversations = <Conversation>{};
   late final _connection = Computed(() => _engine.session.connection);
-  late final _chats = Computed(() => _engine.chats.sorted.toList());
-  late final _pending = Computed(() => _engine.outbox.pending(_shell.files.pathOf));
+  late final _chats = Computed(() => _list.sorted);
+  late final _pending = Computed(
+    () => [..._engine.outbox.pending(_shell.files.pathOf), ..._engine.pushActions.pending],
+  );
   late final _changes = Computed(() => _engine.outbox.changes);
   late final _presence = Computed(() => _engine.hints.presence);
   late final _settings = Computed(() => _engine.cache.settings);
@@ -128,7 +162,8 @@ final class ParleyClient {
   /// The chat list, in display order. An unchanged row stays the same object.
   ValueStream<List<Chat>> get chats => _chats;
 
-  /// The unsent and rejected messages of all chats, oldest first.
+  /// The unsent and rejected messages of all chats, oldest first. Replies to notifications come last until their chat
+  /// is known.
   ValueStream<List<PendingMessage>> get pending => _pending;
 
   /// The other unconfirmed changes, such as edits, and the last 100 rejected ones, oldest first.
@@ -144,7 +179,7 @@ final class ParleyClient {
   /// The custom events of the open chats.
   Stream<ChatEventSent> get chatEvents => _events();
 
-  Chat? chat(String id) => _engine.chats[id];
+  Chat? chat(String id) => _list[id];
 
   // ---- the connection ----
 
@@ -152,7 +187,10 @@ final class ParleyClient {
   void connect() => _shell.run(_engine.session.connect);
 
   /// Checks the connection, or reconnects at once. Call it when the network changes.
-  void networkChanged() => _shell.run(_engine.session.networkChanged);
+  void networkChanged() {
+    _shell.run(_engine.session.networkChanged);
+    _keeper?.poll();
+  }
 
   /// Sends queued messages with each login, instead of first learning which chats have become encrypted. This saves a
   /// round trip. Call it only if your app has no encrypted chats, because the server would see the rejected text.
@@ -162,7 +200,10 @@ final class ParleyClient {
   void disconnect() => _shell.run(_engine.session.disconnect);
 
   /// Reports that the user sees the app, the default. Checks the connection, or reconnects, also after `replaced`.
-  void foreground() => _shell.run(() => _engine.session.setActivity(UserActivity.active));
+  void foreground() {
+    _shell.run(() => _engine.session.setActivity(UserActivity.active));
+    _keeper?.poll();
+  }
 
   /// Reports that the app is hidden, so that the server sends push notifications.
   void background() => _shell.run(() => _engine.session.setActivity(UserActivity.inactive));
@@ -178,29 +219,38 @@ final class ParleyClient {
     if (_shell.stopReason case final reason?) throw reason;
     late final LogoutResult result;
     await _shell.stop((rows) async {
-      _logouts.rows['logout/$device'] = {'url': '${_socketUrl(url)}', ..._engine.session.credentials};
+      _logouts.rows['logout/$device'] = {
+        'url': '${_socketUrl(url)}',
+        ..._engine.session.credentials,
+        ..._engine.registration.removal,
+      };
       try {
         _keeper?.spool.wipe();
       } finally {
         await rows.wipe(_logouts.rows).whenComplete(_shell.files.wipe);
       }
       _engine.outbox.clear();
+      _engine.pushActions.clear();
       _engine.cache.clear();
       _publish(_engine.context.take().changed);
-      result = await _logouts.finish(rows);
+      result = await _logouts.finish(rows.save);
     });
     return result;
   }
 
   /// [finishLogout] cannot open the storage while this client has it.
   Future<void> _finishEarlierLogouts() async {
-    await connection.firstWhere((connection) => connection.live);
-    for (final MapEntry(:key, :value) in {..._logouts.rows}.entries) {
-      if (await _logouts.unregister(value) == LogoutResult.pending) continue;
-      _shell.run(() {
+    void save(String key, Json? row) => _shell.run(() => _engine.context.save(key, row));
+    _engine.registration.onRegistered = () {
+      for (final key in _logouts.stuck) {
         _logouts.rows.remove(key);
-        _engine.context.save(key, null);
-      });
+        save(key, null);
+      }
+    };
+    await _logouts.finish(save);
+    await for (final live in connection.map((connection) => connection.live).distinct()) {
+      if (_logouts.rows.isEmpty || _shell.stopReason != null) return;
+      if (live && _engine.session.live) await _logouts.finish(save, current: _engine.session.credentials);
     }
   }
 
@@ -281,15 +331,16 @@ final class ParleyClient {
   }
 
   /// Removes an unsent or rejected message, or one of [changes], from the outbox. Returns false if it is too late.
-  Future<bool> cancel(String clientMsgId) => _amend(() => _engine.outbox.cancel(clientMsgId));
+  Future<bool> cancel(String clientMsgId) =>
+      _amend(() => _engine.outbox.cancel(clientMsgId) || _engine.pushActions.cancel(clientMsgId));
 
   /// Queues a rejected message or change again. Returns false if there is none with this ID.
-  Future<bool> retry(String id) => _amend(() => _engine.outbox.retry(id));
+  Future<bool> retry(String id) => _amend(() => _engine.outbox.retry(id) || _engine.pushActions.retry(id));
 
   /// Replaces the text of an unsent or rejected message. Returns false if the server may have it; use [edit] once the
   /// message has a seq.
   Future<bool> editPending(String clientMsgId, String body) =>
-      _amend(() => _engine.outbox.editPending(clientMsgId, body));
+      _amend(() => _engine.outbox.editPending(clientMsgId, body) || _engine.pushActions.editPending(clientMsgId, body));
 
   /// Replaces the text of a message. Without [mentions], the message keeps its mentions.
   Future<Sent> edit(String chat, int seq, String body, {List<String>? mentions}) => _enqueue(
@@ -356,6 +407,7 @@ final class ParleyClient {
 
   Future<Json> _request(Request<Object?> request, int timeoutMs) => _shell.call((reply) {
     final frame = _engine.outbox.frameOf(request);
+    if (isRegistration(frame)) _engine.registration.uncover();
     void done(Json response) {
       _engine.confirmed(frame, response);
       reply.done(response);
@@ -377,11 +429,12 @@ final class ParleyClient {
 
   void _publish(Set<String> changed) {
     _keeper?.update(changed);
-    _chats.publishIfNew(_engine.chats.version);
+    _downloads.update();
+    _chats.publishIfNew(_list.version);
     for (final conversation in _conversations) {
       conversation._publish(changed);
     }
-    _pending.publishIfNew(_engine.outbox.version);
+    _pending.publishIfNew((_engine.outbox.version, _engine.pushActions.version));
     _changes.publishIfNew(_engine.outbox.version);
     for (final stream in <Computed<Object>>[_connection, _presence, _settings]) {
       stream.publishIfNew(stream.value);

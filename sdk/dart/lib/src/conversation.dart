@@ -3,7 +3,7 @@ part of 'client.dart';
 /// Everything that a chat's screen shows.
 final class ConversationView {
   ConversationView._(Conversation of, Engine engine, String id)
-    : chat = engine.chats[id],
+    : chat = of._client.chat(id),
       _cached = [...?of._timeline?.all.map(engine.outbox.overlay(id).message)],
       messages = of._messages.map(engine.outbox.overlay(id).message).toList(),
       hasMore = of._hasOlder,

@@ -1,14 +1,9 @@
-import 'dart:async';
-import 'dart:io';
+part of 'client.dart';
 
-import 'client.dart';
-import 'errors.dart';
-import 'models.g.dart';
-import 'uploader.dart';
-
-/// Attachments. These calls need a connection.
+/// Attachments. Only [download] works offline.
 extension Files on ParleyClient {
   /// Uploads [size] bytes for a message to [chat] or [to]. Pass the result to [send] within 24 hours.
+  /// It makes one attempt. The `files` of [send] resume after a failure.
   Future<Attachment> upload(
     Stream<List<int>> bytes, {
     required int size,
@@ -20,13 +15,15 @@ extension Files on ParleyClient {
     int? height,
   }) async {
     final link = await request(UploadRequest(chat: chat, to: to, contentType: contentType, size: size));
+    final headers = putHeaders(contentType, writeOnce: link.writeOnce);
+    final put = startHttp('PUT', resolveLink(url, link), headers, body: bytes, size: size);
     try {
-      final target = resolveLink(url, link);
-      _checkStatus(
-        await putBytes(HttpClient(), target, bytes, size: size, contentType: contentType, writeOnce: link.writeOnce),
-      );
+      final status = (await put.response).status;
+      if (status ~/ 100 != 2) throw statusError(status);
     } on Exception catch (error) {
-      throw _failure(error);
+      throw transferError(error);
+    } finally {
+      put.close();
     }
     return Attachment(ref: link.ref, name: name, contentType: contentType, size: size, width: width, height: height);
   }
@@ -35,27 +32,11 @@ extension Files on ParleyClient {
   Future<Uri> fileUrl(String chat, int seq, String ref) async =>
       resolveLink(url, await request(DownloadRequest(chat: chat, seq: seq, ref: ref)));
 
-  Stream<List<int>> download(String chat, int seq, String ref) async* {
-    final source = await fileUrl(chat, seq, ref);
-    final http = HttpClient();
-    try {
-      final response = await http.getUrl(source).then((get) => get.close()).timeout(transferSilence);
-      _checkStatus(response.statusCode);
-      await for (final chunk in response.timeout(transferSilence)) {
-        yield chunk;
-      }
-    } on Exception catch (error) {
-      throw _failure(error);
-    } finally {
-      http.close(force: true);
-    }
-  }
-}
+  /// Reads an attachment from the file cache, or downloads it and resumes after failures. An uncached file fails with
+  /// `offline` unless the client is connected, or connects within 5 s.
+  Stream<List<int>> download(String chat, int seq, String ref) =>
+      _downloads.read(DownloadRequest(chat: chat, seq: seq, ref: ref));
 
-void _checkStatus(int status) {
-  if (status ~/ 100 != 2) throw HttpException('the server responded with status $status');
+  /// Deletes the cached files, except those of pending messages and running downloads.
+  Future<void> clearFileCache() => _shell.call(hurries: false, (reply) => reply.done(_engine.files.clear()));
 }
-
-/// Omits the URL of an [HttpException], because a signed URL is a credential.
-ParleyException _failure(Exception error) =>
-    ClientException(ErrorKind.transfer, error is HttpException ? error.message : '$error');

@@ -1,12 +1,13 @@
 // A logout leaves a row `logout/DEVICE` until the server has deleted the device's push registration.
 import 'dart:async';
 import 'dart:convert';
+import 'dart:io';
 import 'dart:math';
 
 import 'clock.dart';
+import 'http_api.dart';
 import 'model.dart';
 import 'models.g.dart';
-import 'rows.dart';
 import 'transport.dart';
 
 const _timeoutMs = 5000;
@@ -18,7 +19,7 @@ enum LogoutResult {
   /// The server was unreachable. Call `ParleyClient.finishLogout` later.
   pending,
 
-  /// The client has no valid token. Delete the app's push token at the push service instead.
+  /// The registration has no secret, and the client no valid token. Delete the app's push token at the push service.
   deletePushToken,
 }
 
@@ -30,19 +31,60 @@ final class Logouts {
   final Transport _transport;
   final ParleyClock _clock;
 
-  /// Tries each logout once, and returns the worst result.
-  Future<LogoutResult> finish(Rows storage) async {
-    var worst = LogoutResult.done;
-    for (final MapEntry(:key, :value) in rows.entries) {
-      final result = await unregister(value);
-      if (result != LogoutResult.pending) await storage.write({key: null});
-      if (result.index > worst.index) worst = result;
+  /// The logouts whose result was `deletePushToken`. A new registration ends them, because it has either taken over
+  /// their push token or has a new one.
+  List<String> get stuck => [...rows.keys.where((key) => rows[key]!['stuck'] == true)];
+
+  /// Tries each logout once, and returns the worst result. [save] stores or deletes a row. The token of a [current]
+  /// session also serves its user's earlier logins.
+  Future<LogoutResult> finish(FutureOr<void> Function(String key, Json? row) save, {Json? current}) async {
+    final old = {...rows};
+    final results = await Future.wait([
+      for (final row in old.values)
+        _unregister({...row, if (row['user'] == current?['user']) 'token': current?['token']}),
+    ]);
+    for (final (i, MapEntry(:key, value: row)) in old.entries.indexed) {
+      if (results[i] == LogoutResult.pending) continue;
+      if (results[i] == LogoutResult.done || (row['secret'] == null && row['covered'] == true)) {
+        await save(key, null);
+        rows.remove(key);
+      } else if (rows.containsKey(key) && row['stuck'] != true) {
+        await save(key, rows[key] = {...row, 'token': '', 'stuck': true});
+      }
     }
-    return worst;
+    return results.fold<LogoutResult>(LogoutResult.done, (worst, one) => one.index > worst.index ? one : worst);
+  }
+
+  Future<LogoutResult> _unregister(Json row) async {
+    final result = row['secret'] == null ? null : await _removeBySecret(row);
+    if (result == LogoutResult.done && row['covered'] == true) return LogoutResult.done;
+    if (result != LogoutResult.pending) return _removeByToken(row);
+    // An app's own transport may be its only way to the server, for example with a private certificate authority.
+    final isRemoved = _transport != IoSocket.new && await _removeByToken(row) == LogoutResult.done;
+    return isRemoved ? LogoutResult.done : LogoutResult.pending;
+  }
+
+  /// Returns null if the server cannot use the secret.
+  Future<LogoutResult?> _removeBySecret(Json row) async {
+    final socket = Uri.parse(row['url'] as String);
+    final url = socket.resolve('push.remove').replace(scheme: socket.isScheme('wss') ? 'https' : 'http');
+    final fields = {
+      for (final key in const ['tenant', 'user', 'device', 'secret']) key: ?row[key],
+    };
+    final http = HttpClient();
+    try {
+      final (status, frame) = await postFrame(http, url, fields).timeout(const Duration(milliseconds: _timeoutMs));
+      if (frame['type'] == 'done') return LogoutResult.done;
+      return const {400, 401, 404}.contains(status) || frame['name'] == 'unsupported' ? null : LogoutResult.pending;
+    } on Exception {
+      return LogoutResult.pending;
+    } finally {
+      http.close(force: true);
+    }
   }
 
   /// Opens a short session, because `device.push` needs one.
-  Future<LogoutResult> unregister(Json row) async {
+  Future<LogoutResult> _removeByToken(Json row) async {
     final HelloRequest(:token, :device, :attempt) = HelloRequest.fromJson(row);
     if (token.isEmpty) return LogoutResult.deletePushToken;
     final next = max(_clock.wallMs, attempt + 1);

@@ -70,4 +70,7 @@ Object? tryDecode(String text) {
 
 final _secure = Random.secure();
 
+/// 128 random bits as hex digits.
+String newSecret() => List.generate(32, (_) => _secure.nextInt(16).toRadixString(16)).join();
+
 String newId() => base64Url.encode(List.generate(15, (_) => _secure.nextInt(256)));

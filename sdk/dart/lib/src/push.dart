@@ -1,9 +1,4 @@
-import 'dart:convert';
-
-import 'client.dart';
-import 'models.g.dart';
-import 'sha256.dart';
-import 'views.dart';
+part of 'client.dart';
 
 /// The chat of a notification. `seq` is the message's, if the payload has it.
 typedef PushTarget = ({String chat, int? seq});
@@ -23,17 +18,24 @@ extension Push on ParleyClient {
     Map<Object?, Object?> payload, {
     Duration timeout = const Duration(seconds: 10),
   }) async {
-    if (connection.value.status == ConnectionStatus.offline) connect(); // a push shows that the network is back
-    final seq = int.tryParse('${payload['seq']}');
-    if (payload['chat_id'] case final String chat when chat.isNotEmpty) return (chat: chat, seq: seq);
-    final hash = payload['chat'];
-    if (hash is! String || hash.isEmpty) return null;
+    _shell.run(_engine.session.hurry); // a push shows that the network is back
+    _keeper?.poll();
+    final subject = PushSubject(payload);
+    final PushSubject(:hash, :seq) = subject;
+    if (subject.chat case final chat?) return (chat: chat, seq: seq);
+    if (hash == null) return null;
     final checked = <String>{};
     bool matches(String id) => checked.add(id) && pushHash(device, id) == hash;
-    final found = chats.expand((all) => all.map((chat) => chat.id)).where(matches);
-    final first = await found.timeout(timeout, onTimeout: (sink) => sink.close()).take(1).toList();
-    return first.isEmpty ? null : (chat: first.single, seq: seq);
+    final found = Completer<String?>();
+    void end([String? chat]) => found.isCompleted ? null : found.complete(chat);
+    final search = chats.expand((_) => _engine.chats.sorted.map((chat) => chat.id)).where(matches);
+    final (listener, cancelTimer) = (
+      search.listen(end, onDone: end),
+      _shell.clock.schedule(timeout.inMilliseconds, end),
+    );
+    final chat = await found.future;
+    listener.cancel().ignore();
+    cancelTimer();
+    return chat == null ? null : (chat: chat, seq: seq);
   }
 }
-
-String pushHash(String device, String chat) => sha256Hex(utf8.encode('$device\x00$chat')).substring(0, 32);

@@ -11,7 +11,7 @@ import 'storage.dart';
 const formatVersion = 1;
 
 /// The rows that the server cannot restore.
-final _irreplaceable = RegExp(r'^(format|user|device|attempt|outbox/\d+|logout/.+)$');
+final _irreplaceable = RegExp(r'^(format|user|device|attempt|push|outbox/\d+|action/\d+|logout/.+)$');
 final _inUse = Expando<bool>();
 
 /// A storage while a client uses it: checks the format, repairs damage, and knows the keys that a logout must delete.
@@ -55,6 +55,9 @@ final class Rows {
     await _storage.write(rows);
     rows.forEach((key, value) => value == null ? _keys.remove(key) : _keys.add(key));
   }
+
+  /// Null deletes the row.
+  Future<void> save(String key, Json? row) => write({key: row == null ? null : jsonEncode(row)});
 
   /// Deletes all of the user's data, and stores [rest] instead.
   Future<void> wipe(Json rest) async {

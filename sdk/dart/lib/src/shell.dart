@@ -29,6 +29,9 @@ final class Shell {
   /// Called after each step, with the IDs of the changed chats.
   late final void Function(Set<String> changed) onStep;
 
+  /// Called when the engine's timer has woken the client up.
+  void Function()? onTimer;
+
   final _calls = <Completer<Object?>>{};
   var _results = <void Function()>[];
   ParleySocket? _socket;
@@ -136,11 +139,15 @@ final class Shell {
         }
       }
       _cancelTimer?.call();
-      if (engine.context.due case final due?)
-        _cancelTimer = clock.schedule(max(0, due - clock.elapsedMs), () => run(() {}));
+      if (engine.context.due case final due?) _cancelTimer = clock.schedule(max(0, due - clock.elapsedMs), _wake);
     } finally {
       _draining = null;
     }
+  }
+
+  void _wake() {
+    run(() {});
+    onTimer?.call();
   }
 
   /// A failure stops the client, because it must neither acknowledge nor send what it has not stored.

@@ -1,15 +1,22 @@
 import 'dart:convert';
 import 'dart:io';
 
+import 'engine/push_action.dart';
+import 'engine/row_shapes.dart';
 import 'errors.dart';
 import 'file_system.dart';
 import 'model.dart';
 import 'models.g.dart';
 
 const _spoolMax = 1000;
+final _suffixes = RegExp(r'\.(request|action)$');
 
-typedef SpoolAccount = ({Uri url, String user, String device, Set<String> encrypted});
-typedef Spooled = ({File file, Request<Object?> request});
+typedef SpoolAccount = ({Uri url, String user, String device, int skewMs, Set<String> encrypted});
+
+/// `content` is a [Request] or a [PushAction].
+typedef Spooled = ({File file, Model content});
+
+final _listeners = <(String, void Function())>{}; // the clients of this isolate, with their folders
 
 /// The files that a client shares with push handlers. The client writes the account, and handlers add one file per
 /// request. Each file appears by a rename, so that no lock is needed.
@@ -21,53 +28,69 @@ final class Spool {
 
   /// Null before the first client, and after a logout.
   SpoolAccount? readAccount() => switch (_read(_account)) {
-    {'url': final String url, 'user': final String user, 'device': final String device, 'encrypted': final chats} => (
+    {'url': final String url, 'user': final String user, 'device': final String device} && final Json row => (
       url: Uri.parse(url),
       user: user,
       device: device,
-      encrypted: readList<String>(chats).toSet(),
+      skewMs: row['skew_ms'] as int? ?? 0,
+      encrypted: readList<String>(row['encrypted']).toSet(),
     ),
     _ => null,
   };
 
   void writeAccount(SpoolAccount account) {
-    final (:url, :user, :device, :encrypted) = account;
+    final (:url, :user, :device, :skewMs, :encrypted) = account;
     _folder.createSync(recursive: true);
-    _write(_account, {'url': '$url', 'user': user, 'device': device, 'encrypted': encrypted.toList()});
+    _write(_account, {
+      'url': '$url',
+      'user': user,
+      'device': device,
+      'skew_ms': skewMs,
+      'encrypted': encrypted.toList(),
+    });
   }
 
-  File add(Request<Object?> request) {
+  /// An action has a suffix of its own, so that release 1.1.0 does not send it without a chat.
+  File add(Model content) {
     final files = _files();
     if (files.length >= _spoolMax) {
       throw const ClientException(ErrorKind.outboxFull, 'the spool already has $_spoolMax requests');
     }
     final last = int.tryParse(files.lastOrNull?.uri.pathSegments.last.split('.').first ?? '') ?? 0;
     final number = '${last + 1}'.padLeft(12, '0');
-    return _write(File('${_folder.path}/$number.${newId()}.request'), request.frame);
+    final (suffix, json) = content is Request<Object?> ? ('request', content.frame) : ('action', content.json);
+    return _write(File('${_folder.path}/$number.${newId()}.$suffix'), json);
   }
 
   /// The readable requests, oldest first.
   List<Spooled> list() => [
     for (final file in _files())
-      ?switch (_read(file)) {
-        final Json frame when frame['type'] == 'send' => (
-          file: file,
-          request: SendRequest.fromJson(frame..remove('type')),
-        ),
-        final Json frame when frame['type'] == 'read' => (
-          file: file,
-          request: ReadRequest.fromJson(frame..remove('type')),
-        ),
-        _ => null,
-      },
+      if (_contentOf(file) case final content?) (file: file, content: content),
   ];
+
+  void listen(void Function() listener) => _listeners.add((_folder.path, listener));
+  void unlisten(void Function() listener) => _listeners.remove((_folder.path, listener));
+
+  /// Wakes a client in this isolate.
+  void notify() {
+    for (final (_, listener) in _listeners.where((one) => one.$1 == _folder.path)) {
+      listener();
+    }
+  }
 
   void remove(File file) => unlessGone(file.deleteSync);
   void wipe() => unlessGone(() => _folder.deleteSync(recursive: true));
 
   List<File> _files() =>
-      [...?unlessGone(_folder.listSync)?.whereType<File>().where((file) => file.path.endsWith('.request'))]
+      [...?unlessGone(_folder.listSync)?.whereType<File>().where((file) => file.path.contains(_suffixes))]
         ..sort((a, b) => a.path.compareTo(b.path));
+
+  Model? _contentOf(File file) => switch (_read(file)) {
+    final Json row when file.path.endsWith('.action') => hasShape('action/0', row) ? PushAction.fromJson(row) : null,
+    final Json frame when frame['type'] == 'send' => SendRequest.fromJson(frame..remove('type')),
+    final Json frame when frame['type'] == 'read' => ReadRequest.fromJson(frame..remove('type')),
+    _ => null,
+  };
 
   Object? _read(File file) =>
       unlessGone<Object?>(() => tryDecode(utf8.decode(file.readAsBytesSync(), allowMalformed: true)));

@@ -1,63 +1,94 @@
+import 'engine/push_action.dart';
 import 'errors.dart';
+import 'model.dart';
 import 'models.g.dart';
 import 'shell.dart';
 import 'spool.dart';
+import 'views.dart';
 
 const _pollMs = 1000; // Dart cannot watch a directory on iOS
+const _skewMs = 500; // a smaller change of the server's clock is not worth a write
 
-/// The client's side of the spool: maintains the account, and moves requests into the outbox.
+/// The client's side of the spool: maintains the account, and moves requests into the outbox. In the background, it has
+/// no timer, and polls only when the client wakes up for another reason.
 final class SpoolKeeper {
-  SpoolKeeper(this.spool, this._shell, Uri url)
-    : _account = (url: url, user: _shell.engine.context.user, device: _shell.engine.session.device, encrypted: {}) {
-    final old = spool.readAccount();
-    if (old != null && old.user != _account.user) {
+  SpoolKeeper(this.spool, this._shell, this._url) {
+    final (engine, old) = (_shell.engine, spool.readAccount());
+    if (old != null && old.user != engine.context.user) {
       throw ClientException(ErrorKind.wrongUser, 'the directory belongs to ${old.user}; give each user a separate one');
     }
-    _account.encrypted.addAll([...?old?.encrypted, ..._shell.engine.cache.all.map((chat) => chat.id).where(_isNew)]);
-    spool.writeAccount(_account);
+    _write({...?old?.encrypted, ...engine.cache.all.map((chat) => chat.id).where(_isNew)});
+    spool.listen(poll);
   }
 
   final Spool spool;
   final Shell _shell;
-  final SpoolAccount _account;
+  final Uri _url;
+  final _importing = <String>{};
+  SpoolAccount? _account;
+  Connection? _connection;
   void Function()? _cancelPoll;
 
-  /// Records which of the [changed] chats have become encrypted.
+  /// Call it after each step, with the IDs of the [changed] chats.
   void update(Set<String> changed) {
+    final session = _shell.engine.session;
+    if (session.connection != _connection || session.isActive != (_cancelPoll != null)) poll();
+    _connection = session.connection;
     final found = changed.where(_isNew).toList();
-    if (found.isEmpty) return;
+    final isSkewed = session.online && (_shell.engine.context.skewMs - _account!.skewMs).abs() >= _skewMs;
+    if (found.isEmpty && !isSkewed) return;
     try {
-      spool.writeAccount(_account..encrypted.addAll(found));
+      _write({..._account!.encrypted, ...found});
     } on Exception catch (error) {
-      _account.encrypted.removeAll(found); // the chat's next change retries
-      _shell.log('spool_failed', '$error');
+      _shell.log('spool_failed', '$error'); // the chat's next change retries
     }
   }
 
-  /// Imports the requests, now and then periodically. A file is deleted only after the outbox has stored its request.
+  /// Imports the requests. A file is deleted only after the client has stored its request.
   Future<void> poll() async {
+    _cancelPoll?.call();
+    if (_shell.stopReason != null) return;
+    _cancelPoll = _shell.engine.session.isActive ? _shell.clock.schedule(_pollMs, poll) : null;
     try {
-      await Future.wait(spool.list().map(_import));
+      await Future.wait(spool.list().where((one) => _importing.add(one.file.path)).map(_import));
     } on Exception catch (error) {
       _shell.log('spool_failed', '$error');
     }
-    if (_shell.stopReason == null) _cancelPoll = _shell.clock.schedule(_pollMs, poll);
   }
 
-  void stop() => _cancelPoll?.call();
+  void stop() {
+    _cancelPoll?.call();
+    spool.unlisten(poll);
+  }
 
   bool _isNew(String chat) =>
-      _shell.engine.cache[chat]?.summary.encrypted == true && !_account.encrypted.contains(chat);
+      _shell.engine.cache[chat]?.summary.encrypted == true && _account?.encrypted.contains(chat) != true;
+
+  void _write(Set<String> encrypted) {
+    final (context, device) = (_shell.engine.context, _shell.engine.session.device);
+    final account = (url: _url, user: context.user, device: device, skewMs: context.skewMs, encrypted: encrypted);
+    spool.writeAccount(account);
+    _account = account;
+  }
 
   Future<void> _import(Spooled spooled) async {
-    await _shell.call<void>(hurries: false, (reply) {
-      _shell.engine.outbox.add(spooled.request, (
-        done: (_) {},
-        fail: reply.fail,
-      ), shared: spooled.request is SendRequest);
-      reply.done(null); // has no effect if a full outbox has failed the call
-    });
-    spool.remove(spooled.file);
-    _shell.run(_shell.engine.session.shortenBackoff); // only now, because a failed import repeats with each poll
+    final engine = _shell.engine;
+    try {
+      await _shell.call<void>(hurries: false, (reply) {
+        switch (spooled.content) {
+          case final Request<Object?> request:
+            engine.outbox.add(request, (done: (_) {}, fail: reply.fail), shared: request is SendRequest);
+          case final PushAction action when !engine.pushActions.add(action):
+            reply.fail(const ClientException(ErrorKind.outboxFull, 'too many actions are waiting for their chats'));
+        }
+        reply.done(null); // has no effect after a failure
+      });
+      spool.remove(spooled.file);
+    } finally {
+      _importing.remove(spooled.file.path);
+    }
+    // Only now, because a failed import repeats with each poll.
+    _shell.run(engine.session.shortenBackoff);
+    _shell.run(engine.session.checkSocket);
   }
 }

@@ -14,7 +14,8 @@ enum ConnectionStatus {
   closed,
 }
 
-/// `live` is true once the device has caught up with its inbox. `error` says why the last attempt or session ended.
+/// `live` is true once the device has caught up with its inbox, except while the client checks a connection that
+/// may not have survived a suspension. `error` says why the last attempt or session ended.
 typedef Connection = ({ConnectionStatus status, bool live, ParleyException? error});
 
 /// `messages` is in ascending order. `cached` is true if the page comes from the device.
@@ -38,6 +39,8 @@ final class Chat {
     required this.mentions,
     required this.readSeq,
     required this.title,
+    this.pending,
+    this.failed = false,
   });
 
   final ChatSummary _summary;
@@ -57,6 +60,14 @@ final class Chat {
   /// The name of the group or of the other user, or else the ID.
   final String title;
 
+  /// With `pendingInList`, the newest unsent message, unless it was rejected and [last] is newer. The row does not
+  /// follow the progress of its files.
+  final PendingMessage? pending;
+
+  /// With `pendingInList`, whether the chat has a rejected message.
+  final bool failed;
+
+  /// With `pendingInList`, empty for a direct chat that does not exist yet.
   String get id => _summary.chat;
   ChatKind get kind => _summary.kind;
   bool get channel => _summary.channel;
@@ -83,6 +94,21 @@ final class Chat {
   bool get _hasLeft => role == Role.none && !channel;
 }
 
+extension ChatWithPending on Chat {
+  Chat withPending(PendingMessage? pending, {required bool failed}) => Chat(
+    _summary,
+    state: state,
+    last: last,
+    role: role,
+    unread: unread,
+    mentions: mentions,
+    readSeq: readSeq,
+    title: title,
+    pending: pending,
+    failed: failed,
+  );
+}
+
 /// A message of the outbox that is not in its chat yet.
 final class PendingMessage {
   const PendingMessage(
@@ -96,7 +122,7 @@ final class PendingMessage {
 
   final SendRequest request;
 
-  /// Null for the first message of a direct chat.
+  /// Null for the first message of a direct chat, and for a reply to a notification whose chat is not known yet.
   final String? chat;
 
   /// When the user sent the message, in Unix milliseconds on the server's clock.

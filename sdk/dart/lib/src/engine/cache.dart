@@ -9,6 +9,7 @@ import 'entries.dart';
 import 'overlay.dart';
 
 const _expiryCheckMs = 2000; // the longest wait without reading the clock, because timers stop while a phone sleeps
+const _hiddenCheckMs = 3600000; // the same in the background, where no screen shows the messages
 
 /// The cache keeps the newest `messages` messages of the `chats` pinned or most recent chats.
 /// Open chats are not limited.
@@ -61,6 +62,12 @@ final class Cache {
 
   Chat view(ChatRecord chat, Overlay overlay) => chat.view(overlay, _contacts[chat.summary.peer] as String?);
 
+  /// The row of a direct chat that does not exist yet.
+  Chat viewOfNewChat(String peer) {
+    final summary = ChatSummary(kind: ChatKind.direct, peer: peer, role: Role.member);
+    return view(ChatRecord(_context, '', _noteDeadline, {'summary': summary.json}), Overlay(const [], _context.user));
+  }
+
   void clear() {
     for (final chat in all) {
       chat.timeline.restart();
@@ -87,7 +94,7 @@ final class Cache {
     for (final Contact(:user, :name, :off) in changes.contacts) {
       off ? _contacts.remove(user) : _contacts[user] = name;
       _context.save('contacts', _contacts);
-      if (target({'to': user}) case final chat?) _context.changed(chat.id, row: true);
+      _context.changed(target({'to': user})?.id ?? '', row: true); // a new chat's row has no ID
     }
     if (changes.settings case final next?) _context.save('settings', settings = next);
     if (changes.status case final next?) _context.save('status', _status = next);
@@ -96,7 +103,7 @@ final class Cache {
   /// Discards everything that names [user], in the next step. An erasure causes many entries at once.
   void erase(String user) => _erased.add(user);
 
-  void step(Iterable<String> open) {
+  void step(Iterable<String> open, {required bool isActive}) {
     for (final user in _erased) {
       for (final chat in all) {
         final isNamed = [?chat.last, ...chat.timeline.all].any((message) => message.names(user));
@@ -104,7 +111,7 @@ final class Cache {
       }
     }
     _erased.clear();
-    _expire();
+    _expire(isActive ? _expiryCheckMs : _hiddenCheckMs);
     _evict(open);
   }
 
@@ -137,14 +144,14 @@ final class Cache {
 
   void _noteDeadline(int ms) => _deadline = min(_deadline, ms);
 
-  void _expire() {
+  void _expire(int checkMs) {
     if (_deadline <= _context.serverMs) {
       _deadline = never;
       for (final chat in all) {
         chat.expire();
       }
     }
-    if (_deadline != never) _alarm.setWithin(min(_expiryCheckMs, _deadline - _context.serverMs));
+    if (_deadline != never) _alarm.setWithin(min(checkMs, _deadline - _context.serverMs));
   }
 
   void _evict(Iterable<String> open) {

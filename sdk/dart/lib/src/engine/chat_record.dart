@@ -87,6 +87,9 @@ final class ChatRecord {
   /// The inbox reports every change to the messages. It omits a channel's reactions.
   bool get followsInbox => !summary.channel && role != Role.none;
 
+  /// The chat is known only from entries, and earlier ones may have made it encrypted.
+  bool get lacksStart => summary.json['inbox_seq'] == null && timeline.hasOlder;
+
   bool has(int seq) => seq <= max(applied, timeline.head > 0 ? timeline.head : last?.seq ?? 0);
 
   Chat view(Overlay overlay, String? contactName) {

@@ -41,7 +41,7 @@ final class ChatRows {
       _sorted
         ..clear()
         ..addAll(_rows.values.map(_ifShown).nonNulls)
-        ..sort(_displayOrder);
+        ..sort(displayOrder);
     }
     changed.clear();
     _version++;
@@ -69,7 +69,7 @@ final class ChatRows {
     var (low, high) = (0, _sorted.length);
     while (low < high) {
       final middle = (low + high) ~/ 2;
-      _displayOrder(_sorted[middle], row) < 0 ? low = middle + 1 : high = middle;
+      displayOrder(_sorted[middle], row) < 0 ? low = middle + 1 : high = middle;
     }
     return low;
   }
@@ -78,7 +78,7 @@ final class ChatRows {
 Chat? _ifShown(Chat? row) => row != null && row.channel && row.role == Role.none ? null : row;
 
 /// Pinned chats come first and imported chats last. The others are sorted by their last message.
-int _displayOrder(Chat a, Chat b) {
+int displayOrder(Chat a, Chat b) {
   if (a.state.pinned != b.state.pinned) return a.state.pinned ? -1 : 1;
   final (importedA, importedB) = (a.importedMs, b.importedMs);
   if (importedA.sign != importedB.sign) return importedA.sign - importedB.sign;

@@ -28,14 +28,20 @@ final class Emit extends Action {
   final Model event;
 }
 
-/// Uploads a stored file. [reply] receives the HTTP status.
+/// `status` is 0 without a response. `offset` is the header `Upload-Offset`.
+typedef PutResult = ({int status, int? offset});
+
+/// Starts an HTTP request for the upload of a stored file. Its body is the [range] of the file's bytes.
 final class StartPut extends Action {
-  StartPut(this.file, this.attachment, this.link, this.progress, this.reply);
+  StartPut(this.file, this.attachment, this.link, this.method, this.headers, this.range, this.progress, this.reply);
   final String file;
   final Attachment attachment;
   final FileLink link;
+  final String method;
+  final Map<String, String> headers;
+  final (int start, int end)? range;
   final void Function(int bytes) progress;
-  final Reply<int> reply;
+  final Reply<PutResult> reply;
 }
 
 final class AbortPut extends Action {
@@ -60,11 +66,14 @@ typedef Output = ({Map<String, String?> rows, List<Action> actions, Set<String> 
 typedef Reply<T> = ({void Function(T) done, void Function(ParleyException) fail});
 
 final class Context {
-  Context(this.user, this.random, this.newId);
+  Context(this.user, this.random, this.newId, {required this.resumesUploads});
 
   final String user;
   final double Function() random;
   final String Function() newId;
+
+  /// False if the application's uploader can only send a whole file.
+  final bool resumesUploads;
 
   /// Monotonic time in milliseconds, for timers.
   int now = 0;
@@ -80,6 +89,9 @@ final class Context {
 
   /// The chats that the cache must index again, and those whose row in the chat list must be built again.
   final unindexed = <String>{}, changedRows = <String>{};
+
+  /// The chats that have changed in this step.
+  Iterable<String> get changedChats => _changed;
 
   /// [value] is encoded at the end of the step, so it may still change. Null deletes the row.
   void save(String key, Object? value) => _rows[key] = value;

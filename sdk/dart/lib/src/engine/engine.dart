@@ -9,10 +9,13 @@ import 'chat_list.dart';
 import 'chat_rows.dart';
 import 'context.dart';
 import 'entries.dart';
+import 'file_cache.dart';
 import 'hints.dart';
 import 'history.dart';
 import 'outbox.dart';
 import 'prefetch.dart';
+import 'push_actions.dart';
+import 'registration.dart';
 import 'requests.dart';
 import 'session.dart';
 import 'streams.dart';
@@ -27,7 +30,7 @@ bool _hasContent(Json frame) =>
 /// The sync engine of one device. It does no I/O: the caller sets the time in [context], passes events and calls to
 /// the parts, and then executes the output of [step].
 final class Engine implements Gate {
-  Engine(this.context, Json rows, CacheLimits limits, int prefetchChats) {
+  Engine(this.context, Json rows, CacheLimits limits, int prefetchChats, int fileCacheBytes) {
     if (rows['user'] case final owner? when owner != context.user) {
       throw ClientException(ErrorKind.wrongUser, 'the storage belongs to $owner; give each user a separate one');
     }
@@ -39,10 +42,14 @@ final class Engine implements Gate {
     _streams = Streams(cache, history);
     channels = Channels(session.requests, cache, _applyEntry);
     hints = Hints(context, session, cache, _streams.catchUp);
-    outbox = Outbox(context, session, this, cache, history, confirmed, rows);
+    registration = Registration(context, rows);
+    files = FileCache(context, cache, fileCacheBytes, (id) => outbox.fileIds.contains(id), rows);
+    outbox = Outbox(context, session, this, cache, history, files, registration, confirmed, rows);
+    pushActions = PushActions(context, session, cache, outbox, rows);
     chats = ChatRows(context, cache, outbox);
     _prefetch = Prefetch(cache, history, prefetchChats, limits);
-    cache.step(const []); // messages may have disappeared while the app was not running
+    cache.step(const [], isActive: false); // messages may have disappeared while the app was not running
+    files.trim();
   }
 
   final Context context;
@@ -51,7 +58,10 @@ final class Engine implements Gate {
   late final HistoryLoader history;
   late final Channels channels;
   late final Hints hints;
+  late final FileCache files;
+  late final Registration registration;
   late final Outbox outbox;
+  late final PushActions pushActions;
   late final ChatRows chats;
   late final Prefetch _prefetch;
   late final ChatListLoader _list;
@@ -61,9 +71,10 @@ final class Engine implements Gate {
   /// Lets each part start the work that the current state calls for.
   Output step() {
     context.fireAlarms();
-    cache.step(hints.open);
+    cache.step(hints.open, isActive: session.isActive);
     hints.step();
     _streams.step();
+    pushActions.step(isListComplete: _list.isComplete);
     outbox.step();
     history.step(hints.open);
     if (session.online) {
@@ -73,16 +84,19 @@ final class Engine implements Gate {
     if (session.live && _list.isComplete) _prefetch.step(chats.sorted, hints.open);
     session.requests.step();
     outbox.saveAttempts();
+    files.step();
     return context.take();
   }
 
   /// Content waits until the device knows whether its chat is encrypted, which may have changed while it was offline.
+  /// A push registration waits until the device knows whether the server accepts its secret.
   @override
   bool mustWait(Json frame) {
+    if (isRegistration(frame)) return !session.live;
     if (sendBeforeSync || !_hasContent(frame)) return false;
     if (!session.live) return true;
     if (cache.target(frame) case final chat? when chat.listed) {
-      return chat.summary.unavailable || (chat.outdated && !_list.isComplete);
+      return chat.summary.unavailable || (chat.outdated && (!_list.isComplete || chat.lacksStart));
     }
     final outdated = cache.where(Subset.outdated).map((chat) => chat.summary);
     return !_list.isComplete ||
@@ -113,6 +127,7 @@ final class Engine implements Gate {
   void _handle(Json frame) {
     switch (frame['type']) {
       case 'welcome':
+        registration.welcomed(Welcome.fromJson(frame));
         channels.refresh();
       case 'resync':
         cache.clear();
@@ -151,6 +166,7 @@ final class Engine implements Gate {
 
   void _lost() {
     hints.lost();
+    pushActions.lost();
     _streams.clear();
     _prefetch.reset();
   }

@@ -6,9 +6,11 @@ import '../models.g.dart';
 import '../views.dart';
 import 'cache.dart';
 import 'context.dart';
+import 'file_cache.dart';
 import 'history.dart';
 import 'outbox_item.dart';
 import 'overlay.dart';
+import 'registration.dart';
 import 'requests.dart';
 import 'session.dart';
 import 'targets.dart';
@@ -27,7 +29,17 @@ const _returnsMax = 2; // a follower that has failed this often waits for its tu
 /// not overtaken by the next one. The exception is a follower: a message that names the one before it as its
 /// predecessor, so that the server keeps the order. Chats do not block each other.
 final class Outbox {
-  Outbox(this._context, this._session, this._gate, this._cache, this._history, this._onConfirmed, Json rows) {
+  Outbox(
+    this._context,
+    this._session,
+    this._gate,
+    this._cache,
+    this._history,
+    this._files,
+    this._registration,
+    this._onConfirmed,
+    Json rows,
+  ) {
     for (final MapEntry(:key, :value) in rows.entries) {
       if (!key.startsWith('outbox/')) continue;
       if (key.split('/') case [_, final number]) _items.add(Item(int.parse(number), value as Json, _context.serverMs));
@@ -41,6 +53,8 @@ final class Outbox {
   final Gate _gate;
   final Cache _cache;
   final HistoryLoader _history;
+  final FileCache _files;
+  final Registration _registration;
   final void Function(Json request, Json response) _onConfirmed;
   final _items = <Item>[];
   final _uploads = <Item, Upload>{};
@@ -52,6 +66,7 @@ final class Outbox {
   int version = 0;
 
   Requests get _requests => _session.requests;
+  bool get isFull => _items.length >= outboxMax;
   Set<String> get fileIds => {for (final item in _items) ...item.files.map((file) => file.id)};
 
   List<PendingMessage> pending(String Function(String file) pathOf) => [
@@ -93,6 +108,7 @@ final class Outbox {
     Reply<Json> reply, {
     bool keepsMentions = false,
     bool shared = false,
+    int? createdMs,
     List<StoredFile> files = const [],
   }) {
     final frame = frameOf(request);
@@ -101,7 +117,7 @@ final class Outbox {
       'keeps_mentions': keepsMentions,
       'shared': shared,
       if (request is ReadRequest) 'read_count': _cache[request.chat]?.markAt(request.seq).count,
-    }, _context.serverMs);
+    }, createdMs ?? _context.serverMs);
     item.files.addAll(files);
     bool hasSameTarget(Item item) => item.frame['chat'] == frame['chat'] && item.frame['to'] == frame['to'];
     if (_withId(item.id).where(hasSameTarget).firstOrNull case final known?) {
@@ -111,7 +127,7 @@ final class Outbox {
       }
       _handOver(known, item); // the caller retries a rejected message
     }
-    if (_items.length >= outboxMax) {
+    if (isFull) {
       _deleteFiles(item);
       return reply.fail(const ClientException(ErrorKind.outboxFull, 'the outbox already has $outboxMax requests'));
     }
@@ -296,6 +312,7 @@ final class Outbox {
       old.seq <= item.seq;
 
   void _start(Item item) {
+    if (isRegistration(item.frame) && !_session.live) return; // its secret is stored with the tenant of `welcome`
     item.started = true;
     item.followable = item.type == 'send';
     if (!item.keepsMentions || _currentVersion(item) != null) return _send(item);
@@ -318,7 +335,7 @@ final class Outbox {
       item.keepsMentions = false;
       _save(item, item); // a retry after a restart must be identical
     }
-    item.call = _requests.add(item.frameWithFiles, (
+    item.call = _requests.add(isRegistration(item.frame) ? _registration.withSecret(item.frame) : item.frameWithFiles, (
       done: (frame) => _confirm(item, frame),
       fail: (error) => _sendFailed(item, error),
     ));
@@ -326,6 +343,7 @@ final class Outbox {
 
   /// Old refs are replaced only after a rejection, because the retry of a stored message must be identical.
   void _sendFailed(Item item, ParleyException error) {
+    if (item.type == 'device.push' && error.kind == ErrorKind.conflict) _registration.spent();
     final expired = item.files.where((file) => _context.serverMs - file.refMs > _refMs);
     if (error.kind != ErrorKind.invalid || expired.isEmpty) return _reject(item, error);
     for (final file in expired) {
@@ -335,9 +353,13 @@ final class Outbox {
   }
 
   void _confirm(Item item, Json response) {
+    if (item.type == 'device.push') _registration.confirmed(item.frame);
     if (item.type == 'read') _cache.target(item.frame)?.applyRead(item.mark);
     if (item.type == 'send' || item.isOverlaid) {
-      item.sent = Sent.fromJson(response);
+      final sent = item.sent = Sent.fromJson(response);
+      for (final file in item.files) {
+        _files.adopt(file, sent);
+      }
       _stop(item);
       _save(item, item.isChange ? item : null);
     } else {
@@ -386,7 +408,8 @@ final class Outbox {
     _save(item, null);
   }
 
-  void _deleteFiles(Item item) => item.files.map((file) => DeleteFile(file.id)).forEach(_context.act);
+  void _deleteFiles(Item item) =>
+      item.files.where((file) => !_files.hasCopy(file)).map((file) => DeleteFile(file.id)).forEach(_context.act);
 
   void _save(Item item, Item? row) {
     _context.save(item.key, row);

@@ -83,10 +83,14 @@ final class StoredFile {
   StoredFile(Json row)
     : id = row['id'] as String,
       attachment = Attachment.fromJson(row['attachment'] as Json),
+      begun = row['begun'] as String?,
       refMs = row['ref_ms'] as int? ?? 0;
 
   final String id;
   Attachment attachment;
+
+  /// The `ref` of the unfinished upload.
+  String? begun;
 
   /// When the server issued the `ref`.
   int refMs;
@@ -94,7 +98,10 @@ final class StoredFile {
 
   int get sentBytes => attachment.ref.isEmpty ? progress : attachment.size;
 
-  void setRef(String? ref) => attachment = Attachment.fromJson(writeFields({...attachment.json, 'ref': ref}));
+  void setRef(String? ref) {
+    attachment = Attachment.fromJson(writeFields({...attachment.json, 'ref': ref}));
+    begun = null;
+  }
 
-  Json toJson() => {'id': id, 'attachment': attachment, 'ref_ms': refMs};
+  Json toJson() => {'id': id, 'attachment': attachment, 'begun': ?begun, 'ref_ms': refMs};
 }

@@ -3,18 +3,24 @@
 import '../model.dart';
 import '../models.g.dart';
 import 'entries.dart';
+import 'file_cache.dart';
 import 'outbox_item.dart';
+import 'push_action.dart';
 
 /// Returns null unless [text] is JSON of the shape that [key] calls for.
 Object? decodeRow(String key, String text) {
   final row = tryDecode(text);
+  return hasShape(key, row) ? row : null;
+}
+
+bool hasShape(String key, Object? row) {
   try {
     _fields(key.split('/'), row);
-    return row;
+    return true;
   } on TypeError {
-    return null;
+    return false;
   } on FormatException {
-    return null;
+    return false;
   }
 }
 
@@ -29,7 +35,14 @@ Object? _fields(List<String> key, Object? row) => switch (key) {
   ['logout', _] => _read(
     row,
     HelloRequest.fromJson,
-    (it) => [it.token, it.device, it.attempt, it.json['url'] as String],
+    (it) => [it.token, it.device, it.attempt, it.json['url'] as String, _removal(it.json)],
+  ),
+  ['file', final id] => CachedFile(id, row as Json),
+  ['push'] => _removal(row as Json),
+  ['action', final number] => _read(
+    row,
+    PushAction.fromJson,
+    (it) => [int.parse(number), it.subject, it.id, it.body, it.atMs, it.error?.name, it.error?.message],
   ),
   ['outbox', final number] => _item(Item(int.parse(number), row as Json, 0)),
   ['range', _] => _numbers(row as Json, const ['from', 'head', 'deadline']),
@@ -47,6 +60,8 @@ Object? _read<M>(Object? json, M Function(Json) model, Object? Function(M) field
     readModel<Object?>(json, (json) => fields(model(json)));
 
 Object _numbers(Json row, List<String> names) => [for (final name in names) row[name] as int?];
+
+Object _removal(Json row) => [row['secret'] as String?, row['tenant'] as String?];
 
 Object _item(Item it) => [
   [it.type, it.id, it.seq, it.weight, it.frame['chat'] as String?, it.frame['to'] as String?],

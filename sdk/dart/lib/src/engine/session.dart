@@ -18,6 +18,8 @@ const _steadyMs = 5000; // a session that lasts this long resets the backoff
 const _refreshMs = 60000; // a token is replaced this long before it expires
 const _quietMs = 25000; // a ping follows this much silence; shorter intervals keep a phone's radio awake
 const _pongMs = 10000;
+const _doubtMs = 5000; // after this much silence, a connection that is being checked is not reported as live
+const _deadMs = 40000; // the heartbeat allows less silence, so the app has been suspended
 const _quickRetries = 6; // in the background, the long backoff starts after this many failures
 const _idleMinMs = 20000, _idleMaxMs = 300000;
 const _noResponse = ClientException(ErrorKind.offline, 'the server does not respond');
@@ -68,6 +70,8 @@ final class Session {
   String? _token;
   String? _helloToken, _welcomedToken;
   bool _wasReplaced = false;
+  bool _isInDoubt = false;
+  var _received = (now: 0, wallMs: 0);
   int _helloAt = 0;
   int _attempt;
   int _failures = 0;
@@ -76,6 +80,7 @@ final class Session {
   int _missing = 0; // the inbox entry that the last pong announced, if it has not arrived
 
   bool get online => _phase == _Phase.online;
+  bool get isActive => _activity == UserActivity.active;
   bool get isDown => _phase == _Phase.waiting || _phase == _Phase.closed;
   bool get canPipeline => online && welcome!.features.contains('pipelining');
   bool get _hasSocket => _phase == _Phase.opening || _phase == _Phase.greeting || online;
@@ -84,7 +89,7 @@ final class Session {
   Json get credentials => {'user': _context.user, 'device': device, 'token': _token, 'attempt': _attempt};
 
   Connection get connection => switch (_phase) {
-    _Phase.online => (status: ConnectionStatus.online, live: live, error: null),
+    _Phase.online => (status: ConnectionStatus.online, live: live && !_isInDoubt, error: null),
     _Phase.closed => (status: ConnectionStatus.closed, live: false, error: _error),
     _Phase.waiting => (status: ConnectionStatus.offline, live: false, error: _error),
     _ => (status: ConnectionStatus.connecting, live: false, error: _error),
@@ -92,11 +97,11 @@ final class Session {
 
   // ---- calls from the application ----
 
-  void connect() => _phase == _Phase.closed ? _begin() : _hurry();
+  void connect() => _phase == _Phase.closed ? _begin() : hurry();
 
   void networkChanged() {
     if (online) return _watchdog.probe();
-    _hasSocket ? _deadline.setWithin(_watchdog.timeoutMs) : _hurry();
+    _hasSocket ? _deadline.setWithin(_watchdog.timeoutMs) : hurry();
   }
 
   void disconnect([ParleyException? error]) {
@@ -108,12 +113,33 @@ final class Session {
     _flushAck(); // only an active device's ack prevents a push notification
     if (activity != _activity) send(StateRequest(state: activity));
     _activity = activity;
-    if (activity == UserActivity.active) _wasReplaced ? connect() : _hurry();
+    if (isActive) _wasReplaced ? connect() : hurry();
+  }
+
+  /// Skips the backoff, or checks the socket.
+  void hurry() {
+    if (_phase != _Phase.waiting || _context.now < _notBefore) return checkSocket();
+    _failures = 0;
+    _begin();
+  }
+
+  /// Probes or replaces a socket that may not have survived a suspension.
+  void checkSocket() {
+    if (!online) return;
+    // The monotonic clock stops while a phone sleeps.
+    final silenceMs = max(_context.now - _received.now, _context.wallMs - _received.wallMs);
+    if (silenceMs > _deadMs) {
+      _failures = 0;
+      return _retry(null, atOnce: true);
+    }
+    _isInDoubt |= silenceMs >= _doubtMs;
+    _watchdog.probe();
+    _planRefresh();
   }
 
   /// A call from the application does not wait for the long backoff of the background.
   void shortenBackoff() {
-    if (_phase != _Phase.waiting || _activity == UserActivity.active || _failures <= _quickRetries) return;
+    if (_phase != _Phase.waiting || isActive || _failures <= _quickRetries) return;
     _deadline.setWithin(max<int>(0, _notBefore - _context.now) + _context.backoff(_failures));
   }
 
@@ -166,6 +192,8 @@ final class Session {
   }
 
   void received(String text) {
+    _received = (now: _context.now, wallMs: _context.wallMs);
+    _isInDoubt = false;
     for (final line in text.split('\n')) {
       if (line.isEmpty || !_hasSocket) continue;
       final frame = _parse(line);
@@ -230,17 +258,6 @@ final class Session {
     _context.act(OpenSocket(socket));
   }
 
-  /// Skips the backoff, or checks that the socket has survived a suspension or a change of network.
-  void _hurry() {
-    if (online) {
-      _ping();
-      _planRefresh();
-    } else if (_phase == _Phase.waiting && _context.now >= _notBefore) {
-      _failures = 0;
-      _begin();
-    }
-  }
-
   void _welcome(Welcome frame) {
     if (frame.user != _context.user) {
       _token = null;
@@ -286,7 +303,7 @@ final class Session {
 
   /// The long backoff has little jitter, so that an hour has at most 30 attempts.
   int _backoff() {
-    if (_activity == UserActivity.active || _failures < _quickRetries) return _context.backoff(_failures);
+    if (isActive || _failures < _quickRetries) return _context.backoff(_failures);
     return min(_idleMaxMs, _idleMinMs << min(_failures - _quickRetries, 4)) * (3 + _context.random()) ~/ 4;
   }
 

@@ -6,10 +6,21 @@ import 'requests.dart';
 import 'session.dart';
 
 const _retryMs = 1000; // doubles with each failure
-const _retriesMax = 7; // on one connection, which shows that the network is not the cause
+const _retriesMax = 7; // without progress on one connection, which shows that the network is not the cause
 const _delayMaxMs = 60000; // a longer delay is the daily quota, which must not hold back the chat's messages
+const _tus = {'Tus-Resumable': '1.0.0'};
+const _noTus = {405, 501}; // a proxy rejects the method
 
-/// Uploads one file of a message: requests a link, and repeats the PUT until it has a final status.
+/// The status 0 stands for a failed connection.
+bool isTemporaryStatus(int status) => const {0, 408, 409, 423, 425, 429}.contains(status) || status >= 500;
+
+Map<String, String> putHeaders(String contentType, {required bool writeOnce}) => {
+  'Content-Type': contentType,
+  if (writeOnce) 'If-None-Match': '*',
+};
+
+/// Uploads one file of a message. Each attempt sends what the file storage lacks: the rest with tus, the next part, or
+/// the whole file with a single PUT. The link says which.
 final class Upload {
   Upload(this._context, this._session, this._gate, this._item, this._onProgress, this._reply) : _file = _item.nextFile!;
 
@@ -22,11 +33,16 @@ final class Upload {
   final Reply<void> _reply;
   late final _pause = Alarm(_context);
   Call? _call;
-  FileLink? _link; // it is reused, because each link counts towards the quota
+  FileLink? _link; // that of a single PUT is reused, because each one counts towards the quota
   StartPut? _put;
+  bool _isNewRef = false, _hasUnconfirmedPart = false;
   int _failures = 0, _socket = 0;
+  int _progressSocket = 0; // the session's socket when the request last made progress
+  int _stored = 0; // as the file storage has last reported it
 
   bool get _hasLink => (_link?.untilMs ?? 0) > _context.serverMs;
+  bool get _resumes => _link!.resumable || _link!.partSize > 0;
+  int get _size => _file.attachment.size;
 
   void step() {
     if (_socket != _session.socket) {
@@ -36,17 +52,26 @@ final class Upload {
     }
     if (_gate.refusal(_item.frame) case final error?) return _reply.fail(error);
     if (_call?.delay case final delay? when delay.afterMs > _delayMaxMs) return _reply.fail(ServerException(delay));
+    // A request that has been silent since the last session ended has probably lost its connection too.
+    if (_put != null && _link!.resumable && _session.live && _progressSocket != _socket) {
+      _abort();
+      _link = null;
+    }
     if (_call != null || _put != null || _pause.isSet) return;
     if (!_hasLink) return _requestLink();
-    if (_session.live && !_gate.mustWait(_item.frame)) _startPut();
+    if (_session.live && !_gate.mustWait(_item.frame)) _attempt(_link!);
   }
 
   void stop() {
     _session.requests.forget(_call);
     _pause.cancel();
+    _abort();
+    _file.progress = 0;
+  }
+
+  void _abort() {
     if (_put case final put?) _context.act(AbortPut(put));
     _put = null;
-    _file.progress = 0;
   }
 
   void _requestLink() {
@@ -54,42 +79,106 @@ final class Upload {
       chat: _item.frame['chat'] as String?,
       to: _item.frame['to'] as String?,
       contentType: _file.attachment.contentType,
-      size: _file.attachment.size,
+      size: _size,
+      resumable: _context.resumesUploads ? true : null,
+      ref: _context.resumesUploads ? _file.begun : null,
     );
-    _call = _session.requests.ask(request, (link) {
-      _call = null;
-      _file.refMs = _context.serverMs;
-      _link = link;
-      if (!_hasLink)
-        _reply.fail(const ClientException(ErrorKind.transfer, 'the new link has expired; check the clock'));
-    }, _reply.fail);
+    _call = _session.requests.ask(request, _linked, _reply.fail);
   }
 
-  void _startPut() {
+  void _linked(FileLink link) {
+    _call = null;
+    _link = link;
+    _isNewRef = link.ref != _file.begun;
+    if (_isNewRef || !_context.resumesUploads) {
+      _file.begun = link.ref;
+      _file.refMs = _context.serverMs;
+      _context.save(_item.key, _item);
+    }
+    if (link.complete) return _finish();
+    if (!_hasLink) _reply.fail(const ClientException(ErrorKind.transfer, 'the new link has expired; check the clock'));
+  }
+
+  void _attempt(FileLink link) {
+    if (link.partSize > 0) {
+      _setStored(link.partOffset);
+      _start('PUT', const {}, (link.partOffset, link.partOffset + link.partSize), _partEnded);
+    } else if (link.resumable) {
+      _isNewRef ? _patch(0) : _start('HEAD', _tus, null, (result) => _tusEnded(result, isHead: true));
+    } else {
+      _putAll();
+    }
+  }
+
+  void _patch(int offset) {
+    _setStored(offset);
+    final headers = {..._tus, 'Upload-Offset': '$offset', 'Content-Type': 'application/offset+octet-stream'};
+    _start('PATCH', headers, (offset, _size), (result) => _tusEnded(result, isHead: false));
+  }
+
+  void _putAll() =>
+      _start('PUT', putHeaders(_file.attachment.contentType, writeOnce: _link!.writeOnce), (0, _size), (result) {
+        _setProgress(0);
+        final status = result.status;
+        status ~/ 100 == 2 || (status == 412 && _link!.writeOnce) ? _finish() : _failed(status);
+      });
+
+  void _tusEnded(PutResult result, {required bool isHead}) {
+    final (:status, :offset) = result;
+    if (_noTus.contains(status)) return _putAll();
+    if (status ~/ 100 != 2) return _failed(status);
+    if (offset == _size) return _finish();
+    isHead && offset != null && offset >= 0 && offset < _size ? _patch(offset) : _failed(0);
+  }
+
+  void _partEnded(PutResult result) {
+    if (result.status == 404) return _failed(0); // the bucket has lost the upload, so the next link starts another
+    if (result.status ~/ 100 != 2) return _failed(result.status);
+    if (_hasUnconfirmedPart) return _failed(0);
+    _hasUnconfirmedPart = true;
+    _link = null;
+  }
+
+  void _start(String method, Map<String, String> headers, (int, int)? range, void Function(PutResult) ended) {
     late final StartPut put;
     void Function(T) ifCurrent<T>(void Function(T) work) =>
         (value) => _put == put ? work(value) : null;
-    final Reply<int> reply = (done: ifCurrent(_ended), fail: ifCurrent(_reply.fail));
-    _context.act(_put = put = StartPut(_file.id, _file.attachment, _link!, ifCurrent(_setProgress), reply));
+    void done(PutResult result) {
+      _put = null;
+      ended(result);
+    }
+
+    _progressSocket = _session.socket;
+    final progress = ifCurrent<int>((bytes) => _setProgress(range!.$1 + bytes));
+    final Reply<PutResult> reply = (done: ifCurrent(done), fail: ifCurrent(_reply.fail));
+    _context.act(_put = put = StartPut(_file.id, _file.attachment, _link!, method, headers, range, progress, reply));
+  }
+
+  void _setStored(int bytes) {
+    if (bytes > _stored) {
+      _failures = 0;
+      _hasUnconfirmedPart = false;
+    }
+    _setProgress(_stored = bytes);
   }
 
   void _setProgress(int bytes) {
     _file.progress = bytes;
+    _progressSocket = _session.socket;
     _onProgress();
   }
 
-  void _ended(int status) {
-    _put = null;
-    _setProgress(0);
-    final isTemporary = const {0, 408, 429}.contains(status) || status >= 500 || (status == 403 && !_hasLink);
-    if (status ~/ 100 == 2 || (status == 412 && _link!.writeOnce)) {
-      _file.setRef(_link!.ref);
-      _reply.done(null);
-    } else if (isTemporary && _failures < _retriesMax) {
-      _pause.set(_retryMs << _failures++);
-    } else {
-      final cause = status == 0 ? 'no response' : 'status $status';
-      _reply.fail(ClientException(ErrorKind.transfer, 'the upload ended with $cause'));
-    }
+  void _finish() {
+    _file.setRef(_link!.ref);
+    _reply.done(null);
+  }
+
+  void _failed(int status) {
+    final isTemporary = isTemporaryStatus(status) || (status == 403 && !_hasLink);
+    if (_resumes) _link = null;
+    if (isTemporary && _failures < _retriesMax) return _pause.set(_retryMs << _failures++);
+    if (!isTemporary) _file.begun = null;
+    final cause = status == 0 ? 'no response' : 'status $status';
+    _reply.fail(ClientException(ErrorKind.transfer, 'the upload ended with $cause'));
   }
 }

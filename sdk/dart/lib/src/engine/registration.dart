@@ -1,0 +1,48 @@
+import '../model.dart';
+import '../models.g.dart';
+import 'context.dart';
+
+bool isRegistration(Json frame) => frame['type'] == 'device.push' && frame.length > 1;
+
+/// Gives the device's push registration a secret, with which a logout can remove it without a token.
+final class Registration {
+  Registration(this._context, Json rows) : removal = rows['push'] as Json? ?? {} {
+    if (rows['device'] == null) _set({'covered': true});
+  }
+
+  final Context _context;
+
+  /// `secret`, `tenant` and `covered`, which is true if the device has no registration without the secret.
+  Json removal;
+  Welcome? _server;
+
+  /// Called when the server has confirmed a registration.
+  void Function()? onRegistered;
+
+  bool get _isSupported => _server?.features.contains('push_secret') ?? false;
+
+  void welcomed(Welcome server) {
+    _server = server;
+    if (!_isSupported && removal['secret'] != null) uncover(); // this connection may repeat a registration
+  }
+
+  /// Records that the server may get a registration which the secret cannot remove.
+  void uncover() => _set({'covered': false});
+
+  /// Call it only after `welcome`. The step stores the secret before it sends the result.
+  Json withSecret(Json frame) {
+    _set({'secret': removal['secret'] ?? newSecret()});
+    _isSupported ? _set({'tenant': _server!.json['tenant']}) : uncover();
+    return {...frame, 'secret': removal['secret']};
+  }
+
+  void confirmed(Json frame) {
+    _set({'covered': _isSupported || !isRegistration(frame)});
+    if (isRegistration(frame)) onRegistered?.call();
+  }
+
+  /// A copy of this storage has used the secret to log out.
+  void spent() => _set({'secret': null});
+
+  void _set(Json fields) => _context.save('push', removal = writeFields({...removal, ...fields}));
+}
