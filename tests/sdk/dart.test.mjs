@@ -1,10 +1,20 @@
-// The Dart package against a real server: its own checks, the README and the terminal chat.
+// The Dart package against a real server: its own checks, the README, the terminal chat and the Flutter guide.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { tempDir } from '../lib/cluster.mjs';
 import { compiled, DART_SDK, dart } from './lib/dart.mjs';
 import { setUp } from './lib/sandbox.mjs';
+
+const STUBS = resolve('tests/sdk/flutter');
+const PHOTO = resolve('sdk/conformance/vectors/rotated');
+
+/** @param {string} page */
+const codeIn = (page) =>
+  [...readFileSync(page, 'utf8').matchAll(/^```(?:dart|yaml)\n([^]*?)^```/gm)].map(([, code]) => code);
 
 test('the Dart SDK passes its own checks', async (t) => {
   const { server, folder, run } = await setUp(t);
@@ -18,22 +28,41 @@ test('the Dart SDK passes its own checks', async (t) => {
 
 test('the installed Dart package runs its README and its terminal chat', async (t) => {
   const { server, folder, run } = await setUp(t);
-  const readme = readFileSync(join(DART_SDK, 'README.md'), 'utf8');
-  const [dependency, main, more] = [...readme.matchAll(/^```\w+\n([^]*?)^```/gm)].map((match) => match[1]);
+  const [dependency, main, ...more] = codeIn(join(DART_SDK, 'README.md'));
   const app = join(folder, 'app');
   cpSync(DART_SDK, join(folder, 'parley_dart'), { recursive: true });
   mkdirSync(join(app, 'bin'), { recursive: true });
   cpSync(join(DART_SDK, 'example/chat.dart'), join(app, 'bin/chat.dart'));
   writeFileSync(join(app, 'pubspec.yaml'), `name: app\nenvironment:\n  sdk: ^3.8.0\n${dependency}`);
-  writeFileSync(join(app, 'bin/main.dart'), main.replace('await client.close', 'await createGroup(client); $&') + more);
+  const calls = `await createGroup(client); print((await sendAndLoad(client, r'${PHOTO}.jpg')).join(','));`;
+  writeFileSync(join(app, 'bin/main.dart'), main.replace('await client.close', `${calls} $&`) + more.join(''));
   await run([dart, '--suppress-analytics', 'pub', 'get', '--offline'], app);
   const { stdout } = await run([dart, 'bin/main.dart', server.url, server.token('ann')], app);
-  assert.equal(stdout, 'ann: Hello from Dart\nann bob cat\n');
+  assert.equal(stdout, `ann: Hello from Dart\nann bob cat\n${readFileSync(`${PHOTO}.clean.jpg`).join()}\n`);
 
   const chat = run([dart, 'bin/chat.dart', server.url, 'bob', server.token('bob'), 'ann'], app);
   chat.child.stdout.on('data', (text) => {
     if (text.includes('Hello')) chat.child.stdin.write('Hi Ann\n');
     if (text.includes('Hi Ann')) chat.child.stdin.end();
   });
-  assert.match((await chat).stdout, /^\d ann: Hello from Dart\n\d bob: Hi Ann\n$/);
+  assert.match((await chat).stdout, /^\d ann: Hello from Dart\n\d ann: \n\d bob: Hi Ann\n$/);
+});
+
+test('the code of the Flutter guide passes the analyzer, with stubs for Flutter and its plugins', () => {
+  const app = tempDir('flutter');
+  const blocks = codeIn('docs/clients/flutter.md');
+  const [storage, main] = [blocks.pop(), blocks.join('\n')];
+  writeFileSync(join(app, 'storage.dart'), storage);
+  writeFileSync(join(app, 'main.dart'), main.replace("'dart:ui'", "'package:flutter/ui.dart'"));
+  cpSync(join(STUBS, 'account.dart'), join(app, 'account.dart'));
+  cpSync(join(DART_SDK, 'analysis_options.yaml'), join(app, 'analysis_options.yaml'));
+  const packages = [{ name: 'parley', rootUri: pathToFileURL(join(DART_SDK, 'lib')) }];
+  for (const name of new Set(main.concat(storage).match(/(?<=package:)(?!parley)\w+/g))) {
+    cpSync(STUBS, join(app, '.dart_tool', name), { recursive: true }); // packages cannot share a folder
+    packages.push({ name, rootUri: name });
+  }
+  writeFileSync(join(app, '.dart_tool/package_config.json'), JSON.stringify({ configVersion: 2, packages }));
+  const options = { cwd: app, env: { ...process.env, HOME: app }, encoding: 'utf8' };
+  const { status, stdout, stderr } = spawnSync(dart, ['--suppress-analytics', 'analyze', '--fatal-infos'], options);
+  assert.equal(status, 0, stdout + stderr);
 });

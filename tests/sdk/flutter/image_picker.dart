@@ -1,0 +1,13 @@
+// The parts of image_picker that the Flutter guide uses.
+import 'dart:typed_data';
+
+class ImagePicker {
+  external Future<XFile?> pickImage({required ImageSource source});
+}
+
+enum ImageSource { camera, gallery }
+
+abstract class XFile {
+  String? get mimeType;
+  Future<Uint8List> readAsBytes();
+}
