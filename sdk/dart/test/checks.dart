@@ -22,6 +22,7 @@ Future<void> main(List<String> arguments) async {
   await checkDownloads(folder, url, annToken);
   await checkChatList();
   await checkPendingRows();
+  await checkFlush(folder);
   await checkBackground();
   await checkStoredRows(folder);
   final ann = await ParleyClient.start(url: url, user: 'ann', token: () => annToken, storage: MemoryStorage());

@@ -167,6 +167,22 @@ Future<void> checkPendingRows() => check('unsent messages leave the other rows o
   expect([client.chat('a')?.pending?.request.body, client.chat('')], ['one', null]);
 });
 
+Future<void> checkFlush(String folder) => check('flush waits for a read mark that only the spool has', () async {
+  final world = World();
+  final client = await world.start('ann', directory: '$folder/flush', inBackground: true);
+  await world.logIn();
+  await world.complete(client.flush());
+  File('$folder/flush/parley-spool/1.a.request').writeAsStringSync('{"type":"read","chat":"a","seq":1}');
+  var isDone = false;
+  [client.flush(), client.flush()].wait.then((_) => isDone = true);
+  await world.run(100);
+  expect(isDone, false);
+  await world.receive([
+    {'type': 'done', 'id': world.sent.singleWhere((frame) => frame['type'] == 'read')['id']},
+  ]);
+  expect(isDone, true);
+});
+
 Future<void> checkBackground() => check('a disappearing message wakes a hidden app only when it ends', () async {
   final world = World();
   final client = await world.start('ann', inBackground: true);

@@ -138,6 +138,7 @@ final class ParleyClient {
   final SpoolKeeper? _keeper;
   final Logouts _logouts;
   late final ChatListing _list;
+  Future<void>? _flushing;
   final _conversations = <Conversation>{};
   late final _connection = Computed(() => _engine.session.connection);
   late final _chats = Computed(() => _list.sorted);
@@ -207,6 +208,15 @@ final class ParleyClient {
 
   /// Reports that the app is hidden, so that the server sends push notifications.
   void background() => _shell.run(() => _engine.session.setActivity(UserActivity.inactive));
+
+  /// Skips the backoff, and completes when the server has confirmed or rejected everything in the outbox and in the
+  /// push handlers' spool. It waits for as long as the device is offline.
+  Future<void> flush() => _shell.inOrder(() {
+    _shell.run(_engine.session.hurry);
+    _keeper?.poll();
+    if (_engine.flush == null) _flushing = _shell.call<void>((reply) => _engine.flush = reply);
+    return _flushing!;
+  });
 
   /// Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox.
   Future<void> close() => _shell.inOrder(_shell.stop);

@@ -39,6 +39,7 @@ final class Downloads {
     if (copy != null) {
       yield* _readCached(source, file!, copy);
     } else {
+      if (file != null) _drop(file);
       yield* _engine.files.isPicture(source) ? _readPicture(source) : _readDirectly(source);
     }
   }
@@ -65,6 +66,14 @@ final class Downloads {
     CachedFile? file;
     _shell.run(() => file = _engine.files.use(source, size: size));
     return file;
+  }
+
+  void _drop(CachedFile file) => _shell.run(() => _engine.files.drop(file));
+
+  /// Returns false if the file cannot stay in the cache.
+  bool _reserve(CachedFile file) {
+    if (!file.hasRoom) _shell.run(() => _engine.files.reserve(file));
+    return file.hasRoom && _engine.files.has(file);
   }
 
   ParleyException? _problemOf(DownloadRequest source) =>
@@ -106,7 +115,7 @@ final class Downloads {
       yield chunk;
     }
     if (_engine.files.sizeOf(source) != null) return; // another call has been faster
-    if (_use(source, size: size) case final file?) _shell.files.store(file.id, all.takeBytes());
+    if (_use(source, size: size) case final file? when _reserve(file)) _shell.files.store(file.id, all.takeBytes());
   }
 
   Stream<List<int>> _readCached(DownloadRequest source, CachedFile file, RandomAccessFile copy) async* {
@@ -128,7 +137,7 @@ final class Downloads {
     } on FileSystemException catch (error) {
       // A full disk costs only the copy. After a loss of access, the server rejects the new download.
       if (error != _lostCopy) _shell.log('file_cache_failed', '$error');
-      _shell.run(() => _engine.files.drop(file));
+      _drop(file);
       yield* _readDirectly(source, offset);
     } finally {
       copy.closeSync();
@@ -144,13 +153,12 @@ final class Downloads {
       try {
         await for (final chunk in filling.download.run()) {
           if (_filling[file] != filling) return; // the next download appends to the file
+          if (!_reserve(file)) throw _lostCopy;
           copy.writeFromSync(chunk);
           filling.wake();
         }
       } catch (error) {
-        final download = filling.download;
-        final isUseless = download.isOtherFile || download.offset == 0 || error is ServerException;
-        if (isUseless && _filling[file] == filling) _shell.run(() => _engine.files.drop(file));
+        if ((filling.download.isOtherFile || error is ServerException) && _filling[file] == filling) _drop(file);
         filling.error = error;
       } finally {
         filling.error ??= _lostCopy; // for a reader that still lacks bytes
@@ -169,6 +177,7 @@ final class Downloads {
     if (_filling[file] != filling) return;
     _filling.remove(file);
     file.isFilling = false;
+    if (!file.hasRoom) _drop(file);
   }
 }
 

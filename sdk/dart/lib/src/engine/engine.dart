@@ -68,6 +68,9 @@ final class Engine implements Gate {
   late final Streams _streams;
   bool sendBeforeSync = false;
 
+  /// Completed once nothing is left to send.
+  Reply<void>? flush;
+
   /// Lets each part start the work that the current state calls for.
   Output step() {
     context.fireAlarms();
@@ -85,6 +88,10 @@ final class Engine implements Gate {
     session.requests.step();
     outbox.saveAttempts();
     files.step();
+    if (flush != null && outbox.isIdle && pushActions.isIdle) {
+      flush!.done(null);
+      flush = null;
+    }
     return context.take();
   }
 

@@ -32,6 +32,9 @@ final class CachedFile {
   /// A download is writing to the copy, so it is not evicted.
   bool isFilling = false;
 
+  /// False until the first bytes arrive, so that a download that fails offline evicts nothing.
+  bool hasRoom = true;
+
   Json toJson() => {
     'ref': ref,
     'size': size,
@@ -94,11 +97,19 @@ final class FileCache {
     return _use(_files[ref] ?? _admit(_context.newId(), ref, size ?? sizeOf(source) ?? 0), holder);
   }
 
+  /// Makes room for a new entry. Drops it if the running downloads leave none.
+  void reserve(CachedFile file) {
+    if (file.hasRoom || !has(file)) return;
+    file.hasRoom = _makeRoom(file.size, 1);
+    file.hasRoom ? _context.save('file/${file.id}', file) : drop(file);
+  }
+
   /// Takes over the copy of a file whose message the server has confirmed.
   void adopt(StoredFile copy, Sent sent) {
     final Attachment(:ref, :size) = copy.attachment;
     if (ref.isEmpty || _files.containsKey(ref)) return;
-    _use(_admit(copy.id, ref, size), (chat: sent.chat, seq: sent.seq, isAhead: true));
+    if (_use(_admit(copy.id, ref, size), (chat: sent.chat, seq: sent.seq, isAhead: true)) case final file?)
+      reserve(file);
   }
 
   void drop(CachedFile file) {
@@ -123,7 +134,8 @@ final class FileCache {
     }
   }
 
-  List<CachedFile> get _idle => _files.values.where((file) => !file.isFilling).toList();
+  List<CachedFile> get _idle => _stored.where((file) => !file.isFilling).toList();
+  Iterable<CachedFile> get _stored => _files.values.where((file) => file.hasRoom);
 
   /// Returns null if the holder no longer has the file. A former member is not told of deletions.
   Holder? _checked(Holder holder, String ref) {
@@ -141,20 +153,21 @@ final class FileCache {
   }
 
   CachedFile? _admit(String id, String ref, int size) {
-    if (!fits(size) || !_makeRoom(size, 1)) return null;
-    return _files[ref] = CachedFile(id, {'ref': ref, 'size': size});
+    if (!fits(size)) return null;
+    return _files[ref] = CachedFile(id, {'ref': ref, 'size': size})..hasRoom = false;
   }
 
   /// Evicts the least recently used files. Returns false if the running downloads leave no room.
   bool _makeRoom(int bytes, int count) {
-    var total = _files.values.fold(bytes, (sum, file) => sum + file.size);
-    bool hasRoom() => total <= _bytesMax && _files.length + count <= _filesMax;
-    if (hasRoom()) return true;
-    for (final file in (_idle..sort((a, b) => a.used - b.used)).takeWhile((_) => !hasRoom())) {
+    var (total, files) = (_stored.fold(bytes, (sum, file) => sum + file.size), _stored.length + count);
+    bool isFull() => total > _bytesMax || files > _filesMax;
+    if (!isFull()) return true;
+    for (final file in (_idle..sort((a, b) => a.used - b.used)).takeWhile((_) => isFull())) {
       drop(file);
       total -= file.size;
+      files--;
     }
-    return hasRoom();
+    return !isFull();
   }
 
   CachedFile? _use(CachedFile? file, Holder holder) {
@@ -167,7 +180,7 @@ final class FileCache {
   void _setHolders(CachedFile file, List<Holder> holders) {
     _unindex(file);
     _index(file..holders = holders);
-    _context.save('file/${file.id}', file);
+    if (file.hasRoom) _context.save('file/${file.id}', file);
   }
 
   void _index(CachedFile file) {

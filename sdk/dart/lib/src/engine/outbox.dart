@@ -66,6 +66,7 @@ final class Outbox {
   int version = 0;
 
   Requests get _requests => _session.requests;
+  bool get isIdle => !_items.any((item) => item.isOpen);
   bool get isFull => _items.length >= outboxMax;
   Set<String> get fileIds => {for (final item in _items) ...item.files.map((file) => file.id)};
 

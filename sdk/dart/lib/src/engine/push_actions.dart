@@ -37,6 +37,8 @@ final class PushActions {
   /// Increases with each change.
   int version = 0;
 
+  bool get isIdle => _waiting.isEmpty;
+
   Iterable<PendingMessage> get pending => [
     for (final action in _actions.values.where((action) => action.isReply))
       PendingMessage(action.replyIn(null), chat: null, sent: false, error: action.error, createdMs: _timeOf(action)),
