@@ -311,13 +311,22 @@ static bool is_catching_up(const edge_media_conns *set, const char *id)
     return false;
 }
 
-static void release_held(edge_media_conns *set, mesh_ms now)
+static void release(transfer *t)
 {
+    t->is_held = false;
+    t->set->held--;
+    move(t, EDGE_MEDIA_LOCATE);
+}
+
+/* Releases the HEAD requests that need not wait any longer for the upload `id`. A client can have thousands of them
+ * held, so this must not search the transfers once for each. */
+static void release_held(edge_media_conns *set, const char *id)
+{
+    const mesh_ms now = mesh_clock_now().mono;
+    const bool is_behind = set->held > 0 && is_catching_up(set, id);
     for (transfer *t = TAILQ_FIRST(&set->all); t != NULL && set->held > 0; t = TAILQ_NEXT(t, all)) {
-        if (t->is_held && (now >= t->deadline || !is_catching_up(set, t->m.link.id))) {
-            t->is_held = false;
-            set->held--;
-            move(t, EDGE_MEDIA_LOCATE);
+        if (t->is_held && (!is_behind || now >= t->deadline) && strcmp(t->m.link.id, id) == 0) {
+            release(t);
         }
     }
 }
@@ -338,6 +347,7 @@ static void on_worked(uv_work_t *job, int status)
         set->conf.on_record(set->conf.release_arg);
     }
     t->m.record_changed = false;
+    const bool is_open_patch = t->head.method == EDGE_PATCH && t->m.stage != EDGE_MEDIA_CLOSE; /* CLOSE frees t */
     switch (t->end) {
     case EDGE_MEDIA_DONE:
         advance(t);
@@ -362,7 +372,9 @@ static void on_worked(uv_work_t *job, int status)
         move(t, EDGE_MEDIA_CLOSE);
         break;
     }
-    release_held(set, mesh_clock_now().mono);
+    if (is_open_patch) {
+        release_held(set, t->m.link.id);
+    }
     start_jobs(set);
 }
 
@@ -529,12 +541,13 @@ mesh_ms edge_media_conns_tick(edge_media_conns *set, mesh_ms now)
         after = TAILQ_NEXT(t, all);
         if (t->check != 0 && now >= t->deadline) {
             end_check(t, false);
+        } else if (t->is_held && now >= t->deadline) {
+            release(t);
         } else if (t->is_waiting && now >= t->deadline) {
             uv_poll_stop(&t->poll);
             move(t, EDGE_MEDIA_CLOSE);
         }
     }
-    release_held(set, now);
     set->scan_at = now + EDGE_MEDIA_SCAN_MS;
     return set->scan_at;
 }

@@ -86,7 +86,8 @@ void edge_media_multipart_sign(edge_media_multipart_job *job, const mesh_s3 *s3)
         request = (mesh_s3_request){ .method = "DELETE", .name = record };
         break;
     default:
-        call->size = 1; /* the first byte shows whether the file exists */
+        call->size = 1;                               /* the first byte shows whether the file exists */
+        request.as_type = "application/octet-stream"; /* an HTML file would be taken for a gateway's error page */
         break;
     }
     mesh_s3_call_sign(call, s3, request);

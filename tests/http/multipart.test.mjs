@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
+import { Client } from '../lib/client.mjs';
 import { environment } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { refuse, standIn } from '../lib/storage.mjs';
@@ -32,6 +33,7 @@ after(async () => {
 });
 
 const upload = (user, fields, options) => requestUpload(server, user, { size: PART + 1, ...fields }, options);
+const idOf = (ref) => /\w{32}/.exec(ref)[0];
 const put = async ({ url }, size) => (await fetch(url, { method: 'PUT', body: randomBytes(size) })).status;
 
 test('a large file is uploaded in parts, across a restart, and is charged once', async () => {
@@ -77,6 +79,18 @@ test('a bucket that refuses multipart uploads gets a single PUT', async () => {
   await server.logged(/media_bucket_failed.*s3:ListMultipartUploadParts/);
 });
 
+test('an HTML file from a single PUT is reported as complete', async () => {
+  const fields = { content_type: 'text/html' };
+  const { ref, url } = await upload('kim', { ...fields, resumable: undefined });
+  const init = { method: 'PUT', body: Buffer.alloc(PART + 1), headers: { 'Content-Type': 'text/html' } };
+  assert.equal((await fetch(url, init)).status, 200);
+  bucket.intercept = (request, response, name) => {
+    const type = new URL(request.url, bucket.url).searchParams.get('response-content-type') ?? 'text/html';
+    if (name === idOf(ref)) response.setHeader('Content-Type', type);
+  };
+  assert.equal((await upload('kim', { ...fields, ref }, { retry: false })).complete, true);
+});
+
 test('a user has a limited number of requests at the bucket, which delay no other user', async () => {
   const { ref } = await upload('hal');
   bucket.intercept = () => true;
@@ -85,6 +99,19 @@ test('a user has a limited number of requests at the bucket, which delay no othe
   bucket.intercept = undefined;
   assert.equal((await upload('ida')).part_size, PART);
   await server.kill();
+  await server.start();
+});
+
+test('the edge stops cleanly while the request of a closed session waits for the bucket', async () => {
+  const { ref } = await upload('lea');
+  let requests = 0;
+  bucket.intercept = (_request, _response, name) => name === idOf(ref) && ++requests;
+  const lea = new Client(server, 'lea');
+  await lea.start();
+  lea.request('upload', { to: 'bob', content_type: 'video/mp4', size: PART + 1, resumable: true, ref }).catch(() => {});
+  await server.until('the request has reached the bucket', () => requests > 0);
+  await lea.stop();
+  assert.equal((await server.kill('SIGTERM')).code, 0, server.log);
   await server.start();
 });
 

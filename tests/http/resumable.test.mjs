@@ -2,26 +2,33 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, statSync, utimesSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, test } from 'node:test';
+import tls from 'node:tls';
 import tus from 'tus-js-client';
 import { tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
+import { authority, certificate } from '../lib/tls.mjs';
 
 const MIB = 1024 * 1024;
 const TUS = { 'Tus-Resumable': '1.0.0' };
 const BODY = { ...TUS, 'Content-Type': 'application/offset+octet-stream' };
 const ORIGIN = 'https://app.example';
 const media = join(tempDir('resumable'), 'media');
+const keys = tempDir('resumable-keys');
+let ca;
 let server, other; // `other` stands for a second edge: it shares the directory, and so accepts the same URLs
 
 before(async () => {
   const settings = { MEDIA_DIR: media, MEDIA_FREE_MIN_MIB: 1, MEDIA_USER_MIB: 12, EDGE_ORIGINS: ORIGIN };
   server = await startServer({ settings });
-  other = await startServer({ settings });
+  ca = readFileSync(authority(keys));
+  certificate(keys, 'localhost');
+  const pair = { EDGE_TLS_CERT: join(keys, 'cert.pem'), EDGE_TLS_KEY: join(keys, 'key.pem') };
+  other = await startServer({ settings: { ...settings, ...pair } });
 });
 after(async () => {
   for (const one of [server, other]) assert.equal((await one.stop()).code, 0, one.log);
@@ -43,11 +50,16 @@ const offsetOf = async (link, at) => Number((await head(link, at)).headers.get('
 const patch = (link, offset, body, { at = server, headers, method = 'PATCH' } = {}) =>
   fetch(at.url + link.url, { method, body, duplex: 'half', headers: { ...BODY, 'Upload-Offset': offset, ...headers } });
 
+/** Returns the head of a PATCH request for the rest of a file. */
+function patchHead(link, offset, size) {
+  const headers = Object.entries({ Host: 'x', ...BODY, 'Upload-Offset': offset, 'Content-Length': size - offset });
+  return `PATCH ${link.url} HTTP/1.1\r\n${headers.map((header) => `${header.join(': ')}\r\n`).join('')}\r\n`;
+}
+
 /** Starts a PATCH of a whole file, but sends only `first`. `response` resolves when the server closes. */
 async function stall(link, size, first) {
   const socket = net.connect(server.port, '127.0.0.1').on('error', () => {});
-  const headers = Object.entries({ Host: 'x', ...BODY, 'Upload-Offset': 0, 'Content-Length': size });
-  socket.write(`PATCH ${link.url} HTTP/1.1\r\n${headers.map((header) => `${header.join(': ')}\r\n`).join('')}\r\n`);
+  socket.write(patchHead(link, 0, size));
   socket.write(first);
   let text = '';
   socket.on('data', (data) => (text += data));
@@ -110,6 +122,21 @@ test('tus-js-client uploads 10 MiB over a link that drops after every megabyte, 
   assert.ok(flaky.sent < 13 * MIB);
   await assertFile('ann', again, bytes);
   assert.equal((await upload('ann', bytes.length)).name, 'rate_limited');
+});
+
+test('every byte counts if a TLS connection ends without close_notify', async () => {
+  const bytes = randomBytes(3 * MIB);
+  const link = await upload('eve', bytes.length);
+  for (let offset = 0; offset < bytes.length; offset += MIB) {
+    const tcp = net.connect(other.port, '127.0.0.1').on('error', () => {});
+    const socket = tls.connect({ socket: tcp, ca, servername: 'localhost' }).on('error', () => {});
+    await once(socket, 'secureConnect');
+    socket.write(patchHead(link, offset, bytes.length));
+    socket.write(bytes.subarray(offset, offset + MIB), () => tcp.end());
+    await until('the bytes are stored', async () => (await offsetOf(link, other)) === offset + MIB);
+    tcp.destroy();
+  }
+  await assertFile('eve', link, bytes);
 });
 
 test('tus-js-client uploads in chunks, also with POST', async () => {
