@@ -202,9 +202,12 @@ mesh_err edge_media_dir_finish(const edge_media_dir *dir, const char *id, edge_m
 {
     edge_media_part sum = { .fd = -1 };
     mesh_err err = part->sum.size > 0 ? draft_sum(dir, id, part, &sum) : MESH_OK;
+    if (err == MESH_OK && fdatasync(part->fd) != 0) {
+        err = mesh_file_error();
+        part->is_kept = false; /* a second sync would succeed without writing the lost pages */
+    }
     if (err == MESH_OK) {
-        err = fdatasync(part->fd) == 0 && name_upload(dir, id, part, &sum) ? edge_media_dir_sync(dir, id)
-                                                                           : mesh_file_error();
+        err = name_upload(dir, id, part, &sum) ? edge_media_dir_sync(dir, id) : mesh_file_error();
     }
     edge_media_dir_drop(dir, &sum);
     edge_media_dir_drop(dir, part);
@@ -214,10 +217,10 @@ mesh_err edge_media_dir_finish(const edge_media_dir *dir, const char *id, edge_m
 void edge_media_dir_drop(const edge_media_dir *dir, edge_media_part *part)
 {
     if (part->fd >= 0) {
-        (void)close(part->fd);
         if (!part->is_kept) {
             (void)unlinkat(dir->fd, part->name, 0);
         }
+        (void)close(part->fd);
         part->fd = -1;
     }
 }

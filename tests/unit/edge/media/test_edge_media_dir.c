@@ -7,9 +7,11 @@
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define HOUR ((mesh_ms)3600 * 1000)
@@ -485,4 +487,33 @@ TEST(resumable_upload_takes_only_the_bytes_that_it_lacks)
     assert_int_equal(pread(two.fd, text, sizeof text - 1, 0), 4);
     assert_string_equal(text, "abcz");
     edge_media_dir_drop(&p->dir, &two);
+}
+
+static ino_t failing_inode; /* the next sync of this file fails */
+
+int fdatasync(int fd)
+{
+    struct stat st;
+    if (fstat(fd, &st) == 0 && st.st_ino == failing_inode) {
+        failing_inode = 0;
+        errno = EIO;
+        return -1;
+    }
+    return (int)syscall(SYS_fdatasync, fd);
+}
+
+TEST(resumable_upload_starts_again_after_a_failed_sync)
+{
+    place *p = begin();
+    edge_media_part part;
+    struct stat st;
+    uint64_t offset;
+    assert_int_equal(edge_media_resume_open(&p->dir, ID, 3, &part), MESH_OK);
+    assert_int_equal(edge_media_resume_write(&p->dir, &part, 0, (mesh_slice){ (const uint8_t *)"abc", 3 }), MESH_OK);
+    assert_int_equal(fstat(part.fd, &st), 0);
+    edge_media_dir_drop(&p->dir, &part);
+    failing_inode = st.st_ino;
+    assert_int_equal(edge_media_resume_offset(&p->dir, ID, 3, &offset), MESH_IO);
+    assert_int_equal(edge_media_resume_offset(&p->dir, ID, 3, &offset), MESH_OK);
+    assert_int_equal(offset, 0);
 }
