@@ -2,6 +2,11 @@
 import Foundation
 import Parley
 
+private let capabilities = [
+  "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search", "push_actions", "push_secret",
+  "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos",
+]
+
 @MainActor
 func runDriver() async throws {
   Scheduler.install()
@@ -12,24 +17,33 @@ func runDriver() async throws {
     switch command.get("do", or: "") {
     case "start":
       world = World(wallMs: number("now_ms"), writes: Array(world.writes.prefix(number("writes"))))
+      let (needs, directory) = (command.get("needs", or: [""]), command.get("directory").map(file))
+      world.hasUploader = !needs.contains("resume")
       let client = try await world.start(command.get("user", or: "")) {
         $0.random = { command.get("random", or: 0.0) }
         $0.inBackground = command.get("in_background", or: false)
-        $0.prefetchChats = command.get("needs", or: [""]).contains("prefetch") ? 20 : 0
-        $0.directory = command.get("directory").map(file)
+        $0.prefetchChats = needs.contains("prefetch") ? 20 : 0
+        $0.pendingInList = needs.contains("pending_list")
+        $0.directory = directory
+        $0.fileCacheBytes = command.get("file_cache_bytes", or: $0.fileCacheBytes)
       }
       app = App(client) { [world] in world.effects.append($0) }
+      app?.world = world
+      app?.handler = directory.map { ParleyBackground(directory: $0) { throw POSIXError(.ENETDOWN) } }
+      app?.handler?.wallMs = { [wall = world.wall] in wall.withLock { $0 } }
     case "token" where command["token"] != nil: world.token.succeed(command.get("token", or: ""))
     case "token": world.token.fail(command["ended"] == true ? SessionEnded() : POSIXError(.EIO))
     case "opened": world.socket(.opened)
     case "receive": world.socket(.text(command.get("text", or: "")))
     case "closed": world.socket(.closed(code: number("code"), reason: ""))
     case "tick": break
+    case "http": world.respond(command)
+    case "suspend": world.suspend(ms: number("ms"))
     case "put_progress": world.put?.progress(number("bytes"))
     case "put_done": world.put?.status.succeed(number("status"))
     default: app?.execute(command)
     }
-    await world.run(ms: number("ms"))
+    await world.run(ms: command["do"] == "tick" ? number("ms") : 0)
     output(world.effects)
     world.effects = []
   }
@@ -56,6 +70,7 @@ func runLiveDriver(url: String, user: String, token: String, path: String) async
 @MainActor
 private final class App {
   var handler: ParleyBackground?
+  var world: World?
   private let client: ParleyClient
   private let report: (JSONObject) -> Void
   private var conversation: Conversation?
@@ -67,7 +82,7 @@ private final class App {
   init(_ client: ParleyClient, report: @escaping (JSONObject) -> Void) {
     self.client = client
     self.report = report
-    observe(client.connection) { ["connection": $0.status.rawValue] }
+    observe(client.connection) { ["connection": $0.status.rawValue, "live": $0.live] }
     observe(client.chats) { ["chats": $0.map(describe)] }
     observe(client.pending) { ["pending": $0.map(describe)] }
     observe(client.changes) { ["changes": $0.map { $0.frame.patched(["error": $0.error?.name]) }] }
@@ -76,8 +91,9 @@ private final class App {
 
   func execute(_ command: JSONObject) {
     if command["do"] == "view" {
-      let capabilities = ["changes", "files", "pending", "prefetch", "around", "direct", "phone", "search"]
-      let view = JSONObject(fields: ["capabilities": capabilities, "search_pages": searchPages])
+      let view = JSONObject(fields: [
+        "capabilities": capabilities, "search_pages": searchPages, "wakeups": world?.wakeups,
+      ])
       return report(["is": "view", "value": .object(received.values.reduce(view) { $0.patched($1()) })])
     }
     Task {
@@ -104,11 +120,10 @@ private final class App {
   private func call(_ method: String, _ args: JSONObject) async throws -> JSONObject? {
     let given = Message(json: args)
     let (chat, seq, body, id) = (given.chat, given.seq, given.body, given.clientMsgId)
+    let payload = pushPayload(args.get("payload", or: [:]))
     switch method {
     case "send":
-      let files = args.get("files", or: [Attachment]()).map {
-        OutgoingFile(.data(Data($0.json.get("text", or: "").utf8)), contentType: $0.contentType, name: $0.name)
-      }
+      let files = args.get("files", or: [JSONObject]()).map(outgoingFile)
       let recipient = args.get("to").map(Recipient.user) ?? .chat(chat)
       return try await client.send(
         body, to: recipient, replyTo: args.get("reply_to"), mentions: given.mentions, files: files, clientMsgId: id
@@ -117,7 +132,20 @@ private final class App {
       let page = try await client.history(
         chat, before: args.get("before"), thread: args.get("thread"), limit: args.get("limit", or: 50))
       return JSONObject(fields: ["messages": page.messages, "has_more": page.hasMore])
-    case "push_reply": return try await handler?.reply(body, in: chat)?.json
+    case "push_reply" where args["payload"] == nil: return try await handler?.reply(body, in: chat)?.json
+    case "push_reply": return try await handler?.reply(to: payload, body, clientMsgId: id)?.json
+    case "push_read":
+      return JSONObject(fields: ["done": try await handler?.markRead(payload, receivedMs: args.get("received_ms"))])
+    case "push_fetch":
+      return try await handler?.fetch(payload).map { JSONObject(fields: ["chat": $0.chat, "messages": $0.messages]) }
+    case "resolve_push":
+      return await client.resolvePush(payload).map { JSONObject(fields: ["chat": $0.chat, "seq": $0.seq]) }
+    case "register_push": try await client.enqueue(DevicePushRequest(platform: .apns, token: args.get("token")))
+    case "logout": return JSONObject(fields: ["result": "\(try await client.logout())"])
+    case "download":
+      let bytes = try await client.download(args.get("ref", or: ""), of: seq, in: chat)
+      return ["base64": .string(bytes.base64EncodedString())]
+    case "clear_file_cache": try await client.clearFileCache()
     case "cancel": try await client.cancel(id)
     case "retry": try await client.retry(id)
     case "edit_pending": try await client.editPending(id, body: body)
@@ -165,6 +193,25 @@ private final class App {
   }
 }
 
+private func outgoingFile(_ json: JSONObject) -> OutgoingFile {
+  func content(of file: JSONObject) -> FileContent {
+    .data(file.get("base64").flatMap { Data(base64Encoded: $0 as String) } ?? Data(file.get("text", or: "").utf8))
+  }
+  let thumbnail = json.get("thumbnail").map { (small: JSONObject) in
+    OutgoingFile.Thumbnail(
+      content(of: small), contentType: small.get("content_type", or: ""), width: small.get("width"),
+      height: small.get("height"))
+  }
+  return OutgoingFile(
+    content(of: json), contentType: json.get("content_type", or: ""), name: json.get("name"), width: json.get("width"),
+    height: json.get("height"), stripMetadata: json.get("strip_metadata", or: false), thumbnail: thumbnail)
+}
+
+private func pushPayload(_ json: JSONObject) -> PushPayload {
+  let texts = json.values.map { String(jsonValue: $0) ?? $0.description }
+  return PushPayload(Dictionary(uniqueKeysWithValues: zip(json.keys, texts)))
+}
+
 private func describe(_ message: PendingMessage) -> JSONObject {
   let files = message.files.map { $0.attachment.json.patched(["sent_bytes": $0.sentBytes]) }
   return message.request.json.patched(["error": message.error?.name, "created_ms": message.createdMs, "files": files])
@@ -174,6 +221,7 @@ private func describe(_ chat: Chat) -> JSONObject {
   chat.state.json.patched([
     "chat": chat.id, "title": chat.title, "role": chat.role, "channel": chat.channel, "encrypted": chat.encrypted,
     "member_count": chat.memberCount, "unread": chat.unread, "mentions": chat.mentions, "read_seq": chat.readSeq,
-    "pinned_messages": chat.pinnedMessages, "last": chat.last,
+    "pinned_messages": chat.pinnedMessages, "last": chat.last, "peer": chat.peer,
+    "pending": chat.pending.map(describe), "failed": chat.failed,
   ])
 }

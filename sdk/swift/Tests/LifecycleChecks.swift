@@ -142,6 +142,9 @@ final class LifecycleChecks {
     try await expectError(.denied) {
       try await ParleyBackground(directory: file("app")) { self.bobToken }.fetch(push(app, chat))
     }
+    try await expectError(.unauthorized) {
+      try await ParleyBackground(directory: file("app")) { "invalid" }.fetch(push(app, chat))
+    }
     try await expect(handler.reply("three", in: chat)?.seq, first.seq + 22)
     try await expect(tokenless("app").reply("four", in: chat), nil)
     try await until { try await texts(chat) == ["one", "two", "three", "four"] && spooled("app").isEmpty }
@@ -215,8 +218,11 @@ final class LifecycleChecks {
     let isRemoved: @MainActor () async throws -> Bool = { try await observer.request(PushesRequest()).devices.isEmpty }
     let detour = name == "online" ? nil : URL(string: "ws" + down.dropFirst(4))
     let isLoggingOut = Locked(false)
+    let first = try await start(name)
+    try await first.registerPush(deviceToken: Data(repeating: 0xab, count: 32))
+    await first.close()
+    if detour != nil { try await forgetSecret(name) }
     let app = try await start(name) { ParleyOptions().transport(isLoggingOut.withLock { $0 } ? detour ?? $0 : $0, $1) }
-    try await app.registerPush(deviceToken: Data(repeating: 0xab, count: 32))
     try await app.send("canary", to: .user("bob"))
     app.disconnect()
     try await queue("unsent canary", on: app, files: [OutgoingFile(.data(Data(count: 1)))])
@@ -230,6 +236,14 @@ final class LifecycleChecks {
     if next == nil { try await expect(ParleyClient.finishLogout(SQLiteStorage(file("\(name).db"))), .done) }
     try await until(isRemoved)
     await next?.close()
+  }
+
+  /// A storage of release 1.1.0 has no secret, so its logout needs a session.
+  private func forgetSecret(_ name: String) async throws {
+    let storage = SQLiteStorage(file("\(name).db"))
+    _ = try await storage.load()
+    try await storage.write(["push": nil])
+    await storage.close()
   }
 
   private func checkStuckLogout() async throws {

@@ -12,6 +12,7 @@ func runOfflineChecks() async {
   await checkTasks()
   await checkSession()
   await checkPush()
+  await checkFiles()
 }
 
 private func checkJSON() async {
@@ -134,6 +135,17 @@ private func checkViews() async {
     try expect(lists.withLock { $0.map { $0[1].state.archived } }, [false, true])
     try expect(lists.withLock { $0[0][0] === $0[1][0] }, true)
   }
+  await check("the rows of new chats have different keys, which stay when the chats exist") {
+    let world = World()
+    let client = try await world.start { $0.pendingInList = true }
+    await world.logIn()
+    for user in ["bob", "cat"] { Task { try await client.send("hi", to: .user(user)) } }
+    await world.run()
+    try expect(client.chats.value.map(\.key), [.user("cat"), .user("bob")])
+    await world.receive(inboxEntry(1, "d:bob", 1))
+    try expect(client.chats.value.map(\.key), [.user("cat"), .user("bob")])
+    try expect(client.chats.value.map(\.id), ["", "d:bob"])
+  }
   await check("a long chat list stays in order, and an earlier snapshot does not change") {
     let world = World()
     let client = try await world.start()
@@ -172,6 +184,21 @@ private func checkTasks() async {
     await world.receive(["type": "welcome", "user": "ann"], ["type": "live"])
     try expect(world.sent.map(\.type), ["hello", "state", "send"])
   }
+  await check("flush returns when the spool and the outbox are sent") {
+    let world = World()
+    let client = try await world.start { ($0.directory, $0.inBackground) = (file("flush"), true) }
+    await world.logIn(chats: [ChatSummary(chat: "a", role: .member)])
+    try Data(#"{"type":"read","chat":"a","seq":1}"#.utf8).write(to: file("flush/parley-spool/1.request"))
+    let isDone = Locked(false)
+    Task {
+      try await client.flush()
+      isDone.withLock { $0 = true }
+    }
+    await world.run()
+    try expect(isDone.withLock { $0 }, false)
+    await world.receive(["type": "done", "id": world.sent.first { $0.type == "read" }?["id"] ?? .null])
+    try expect(isDone.withLock { $0 }, true)
+  }
   await check("a released conversation closes, and a released client frees everything") {
     let world = World()
     weak var sentinel: NSObject?
@@ -209,6 +236,18 @@ private func checkSession() async {
       try expect(world.effects.last { $0["is"] != "close" }?.get("is"), next)
       try expect(client.connection.value.status, next == nil ? .closed : .connecting)
     }
+  }
+  await check("a message that disappears later causes no polling in the background, and disappears on time") {
+    let world = World()
+    let client = try await world.start()
+    await world.logIn()
+    await world.receive(inboxEntry(1, "a", 1).patched(["expires_ms": world.wallMs + 3_000_000]))
+    client.background()
+    client.disconnect()
+    await world.run(ms: 2_999_000)
+    try expect([world.wakeups < 10, client.chat("a")?.last?.deleted], [true, false])
+    await world.run(ms: 1000)
+    try expect(client.chat("a")?.last?.deleted, true)
   }
   await check("a silent stream is kept open, and a server without streams gets one message") {
     let world = World()
@@ -253,5 +292,56 @@ private func checkPush() async {
     await world.run()
     try expect(
       ["type", "platform", "token", "app"].map { world.sent.last?[$0] }, ["device.push", "apns", "0aff", "com.example"])
+  }
+  await check("a registration that bypasses the outbox has the secret too") {
+    let world = World()
+    let client = try await world.start()
+    await world.logIn()
+    Task { try await client.request(DevicePushRequest(platform: .apns, token: "0aff")) }
+    await world.run()
+    try expect(world.sent.last.map { DevicePushRequest(json: $0).secret.count }, 32)
+  }
+}
+
+private func checkFiles() async {
+  await check("a direct upload continues after a failure") {
+    let world = World()
+    let client = try await world.start()
+    await world.logIn()
+    let upload = Task { try await client.upload(OutgoingFile(.data(Data("12345".utf8))), to: .chat("a")) }
+    @MainActor func grantLink() async {
+      let link = FileLink(json: ["type": "link", "url": "/1", "ref": "parley:1", "resumable": true]).json
+      await world.receive(link.patched(["id": world.sent.last { $0.type == "upload" }?["id"]]))
+    }
+    @MainActor func respond(_ command: JSONObject, thenMs ms: Int = 0) async {
+      world.respond(command)
+      await world.run(ms: ms)
+    }
+    await world.run()
+    await grantLink()
+    await respond(["id": 1, "end": "failed"], thenMs: 1000)
+    try expect(world.sent.last?["ref"], "parley:1")
+    await grantLink()
+    await respond(["id": 2, "status": 200, "headers": ["upload-offset": "3"], "end": "complete"])
+    try expect(world.effects.last { $0["is"] == "http" }?.get("base64"), Data("45".utf8).base64EncodedString())
+    await respond(["id": 3, "status": 204, "headers": ["upload-offset": "5"], "end": "complete"])
+    try await expect(upload.value.ref, "parley:1")
+  }
+  await check("removing metadata from a damaged file succeeds or fails, but never crashes") {
+    let vectors = file(#filePath).deletingLastPathComponent().appendingPathComponent("../../conformance/vectors")
+    let names = try FileManager.default.contentsOfDirectory(atPath: vectors.path).filter { !$0.contains(".clean.") }
+    var failures = 0
+    srand48(1)
+    for name in names.sorted() {
+      let original = try Data(contentsOf: vectors.appendingPathComponent(name))
+      for round in 0..<300 {
+        var bytes = round % 3 == 0 ? Data(original.prefix(lrand48() % original.count + 1)) : original
+        for _ in 0..<4 {
+          bytes[lrand48() % min(bytes.count, round % 2 == 0 ? 600 : .max)] = [0, 1, 8, 255][lrand48() % 4]
+        }
+        do { try CleanFile(bytes).write(to: file("clean")) } catch is ParleyError { failures += 1 }
+      }
+    }
+    try expect(failures > 0 && failures < 300 * names.count, true)
   }
 }

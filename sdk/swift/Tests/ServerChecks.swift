@@ -108,6 +108,18 @@ struct ServerChecks {
       }
       try await expectError(.invalid) { try await bob.send("", to: .chat(chat), files: [OutgoingFile(.data(bytes))]) }
     }
+    await check("a file of several requests arrives, and a direct upload loses its metadata too") {
+      let large = Data(repeating: 7, count: 16 << 20) + Data("end".utf8)
+      let (start, comment, end) = (
+        [0xff, 0xd8] as [UInt8], [0xff, 0xfe, 0, 3, 1] as [UInt8], [0xff, 0xd9] as [UInt8]
+      )
+      let photo = OutgoingFile(.data(Data(start + comment + end)), stripMetadata: true)
+      let first = try await ann.upload(photo, to: .chat(chat))
+      let sent = try await ann.send("", to: .chat(chat), attachments: [first], files: [OutgoingFile(.data(large))])
+      let refs = try await bob.open(chat).shows { $0.seq == sent.seq }.attachments.map(\.ref)
+      try await expect(bob.download(refs[0], of: sent.seq, in: chat), Data(start + end))
+      try await expect(bob.download(refs[1], of: sent.seq, in: chat) == large, true)
+    }
     await check("a message of over 1 MiB arrives, with and without compression") {
       let body = String(repeating: "\u{1}", count: 86_000)  // JSON needs 6 bytes for each
       let chat = try await ann.enqueue(ChatCreateRequest(name: "Large")).chat

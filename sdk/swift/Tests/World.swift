@@ -31,23 +31,27 @@ enum Scheduler {
   }
 }
 
-/// The surroundings of one client: virtual time, a fake socket and uploader, and a storage that logs its writes.
+/// The surroundings of one client: virtual time, a fake socket, fake HTTP, and a storage that logs its writes.
 @MainActor
 final class World: ParleyClock, ParleySocket {
   nonisolated let receivesBinary = false
-  var wallMs: Int
-  var elapsedMs: Int { wallMs }
+  var wallMs: Int { wall.withLock { $0 } }
+  private(set) var elapsedMs = 0
+  private(set) var wakeups = 0
+  let wall: Locked<Int>
   var writes: [[String: String?]]
   var effects: [JSONObject] = []
   var isDiskFull = false
+  var hasUploader = true
   private(set) var token = Promise<String>()
   private(set) var socket: SocketListener = { _ in }
   private(set) var put: (progress: @Sendable (Int) -> Void, status: Promise<Int>)?
+  private var requests: [(listener: @Sendable (HTTPEvent) -> Void, end: Promise<Void>)] = []
   private var timers: [(id: Int, time: Int, callback: @MainActor () -> Void)] = []
   private var lastTimer = 0
 
   init(wallMs: Int = 1_800_000_000_000, writes: [[String: String?]] = []) {
-    self.wallMs = wallMs
+    wall = Locked(wallMs)
     self.writes = writes
   }
 
@@ -57,7 +61,8 @@ final class World: ParleyClock, ParleySocket {
     var options = ParleyOptions()
     options.clock = self
     options.prefetchChats = 0
-    options.uploader = { try await self.upload($0, $1) }
+    options.fileTransport = { try await self.perform($0, $1) }
+    if hasUploader { options.uploader = { try await self.upload($0, $1) } }
     options.transport = { _, listener in
       self.effects.append(["is": "open"])
       self.socket = listener
@@ -74,20 +79,29 @@ final class World: ParleyClock, ParleySocket {
 
   /// Advances the time, and returns when the client is idle.
   func run(ms: Int = 0) async {
-    let end = wallMs + ms
+    let end = elapsedMs + ms
     await Scheduler.settle()
     while let next = timers.min(by: { $0.time < $1.time }), next.time <= end {
       timers.removeAll { $0.id == next.id }
-      wallMs = next.time
+      if next.time > elapsedMs { wakeups += 1 }
+      advance(to: next.time)
       next.callback()
       await Scheduler.settle()
     }
-    wallMs = end
+    advance(to: end)
+  }
+
+  /// Only the wall clock runs while a phone sleeps.
+  func suspend(ms: Int) { wall.withLock { $0 += ms } }
+
+  private func advance(to time: Int) {
+    suspend(ms: time - elapsedMs)
+    elapsedMs = time
   }
 
   func schedule(afterMs delay: Int, _ callback: @escaping @MainActor () -> Void) -> @MainActor () -> Void {
     lastTimer += 1
-    timers.append((lastTimer, wallMs + delay, callback))
+    timers.append((lastTimer, elapsedMs + delay, callback))
     return { [lastTimer] in self.timers.removeAll { $0.id == lastTimer } }
   }
 
@@ -113,6 +127,40 @@ final class World: ParleyClock, ParleySocket {
     await greet()
     await receive(["type": "resync", "era": "1", "chats": chats.jsonValue], ["type": "live"])
     effects = []
+  }
+
+  /// Executes the command `http`.
+  func respond(_ command: JSONObject) {
+    let (listener, end) = requests[command.get("id", or: 0) - 1]
+    if let bytes: Int = command.get("sent") { listener(.sent(bytes)) }
+    if let status: Int = command.get("status") {
+      let offset = command.get("headers", or: JSONObject()).get("upload-offset", or: "")
+      listener(.head(status: status, uploadOffset: Int(offset)))
+    }
+    if let data = command.get("base64").flatMap({ Data(base64Encoded: $0 as String) }) { listener(.body(data)) }
+    if command["end"] == "complete" { end.succeed(()) }
+    if command["end"] == "failed" { end.fail(ParleyError(.offline, "the connection failed")) }
+  }
+
+  private func perform(_ call: HTTPCall, _ listener: @escaping @Sendable (HTTPEvent) -> Void) async throws {
+    let end = Promise<Void>()
+    requests.append((listener, end))
+    let body: Data? =
+      switch call.body {
+      case .data(let data): data
+      case .file(let url): try Data(contentsOf: url)
+      case nil: nil
+      }
+    var headers = JSONObject()
+    for (name, value) in call.headers { headers.set(name, value) }
+    let id = requests.count
+    effects.append(
+      JSONObject(fields: [
+        "is": "http", "id": id, "method": call.method, "url": call.url.absoluteString, "headers": headers,
+        "base64": body?.base64EncodedString(),
+      ]))
+    defer { if Task.isCancelled { effects.append(["is": "http_abort", "id": .int(id)]) } }
+    try await end.value()
   }
 
   private func upload(_ file: FilePut, _ progress: @escaping @Sendable (Int) -> Void) async throws -> Int {

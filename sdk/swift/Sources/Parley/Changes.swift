@@ -61,17 +61,29 @@ extension ParleyClient {
 
   /// Removes one of ``pending`` or ``changes`` from the outbox. Returns false if it is too late.
   @discardableResult
-  public func cancel(_ id: String) async throws -> Bool { try await amend { $0.cancel(id) } }
+  public func cancel(_ id: String) async throws -> Bool {
+    try await amend { $0.outbox.cancel(id) || $0.actions.cancel(id) }
+  }
 
   /// Queues a rejected message or change again. Returns false if there is none with this ID.
   @discardableResult
-  public func retry(_ id: String) async throws -> Bool { try await amend { $0.retry(id) } }
+  public func retry(_ id: String) async throws -> Bool {
+    try await amend { $0.outbox.retry(id) || $0.actions.retry(id) }
+  }
 
   /// Replaces the text of an unsent or rejected message. Returns false if the server may have it; use `edit` once the
   /// message has a seq.
   @discardableResult
   public func editPending(_ id: String, body: String) async throws -> Bool {
-    try await amend { $0.editPending(id, body: body) }
+    try await amend { $0.outbox.editPending(id, body: body) || $0.actions.editPending(id, body: body) }
+  }
+
+  /// Skips the backoff, and returns when the server has confirmed or rejected everything in the outbox and in the push
+  /// handlers' spool. It waits for as long as the device is offline.
+  public func flush() async throws {
+    shell.run { $0.session.skipBackoff() }
+    await shell.keeper?.importAll()
+    try await shell.inOrder { self.shell.call { $0.flushes.append($1) } }.value() as Void
   }
 
   private func add<Request: ParleyRequest>(
@@ -85,7 +97,7 @@ extension ParleyClient {
     return Request.Response(json: try await response.value())
   }
 
-  private func amend(_ work: @escaping (Outbox) -> Bool) async throws -> Bool {
-    try await shell.inOrder { self.shell.call { engine, reply in reply(.success(work(engine.outbox))) } }.value()
+  private func amend(_ work: @escaping (Engine) -> Bool) async throws -> Bool {
+    try await shell.inOrder { self.shell.call { engine, reply in reply(.success(work(engine))) } }.value()
   }
 }

@@ -102,7 +102,7 @@ final class Screen {
   var state: ConversationState {
     let id = chat ?? ""
     let (overlay, focus) = (engine.outbox.overlay(id), engine.hints.focused[id])
-    let pending = shownWindow == nil ? engine.outbox.pending(folder: shell.files.folder) : []
+    let pending = shownWindow == nil ? engine.outbox.pending : []
     return ConversationState(
       chat: engine.chats[id],
       messages: overlay.messages(messages),

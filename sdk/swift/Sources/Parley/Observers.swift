@@ -14,11 +14,11 @@ final class Observers {
   var screens: [Screen] = []
   private let engine: Engine
 
-  init(_ engine: Engine, folder: URL?) {
+  init(_ engine: Engine) {
     self.engine = engine
     connection = LiveValue { engine.session.connection }
     chats = LiveValue { engine.chats.sorted }
-    pending = LiveValue { engine.outbox.pending(folder: folder) }
+    pending = LiveValue { engine.outbox.pending + engine.actions.pending }
     changes = LiveValue { engine.outbox.changes }
     presence = LiveValue { engine.hints.presence }
     settings = LiveValue { engine.cache.settings }
@@ -27,7 +27,7 @@ final class Observers {
   func publish(_ changed: Set<String>) {
     connection.publishIfChanged()
     chats.publish(version: engine.chats.sorted.version)
-    pending.publish(version: engine.outbox.version)
+    pending.publish(version: engine.outbox.version + engine.actions.version)
     changes.publish(version: engine.outbox.version)
     presence.publishIfChanged()
     settings.publishIfChanged()

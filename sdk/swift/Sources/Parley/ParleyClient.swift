@@ -10,7 +10,6 @@ public final class ParleyClient {
   public let storageWasRebuilt: Bool
 
   let shell: Shell
-  private let logouts: Logouts
 
   /// Loads the cache and starts connecting, without waiting for the network.
   ///
@@ -25,12 +24,14 @@ public final class ParleyClient {
     }
     let rows = try Rows(storage)
     do {
-      let stored = try await rows.load()
+      let files = LocalFiles(storage, directory: options.directory)
+      var stored = try await rows.load()
+      stored.cachedFiles = await files.cachedSizes()
       let context = Context(user: user, random: options.random)
       context.wallMs = options.clock.wallMs
-      let files = OutboxFiles(storage, directory: options.directory)
+      let engine = try Engine(context, stored, options, filesFolder: files.folder)
       return try ParleyClient(
-        Shell(Engine(context, stored, options), address, options, rows, files, token: token), stored)
+        Shell(engine, address, options, rows, files, Logouts(stored.rows, options), token: token), stored)
     } catch {
       await rows.close()
       throw ParleyError.storage(error)
@@ -39,12 +40,11 @@ public final class ParleyClient {
 
   private init(_ shell: Shell, _ stored: Stored) {
     self.shell = shell
-    logouts = Logouts(stored.rows, shell.options)
     storageWasRebuilt = stored.wasRebuilt
     if storageWasRebuilt { shell.options.log("storage_rebuilt", "the storage was damaged; unsent changes may be lost") }
     connect()
-    shell.keeper?.poll()
-    if !logouts.rows.isEmpty { finishEarlierLogouts() }
+    shell.keeper?.importRequests()
+    shell.finishLogouts()
   }
 
   deinit {
@@ -90,7 +90,10 @@ public final class ParleyClient {
   public func connect() { shell.run { $0.session.connect() } }
 
   /// Checks the connection, or reconnects at once. Call it when `NWPathMonitor` reports a change.
-  public func networkChanged() { shell.run { $0.session.networkChanged() } }
+  public func networkChanged() {
+    shell.run { $0.session.networkChanged() }
+    shell.keeper?.importRequests()
+  }
 
   /// Sends queued messages with each login, instead of first learning which chats have become encrypted. This saves a
   /// round trip. Call it only if your app has no encrypted chats, because the server would see the rejected text.
@@ -100,16 +103,22 @@ public final class ParleyClient {
   public func disconnect() { shell.run { $0.session.disconnect() } }
 
   /// Reports that the user sees the app, the default. Checks the connection, or reconnects, also after `replaced`.
-  public func foreground() { shell.run { $0.session.setActivity(.active) } }
+  public func foreground() {
+    shell.run { $0.session.setActivity(.active) }
+    shell.keeper?.importRequests()
+  }
 
   /// Reports that the app is hidden, so that the server sends push notifications.
-  public func background() { shell.run { $0.session.setActivity(.inactive) } }
+  public func background() {
+    shell.run { $0.session.setActivity(.inactive) }
+    shell.keeper?.importRequests()  // this also ends the polling
+  }
 
   /// Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox.
   public func close() async { try? await shell.inOrder { self.shell.stop() }.value }
 
-  /// Closes the client, and deletes the user's data including unsent messages. Then tries for up to 5 s to end the
-  /// device's push notifications.
+  /// Closes the client, and deletes the user's data including unsent messages. Then tries to end the device's
+  /// push notifications, and waits up to 5 s for each response.
   public func logout() async throws -> LogoutResult {
     var result = LogoutResult.pending
     let stopping = try await shell.inOrder { [shell] in
@@ -120,37 +129,29 @@ public final class ParleyClient {
     return result
   }
 
-  /// Retries a ``logout()`` whose result was `pending`, and closes `storage`.
+  /// Retries a ``logout()`` whose result was not `done`, and closes `storage`.
   public static func finishLogout(_ storage: any ParleyStorage, options: ParleyOptions = ParleyOptions()) async throws
     -> LogoutResult
   {
     let rows = try Rows(storage)
-    let task = Task { try await Logouts(rows.load().rows, options).finish { try await rows.write([$0: .null]) } }
+    let task = Task { try await Logouts(rows.load().rows, options).finish { try await rows.write([$0: $1]) } }
     let result = await task.result
     await rows.close()
     return try result.mapError(ParleyError.storage).get()
   }
 
   private func wipe() async throws -> LogoutResult {
-    let (engine, rows) = (shell.engine, shell.rows)
+    let (engine, rows, logouts) = (shell.engine, shell.rows, shell.logouts)
     logouts.rows["logout/\(device)"] = .object(
       engine.session.credentials.patched(["url": shell.address.socket.absoluteString]))
     try await rows.wipe(
-      folders: [shell.keeper?.spool.folder, shell.files.folder].compactMap { $0 }, keeping: logouts.rows)
+      folders: [shell.keeper?.spool.folder, shell.files.folder, shell.files.cacheFolder].compactMap { $0 },
+      keeping: logouts.rows)
     engine.outbox.clear()
+    engine.actions.clear()
     engine.cache.clear()
     shell.observers.publish(engine.context.take().changed)
-    return try await logouts.finish { try await rows.write([$0: .null]) }
-  }
-
-  /// `finishLogout` cannot open the storage while this client has it.
-  private func finishEarlierLogouts() {
-    Task { [shell, logouts] in
-      for await connection in shell.observers.connection where connection.live {
-        await logouts.finish { key in shell.run { $0.context.save(key, nil) } }
-        break
-      }
-    }
+    return try await logouts.finish { try await rows.write([$0: $1]) }
   }
 
   // MARK: Reading
@@ -216,17 +217,6 @@ public final class ParleyClient {
   public func request<Request: ParleyRequest>(_ request: Request, timeout: TimeInterval = 30) async throws
     -> Request.Response
   {
-    try Task.checkCancellation()
-    var call: Call?
-    let response = shell.call {
-      call = $0.request(request.identifiedFrame(), timeoutMs: milliseconds(timeout), reply: $1)
-    }
-    defer {
-      if Task.isCancelled {
-        shell.run { $0.session.requests.forget(call) }
-        shell.forget(response)
-      }
-    }
-    return Request.Response(json: try await response.value())
+    Request.Response(json: try await shell.request(request.identifiedFrame(), timeoutMs: milliseconds(timeout)))
   }
 }

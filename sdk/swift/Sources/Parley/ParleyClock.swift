@@ -12,6 +12,15 @@ public protocol ParleyClock: Sendable {
   @MainActor func schedule(afterMs delay: Int, _ callback: @escaping @MainActor () -> Void) -> @MainActor () -> Void
 }
 
+extension ParleyClock {
+  @MainActor func sleep(ms: Int) async throws {
+    let end = Promise<Void>()
+    let cancel = schedule(afterMs: ms) { end.succeed(()) }
+    defer { cancel() }
+    try await end.value()
+  }
+}
+
 struct SystemClock: ParleyClock {
   var wallMs: Int { Int(Date().timeIntervalSince1970 * 1000) }
   var elapsedMs: Int { Int(DispatchTime.now().uptimeNanoseconds / 1_000_000) }

@@ -77,6 +77,7 @@ public struct ParleyError: LocalizedError, Hashable, CustomStringConvertible {
   var isTemporary: Bool { frame.map { $0.retry != .no } ?? (kind == .offline || kind == .noToken) }
 
   static let cannotEncrypt = ParleyError(.encryptionRequired, "the chat is encrypted, and this SDK cannot encrypt")
+  static let noChat = ParleyError(.notFound, "the notification names none of the user's chats")
 
   static func storage(_ error: any Error) -> ParleyError { error as? ParleyError ?? ParleyError(.storage, "\(error)") }
 }

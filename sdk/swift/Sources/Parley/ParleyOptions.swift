@@ -28,15 +28,37 @@ public struct ParleyOptions: Sendable {
   /// The newest messages of this many chats are loaded in advance, so that they are readable offline.
   public var prefetchChats = 20
 
-  public var transport: Transport = { DefaultSocket($0, $1) }
-  public var uploader: Uploader = { put, progress in
-    let call = HTTPCall(method: "PUT", url: put.url, headers: put.headers, body: .file(put.file), progress: progress)
-    return try await call.perform(failingWith: .transfer).status
+  /// The limit for the files that were downloaded or sent. One file may take half of it, and 0 disables this cache.
+  public var fileCacheBytes = 256 << 20
+
+  /// The chat list shows unsent messages, and has a row without an `id` for each direct chat that they will create.
+  public var pendingInList = false
+
+  public var transport: Transport = { DefaultSocket($0, $1) } {
+    didSet { hasCustomTransport = true }
+  }
+
+  /// Replaces the HTTP requests that upload the outbox's files. They then start again after each failure.
+  public var uploader: Uploader {
+    get { customUploader ?? Self.defaultUploader }
+    set { customUploader = newValue }
   }
   public var clock: any ParleyClock = SystemClock()
 
   /// The source of jitter, from 0 up to 1.
   public var random: @Sendable () -> Double = { .random(in: 0..<1) }
+
+  package var fileTransport = HTTPCall.urlSession
+  private(set) var hasCustomTransport = false
+  private(set) var customUploader: Uploader?
+  private static let defaultUploader: Uploader = { put, progress in
+    let call = HTTPCall(method: "PUT", url: put.url, headers: put.headers, body: .file(put.file))
+    do {
+      return try await call.perform(progress: progress).status
+    } catch let error as ParleyError {
+      throw ParleyError(.transfer, error.message)
+    }
+  }
 
   public init(
     directory: URL? = nil, inBackground: Bool = false, log: @escaping @MainActor (String, String) -> Void = { _, _ in }

@@ -38,7 +38,7 @@ package final class Promise<Value: Sendable>: Sendable {
     }
   }
 
-  private func complete(_ result: Result<Value, any Error>) {
+  func complete(_ result: Result<Value, any Error>) {
     let waiter: CheckedContinuation<Value, any Error>? = state.withLock {
       guard $0.result == nil else { return nil }
       $0.result = result

@@ -7,8 +7,10 @@ final class Shell {
   let address: ServerAddress
   let options: ParleyOptions
   let rows: Rows
-  let files: OutboxFiles
+  let files: LocalFiles
+  let logouts: Logouts
   let observers: Observers
+  private(set) lazy var downloads = Downloads(self)
   private(set) var keeper: SpoolKeeper?
   private(set) var stopReason: ParleyError?
 
@@ -21,20 +23,22 @@ final class Shell {
   private var draining: Task<Void, Never>?
   private var stopping: Task<Void, any Error>?
   private var queue: Task<Void, Never>?
+  private var finishing: Task<Void, Never>?
   private var isDirty = false
   private var logged: Connection?
 
   init(
-    _ engine: Engine, _ address: ServerAddress, _ options: ParleyOptions, _ rows: Rows, _ files: OutboxFiles,
-    token: @escaping TokenProvider
+    _ engine: Engine, _ address: ServerAddress, _ options: ParleyOptions, _ rows: Rows, _ files: LocalFiles,
+    _ logouts: Logouts, token: @escaping TokenProvider
   ) throws {
     self.engine = engine
     self.address = address
     self.options = options
     self.rows = rows
     self.files = files
+    self.logouts = logouts
     self.token = token
-    observers = Observers(engine, folder: files.folder)
+    observers = Observers(engine)
     keeper = try options.directory.map { try SpoolKeeper(Spool($0), self) }
     files.keepOnly(engine.outbox.fileIds)
   }
@@ -61,8 +65,28 @@ final class Shell {
     return promise
   }
 
+  /// Returns when the effects of all earlier work are stored and executed.
+  func settle() async throws { try await call(hurries: false) { _, reply in reply(.success(())) }.value() as Void }
+
+  /// Sends a request without storing it. Cancelling the task withdraws it.
+  func request(_ frame: JSONObject, timeoutMs: Int, failsOffline: Bool = false) async throws -> JSONObject {
+    try Task.checkCancellation()
+    var sent: Call?
+    let response = call {
+      sent = $0.request(frame, timeoutMs: timeoutMs, reply: $1)
+      sent?.failsOffline = failsOffline
+    }
+    defer {
+      if Task.isCancelled {
+        run { $0.session.requests.forget(sent) }
+        forget(response)
+      }
+    }
+    return try await response.value()
+  }
+
   /// Forgets a call whose work the engine has abandoned.
-  func forget<Value>(_ promise: Promise<Value>) { calls[ObjectIdentifier(promise)] = nil }
+  private func forget<Value>(_ promise: Promise<Value>) { calls[ObjectIdentifier(promise)] = nil }
 
   /// Runs `work` after all earlier work, which keeps the order of the application's calls while a file is being copied.
   func inOrder<Value: Sendable>(suspends: Bool = false, _ work: @escaping @MainActor () async throws -> Value)
@@ -97,10 +121,21 @@ final class Shell {
     return task
   }
 
+  /// Retries the logouts of earlier logins. `finishLogout` cannot open the storage while this client has it.
+  func finishLogouts() {
+    guard !logouts.rows.isEmpty else { return }
+    let current = engine.session.live ? engine.session.credentials : [:]
+    finishing = Task { [finishing] in
+      await finishing?.value
+      if stopReason == nil { await logouts.finish(current: current) { key, row in run { $0.context.save(key, row) } } }
+    }
+  }
+
   private func release(failingCallsWith error: ParleyError) {
     cancelTimer?()
     keeper?.stop()
     execute(.closeSocket)
+    downloads.stop(error)
     for put in puts.values { put.cancel() }
     for fail in calls.values { fail(error) }
     results = []
@@ -143,6 +178,7 @@ final class Shell {
     guard let due = engine.context.due else { return }
     cancelTimer = options.clock.schedule(afterMs: max(0, due - options.clock.elapsedMs)) { [weak self] in
       self?.run { _ in }
+      if self?.engine.context.isActive == false { self?.keeper?.importRequests() }
     }
   }
 
@@ -160,6 +196,10 @@ final class Shell {
       logged = connection
       let status = connection.live ? "live" : connection.status.rawValue
       options.log("connection", connection.error.map { "\(status), \($0)" } ?? status)
+      if connection.live {
+        keeper?.importRequests()
+        finishLogouts()
+      }
     }
     keeper?.update(changed)
     observers.publish(changed)
@@ -176,9 +216,14 @@ final class Shell {
     case .send(let text): socket?.send(text)
     case .emitMessage(let message): observers.messages.send(message)
     case .emitEvent(let event): observers.chatEvents.send(event)
-    case .startPut(let upload, let link): puts[upload] = Task { await put(upload, to: link) }
+    case .startPut(let upload, let link, let isNew): puts[upload] = Task { await put(upload, to: link, isNew: isNew) }
     case .abortPut(let upload): puts[upload]?.cancel()
     case .deleteFile(let id): files.delete(id)
+    case .cacheFile(let id): files.moveToCache(id)
+    case .deleteCached(let id, let aborts):
+      if aborts { downloads.abort(id) }
+      files.deleteCached(id)
+    case .pushRegistered: for key in logouts.dropStuck() { run { $0.context.save(key, nil) } }
     case .log(let event, let detail): options.log(event, detail)
     }
   }
@@ -205,20 +250,25 @@ final class Shell {
     }
   }
 
-  private func put(_ upload: Upload, to link: FileLink) async {
+  private func put(_ upload: Upload, to link: FileLink, isNew: Bool) async {
     defer { puts[upload] = nil }
-    let (counts, progress) = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .bufferingNewest(1))
-    Task { for await bytes in counts { run { _ in upload.progressed(to: bytes) } } }
-    defer { progress.finish() }
+    let (counts, progress) = AsyncStream.makeStream(of: (Int, Int).self, bufferingPolicy: .bufferingNewest(1))
+    let reporter = Task {
+      for await (stored, sent) in counts { run { _ in upload.progressed(stored: stored, sent: sent) } }
+    }
+    let result: Result<UploadOutcome, ParleyError>
     do {
       try Task.checkCancellation()
-      let put = try FilePut(
-        url: address.resolve(link.url), file: files.url(of: upload.file),
-        headers: link.headers(for: upload.file.attachment))
-      let status = try? await options.uploader(put) { progress.yield($0) }
-      run { _ in upload.ended(.success(status ?? 0)) }
+      let attempt = try UploadAttempt(
+        link: link, url: address.resolve(link.url), content: .file(files.url(of: upload.file)),
+        attachment: upload.file.attachment, isNew: isNew, transport: options.fileTransport,
+        uploader: options.customUploader)
+      result = .success(try await attempt.run { progress.yield(($0, $1)) })
     } catch {
-      run { _ in upload.ended(.failure(.storage(error))) }
+      result = .failure(.storage(error))
     }
+    progress.finish()
+    await reporter.value
+    run { _ in upload.ended(result) }
   }
 }

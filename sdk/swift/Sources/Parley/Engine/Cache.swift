@@ -1,4 +1,5 @@
 private let expiryCheckMs = 2000  // the clock is read this often, because timers stop while a phone sleeps
+private let expiryCheckIdleMs = 3_600_000  // in the background, where every other wake-up reads it too
 
 /// The records of all chats, and the work that spans them: expiry, erasure and eviction.
 final class Cache {
@@ -133,7 +134,8 @@ final class Cache {
       context.expiryMs = never
       for chat in all { chat.expire() }
     }
-    if context.expiryMs != never { alarm.set(within: min(expiryCheckMs, context.expiryMs - context.serverMs)) }
+    guard context.expiryMs != never else { return }
+    alarm.set(within: min(context.isActive ? expiryCheckMs : expiryCheckIdleMs, context.expiryMs - context.serverMs))
   }
 
   private func evict(sparing open: Set<ChatRecord>) {

@@ -16,6 +16,9 @@ final class ChatRecord: Unique {
   private(set) var listed: Bool
   private(set) var outdated: Bool
 
+  /// An entry from the middle of the chat has listed it, so that only its summary can tell whether it is encrypted.
+  private(set) var lacksRules: Bool
+
   /// Counts the calls of `outdate`. A summary that was requested before the last call is obsolete.
   private(set) var revision = 0
 
@@ -41,6 +44,7 @@ final class ChatRecord: Unique {
     last = row.get("last")
     listed = row.get("listed", or: false)
     outdated = row.get("outdated", or: false)
+    lacksRules = row.get("lacks_rules", or: false)
     applied = row.get("applied", or: 0)
     count = row.get("count", or: 0)
     seen = row.get("seen", or: 0)
@@ -65,13 +69,13 @@ final class ChatRecord: Unique {
   func has(_ seq: Int) -> Bool { seq <= max(applied, timeline.head > 0 ? timeline.head : lastSeq) }
   func mark(at seq: Int) -> ReadMark { (seq, (seq >= lastSeq ? last : timeline[seq])?.count ?? 0) }
 
-  func view(_ overlay: Overlay, contactName: String?) -> Chat {
+  func view(_ overlay: Overlay, key: Recipient, contactName: String?, unsent: [PendingMessage]) -> Chat {
     let read = overlay.read ?? (0, 0)
     let names = summary.kind == .direct ? [contactName ?? "", summary.peerName, summary.peer] : [summary.name]
     return Chat(
-      id: id, summary: overlay.summary(summary), state: overlay.state(state ?? ChatState(chat: id)),
+      id: id, key: key, summary: overlay.summary(summary), state: overlay.state(state ?? ChatState(chat: id)),
       last: last.map(overlay.message), role: role, unread: role == .none ? 0 : max(0, count - max(seen, read.count)),
-      readSeq: max(readSeq, read.seq), title: names.first { !$0.isEmpty } ?? id)
+      readSeq: max(readSeq, read.seq), title: names.first { !$0.isEmpty } ?? id, unsent: unsent)
   }
 
   /// Removes what the device must not keep. Every message passes through here before it is stored or shown.
@@ -149,7 +153,7 @@ final class ChatRecord: Unique {
     let skips = head > 0 && seq > (entry.adds(me) ? head : head + 1)
     if skips || entry.chatDeleted { invalidate(after: seq - 1) }
     timeline.append(entry)
-    if !listed { list() }
+    if !listed { list(lacksRules: seq > 1) }
     if entry.chatEncrypted { patch(["encrypted": true]) }
     if seq > lastSeq { applyDetails(entry, me: me) }
 
@@ -184,7 +188,7 @@ final class ChatRecord: Unique {
 
   /// Handles a chat that the server no longer lists. For a channel, the user has lost access.
   func applyAbsence() {
-    outdated = false
+    (outdated, lacksRules) = (false, false)
     patch(["unavailable": nil])
     guard summary.channel else { return }
     summary = ChatSummary(chat: id, name: summary.name, restriction: summary.restriction, channel: true)
@@ -197,6 +201,7 @@ final class ChatRecord: Unique {
     listed = true
     outdated = next.unavailable
     if next.unavailable { return patch(["unavailable": true]) }
+    lacksRules = false
     if next.kind == .direct, summary.role == .none, next.role != .none, last != nil {
       invalidate()  // no entries arrived while the user was away
     }
@@ -212,8 +217,9 @@ final class ChatRecord: Unique {
     if rechecks > 0 || last?.isStale == true { outdated = true }
   }
 
-  private func list() {
+  private func list(lacksRules: Bool) {
     listed = true
+    self.lacksRules = lacksRules
     if !summary.channel { patch(["role": Role.member]) }
     outdate()
   }
@@ -278,7 +284,7 @@ final class ChatRecord: Unique {
     context.save("chat/\(id)") { [self] in
       JSONObject(fields: [
         "summary": summary, "state": state, "last": last, "listed": listed, "outdated": outdated, "applied": applied,
-        "count": count, "seen": seen, "read_seq": readSeq,
+        "count": count, "seen": seen, "read_seq": readSeq, "lacks_rules": lacksRules ? true : nil,
       ])
     }
   }

@@ -7,9 +7,13 @@ enum Action {
   case send(String)
   case emitMessage(Message)
   case emitEvent(ChatEventSent)
-  case startPut(Upload, FileLink)
+  case startPut(Upload, FileLink, isNew: Bool)
   case abortPut(Upload)
   case deleteFile(String)
+  /// Moves a copy of the outbox into the cache.
+  case cacheFile(String)
+  case deleteCached(String, aborts: Bool)
+  case pushRegistered
   case log(event: String, detail: String)
 }
 
@@ -29,6 +33,12 @@ final class Context {
   var skewMs = 0
   var serverMs: Int { wallMs + skewMs }
 
+  /// The user sees the app. Otherwise, timers must not poll.
+  var isActive = true
+
+  /// False if the application has its own `uploader`, which can only PUT a whole file.
+  var resumesUploads = true
+
   /// No cached message disappears before this time on the server's clock.
   var expiryMs = 0
 
@@ -40,7 +50,7 @@ final class Context {
   private let random: () -> Double
   private var rows: [String: () -> JSON] = [:]
   private var actions: [Action] = []
-  private var changedChats: Set<String> = []
+  private(set) var changedChats: Set<String> = []
 
   init(user: String, random: @escaping () -> Double) {
     self.user = user

@@ -1,3 +1,5 @@
+import struct Foundation.URL
+
 /// The requests that put the user's content into a chat.
 private let withContent: Set = ["send", "message.edit", "stream.append", "draft", "upload"]
 
@@ -15,14 +17,19 @@ final class Engine: SessionDelegate {
   let history: HistoryLoader
   let channels: Channels
   let hints: Hints
+  let files: FileCache
   let outbox: Outbox
+  let actions: PushActions
   let chats: ChatRows
   var sendsBeforeSync = false
+
+  /// The calls that wait until everything is sent.
+  var flushes: [Reply<Void>] = []
   private let list: ChatListLoader
   private let streams: Streams
   private let prefetch: Prefetch
 
-  init(_ context: Context, _ stored: Stored, _ options: ParleyOptions) throws {
+  init(_ context: Context, _ stored: Stored, _ options: ParleyOptions, filesFolder: URL?) throws {
     if let owner: String = stored["user"], owner != context.user {
       throw ParleyError(.wrongUser, "the storage belongs to \(owner); give each user a separate one")
     }
@@ -34,13 +41,16 @@ final class Engine: SessionDelegate {
     streams = Streams(cache, history)
     channels = Channels(session.requests, cache)
     hints = Hints(context, session, cache, streams)
-    outbox = Outbox(context, stored, session, cache, history)
-    chats = ChatRows(context, cache, outbox)
+    files = FileCache(context, stored, cache, bytesMax: filesFolder == nil ? 0 : options.fileCacheBytes)
+    outbox = Outbox(context, stored, session, cache, history, files, folder: filesFolder)
+    actions = PushActions(context, stored, session, cache, outbox)
+    chats = ChatRows(context, cache, outbox, showsPending: options.pendingInList)
     prefetch = Prefetch(cache, history, chats: options.prefetchChats)
     session.delegate = self
     channels.applyEntry = { [unowned self] in apply($0) }
     outbox.onConfirmed = { [unowned self] in confirmed($0, $1) }
 
+    context.resumesUploads = options.customUploader == nil
     context.save("user", context.user)
     context.save("format", JSONObject(fields: ["version": formatVersion]))
     if options.inBackground { session.setActivity(.inactive) }
@@ -59,6 +69,7 @@ final class Engine: SessionDelegate {
     cache.step(open: hints.open)
     hints.step()
     streams.step()
+    actions.step(isListComplete: list.isComplete)
     outbox.step()
     history.step(open: hints.open)
     if session.online {
@@ -68,6 +79,8 @@ final class Engine: SessionDelegate {
     if session.live, list.isComplete { prefetch.step(chats.sorted, open: hints.open) }
     session.requests.step()
     outbox.saveAttempts()
+    files.step()
+    while !flushes.isEmpty, outbox.isIdle, actions.isIdle { flushes.removeFirst()(.success(())) }
     return context.take()
   }
 
@@ -79,12 +92,21 @@ final class Engine: SessionDelegate {
     }
   }
 
+  /// Takes over a request that a push handler has left in the spool.
+  func add(spooled frame: JSONObject) -> Result<Void, ParleyError> {
+    if frame["push"] != nil { return actions.add(PushAction(json: frame)) }
+    var problem: ParleyError?
+    outbox.add(frame, shared: frame.type == "send") { if case .failure(let error) = $0 { problem = error } }
+    return problem.map { .failure($0) } ?? .success(())
+  }
+
   /// Content waits until the device knows whether its chat is encrypted, which may have changed while it was offline.
   func mustWait(_ frame: JSONObject) -> Bool {
+    if frame.isRegistration { return !session.live }  // its secret is stored with the tenant of `welcome`
     guard !sendsBeforeSync, hasContent(frame) else { return false }
     guard session.live else { return true }
     if let chat = cache.target(frame), chat.listed {
-      return chat.summary.unavailable || (chat.outdated && !list.isComplete)
+      return chat.summary.unavailable || chat.lacksRules || (chat.outdated && !list.isComplete)
     }
     guard list.isComplete else { return true }
     return frame["to"] != nil && cache.index.outdated.contains { $0.summary.kind == .direct && $0.summary.peer.isEmpty }

@@ -27,17 +27,24 @@ final class Outbox {
   private let session: Session
   private let cache: Cache
   private let history: HistoryLoader
+  private let fileCache: FileCache
+  private let folder: URL?
   private let alarm: Alarm
   private var items: [OutboxItem]
   private var uploads: [OutboxItem: Upload] = [:]
   private var overlaid: [String?: [OutboxItem]]?  // by chat
   private var lastNumber: Int
 
-  init(_ context: Context, _ stored: Stored, _ session: Session, _ cache: Cache, _ history: HistoryLoader) {
+  init(
+    _ context: Context, _ stored: Stored, _ session: Session, _ cache: Cache, _ history: HistoryLoader,
+    _ fileCache: FileCache, folder: URL?
+  ) {
     self.context = context
     self.session = session
     self.cache = cache
     self.history = history
+    self.fileCache = fileCache
+    self.folder = folder
     alarm = Alarm(context)
     items = stored.table("outbox").map { OutboxItem(Int($0) ?? 0, $1) }.sorted { $0.number < $1.number }
     lastNumber = items.last?.number ?? 0
@@ -45,6 +52,8 @@ final class Outbox {
 
   // MARK: What the application sees
 
+  var isIdle: Bool { !items.contains { $0.isOpen } }
+  var isFull: Bool { items.count >= outboxMax }
   var fileIds: Set<String> { Set(items.flatMap { $0.files.map { $0.id } }) }
 
   var changes: [PendingChange] {
@@ -53,7 +62,7 @@ final class Outbox {
     }
   }
 
-  func pending(folder: URL?) -> [PendingMessage] {
+  var pending: [PendingMessage] {
     items.filter { $0.isMessage }.map { item in
       let files = item.files.compactMap { file -> PendingFile? in
         let progress = uploads[item].flatMap { $0.file == file ? $0.sentBytes : nil } ?? 0
@@ -64,7 +73,7 @@ final class Outbox {
       }
       return PendingMessage(
         request: SendRequest(json: item.frame), chat: chat(of: item), createdMs: item.createdMs, files: files,
-        sent: item.sent != nil, error: item.error)
+        sent: item.sent != nil, error: item.error, number: item.number)
     }
   }
 
@@ -79,10 +88,13 @@ final class Outbox {
 
   func add(
     _ frame: JSONObject, keepsMentions: Bool = false, shared: Bool = false, files: [StoredFile] = [],
-    reply: @escaping Reply<JSONObject>
+    createdMs: Int? = nil, reply: @escaping Reply<JSONObject>
   ) {
     let frame = withTargetIds(frame, cache, era: session.era)
-    let item = newItem(["frame": frame, "keeps_mentions": keepsMentions, "shared": shared, "files": files])
+    let item = newItem([
+      "frame": frame, "keeps_mentions": keepsMentions, "shared": shared, "files": files,
+      "created_ms": createdMs ?? context.serverMs,
+    ])
     if item.type == "read" { item.readCount = cache[item.chat]?.mark(at: item.seq).count ?? 0 }
     if let known = items(withId: item.id).first(where: { $0.chat == item.chat && $0.to == item.to }) {
       guard known.error != nil else {
@@ -116,7 +128,7 @@ final class Outbox {
   /// Moves a rejected item to the end of the queue.
   func retry(_ id: String) -> Bool {
     guard let old = revocable(id).first(where: { $0.error != nil }) else { return false }
-    let item = newItem(["frame": old.frame, "shared": old.shared])
+    let item = newItem(["frame": old.frame, "shared": old.shared, "created_ms": context.serverMs])
     handOver(from: old, to: item)
     items.append(item)
     save(item)
@@ -198,12 +210,13 @@ final class Outbox {
   private func upload(_ index: Int, of item: OutboxItem) {
     guard uploads.count < uploadsMax else { return }
     item.started = true
-    uploads[item] = Upload(context, session, item.files[index], of: item.frame) { [unowned self] in
-      touch(item)
+    uploads[item] = Upload(context, session, item.files[index], of: item.frame) { [unowned self] file in
+      guard file != item.files[index] else { return touch(item) }
+      item.files[index] = file
+      save(item)
     } reply: { [unowned self] in
       switch $0 {
-      case .success(let file):
-        item.files[index] = file
+      case .success:
         requeue(item)
       case .failure(let error):
         reject(item, error)
@@ -318,11 +331,11 @@ final class Outbox {
 
   private func newItem(_ fields: Fields) -> OutboxItem {
     lastNumber += 1
-    return OutboxItem(lastNumber, JSONObject(fields: fields).patched(["created_ms": context.serverMs]))
+    return OutboxItem(lastNumber, JSONObject(fields: fields))
   }
 
   private func obstacle(to item: OutboxItem) -> ParleyError? {
-    if items.count >= outboxMax { return ParleyError(.outboxFull, "the outbox already has \(outboxMax) requests") }
+    if isFull { return ParleyError(.outboxFull, "the outbox already has \(outboxMax) requests") }
     // A row that cannot be read again would count as damage.
     return JSON(parsing: item.row().description) == nil
       ? ParleyError(.malformed, "the request is nested too deeply") : nil
@@ -361,8 +374,12 @@ final class Outbox {
     deleteRow(of: item)
   }
 
+  /// The files of a sent message move into the cache instead.
   private func deleteFiles(of item: OutboxItem) {
-    for file in item.files { context.act(.deleteFile(file.id)) }
+    let place = item.sent.map { MessageAt(chat: chat(of: item), seq: $0.seq) }
+    for file in item.files where place.map({ fileCache.adopt(file, of: $0) }) != true {
+      context.act(.deleteFile(file.id))
+    }
   }
 
   private func deleteRow(of item: OutboxItem) {

@@ -93,10 +93,14 @@ struct StoredFile: ParleyModel {
   var id: String { json.get("id", or: "") }
   var attachment: Attachment { json.get("attachment") ?? Attachment() }
 
-  /// When the server issued the `ref`.
+  /// The `ref` of the unfinished upload.
+  var begun: String? { json.get("begun") }
+
+  /// When the server first issued the `ref`.
   var refMs: Int { json.get("ref_ms", or: 0) }
 
-  func withRef(_ ref: String?, issuedMs: Int = 0) -> StoredFile {
-    patched(["attachment": attachment.patched(["ref": ref]), "ref_ms": issuedMs])
+  /// With nil, the upload starts again.
+  func withRef(_ ref: String?) -> StoredFile {
+    patched(["attachment": attachment.patched(["ref": ref]), "begun": nil])
   }
 }

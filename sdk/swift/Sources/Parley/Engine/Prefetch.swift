@@ -19,7 +19,7 @@ final class Prefetch {
 
   func step(_ list: Chats, open: [String]) {
     guard !isFetching else { return }
-    let recent = list.prefix(count).map { cache.record($0.id) }
+    let recent = list.prefix(count).compactMap { cache[$0.id] }
     guard let chat = recent.first(where: { !tried.contains($0) && needsPage($0) && !open.contains($0.id) }) else {
       return
     }

@@ -21,6 +21,9 @@ final class Call {
   /// The last temporary error.
   fileprivate(set) var delay: ErrorFrame?
 
+  /// The call fails while the session is down, instead of waiting for the next connection.
+  var failsOffline = false
+
   fileprivate let id: Int
   fileprivate let frame: JSONObject
   fileprivate let text: String
@@ -125,6 +128,7 @@ final class Requests {
   /// Returns false if `frame` does not respond to a pending request.
   func respond(_ frame: JSONObject) -> Bool {
     guard let id: Int = frame.get("id"), let call = calls.first(where: { $0.id == id }) else { return false }
+    session.registration.answered(call.frame, frame)
     frame.type == "error" ? rejected(call, ErrorFrame(json: frame)) : end(call, .success(frame))
     return true
   }
@@ -171,7 +175,8 @@ final class Requests {
         call.rulesChanged = false
         call.inDoubt = true
         call.nextAt = context.now + resendMs
-        session.writeRequest(call.text)
+        let signed = call.frame.isRegistration ? session.registration.sign(call.frame) : nil
+        session.writeRequest(signed?.patched(["id": call.id]).description ?? call.text)
       }
       wake(at: call.nextAt)
     }
@@ -195,6 +200,7 @@ final class Requests {
     if let deadline = call.deadline, deadline <= context.now {
       return ParleyError(.offline, "the server did not respond in time")
     }
+    if call.failsOffline, session.isDown { return ParleyError(.offline, "there is no connection") }
     if call.inFlight, call.nextAt > context.now { return nil }
     if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
       return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")

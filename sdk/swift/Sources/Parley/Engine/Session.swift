@@ -8,6 +8,8 @@ private let steadyMs = 5000  // a session that lasts this long resets the backof
 private let refreshMs = 60_000  // a token is replaced this long before it expires
 private let quietMs = 25_000  // a ping follows this much silence; shorter intervals keep a phone's radio awake
 private let pongMs = 10_000
+private let doubtMs = 5000  // after this much silence, a waking app is not `live` until the server has responded
+private let deadMs = 40_000  // the heartbeat allows less silence, so the app was suspended
 private let quickRetries = 6  // in the background, the long backoff starts after this many failures
 private let idleMinMs = 20_000
 private let idleMaxMs = 300_000
@@ -31,6 +33,7 @@ final class Session {
   private enum Phase { case closed, token, opening, greeting, online, waiting }
 
   let device: String
+  let registration: Registration
   unowned var delegate: (any SessionDelegate)!
 
   /// The number of the current socket. The caller must discard the events of earlier ones.
@@ -48,13 +51,14 @@ final class Session {
   private lazy var refresh: Alarm = Alarm(context) { [unowned self] in fetchNextToken() }
   private lazy var watchdog = Watchdog(context, self)
   private var phase = Phase.closed
-  private var activity = UserActivity.active
   private var error: ParleyError?
   private var token: String?
   private var helloToken: String?
   private var welcomedToken: String?
   private var wasReplaced = false
   private var helloAt = 0
+  private var heardAt = (now: 0, wallMs: 0)  // of the last frame, or else of the connection attempt
+  private var isInDoubt = false
   private var attempt: Int
   private var failures = 0
   private var onlineSince = 0
@@ -64,6 +68,7 @@ final class Session {
   init(_ context: Context, _ stored: Stored) {
     self.context = context
     device = stored["device"] ?? newId()
+    registration = Registration(context, stored)
     attempt = stored["attempt"] ?? 0
     storedCursor = stored["cursor"]
     context.skewMs = stored["skew"] ?? 0
@@ -73,16 +78,17 @@ final class Session {
   var online: Bool { phase == .online }
   var isDown: Bool { phase == .waiting || phase == .closed }
   var canPipeline: Bool { online && welcome?.features.contains("pipelining") == true }
+  private var activity: UserActivity { context.isActive ? .active : .inactive }
   private var hasSocket: Bool { phase == .opening || phase == .greeting || online }
 
   /// What a later session needs to delete this device's push registration.
   var credentials: JSONObject {
-    JSONObject(fields: ["user": context.user, "device": device, "token": token, "attempt": attempt])
+    registration.removal.patched(["user": context.user, "device": device, "token": token, "attempt": attempt])
   }
 
   var connection: Connection {
     switch phase {
-    case .online: Connection(status: .online, live: live, error: nil)
+    case .online: Connection(status: .online, live: live && !isInDoubt, error: nil)
     case .closed: Connection(status: .closed, live: false, error: error)
     case .waiting: Connection(status: .offline, live: false, error: error)
     case .token, .opening, .greeting: Connection(status: .connecting, live: false, error: error)
@@ -106,8 +112,25 @@ final class Session {
   func setActivity(_ next: UserActivity) {
     flushAck()  // only an active device's ack prevents a push notification
     if next != activity { send(StateRequest(state: next)) }
-    activity = next
-    if next == .active { wasReplaced ? connect() : hurry() }
+    context.isActive = next == .active
+    if next == .active { wasReplaced ? connect() : wake() }
+  }
+
+  /// Checks that the socket has survived a suspension, or replaces it. Without a socket, it skips the backoff.
+  func wake() {
+    // The monotonic clock stops while a phone sleeps.
+    let silenceMs = max(context.now - heardAt.now, context.wallMs - heardAt.wallMs)
+    if hasSocket, silenceMs > deadMs { retry(nil) }
+    guard online else { return skipBackoff() }
+    if silenceMs >= doubtMs { isInDoubt = true }
+    watchdog.probe()
+    planRefresh()
+  }
+
+  func skipBackoff() {
+    guard phase == .waiting, context.now >= notBefore else { return }
+    failures = 0
+    begin()
   }
 
   /// A call from the application does not wait for the long backoff of the background.
@@ -172,6 +195,7 @@ final class Session {
   func timeOut() { retry(error ?? ParleyError(.offline, "the server does not respond")) }
 
   func received(_ frames: [JSONObject?]) {
+    (heardAt, isInDoubt) = ((context.now, context.wallMs), false)
     for frame in frames where hasSocket {
       guard let frame else { return retry(ParleyError(.malformed, "a frame is not a JSON object")) }
       let isPong = frame.type == "pong"
@@ -232,19 +256,16 @@ final class Session {
   private func open() {
     phase = .opening
     error = nil
+    heardAt = (context.now, context.wallMs)
     deadline.set(after: welcomeMs)
     context.act(.openSocket(socket))
   }
 
-  /// Skips the backoff, or checks that the socket has survived a suspension or a change of network.
+  /// Skips the backoff, or checks that the socket still works.
   private func hurry() {
-    if online {
-      ping()
-      planRefresh()
-    } else if phase == .waiting, context.now >= notBefore {
-      failures = 0
-      begin()
-    }
+    guard online else { return skipBackoff() }
+    ping()
+    planRefresh()
   }
 
   private func accept(_ frame: Welcome) {
@@ -253,6 +274,7 @@ final class Session {
       return disconnect(ParleyError(.wrongUser, "the token is for \(frame.user), not \(context.user)"))
     }
     welcome = frame
+    registration.welcomed(frame)
     welcomedToken = helloToken
     watchdog.roundTripMs = context.now - helloAt
     phase = .online

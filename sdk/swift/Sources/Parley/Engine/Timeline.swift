@@ -137,8 +137,13 @@ final class Timeline: Unique {
       return History(messages: found.prefix(limit).map { $0.message }, hasMore: found.count > limit, cached: true)
     }
     let earlier = found.prefix(around > 0 ? found.countWhile { $0.seq <= around } + limit / 2 : found.count)
-    return History(
-      messages: earlier.suffix(limit).map { $0.message }, hasMore: earlier.count > limit || hasOlder, cached: true)
+    let hasMore = earlier.count > limit || (thread > 0 ? !hasWhole(thread: thread) : hasOlder)
+    return History(messages: earlier.suffix(limit).map { $0.message }, hasMore: hasMore, cached: true)
+  }
+
+  private func hasWhole(thread: Int) -> Bool {
+    guard let first = self[thread] else { return !hasOlder }
+    return covers(thread) || all.filter { $0.thread == thread }.count >= first.replies
   }
 
   private var entries: [(seq: Int, message: Message)] {

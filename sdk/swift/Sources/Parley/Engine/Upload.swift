@@ -1,33 +1,84 @@
 private let retryMs = 1000  // doubles with each failure
-private let retriesMax = 7  // on one connection, which shows that the network is not the cause
+private let retriesMax = 7  // without progress on one connection, which shows that the network is not the cause
 private let delayMaxMs = 60_000  // a longer delay is the daily quota, which must not hold back the chat's messages
 
-/// Uploads one file of a message: requests a link, and repeats the PUT until it has a final status.
+enum UploadOutcome: Sendable {
+  case stored
+  case partStored
+  /// The status is 0 without a usable response.
+  case failed(status: Int)
+}
+
+func isTemporary(status: Int) -> Bool { [0, 408, 409, 423, 425, 429].contains(status) || status >= 500 }
+
+extension FileLink {
+  /// The upload continues where it has stopped, and each attempt needs a new link.
+  var continues: Bool { resumable || partSize > 0 }
+}
+
+/// Decides whether and when an upload is tried again.
+struct UploadRetries: Sendable {
+  enum Verdict {
+    case done
+    case again(afterMs: Int)
+    case failed(ParleyError, canContinue: Bool)
+  }
+
+  var failures = 0
+  private var storedBytes = 0
+  private var hasUnconfirmedPart = false  // a bucket that confirms no part must not be flooded
+
+  mutating func stored(_ bytes: Int) {
+    if bytes > storedBytes { (failures, hasUnconfirmedPart) = (0, false) }
+    storedBytes = bytes
+  }
+
+  mutating func judge(_ outcome: UploadOutcome, hasLinkExpired: Bool) -> Verdict {
+    var status = 0
+    switch outcome {
+    case .stored: return .done
+    case .partStored where !hasUnconfirmedPart:
+      hasUnconfirmedPart = true
+      return .again(afterMs: 0)
+    case .partStored: break
+    case .failed(let given): status = given
+    }
+    let mayPass = isTemporary(status: status) || (status == 403 && hasLinkExpired)
+    guard mayPass, failures < retriesMax else { return .failed(.transfer(status: status), canContinue: mayPass) }
+    failures += 1
+    return .again(afterMs: retryMs << (failures - 1))
+  }
+}
+
+/// Uploads one file of a message: requests links, and repeats the attempts until they have a final result.
 final class Upload: Unique {
-  let file: StoredFile
+  private(set) var file: StoredFile {
+    didSet { onChange(file) }
+  }
   private(set) var sentBytes = 0
   private let context: Context
   private let session: Session
   private let message: JSONObject
-  private let onProgress: () -> Void
-  private let reply: Reply<StoredFile>
+  private let onChange: (StoredFile) -> Void
+  private let reply: Reply<Void>
   private let pause: Alarm
   private var call: Call?
-  private var link = FileLink()  // it is reused, because each link counts towards the quota
-  private var linkMs = 0
+  private var link = FileLink()  // that of a single PUT is reused, because each one counts towards the quota
+  private var isNew = false
   private var isPutting = false
-  private var failures = 0
+  private var retries = UploadRetries()
   private var socket = 0
 
+  /// `onChange` is also called for progress.
   init(
     _ context: Context, _ session: Session, _ file: StoredFile, of message: JSONObject,
-    onProgress: @escaping () -> Void, reply: @escaping Reply<StoredFile>
+    onChange: @escaping (StoredFile) -> Void, reply: @escaping Reply<Void>
   ) {
     self.context = context
     self.session = session
     self.file = file
     self.message = message
-    self.onProgress = onProgress
+    self.onChange = onChange
     self.reply = reply
     pause = Alarm(context)
   }
@@ -36,7 +87,7 @@ final class Upload: Unique {
 
   func step() {
     if socket != session.socket {
-      (socket, failures) = (session.socket, 0)
+      (socket, retries.failures) = (session.socket, 0)
       pause.cancel()
     }
     if let error = session.delegate.refusal(message) { return reply(.failure(error)) }
@@ -45,7 +96,7 @@ final class Upload: Unique {
     guard hasLink else { return requestLink() }
     guard session.live, !session.delegate.mustWait(message) else { return }
     isPutting = true
-    context.act(.startPut(self, link))
+    context.act(.startPut(self, link, isNew: isNew))
   }
 
   func stop() {
@@ -55,45 +106,45 @@ final class Upload: Unique {
     isPutting = false
   }
 
-  func progressed(to bytes: Int) {
+  func progressed(stored: Int, sent: Int) {
     guard isPutting else { return }
-    sentBytes = bytes
-    onProgress()
+    retries.stored(stored)
+    sentBytes = sent
+    onChange(file)
   }
 
-  /// The status is 0 without a response.
-  func ended(_ result: Result<Int, ParleyError>) {
+  func ended(_ result: Result<UploadOutcome, ParleyError>) {
     guard isPutting else { return }
-    progressed(to: 0)
+    if !link.continues { progressed(stored: 0, sent: 0) }
     isPutting = false
-    switch result {
-    case .success(let status) where status / 100 == 2 || (status == 412 && link.writeOnce):
-      reply(.success(file.withRef(link.ref, issuedMs: linkMs)))
-    case .success(let status) where isTemporary(status) && failures < retriesMax:
-      pause.set(after: retryMs << failures)
-      failures += 1
-    case .success(let status):
-      reply(.failure(.transfer(status: status)))
-    case .failure(let error):
+    guard case .success(let outcome) = result else { return reply(result.map { _ in }) }
+    switch retries.judge(outcome, hasLinkExpired: !hasLink) {
+    case .done:
+      finish()
+    case .again(let ms):
+      if link.continues { link = FileLink() }
+      if ms > 0 { pause.set(after: ms) }
+    case .failed(let error, let canContinue):
+      if !canContinue { file = file.withRef(nil) }
       reply(.failure(error))
     }
   }
 
-  private func isTemporary(_ status: Int) -> Bool {
-    [0, 408, 429].contains(status) || status >= 500 || (status == 403 && !hasLink)
+  private func finish() {
+    file = file.withRef(link.ref)
+    reply(.success(()))
   }
 
   private func requestLink() {
-    let request = UploadRequest(
+    var request = UploadRequest(
       chat: message.chat, to: message.get("to"), contentType: file.attachment.contentType, size: file.attachment.size)
-    call = session.requests.ask(request) { [self] in
-      switch $0 {
-      case .success(let next):
-        (call, link, linkMs) = (nil, next, context.serverMs)
-        if !hasLink { reply(.failure(ParleyError(.transfer, "the new link has expired; check the clock"))) }
-      case .failure(let error):
-        reply(.failure(error))
-      }
+    if context.resumesUploads { request = request.patched(["resumable": true, "ref": file.begun]) }
+    call = session.requests.ask(request) { [self] result in
+      guard case .success(let next) = result else { return reply(result.map { _ in }) }
+      (call, link, isNew) = (nil, next, next.ref != file.begun)
+      if isNew { file = file.patched(["begun": next.ref, "ref_ms": context.serverMs]) }
+      if next.complete { return finish() }
+      if !hasLink { reply(.failure(ParleyError(.transfer, "the new link has expired; check the clock"))) }
     }
   }
 }

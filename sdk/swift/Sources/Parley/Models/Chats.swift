@@ -1,6 +1,11 @@
 /// One row of the chat list. It is immutable, and a row stays the same object until its chat changes.
 public final class Chat: Sendable, Identifiable {
+  /// With the option `pendingInList`, it is empty for a direct chat that the first message has yet to create.
   public let id: String
+
+  /// Identifies the row in a list: by the other user for a direct chat, and otherwise by the chat. Unlike `id`, it is
+  /// unique for the rows of new chats, and stays the same when the server creates such a chat.
+  public let key: Recipient
 
   /// The name of the group or of the other user, or else the ID.
   public let title: String
@@ -8,6 +13,12 @@ public final class Chat: Sendable, Identifiable {
   /// The other members' receipts, and the user's mute, pin, archive flag, tags and draft.
   public let state: ChatState
   public let last: Message?
+
+  /// With the option `pendingInList`, the newest unsent message, which replaces `last` as the preview.
+  public let pending: PendingMessage?
+
+  /// With the option `pendingInList`, whether the chat has a rejected message.
+  public let failed: Bool
 
   /// `Role.none` for a former member.
   public let role: Role
@@ -17,13 +28,15 @@ public final class Chat: Sendable, Identifiable {
   public let readSeq: Int
 
   private let summary: ChatSummary
-  private let priority: (section: Int, time: Int, message: UInt64)
+  private let priority: (section: Int, time: Int, place: Int, message: UInt64)
 
   init(
-    id: String, summary: ChatSummary, state: ChatState, last: Message?, role: Role, unread: Int, readSeq: Int,
-    title: String
+    id: String, key: Recipient, summary: ChatSummary, state: ChatState, last: Message?, role: Role, unread: Int,
+    readSeq: Int,
+    title: String, unsent: [PendingMessage]
   ) {
     self.id = id
+    self.key = key
     self.summary = summary
     self.state = state
     self.last = last
@@ -31,9 +44,13 @@ public final class Chat: Sendable, Identifiable {
     self.unread = unread
     self.readSeq = readSeq
     self.title = title
+    pending = unsent.last { $0.error == nil || $0.createdMs >= last?.tsMs ?? 0 }
+    failed = unsent.contains { $0.error != nil }
     let section = state.pinned ? 2 : 0
     let message = last.flatMap { UInt64($0.messageId) } ?? 0
-    priority = summary.importedMs > 0 ? (section, summary.importedMs, 0) : (section + 1, last?.tsMs ?? 0, message)
+    let time = max(last?.tsMs ?? 0, pending?.createdMs ?? 0)
+    let isImported = summary.importedMs > 0 && pending == nil
+    priority = isImported ? (section, summary.importedMs, 0, 0) : (section + 1, time, pending?.number ?? 0, message)
   }
 
   public var mentions: Int { min(unread, summary.mentions) }
@@ -63,7 +80,7 @@ public final class Chat: Sendable, Identifiable {
   private var hasLeft: Bool { role == .none && !channel }
 
   fileprivate func precedes(_ other: Chat) -> Bool {
-    priority == other.priority ? id < other.id : priority > other.priority
+    priority == other.priority ? (id, peer) < (other.id, other.peer) : priority > other.priority
   }
 }
 

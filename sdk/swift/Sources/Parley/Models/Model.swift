@@ -47,6 +47,9 @@ extension ParleyRequest {
   }
 }
 
+/// Another name for ``Circle``, which is ambiguous in a file that also imports SwiftUI.
+public typealias PresenceCircle = Circle
+
 extension JSONObject: JSONConvertible {
   public init?(jsonValue: JSON) {
     guard case .object(let value) = jsonValue else { return nil }

@@ -22,7 +22,7 @@ public struct Connection: Sendable, Hashable {
 
   public let status: Status
 
-  /// The device has caught up with its inbox.
+  /// The device has caught up with its inbox. After a suspension, it is false until the server has responded.
   public let live: Bool
 
   /// Why the last attempt or session ended.
@@ -48,7 +48,7 @@ public struct PendingMessage: Sendable, Hashable, Identifiable {
   public var id: String { request.clientMsgId }
   public let request: SendRequest
 
-  /// Nil for the first message of a direct chat.
+  /// Nil for the first message of a direct chat, and for a reply to a notification whose chat is not known yet.
   public let chat: String?
 
   /// When the user sent the message, in Unix milliseconds on the server's clock.
@@ -60,6 +60,9 @@ public struct PendingMessage: Sendable, Hashable, Identifiable {
 
   /// Why the message was rejected. It then stays in the outbox until it is cancelled or retried.
   public let error: ParleyError?
+
+  /// Its place in the outbox.
+  let number: Int
 }
 
 public struct PendingFile: Sendable, Hashable {

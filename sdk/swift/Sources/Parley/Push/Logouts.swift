@@ -7,7 +7,8 @@ public enum LogoutResult: Sendable, Comparable {
   case done
   /// The server was unreachable. Call `ParleyClient.finishLogout` later.
   case pending
-  /// The client has no valid token. Call `unregisterForRemoteNotifications` instead.
+  /// Only a valid token could remove the registration, and the client has none. Call
+  /// `unregisterForRemoteNotifications` instead.
   case deletePushToken
 }
 
@@ -22,22 +23,62 @@ final class Logouts {
     self.options = options
   }
 
-  /// Tries each logout once, and returns the worst result. `delete` receives the keys of the finished ones.
+  /// Tries each logout once, and returns the worst result. `save` receives the changed rows, and null for a finished
+  /// one. `current` has the credentials of a live session, whose token also serves the earlier logins of its user.
   @discardableResult
-  func finish(delete: @MainActor (String) async throws -> Void) async rethrows -> LogoutResult {
+  func finish(current: JSONObject = [:], save: @MainActor (String, JSON) async throws -> Void) async rethrows
+    -> LogoutResult
+  {
     var worst = LogoutResult.done
-    for (key, row) in rows {
-      let result = await unregister(JSONObject(jsonValue: row) ?? [:])
+    for (key, value) in rows {
+      let row = JSONObject(jsonValue: value) ?? [:]
+      let result = await unregister(row["user"] == current["user"] ? row.patched(["token": current["token"]]) : row)
       worst = max(worst, result)
-      if result == .pending { continue }
-      rows[key] = nil
-      try await delete(key)
+      guard result != .pending, rows[key] != nil else { continue }
+      let mayBeRegistered = result != .done && (row["secret"] != nil || row["covered"] != true)
+      let next: JSON? = mayBeRegistered ? .object(row.patched(["token": "", "stuck": true])) : nil
+      guard next != value else { continue }
+      rows[key] = next
+      try await save(key, next ?? .null)
     }
     return worst
   }
 
-  /// Opens a short session, because `device.push` needs one.
+  /// Ends the logouts whose result was `deletePushToken`, and returns their keys. Call it after a new registration,
+  /// which has either taken over their push token or has a new one.
+  func dropStuck() -> [String] {
+    let keys = rows.filter { JSONObject(jsonValue: $0.value)?["stuck"] == true }.map { $0.key }
+    for key in keys { rows[key] = nil }
+    return keys
+  }
+
   private func unregister(_ row: JSONObject) async -> LogoutResult {
+    let result = await removeBySecret(row)
+    guard result == .pending else {
+      return result == .done && row["covered"] == true ? .done : await removeByToken(row)
+    }
+    // The app's own transport may reach a server that plain HTTP does not, for example with a private CA.
+    guard options.hasCustomTransport else { return .pending }
+    return await removeByToken(row) == .done ? .done : .pending
+  }
+
+  /// Returns nil if there is no secret, or if the server cannot use it.
+  private func removeBySecret(_ row: JSONObject) async -> LogoutResult? {
+    guard row["secret"] != nil, let url = try? ServerAddress(row.get("url", or: "")).resolve("v1/push.remove") else {
+      return nil
+    }
+    var body = JSONObject()
+    for key in ["tenant", "user", "device", "secret"] { body[key] = row[key] }
+    guard let (status, frame) = try? await HTTPCall.post(body, to: url, timeout: Double(timeoutMs) / 1000) else {
+      return .pending
+    }
+    if status == 200, frame.type == "done" { return .done }  // a captive portal sends this status too
+    return frame.type == "error" && ([400, 401, 404].contains(status) || frame["name"] == "unsupported")
+      ? nil : .pending
+  }
+
+  /// Opens a short session, because `device.push` needs one.
+  private func removeByToken(_ row: JSONObject) async -> LogoutResult {
     let last = HelloRequest(json: row)
     guard !last.token.isEmpty, let url = URL(string: row.get("url", or: "")) else { return .deletePushToken }
     let attempt = max(options.clock.wallMs, last.attempt + 1)

@@ -1,6 +1,5 @@
 import Foundation
 
-private let timeout: TimeInterval = 10
 private let fetchMax = 20
 
 /// What a notification is about.
@@ -14,6 +13,7 @@ public struct PushContent: Sendable {
 
 /// Acts on push notifications from the app or from an extension. It uses neither a session nor the client's storage.
 public struct ParleyBackground: Sendable {
+  package var wallMs: @Sendable () -> Int = { Int(Date().timeIntervalSince1970 * 1000) }
   private let spool: Spool
   private let token: TokenProvider
 
@@ -26,13 +26,30 @@ public struct ParleyBackground: Sendable {
   /// Loads what a notification is about. Returns nil if it names no chat.
   public func fetch(_ payload: PushPayload) async throws -> PushContent? {
     try await use { api in
-      guard let chat = try await api.find(payload) else { return nil }
+      let trusted = payload.chat.map { PushPayload(["chat_id": $0]) } ?? payload
+      guard let chat = try await api.find(trusted) else { return nil }
       let page = try await api.request(HistoryRequest(chat: chat.chat, limit: fetchMax, messagesOnly: true))
-      let unread = page.messages.filter {
-        $0.kind == .text && !$0.deleted && $0.seq > chat.readSeq && $0.sender != api.account.user
+      return unread(in: page, of: chat, me: api.account.user)
+    }
+  }
+
+  /// Stores a reply to a notification, and tries to send it. Returns nil if it is left for the client to send.
+  ///
+  /// A rejected reply throws, and also appears in the client's `pending` with its error, so that its text is not lost.
+  /// Calls with the same `clientMsgId` are one message.
+  @discardableResult
+  public func reply(to payload: PushPayload, _ body: String, clientMsgId: String? = nil) async throws -> Sent? {
+    let id = clientMsgId.flatMap { $0.isEmpty ? nil : $0 } ?? newId()
+    let action = try action(on: payload, SendRequest(clientMsgId: id, body: body), atMs: nil)
+    return try await use { api in
+      try await deliver(action.json, keepsRejected: true) { file in
+        let account = api.account
+        if account.encrypted.contains(where: { payload.names($0, on: account.device) }) {
+          throw ParleyError.cannotEncrypt
+        }
+        guard let chat = try await api.find(payload) else { throw ParleyError.noChat }
+        return try await send(action.message(in: chat.chat), to: chat, spooledAs: file, api)
       }
-      let messages = unread.map { $0.withoutCiphertext(isChatEncrypted: chat.encrypted) }
-      return PushContent(chat: chat.patched(["last": nil]), messages: messages)
     }
   }
 
@@ -45,12 +62,28 @@ public struct ParleyBackground: Sendable {
     try await use { api in
       if api.account.encrypted.contains(chat) { throw ParleyError.cannotEncrypt }
       let message = SendRequest(chat: chat, clientMsgId: newId(), body: body, replyTo: replyTo, replyToId: replyToId)
-      return try await deliver(message, api) { file in
-        let summary = try await api.request(ChatGetRequest(chat: chat))
-        if summary.encrypted { throw ParleyError.cannotEncrypt }
-        if summary.unavailable { throw ParleyError(.offline, "the chat is unavailable") }
-        try await sendRequests(before: file, in: chat, api)
+      return try await deliver(message.frame) { file in
+        try await send(message, to: api.request(ChatGetRequest(chat: chat)), spooledAs: file, api)
       }
+    }
+  }
+
+  /// Marks a notification's chat as read. Returns false if the request is left for the client to send.
+  ///
+  /// If the payload has no `seq`, the messages after `receivedMs` stay unread. That is the Unix time in milliseconds at
+  /// which the notification arrived, by default the time of this call.
+  @discardableResult
+  public func markRead(_ payload: PushPayload, receivedMs: Int? = nil) async throws -> Bool {
+    let action = try action(on: payload, ReadRequest(), atMs: receivedMs)
+    return try await use { api in
+      try await deliver(action.json) { _ -> Done in
+        guard let chat = try await api.find(payload)?.chat else { throw ParleyError.noChat }
+        if let seq = payload.seq { return try await api.request(ReadRequest(chat: chat, seq: seq)) }
+        var search = ReadSearch(chat, untilMs: receivedMs.map { $0 + api.account.skewMs } ?? .max)
+        while let request = search.next { search.add(try await api.request(request)) }
+        guard let read = search.found else { return Done() }
+        return try await api.request(read)
+      } != nil
     }
   }
 
@@ -58,99 +91,71 @@ public struct ParleyBackground: Sendable {
   /// `messageId` is the ID of the message `seq`, whose seq a restore from backup may reuse.
   @discardableResult
   public func markRead(_ chat: String, upTo seq: Int, messageId: String? = nil) async throws -> Bool {
-    try await use { try await deliver(ReadRequest(chat: chat, seq: seq, messageId: messageId), $0) != nil }
+    let read = ReadRequest(chat: chat, seq: seq, messageId: messageId)
+    return try await use { api in try await deliver(read.frame) { _ in try await api.request(read) } != nil }
   }
 
-  private func use<Value>(_ work: (API) async throws -> Value) async throws -> Value {
+  private func action(on payload: PushPayload, _ request: some ParleyRequest, atMs: Int?) throws -> PushAction {
+    if payload.hash.isEmpty, payload.chat == nil { throw ParleyError(.invalid, "the payload names no chat") }
+    return PushAction(json: request.frame.patched(["push": payload.json, "at_ms": atMs ?? wallMs()]))
+  }
+
+  private func use<Value>(_ work: (HandlerAPI) async throws -> Value) async throws -> Value {
     do {
       guard let account = try spool.readAccount() else { throw ParleyError(.closed, "no user is logged in") }
-      return try await work(API(account, token))
+      return try await work(HandlerAPI(account, token))
     } catch  where !(error is CancellationError) {
       throw ParleyError.storage(error)
     }
   }
 
-  /// A running client may send the spooled request too. The server deduplicates it.
-  private func deliver<Request: ParleyRequest>(
-    _ request: Request, _ api: API, prepare: (URL) async throws -> Void = { _ in }
-  ) async throws -> Request.Response? {
-    let file = try spool.add(request.frame)
+  /// Spools a request before `attempt` sends it. A running client may send it too, and the server deduplicates it.
+  private func deliver<Response>(
+    _ frame: JSONObject, keepsRejected: Bool = false, attempt: (URL) async throws -> Response
+  ) async throws -> Response? {
+    let file = try spool.add(frame)
     do {
-      try await prepare(file)
-      let response = try await api.request(request)
+      let response = try await attempt(file)
       try file.remove()
       return response
     } catch let error as ParleyError {
+      if error.isTemporary || keepsRejected { await SpoolKeeper.signal(spool) } else { try file.remove() }
       if error.isTemporary { return nil }
-      try file.remove()
       throw error
     }
   }
 
-  private func sendRequests(before own: URL, in chat: String, _ api: API) async throws {
-    for (file, frame) in try spool.list() where frame.chat == chat && file.lastPathComponent < own.lastPathComponent {
+  /// Sends a message after the chat's earlier requests in the spool.
+  private func send(_ message: SendRequest, to chat: ChatSummary, spooledAs own: URL, _ api: HandlerAPI) async throws
+    -> Sent
+  {
+    if chat.encrypted { throw ParleyError.cannotEncrypt }
+    if chat.unavailable { throw ParleyError(.offline, "the chat is unavailable") }
+    for (file, spooled) in try spool.list() where file.lastPathComponent < own.lastPathComponent {
+      let action = PushAction(json: spooled)
+      let isReply = action.isReply && action.payload.names(chat.chat, on: api.account.device)
+      guard isReply || spooled.chat == chat.chat else { continue }
       do {
-        _ = try await api.post(frame)
+        _ = try await api.post(isReply ? action.message(in: chat.chat).frame : spooled)
         try file.remove()
       } catch let error as ParleyError where !error.isTemporary {
         continue  // a rejected message stays, so that the client shows it in `pending`
       }
     }
+    return try await api.request(message)
   }
 }
 
-/// The HTTP API, for one operation.
-private final class API {
-  let account: Spool.Account
-  private let provider: TokenProvider
-  private var token: String?
-
-  init(_ account: Spool.Account, _ provider: @escaping TokenProvider) {
-    self.account = account
-    self.provider = provider
+/// Applies the unread rule of docs/reference/derived-state.md to a chat's newest messages.
+private func unread(in page: MessagePage, of chat: ChatSummary, me: String) -> PushContent {
+  let own = page.messages.last { ($0.kind == .text && $0.sender == me) || $0.adds(me) }
+  let position = chat.role == .none ? Int.max : max(chat.readSeq, own?.seq ?? 0)
+  // An imported message has no `count`.
+  let unread = page.messages.filter {
+    $0.kind == .text && $0.seq > position && !$0.deleted && !$0.silent && $0.count > 0
   }
-
-  func find(_ payload: PushPayload) async throws -> ChatSummary? {
-    if let chat = payload.chat { return try await request(ChatGetRequest(chat: chat)) }
-    var next = payload.hash.isEmpty ? nil : ChatsRequest(limit: fetchMax)
-    while let query = next {
-      let page = try await request(query)
-      if let chat = page.chats.first(where: { payload.names($0.chat, on: account.device) }) { return chat }
-      next = page.nextRequest
-    }
-    return nil
-  }
-
-  func request<Request: ParleyRequest>(_ request: Request) async throws -> Request.Response {
-    Request.Response(json: try await post(request.frame))
-  }
-
-  func post(_ frame: JSONObject) async throws -> JSONObject {
-    // With `as`, the server rejects the token of another user.
-    let body = Data(frame.patched(["type": nil, "as": account.user]).description.utf8)
-    let headers = ["Authorization": "Bearer \(try await bearer())", "Content-Type": "application/json"]
-    let url = try account.address.resolve("v1/\(frame.type)")
-    let call = HTTPCall(method: "POST", url: url, headers: headers, body: .data(body))
-    guard let response = try await withTimeout(timeout, { try await call.perform(failingWith: .offline) }) else {
-      throw ParleyError(.offline, "the server did not respond in time")
-    }
-    let result = JSONObject(parsing: String(decoding: response.body, as: UTF8.self)) ?? [:]
-    if result.type == "error" { throw ParleyError(ErrorFrame(json: result)) }
-    // A proxy's error can be JSON too, and must not count as a success.
-    guard response.status == 200, !result.type.isEmpty else {
-      throw ParleyError(.offline, "the response with status \(response.status) is not a frame")
-    }
-    return result
-  }
-
-  private func bearer() async throws -> String {
-    do {
-      if token == nil { token = try await withTimeout(timeout) { [provider] in try await provider() } }
-    } catch {
-      try Task.checkCancellation()
-      throw ParleyError(.noToken, "\(error)")
-    }
-    guard let token else { throw ParleyError(.noToken, "the token callback timed out") }
-    return token
-  }
+  let isComplete = !page.hasMore || page.messages.contains { $0.seq <= position }
+  return PushContent(
+    chat: chat.patched(["last": nil, "unread": isComplete ? unread.count : chat.unread]),
+    messages: unread.map { $0.withoutCiphertext(isChatEncrypted: chat.encrypted) })
 }

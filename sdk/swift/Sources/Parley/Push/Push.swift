@@ -2,17 +2,26 @@ import Foundation
 
 /// The fields of a notification that identify its chat. Unlike `userInfo`, it can be passed between tasks.
 public struct PushPayload: Sendable {
-  let chat: String?
-  let hash: String
-  let seq: Int?
+  let json: JSONObject
 
   public init(_ userInfo: [AnyHashable: Any]) {
-    chat = (userInfo["chat_id"] as? String).flatMap { $0.isEmpty ? nil : $0 }
-    hash = userInfo["chat"] as? String ?? ""
-    seq = userInfo["seq"].flatMap { Int("\($0)") }
+    func text(_ key: String) -> String? { (userInfo[key] as? String).flatMap { $0.isEmpty ? nil : $0 } }
+    let seq = userInfo["seq"].flatMap { Int("\($0)") }
+    json = JSONObject(fields: ["chat": text("chat"), "chat_id": text("chat_id"), "seq": seq])
   }
 
-  func names(_ chat: String, on device: String) -> Bool { sha256Hex("\(device)\0\(chat)").prefix(32) == hash }
+  init(json: JSONObject) { self.json = json }
+
+  var chat: String? { json.get("chat_id") }
+  var hash: String { json.get("chat", or: "") }
+  var seq: Int? { json.get("seq") }
+
+  static func hash(of chat: String, on device: String) -> String { String(sha256Hex("\(device)\0\(chat)").prefix(32)) }
+
+  /// The hash takes precedence over the chat ID, because it also shows that the notification is for this login.
+  func names(_ id: String, on device: String) -> Bool {
+    hash.isEmpty ? chat == id : Self.hash(of: id, on: device) == hash
+  }
 }
 
 /// The chat of a notification.
@@ -37,20 +46,29 @@ extension ParleyClient {
   ///
   /// A hashed chat ID that is not in the cache belongs to a new chat. This waits up to `timeout` for it to arrive.
   public func resolvePush(_ payload: PushPayload, timeout: TimeInterval = 10) async -> PushTarget? {
-    if connection.value.status == .offline { connect() }  // a push shows that the network is back
+    shell.run { $0.session.wake() }  // a push shows that the network is back
+    shell.keeper?.importRequests()
     if let chat = payload.chat { return PushTarget(chat: chat, seq: payload.seq) }
     guard !payload.hash.isEmpty else { return nil }
-    let cached = chats.value.map(\.id)
-    if let chat = cached.first(where: { payload.names($0, on: device) }) {
-      return PushTarget(chat: chat, seq: payload.seq)
+    var checked: Set<String> = []
+    func find(in list: Chats) -> PushTarget? {
+      let found = list.first { checked.insert($0.id).inserted && payload.names($0.id, on: device) }
+      return found.map { PushTarget(chat: $0.id, seq: payload.seq) }
     }
-    return try? await withTimeout(timeout) { [chats, device] in
-      var checked = Set(cached)
+    if let target = find(in: chats.value) { return target }
+    guard timeout > 0 else { return nil }
+    let search = Task { () -> PushTarget? in
       for await list in chats {
-        let found = list.first { checked.insert($0.id).inserted && payload.names($0.id, on: device) }
-        if let found { return PushTarget(chat: found.id, seq: payload.seq) }
+        if let target = find(in: list) { return target }
       }
       return nil
+    }
+    let cancelTimer = shell.options.clock.schedule(afterMs: milliseconds(timeout)) { search.cancel() }
+    defer { cancelTimer() }
+    return await withTaskCancellationHandler {
+      await search.value
+    } onCancel: {
+      search.cancel()
     }
   }
 }

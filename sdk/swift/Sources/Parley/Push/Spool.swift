@@ -10,6 +10,9 @@ struct Spool: Sendable {
     let user: String
     let device: String
     var encrypted: Set<String>
+
+    /// The server's time minus that of the device.
+    var skewMs: Int
   }
 
   let folder: URL
@@ -23,13 +26,14 @@ struct Spool: Sendable {
       let user: String = json.get("user"), let device: String = json.get("device"),
       let encrypted: [String] = json.get("encrypted")
     else { return nil }
-    return Account(address: address, user: user, device: device, encrypted: Set(encrypted))
+    return Account(
+      address: address, user: user, device: device, encrypted: Set(encrypted), skewMs: json.get("skew_ms", or: 0))
   }
 
   func write(_ account: Account) throws {
     let json = JSONObject(fields: [
       "url": account.address.base.absoluteString, "user": account.user, "device": account.device,
-      "encrypted": Array(account.encrypted),
+      "encrypted": Array(account.encrypted), "skew_ms": account.skewMs,
     ])
     try folder.createFolder()
     try accountFile.store(object: json)
@@ -39,7 +43,9 @@ struct Spool: Sendable {
     let files = try files()
     guard files.count < spoolMax else { throw ParleyError(.outboxFull, "the spool already has \(spoolMax) requests") }
     let last = files.last.flatMap { Int($0.lastPathComponent.prefix(12)) } ?? 0
-    let file = folder.appendingPathComponent("\(String(format: "%012ld", last + 1)).\(newId()).request")
+    // Release 1.1.0 would send a ``PushAction`` without its chat, but it ignores this suffix.
+    let suffix = frame["push"] == nil ? "request" : "action"
+    let file = folder.appendingPathComponent("\(String(format: "%012ld", last + 1)).\(newId()).\(suffix)")
     try file.store(object: frame)
     return file
   }
@@ -52,5 +58,7 @@ struct Spool: Sendable {
     }
   }
 
-  private func files() throws -> [URL] { try folder.children().filter { $0.pathExtension == "request" } }
+  private func files() throws -> [URL] {
+    try folder.children().filter { $0.pathExtension == "request" || $0.pathExtension == "action" }
+  }
 }

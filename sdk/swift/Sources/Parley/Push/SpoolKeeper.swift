@@ -1,14 +1,24 @@
 import Foundation
 
 private let pollMs = 1000
+private let skewToleranceMs = 500  // each login measures a slightly different value
 
-/// The client's side of the spool: maintains the account, and moves requests into the outbox.
+/// The client's side of the spool: maintains the account, and moves requests into the engine.
+///
+/// It polls only in the foreground. In the background, the shell calls `importRequests` whenever it is awake anyway.
 @MainActor
 final class SpoolKeeper {
+  private static var running: [String: SpoolKeeper] = [:]  // by folder
+
   let spool: Spool
   private unowned let shell: Shell
   private var account: Spool.Account
   private var cancelPoll: (@MainActor () -> Void)?
+  private var importing: Task<Void, Never>?
+  private var mustRepeat = false
+
+  /// Lets the client import at once what a handler in the same process has left in the spool.
+  static func signal(_ spool: Spool) { running[spool.folder.path]?.importRequests() }
 
   init(_ spool: Spool, _ shell: Shell) throws {
     let (engine, old) = (shell.engine, try spool.readAccount())
@@ -19,48 +29,69 @@ final class SpoolKeeper {
     self.shell = shell
     let encrypted = Set(engine.cache.all.filter { $0.summary.encrypted }.map { $0.id }).union(old?.encrypted ?? [])
     account = Spool.Account(
-      address: shell.address, user: engine.context.user, device: engine.session.device, encrypted: encrypted)
+      address: shell.address, user: engine.context.user, device: engine.session.device, encrypted: encrypted,
+      skewMs: engine.context.skewMs)
     try spool.write(account)
+    Self.running[spool.folder.path] = self
   }
 
-  /// Records which of the changed chats have become encrypted. After a failure, the chat's next change retries.
+  /// Records the clock's offset, and which of the changed chats have become encrypted. After a failure, the chat's next
+  /// change retries.
   func update(_ changed: Set<String>) {
     var next = account
     next.encrypted.formUnion(changed.filter { shell.engine.cache[$0]?.summary.encrypted == true })
-    guard next.encrypted.count > account.encrypted.count else { return }
+    next.skewMs = shell.engine.context.skewMs
+    guard next.encrypted.count > account.encrypted.count || abs(next.skewMs - account.skewMs) > skewToleranceMs else {
+      return
+    }
     do {
       try spool.write(next)
       account = next
     } catch {
+      account.skewMs = next.skewMs
       report(error)
     }
   }
 
-  /// Imports the requests, now and then periodically. A file is deleted only after the outbox has stored its request.
-  func poll() {
+  /// A file is deleted only after the engine has stored its request.
+  func importRequests() {
+    guard shell.stopReason == nil else { return }
+    mustRepeat = importing != nil
+    guard importing == nil else { return }
+    cancelPoll?()
     let imports = Result { try spool.list().map { ($0.file, add($0.frame)) } }
-    Task { [shell] in
+    importing = Task { [shell] in
       do {
         for (file, stored) in try imports.get() {
           try await stored.value()
           try file.remove()
-          shell.run { $0.session.shortenBackoff() }  // only now, because a failed import repeats with each poll
+          shell.run { $0.session.skipBackoff() }  // only now, because a failed import is repeated
         }
       } catch {
         report(error)
       }
-      if shell.stopReason == nil {
-        cancelPoll = shell.options.clock.schedule(afterMs: pollMs) { [weak self] in self?.poll() }
-      }
+      importing = nil
+      if mustRepeat { return importRequests() }
+      guard shell.stopReason == nil, shell.engine.context.isActive else { return }
+      cancelPoll = shell.options.clock.schedule(afterMs: pollMs) { [weak self] in self?.importRequests() }
     }
   }
 
-  func stop() { cancelPoll?() }
+  func importAll() async {
+    importRequests()
+    while let importing { await importing.value }
+  }
+
+  func stop() {
+    cancelPoll?()
+    if Self.running[spool.folder.path] === self { Self.running[spool.folder.path] = nil }
+  }
 
   private func add(_ frame: JSONObject) -> Promise<Void> {
     shell.call(hurries: false) { engine, reply in
-      engine.outbox.add(frame, shared: frame.type == "send") { reply($0.map { _ in }) }
-      reply(.success(()))  // has no effect if a full outbox has failed the call
+      let result = engine.add(spooled: frame)
+      if case .success = result, engine.session.online { engine.session.wake() }
+      reply(result)
     }
   }
 

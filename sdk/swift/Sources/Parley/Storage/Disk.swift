@@ -19,13 +19,10 @@ extension URL {
   }
 
   /// Stores the file so that it appears whole or not at all, even after a power failure.
-  func store(_ content: FileContent) throws {
+  func store(_ write: (URL) throws -> Void) throws {
     let partial = appendingPathExtension("partial")
     defer { try? partial.remove() }
-    switch content {
-    case .data(let data): try data.write(to: partial)
-    case .file(let source): try Data(contentsOf: source, options: .mappedIfSafe).write(to: partial)
-    }
+    try write(partial)
     try FileHandle(forWritingTo: partial).synchronize()
     try partial.move(to: self)
   }
@@ -35,7 +32,7 @@ extension URL {
     try unlessGone { try Data(contentsOf: self) }.flatMap { JSONObject(parsing: String(decoding: $0, as: UTF8.self)) }
   }
 
-  func store(object: JSONObject) throws { try store(.data(Data(object.description.utf8))) }
+  func store(object: JSONObject) throws { try store { try Data(object.description.utf8).write(to: $0) } }
 
   private func unlessGone<Value>(_ work: () throws -> Value) throws -> Value? {
     do {

@@ -4,7 +4,7 @@ import Foundation
 let formatVersion = 1
 
 /// The rows that the server cannot restore.
-private let irreplaceable: Set = ["format", "user", "device", "attempt", "outbox", "logout"]
+private let irreplaceable: Set = ["format", "user", "device", "attempt", "outbox", "action", "push", "logout"]
 
 /// The contents of a storage at the start.
 struct Stored: Sendable {
@@ -13,6 +13,9 @@ struct Stored: Sendable {
   /// By chat and seq. They remain text until their timeline is first used.
   var messages: [String: [Int: String]] = [:]
   var wasRebuilt = false
+
+  /// The sizes of the files in the cache's folder, by ID.
+  var cachedFiles: [String: Int] = [:]
 
   subscript<Value: JSONConvertible>(key: String) -> Value? { rows[key].flatMap(Value.init(jsonValue:)) }
 
@@ -93,7 +96,7 @@ private func hasShape(_ row: JSON, for path: [String]) -> Bool {
   return switch path[0] {
   case "user", "device": String(jsonValue: row) != nil
   case "attempt", "skew": Int(jsonValue: row) != nil
-  case "cursor", "contacts", "listing", "settings", "status", "logout", "range": object != nil
+  case "cursor", "contacts", "listing", "settings", "status", "action", "push", "logout", "range": object != nil
   case "chat": object?.get("summary") as JSONObject? != nil
   case "outbox": path.last.flatMap { Int($0) } != nil && object?.get("frame", or: JSONObject()).type.isEmpty == false
   default: row != .null

@@ -13,7 +13,7 @@ private let setup = [
   "CREATE TABLE IF NOT EXISTS parley (key TEXT PRIMARY KEY, value TEXT NOT NULL)",
   "COMMIT",
 ]
-private let salvaged = ["format", "user", "device", "attempt", "outbox/*", "logout/*", "chat/*"]
+private let salvaged = ["format", "user", "device", "attempt", "outbox/*", "action/*", "push", "logout/*", "chat/*"]
 
 /// Stores the rows in an SQLite file, on a queue of its own. `load` replaces a damaged file.
 ///
