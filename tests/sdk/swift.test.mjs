@@ -1,10 +1,18 @@
 // The Swift package against a real server: its own checks, the README, the guide and the terminal chat.
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { test } from 'node:test';
+import { tempDir } from '../lib/cluster.mjs';
+import { compileForIos, librarySymbols, sdkFiles } from './lib/apple.mjs';
 import { setUp } from './lib/sandbox.mjs';
 import { driver, program, REPOSITORY } from './lib/swift.mjs';
+
+// The types of SwiftUI whose names a message of the protocol could have. UIKit's names have a prefix.
+const SWIFTUI_TYPES = `Alert Alignment Anchor Angle Animation App Axis Binding Button Canvas Capsule Circle Color
+  Commands Divider Edge Ellipse Environment Font Form Gauge Gesture Gradient Grid Group Image Label Layout Link List
+  Material Menu Namespace Path Picker Prominence Rectangle Scene Section Settings Shape Slider Spacer Spring State
+  Stepper Subview Tab Table Text Toggle Transaction Transition View Visibility Widget Window`.split(/\s+/);
 
 /** @param {string} page */
 const examplesOf = (page) =>
@@ -18,26 +26,52 @@ test('the Swift SDK passes its own checks', async (t) => {
     await t.test(name, () => assert.ifError(error));
 });
 
-test('the Swift package, installed from a folder, runs its README and compiles its guide', async (t) => {
+test('the Swift package, installed from a folder, runs its README', async (t) => {
   const { server, folder, run } = await setUp(t);
   const [clone, app] = [join(folder, 'parley-1.1'), join(folder, 'app')];
   for (const path of ['Package.swift', 'sdk/swift'])
     cpSync(join(REPOSITORY, path), join(clone, path), { recursive: true });
 
-  const [manifest, main, more] = examplesOf('sdk/swift/README.md');
-  // The compiler checks the syntax of an inactive block.
-  const guide = examplesOf('docs/clients/ios.md').map((code) =>
-    /^import (SwiftUI|UserNotifications)$/m.test(code) ? `#if os(iOS)\n${code}#endif\n` : code,
-  );
+  const [manifest, main, ...more] = examplesOf('sdk/swift/README.md');
   mkdirSync(join(app, 'Sources/hello'), { recursive: true });
   writeFileSync(join(app, 'Package.swift'), manifest.replace('/path/to/parley', clone));
   writeFileSync(
     join(app, 'Sources/hello/main.swift'),
-    main.replace('await client.close', (close) => more + close),
+    main.replace('await client.close', (close) => more.join('') + close),
   );
-  writeFileSync(join(app, 'Sources/hello/Guide.swift'), guide.join(''));
   const { stdout } = await run([...program('hello', app), server.url, server.token('ann')]);
-  assert.equal(stdout, 'ann: Hello from Swift\n["ann", "bob", "cat"]\n');
+  assert.equal(stdout, 'ann: Hello from Swift\n["ann", "bob", "cat"]\ncat.gif 6\n');
+});
+
+test("the SDK and the iOS guide compile against stubs of Apple's frameworks", async (t) => {
+  const folder = tempDir('ios');
+  const control = 'import Parley\nimport SwiftUI\nlet circle: PresenceCircle = .known\nlet clock = ContinuousClock()\n';
+  const files = [control, ...examplesOf('docs/clients/ios.md')].map((code, i) => {
+    writeFileSync(join(folder, `Example${i}.swift`), code);
+    return join(folder, `Example${i}.swift`);
+  });
+  const [used, symbols] = await Promise.all([compileForIos(files, folder), librarySymbols(folder)]);
+
+  await t.test('they use no API that is newer than iOS 15', () => {
+    // Each conformance to AsyncIteratorProtocol refers to this requirement, without needing it.
+    const implicit = 'AsyncIteratorProtocol.next(isolation:)';
+    const newer = symbols.filter(({ name, needsNewerIos }) => needsNewerIos && name !== implicit);
+    const found = [...files, ...sdkFiles()]
+      .map((file) => basename(file))
+      .flatMap((file) => newer.filter(({ id }) => used.get(file)?.includes(id)).map(({ name }) => `${file}: ${name}`));
+    assert.ok(used.has('Shell.swift'));
+    assert.deepEqual(found.sort(), ['Example0.swift: ContinuousClock', 'Example0.swift: ContinuousClock.init()']);
+  });
+
+  await t.test("no public type but Circle has the name of one of Apple's", () => {
+    const taken = new Set([...SWIFTUI_TYPES, ...symbols.map(({ name }) => name)]);
+    const source = sdkFiles().map((file) => readFileSync(file, 'utf8'));
+    const types = source.join('').matchAll(/^public (?:final )?(?:actor|class|enum|protocol|struct|typealias) (\w+)/gm);
+    assert.deepEqual(
+      [...types].map((match) => match[1]).filter((name) => taken.has(name)),
+      ['Circle'],
+    );
+  });
 });
 
 test('two users talk in the Swift terminal chat', async (t) => {

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 export const REPOSITORY = resolve(fileURLToPath(new URL('../../..', import.meta.url)));
 // The sandbox changes HOME, under which scripts/deps.sh installs Swift.
 const CACHE = process.env.XDG_CACHE_HOME || join(homedir(), '.cache');
-const SWIFT = ['env', `XDG_CACHE_HOME=${CACHE}`, join(REPOSITORY, 'scripts/swift.sh')];
+export const SWIFT = ['env', `XDG_CACHE_HOME=${CACHE}`, join(REPOSITORY, 'scripts/swift.sh')];
 const OPTIONS = ['--disable-index-store', '--disable-dependency-cache', '-debug-info-format', 'none'];
 const built = new Set();
 
