@@ -4,6 +4,7 @@ import { Incoming } from './incoming.js';
 import { Keyring } from './keyring.js';
 import { Outgoing } from './outgoing.js';
 import { recoveryKeyOf } from './random.js';
+import { Sealer } from './sealer.js';
 import { deleteStores } from './stores.js';
 
 /** @typedef {import('./internal.js').Cipher} Interface */
@@ -13,12 +14,12 @@ const PREPARE_MS = 5000; // while the user types, the chat's session is checked 
 /** @implements {Interface} */
 export class Cipher {
   #context;
+  /** @type {Keyring} */
   #keyring;
   #incoming;
+  #sealer;
   #outgoing;
   #cleaner;
-  /** @type {Set<string | undefined>} The chats whose last ciphertext was rejected as `invalid`, and is being retried. */
-  #doubted = new Set();
   #prepared = { chat: '', atMs: 0 };
 
   /** @param {import('./internal.js').CipherContext} context */
@@ -34,9 +35,9 @@ export class Cipher {
       },
     });
     this.#incoming = new Incoming(context, this.#keyring);
-    this.#outgoing = new Outgoing(context, this.#keyring);
+    this.#sealer = new Sealer(context, this.#keyring);
+    this.#outgoing = new Outgoing(context, this.#sealer);
     this.#cleaner = new BackupCleaner(context, this.#keyring);
-    context.cache.onUnencrypted = (chat) => this.#convertAgain(chat);
     context.cache.onEncrypted = () => this.#keyring.start();
     if (!context.options.lazy || context.cache.hasEncrypted) this.#keyring.start();
   }
@@ -46,28 +47,14 @@ export class Cipher {
   }
 
   /** @param {import('../internal.js').Frame} frame */
-  received({ type, chat, kind, keys, chatEncrypted }) {
+  received(frame) {
+    const { type, chat, kind, keys } = frame;
+    this.#outgoing.received(frame);
     if (type === 'welcome' || type === 'resync') this.#keyring.check();
-    if (type === 'welcome') this.#outgoing.reconnected();
     if (type === 'welcome' && this.status.state === 'ready') this.#incoming.retry();
-    if (type === 'resync') this.#refresh(); // it may have skipped changes of membership
+    if (type === 'resync') this.#sealer.refresh(); // it may have skipped changes of membership
     if (type === 'state' && keys) this.#keyring.update();
-    if (chatEncrypted) this.#context.cache.markEncrypted(chat);
-    else if (/^(created|added)$/.test(kind) && this.#context.cache.isEncrypted({ chat })) this.#convertAgain(chat);
-    if (/^(added|removed|left)$/.test(kind) && this.#context.cache.isEncrypted({ chat })) this.#refresh(chat);
-  }
-
-  /**
-   * Does not wait for the user's next message, because a new device would send plaintext meanwhile.
-   * @param {string} chat
-   */
-  #convertAgain(chat) {
-    this.#outgoing.convertAgain(chat).catch(() => {}); // the next send tries again, and reports the error
-  }
-
-  /** @param {string} [chat] */
-  #refresh(chat) {
-    if (this.status.state === 'ready') this.#keyring.use((device) => device.refresh(chat)).catch(() => {});
+    if (/^(added|removed|left)$/.test(kind) && this.#context.cache.isEncrypted({ chat })) this.#sealer.refresh(chat);
   }
 
   /** @param {string} chat */
@@ -94,16 +81,8 @@ export class Cipher {
   }
 
   /** @param {Record<string, any>} fields @param {string} error */
-  recover({ chat, to, epoch }, error) {
-    const { cache } = this.#context;
-    const id = chat ?? cache.directWith(to);
-    // `invalid` may mean that a restore has undone the chat's conversion. One retry finds that out, and repairs it.
-    const isDoubted = !this.#doubted.delete(id) && epoch && error === 'invalid';
-    if (isDoubted) this.#doubted.add(id);
-    if (isDoubted || error === 'stale_keys') this.#refresh(id);
-    else if (error === 'encryption_required' && !epoch) cache.markEncrypted(id, to);
-    else return false;
-    return true;
+  recover(fields, error) {
+    return this.#outgoing.recover(fields, error);
   }
 
   /** @type {Interface['call']} */
@@ -126,23 +105,13 @@ export class Cipher {
         return key;
       }
       case 'identity':
-        return keyring.use((device) => device.identity(first, second ? [second] : this.#chatsWith(first)));
+        return keyring.use((device) => device.identity(first, second ? [second] : this.#outgoing.chatsWith(first)));
       case 'verify':
-        await keyring.use((device) => device.verify(first, this.#chatsWith(first), second));
+        await keyring.use((device) => device.verify(first, this.#outgoing.chatsWith(first), second));
         return this.#context.resume();
       default:
         return keyring.use((device) => /** @type {any} */ (device)[method](first, second));
     }
-  }
-
-  /**
-   * Returns the encrypted chats that a user may be in.
-   * @param {string} user
-   */
-  #chatsWith(user) {
-    const { cache } = this.#context;
-    const groups = cache.ids.filter((id) => cache.get(id)?.kind === 'group');
-    return [cache.directWith(user) ?? '', ...groups].filter((chat) => cache.isEncrypted({ chat }));
   }
 
   /** @param {import('../index.js').ErrorData} error */

@@ -1,13 +1,10 @@
 // Encrypts and decrypts files in the tab that transfers them. WebAssembly never releases memory, so files have their own
 // worker, which stops when it is idle.
 import { invalid } from '../arguments.js';
-import { ParleyError } from '../errors.js';
+import { checkFileSize, safeTypeOf } from './file_rules.js';
 import { startThread } from './thread.js';
 
-const FILE_BYTES = 25 * 1024 * 1024;
 const IDLE_MS = 5000;
-// A blob URL has the page's origin, so a type that can run scripts, such as SVG or HTML, must not reach a Blob.
-const SAFE_TYPE = /^(image\/(png|jpeg|gif|webp|avif|bmp)|(audio|video)\/[a-z0-9.-]+)(?=;|$)/i;
 
 /** @type {import('./internal.js').Thread | undefined} */
 let thread;
@@ -35,10 +32,8 @@ async function run(job) {
 
 /** @param {Blob | Uint8Array} file */
 async function bytesOf(file) {
-  const size = file instanceof Uint8Array ? file.byteLength : file.size;
-  if (size <= FILE_BYTES) return file instanceof Uint8Array ? file : new Uint8Array(await file.arrayBuffer());
-  const message = `the file has ${size} bytes; the limit in an encrypted chat is ${FILE_BYTES}`;
-  throw new ParleyError({ name: 'too_big', message, code: 102 });
+  checkFileSize(file);
+  return file instanceof Uint8Array ? file : new Uint8Array(await file.arrayBuffer());
 }
 
 /** @param {Blob | Uint8Array} file */
@@ -48,10 +43,10 @@ export async function encryptFile(file) {
 }
 
 /** @param {Blob} file @param {import('../protocol.js').Attachment} attachment */
-export async function decryptFile(file, { key = '', contentType = '' }) {
+export async function decryptFile(file, { key = '', contentType }) {
   const bytes = await bytesOf(file);
   const plain = await run((attachments) => attachments.decrypt(bytes, key)).catch(({ message }) => {
     throw invalid(`cannot decrypt the file: ${message}`);
   });
-  return new Blob([plain], { type: SAFE_TYPE.exec(contentType)?.[0] ?? 'application/octet-stream' });
+  return new Blob([plain], { type: safeTypeOf(contentType) });
 }

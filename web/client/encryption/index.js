@@ -2,6 +2,7 @@
 //
 //   engine.js -> cipher.js -> outgoing.js, incoming.js -> keyring.js -> (worker) -> device/
 import { checkOptions, ENCRYPTION_OPTIONS } from '../arguments.js';
+import { cipherContext } from './context.js';
 import { recoveryKeyOf } from './random.js';
 
 export { newRecoveryKey } from './random.js';
@@ -14,24 +15,6 @@ export function encryption(options = {}) {
     required: Boolean(options.required),
     attach: async (context, login) => new (await import('./cipher.js')).Cipher(cipherContext(context, login, options)),
     files: () => import('./files.js'),
-  };
-}
-
-/**
- * @param {import('../internal.js').Context} context
- * @param {string} login
- * @param {import('./index.js').EncryptionOptions} options
- * @returns {import('./internal.js').CipherContext}
- */
-function cipherContext(context, login, options) {
-  const { rows, mutations } = context;
-  return {
-    ...context,
-    options,
-    login,
-    store: rows.database && `${rows.database} keys `,
-    isConverting: (chat) => mutations.isConverting(chat),
-    resume: () => mutations.resume(),
   };
 }
 

@@ -60,6 +60,18 @@ export interface CipherContext
   resume(): void;
 }
 
+/** What outgoing.js needs from the JavaScript device, or from the native library. */
+export interface Sealer {
+  /** Returns the fields of a `send`, or of a `message.edit` that changes `edited`. */
+  encrypt(chat: string, fields: Fields, edited?: Message): Promise<Fields>;
+  /** Checks the recipients again before the chat's next message. */
+  refresh(chat?: string): void;
+  /** Sends the chat's missed keys before the user leaves. It does not fail. */
+  flush(chat: string): Promise<void>;
+  /** Repeats a conversion that the server has lost in a restore. */
+  convertAgain(chat: string): Promise<void>;
+}
+
 export interface Thread {
   device: Device;
   attachments: Attachments;

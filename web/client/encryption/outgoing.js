@@ -1,11 +1,9 @@
 // Turns outbox items, which hold plaintext, into requests. No text leaves the device before it is known whether its chat
 // is encrypted.
 import { invalid } from '../arguments.js';
-import { isExternal } from '../chat_files.js';
-import { ENCRYPTED_TYPE, encryptionRequired } from '../encrypted.js';
-import { isOffline, ParleyError } from '../errors.js';
+import { encryptionRequired } from '../encrypted.js';
+import { ParleyError } from '../errors.js';
 import { contentOf } from './content.js';
-import { succeedsWithin } from './deadline.js';
 
 /**
  * @typedef {import('../internal.js').OutboxItem} OutboxItem
@@ -13,23 +11,59 @@ import { succeedsWithin } from './deadline.js';
  */
 
 const REPORT_MAX = 4000; // code points
-const METADATA_BYTES = 2048;
-const FLUSH_MS = 10000; // how long a request to leave waits for the chat's missed keys
 
 export class Outgoing {
   #context;
-  #keyring;
+  #sealer;
   /** @type {Set<string>} The chats whose `encrypted` flag was fetched on this connection. */
   #checked = new Set();
+  /** @type {Set<string | undefined>} The chats whose last ciphertext was rejected as `invalid`, and is being retried. */
+  #doubted = new Set();
 
-  /** @param {import('./internal.js').CipherContext} context @param {import('./keyring.js').Keyring} keyring */
-  constructor(context, keyring) {
+  /** @param {import('./internal.js').CipherContext} context @param {import('./internal.js').Sealer} sealer */
+  constructor(context, sealer) {
     this.#context = context;
-    this.#keyring = keyring;
+    this.#sealer = sealer;
+    context.cache.onUnencrypted = (chat) => this.#convertAgain(chat);
   }
 
-  reconnected() {
-    this.#checked.clear();
+  /** @param {import('../internal.js').Frame} frame */
+  received({ type, chat, kind, chatEncrypted }) {
+    const { cache } = this.#context;
+    if (type === 'welcome') this.#checked.clear();
+    if (chatEncrypted) cache.markEncrypted(chat);
+    else if (/^(created|added)$/.test(kind) && cache.isEncrypted({ chat })) this.#convertAgain(chat);
+  }
+
+  /**
+   * Does not wait for the user's next message, because a new device would send plaintext meanwhile.
+   * @param {string} chat
+   */
+  #convertAgain(chat) {
+    this.#sealer.convertAgain(chat).catch(() => {}); // the next send tries again, and reports the error
+  }
+
+  /** @param {Record<string, any>} fields @param {string} error */
+  recover({ chat, to, epoch }, error) {
+    const { cache } = this.#context;
+    const id = chat ?? cache.directWith(to);
+    // `invalid` may mean that a restore has undone the chat's conversion. One retry finds that out, and repairs it.
+    const isDoubted = !this.#doubted.delete(id) && epoch && error === 'invalid';
+    if (isDoubted) this.#doubted.add(id);
+    if (isDoubted || error === 'stale_keys') this.#sealer.refresh(id);
+    else if (error === 'encryption_required' && !epoch) cache.markEncrypted(id, to);
+    else return false;
+    return true;
+  }
+
+  /**
+   * Returns the encrypted chats that a user may be in.
+   * @param {string} user
+   */
+  chatsWith(user) {
+    const { cache } = this.#context;
+    const groups = cache.ids.filter((id) => cache.get(id)?.kind === 'group');
+    return [cache.directWith(user) ?? '', ...groups].filter((chat) => cache.isEncrypted({ chat }));
   }
 
   /** @type {import('./internal.js').Cipher['prepare']} */
@@ -39,15 +73,9 @@ export class Outgoing {
     if (type === 'message.edit') return this.#edit(fields);
     if (type === 'report') return this.#report(fields);
     if (type === 'draft') return this.#draft(fields);
-    if (type === 'chat.leave' && this.#context.cache.isEncrypted(fields)) return this.#leave(fields);
+    if (type === 'chat.leave' && this.#context.cache.isEncrypted(fields))
+      return this.#sealer.flush(fields.chat).then(() => fields);
     return undefined;
-  }
-
-  /** @param {Record<string, any>} fields */
-  async #leave(fields) {
-    const flushing = this.#keyring.use((device) => device.flush(fields.chat));
-    await succeedsWithin(this.#context.clock, FLUSH_MS, flushing);
-    return fields;
   }
 
   /** @param {Record<string, any>} fields */
@@ -65,22 +93,6 @@ export class Outgoing {
     if (where.chat && isConverting(where.chat)) return true;
     if (type === 'stream.append' && cache.get(where.chat ?? '')?.memberCount) return false; // its start was checked
     return Boolean(await this.#encryptedChat(where));
-  }
-
-  /**
-   * Repeats a conversion that the server has lost in a restore.
-   * @param {string} chat
-   */
-  async convertAgain(chat) {
-    const { ask, newId } = this.#context;
-    if ((await ask('chat.get', { chat })).encrypted) return;
-    await ask('chat.rules', { chat, encrypted: 'on', clientMsgId: newId() }).catch((error) => {
-      if (isOffline(error) || !error.code) throw error;
-      throw encryptionRequired(
-        "the server no longer has this chat as encrypted, and this user cannot convert it; the chat's owner or the " +
-          `backend must encrypt it again (${error.message})`,
-      );
-    });
   }
 
   /**
@@ -148,19 +160,9 @@ export class Outgoing {
     // The copy is stored first, because a retry must have the same attachments.
     if (forward && (chat || (await this.#encryptedChat(forward)))) await rewrite(await this.#copy(item.fields));
     const { forwarded, ...fields } = item.fields;
-    const { attachments, body } = contentOf(fields);
-    if (!chat && attachments?.some(({ key }) => key))
+    if (!chat && contentOf(fields).attachments?.some(({ key }) => key))
       throw invalid('the file was uploaded for an encrypted chat; upload it again for this chat');
-    if (!chat) return fields;
-    if (fields.stream) throw encryptionRequired('an encrypted message cannot be streamed');
-    if (!body && !attachments) throw invalid('body: must not be empty unless the message has attachments');
-    const uploads = attachments?.filter((file) => !isExternal(file)); // a URL would reveal the file and its name
-    return {
-      ...fields,
-      ...(await this.#encrypt(chat, item.fields, { id: item.id })),
-      contentType: ENCRYPTED_TYPE,
-      attachments: uploads?.map(({ ref, size }) => ({ ref, size, contentType: 'application/octet-stream' })),
-    };
+    return chat ? this.#sealer.encrypt(chat, { ...item.fields, clientMsgId: item.id }) : fields;
   }
 
   /**
@@ -183,18 +185,7 @@ export class Outgoing {
     const chat = await this.destination(fields);
     if (!chat) return fields;
     if (fields.metadataPatch) throw invalid('an encrypted message cannot be patched; use editMetadata()');
-    const { seq, body, metadata } = fields;
-    const old = await this.#readable(fields);
-    if (!old.encrypted)
-      throw new ParleyError({
-        name: 'denied',
-        message: 'a message from before the encryption cannot be edited',
-        code: 203,
-      });
-    // The metadata is part of the ciphertext, so an edit of the metadata alone repeats the text and its mentions.
-    const kept = body === undefined && { mentions: old.mentions, mentionAll: old.mentionAll, metadataOnly: undefined };
-    const content = { ...old, body: body ?? old.body, metadata: metadata ?? old.metadata };
-    return { ...fields, ...kept, ...(await this.#encrypt(chat, content, { seq })) };
+    return this.#sealer.encrypt(chat, fields, await this.#readable(fields));
   }
 
   /** @param {Record<string, any>} fields */
@@ -212,27 +203,5 @@ export class Outgoing {
     if (!reason) return message;
     const name = reason === 'locked' || reason === 'waiting' ? reason : 'invalid';
     throw new ParleyError({ name, message: `this device cannot decrypt the message ${seq} (${reason})` });
-  }
-
-  /**
-   * @param {string} chat
-   * @param {Partial<import('../protocol.js').Message>} message
-   * @param {import('./internal.js').Binding} binding
-   */
-  async #encrypt(chat, message, binding) {
-    const { length } = new TextEncoder().encode(JSON.stringify(message.metadata));
-    if (length > METADATA_BYTES) throw invalid(`metadata has ${length} bytes; the limit is ${METADATA_BYTES}`);
-    const content = JSON.parse(JSON.stringify(contentOf(message))); // a worker cannot receive every object
-    const encrypt = () => this.#keyring.use((device) => device.encrypt(chat, content, binding));
-    const fields = await encrypt()
-      .catch(async (error) => {
-        if (error.name !== 'not_encrypted') throw error;
-        await this.convertAgain(chat);
-        return encrypt();
-      })
-      .catch((error) => {
-        throw error.name === 'not_encrypted' ? new ParleyError({ name: 'invalid', message: error.message }) : error;
-      });
-    return { ...fields, metadata: undefined };
   }
 }
