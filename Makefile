@@ -213,10 +213,13 @@ check-build:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) all libparley build-unit build-simulation build-random build-corpus build-push \
 	    build-web build-bench
 
-SDKS ?= dart kotlin swift python
+SDKS ?= dart kotlin swift python crypto
 check-sdk:
-	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk $(addprefix driver-,$(filter dart kotlin swift,$(SDKS)))
-	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk
+	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk build-crypto $(addprefix driver-,$(filter dart kotlin swift,$(SDKS)))
+	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk $(filter crypto,$(SDKS))
+
+build-crypto:
+	scripts/crypto.sh build
 
 # The first build of a driver takes minutes, which must not count towards a test's timeout.
 driver-%: always
@@ -225,7 +228,7 @@ driver-%: always
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, bare Debian, longer random tests and
 # fuzzing. A failed part does not stop the later ones, and each part can also run alone.
 LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz long-bench \
-    long-upgrade long-dist long-docs long-helm long-openapi long-debian12 long-debian13
+    long-crypto long-upgrade long-dist long-docs long-helm long-openapi long-debian12 long-debian13
 check-long:
 	$(MAKE) -j1 -k $(LONG)
 
@@ -262,6 +265,11 @@ long-tests:
 long-random: check-build
 	$(TEST_B)/tests/random/random --recovery --seeds 500
 	RANDOM_SECONDS=$${RANDOM_SECONDS:-600} $(RUN) $(TEST_B) background:random live-long client-long sdk-long
+
+# The encryption library at full size, and 100 seeds of the agreement test with native and with mixed devices.
+long-crypto: build-crypto
+	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk
+	FULL_SIZE=1 SEEDS=100 FILE_SECONDS=7200 NODE_JOBS=2 SDKS=crypto $(RUN) $(TEST_B) sdk crypto
 
 long-fuzz:
 	FUZZ_SECONDS=$${FUZZ_SECONDS:-20} $(MAKE) fuzz
@@ -326,7 +334,7 @@ format:
 	git ls-files '*.c' '*.h' '*.java' | xargs clang-format -i
 	scripts/npm-install.sh scripts/lint
 	scripts/lint/node_modules/.bin/biome format --write
-	LINT_FIX=1 LINT_FILES="$$(git diff --name-only --diff-filter=d $(or $(BASE),HEAD))" scripts/lint.sh dart ktlint swift python
+	LINT_FIX=1 LINT_FILES="$$(git diff --name-only --diff-filter=d $(or $(BASE),HEAD))" scripts/lint.sh dart ktlint swift python crypto
 
 include libparley/lib.mk
 -include tests/fuzz/fuzz.mk tests/bench/bench.mk
@@ -377,4 +385,4 @@ clean:
 .PHONY: always all page unit simulation story random corpus live push http web client sdk fuzz chaos upgrade check check-build check-sdk check-long \
     $(LONG) build-valgrind test quick \
     lint lint-flags test-scripts generate docs format install install-command deb dist clean \
-    build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk
+    build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto

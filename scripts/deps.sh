@@ -7,6 +7,8 @@
 #   dart, kotlin   the toolchain of that SDK
 #   swift          the same; on Debian 12, in a Debian 13 tree of 3 GB under ~/.cache/parley
 #   python         the libraries and tools of the Python SDK, from PyPI, in ~/.cache/parley/python
+#   rust           Rust, from conda-forge, for the encryption library of the phone and Python SDKs
+#   rust-src       the same, with the sources of its standard library, for builds for Android and iOS
 #   s3             SeaweedFS, without which the tests against a real S3 server are skipped
 #   helm           Helm and a Kubernetes API server, for `make long-helm`
 #   openapi        Go, a JDK, Maven and Schemathesis, for `make long-openapi`
@@ -67,6 +69,7 @@ else
     run_packages+=(libllhttp-dev)
 fi
 raft_version=0.22.1
+rust_version=1.96
 backports_list=/etc/apt/sources.list.d/parley-backports.list
 backports_pin=/etc/apt/preferences.d/parley-backports
 service_policy=/usr/sbin/policy-rc.d
@@ -181,6 +184,21 @@ install_dart() {
     fi
 }
 
+# Another Rust on PATH is used only if micromamba is missing, because Clippy's findings depend on the version.
+install_rust() { # rust | rust-src
+    local dir=$programs/rust action=create
+    ! compgen -G "$dir/conda-meta/$1-$rust_version.*" >/dev/null || return 0
+    if ! command -v micromamba >/dev/null; then
+        [[ $(rustc --version 2>/dev/null) == "rustc $rust_version."* ]] && return
+        die "Rust $rust_version is missing, and Debian has no package for it. Put it on PATH, with Clippy and rustfmt," \
+            "or install micromamba, with which this script installs it from conda-forge."
+    fi
+    echo "deps.sh: installing $1=$rust_version in $dir"
+    [ ! -d "$dir/conda-meta" ] || action=install
+    micromamba "$action" -y -q -p "$dir" -c conda-forge "$1=$rust_version" >/dev/null ||
+        die "micromamba could not install $1=$rust_version"
+}
+
 # Installs the SDK's dependencies without the SDK itself, so that several checkouts can share the environment.
 install_python() {
     local dir=$programs/python wanted
@@ -239,6 +257,14 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             want+=("${runner_packages[@]}" python3-venv)
             with_python=1
             ;;
+        rust)
+            want+=("${runner_packages[@]}" libsqlite3-dev sqlite3)
+            install_rust rust
+            ;;
+        rust-src)
+            add_groups rust
+            install_rust rust-src
+            ;;
         s3) install_from_conda seaweedfs weed ;;
         helm)
             want+=(iproute2 openssl)
@@ -255,7 +281,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             ;;
         docs) want+=(mkdocs mkdocs-material python3-pymdownx) ;;
         long)
-            add_groups test dart kotlin swift python s3 helm openapi docs
+            add_groups test dart kotlin swift python rust s3 helm openapi docs
             want+=("${long_packages[@]}")
             install_from_conda geckodriver geckodriver                    # drives Firefox
             install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
@@ -266,7 +292,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
             ;;
         *)
-            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|s3|helm|openapi|docs|long|peers]…" >&2
+            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|rust|rust-src|s3|helm|openapi|docs|long|peers]…" >&2
             exit 2
             ;;
         esac

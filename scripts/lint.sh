@@ -2,12 +2,12 @@
 # Runs the formatters, linters, type checks and consistency checks, and lists the steps that failed.
 #
 # usage: lint.sh [fast | STEP…]
-# steps: clang-format shellcheck layout docs biome tsc dart ktlint swift python cppcheck clang-tidy clang-analyzer
-#        The default omits clang-analyzer. It includes dart, ktlint, swift and python only with LINT_FILES, because
-#        they need the toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
+# steps: clang-format shellcheck layout docs biome tsc dart ktlint swift python crypto cppcheck clang-tidy clang-analyzer
+#        The default omits clang-analyzer. It includes dart, ktlint, swift, python and crypto only with LINT_FILES,
+#        because they need the toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
 #
 # LINT_JOBS (one per core)    number of cppcheck and clang-tidy processes
-# LINT_FIX                    if set, the steps dart, ktlint, swift and python format the files
+# LINT_FIX                    if set, the steps dart, ktlint, swift, python and crypto format the files
 # LINT_FILES                  the files to check, one per line; by default all that Git tracks. The steps layout, docs
 #                             and tsc compare files with each other, so they run in full if one of theirs is listed.
 #
@@ -108,6 +108,11 @@ step_python() (
     exit "$status"
 )
 
+step_crypto() {
+    is_needed '^sdk/crypto/.*\.(rs|toml)$' || return 0
+    files '\.rs$' >/dev/null && scripts/crypto.sh lint
+}
+
 # web/client is not checked here, because tests/client/types.test.mjs already runs tsc on it.
 step_tsc() {
     local project errors status=0
@@ -170,7 +175,7 @@ step_clang-analyzer() {
 
 steps=(clang-format shellcheck layout docs biome tsc)
 case "${1:-}" in
-'') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint swift python}) ;;
+'') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint swift python crypto}) ;;
 fast) ;;
 *) steps=("$@") ;;
 esac
@@ -188,7 +193,7 @@ done
 
 if [ ${#failed[@]} -gt 0 ]; then
     printf 'lint: %s failed\n' "${failed[@]}" >&2
-    [[ ! " ${failed[*]} " =~ \ (clang-format|biome|dart|ktlint|swift|python)\  ]] || echo "Run \`make format\` to fix formatting." >&2
+    [[ ! " ${failed[*]} " =~ \ (clang-format|biome|dart|ktlint|swift|python|crypto)\  ]] || echo "Run \`make format\` to fix formatting." >&2
     exit 1
 fi
 echo "lint: clean"

@@ -4,8 +4,9 @@
 # time to BUILD_DIR/log/times.tsv.
 #
 # usage: run-tests.sh BUILD_DIR STAGE…
-# stages: lint scripts unit simulation random corpus nodes live-long client-long sdk-long fuzz valgrind files
+# stages: lint scripts unit simulation random corpus nodes crypto live-long client-long sdk-long fuzz valgrind files
 #         `nodes` combines the stages live, push, http, web, client and sdk.
+#         `crypto` runs the JavaScript SDK's encryption tests with native devices, and with mixed ones.
 #         `lint` runs in the background during the stages that follow it. So does `background:STAGE`, which suits only
 #         tests that do not depend on real time.
 #
@@ -38,7 +39,7 @@ logs=$(realpath "$build/log")
 TEST_JOBS=${TEST_JOBS:-3}
 NODE_JOBS=${NODE_JOBS:-5}
 TEST_NAME=${TEST_NAME:-}
-native_sdks=(dart kotlin swift python)
+native_sdks=(dart kotlin swift python crypto)
 export SDKS=${SDKS-${native_sdks[*]}}
 node_dirs=(live push http web client sdk)
 SLOW=${SLOW:-1}
@@ -224,6 +225,7 @@ node_files() { # DIRECTORY…
         [[ " $SDKS " == *" $sdk "* ]] || found=$(grep -vE "^tests/sdk/(long/)?$sdk" <<<"$found")
     done
     [ "$SDKS" != python ] || found=$(sed '\|^tests/sdk/|{/python/!d}' <<<"$found") # the others test client SDKs
+    [ "$SDKS" != crypto ] || found=$(sed '\|^tests/sdk/|{\|^tests/sdk/crypto/|!d}' <<<"$found")
     [ -n "$SDKS" ] || found=$(grep -vxE 'tests/sdk/(live|lifecycle|react_native/app).test.mjs' <<<"$found") # for phones
     slow=$(sed '/^#/d; s|.*|tests/&.test.mjs|' scripts/slow-node-tests.txt)
     [ "$SLOW" = 0 ] || grep -Fx "$found" <<<"$slow"
@@ -231,10 +233,10 @@ node_files() { # DIRECTORY…
 }
 
 # The file runs without `--test`, which would only add a parent process.
-start_node_file() { # JOBS FILE
+start_node_file() { # JOBS FILE [DEVICES]
     local namespace=(unshare --map-root-user --mount)
     [ "$EUID" -ne 0 ] && grep -q lib/mounts.mjs "$2" && "${namespace[@]}" true 2>/dev/null || namespace=()
-    start_job "$1" node_done "$2" "$FILE_SECONDS" env TRAFFIC_DIR="$logs/traffic" \
+    start_job "$1" node_done "$2${3:+:$3}" "$FILE_SECONDS" env TRAFFIC_DIR="$logs/traffic" ${3:+"DEVICES=$3"} \
         "${namespace[@]}" node --require="$PWD"/tests/lib/{progress,traffic}.cjs --test-reporter=tap \
         ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$2"
 }
@@ -259,6 +261,17 @@ run_node_files() { # JOBS FILE…
     if [ -n "$(ls "$logs/traffic")" ]; then
         start_job 1 openapi_done openapi 300 node tests/lib/traffic_check.mjs "$logs/traffic"
     fi
+}
+
+run_crypto() {
+    local devices file
+    scripts/npm-install.sh web tests/http tests/client
+    mkdir -p "$logs/traffic"
+    for file in tests/client/{agreement,encryption*}.test.mjs; do
+        for devices in native mixed; do
+            start_node_file "$NODE_JOBS" "$file" "$devices"
+        done
+    done
 }
 
 start_program() { # SOURCE
@@ -316,6 +329,7 @@ for stage in "$@"; do
         ;;
     files) run_files ;;
     random) run_random ;;
+    crypto) run_crypto ;;
     live-long | client-long | sdk-long) run_node 1 "${stage%-long}/long" ;;
     nodes) run_node "$NODE_JOBS" "${node_dirs[@]}" ;;
     scripts | live | push | http | web | client | sdk) run_node "$NODE_JOBS" "$stage" ;;

@@ -27,7 +27,7 @@ trap 'rm -rf "$new"' EXIT
 chmod 755 "$new"
 mkdir -p "$new/lit/directives"
 cp -R web/app web/client "$new/"
-rm -r "$new"/client/{offline,react,react-native,server,ui} # these are only in the npm package
+rm -r "$new"/client/{encryption/native,offline,react,react-native,server,ui} # these are only in the npm package
 rm "$new"/app/package*.json "$new"/app/tsconfig*.json
 mv "$new"/app/{index.html,icon.svg,manifest.webmanifest} "$new/" # browsers store these URLs, so they must not change
 cp web/parley.js "$new/"

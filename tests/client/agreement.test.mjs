@@ -4,11 +4,11 @@
 // an encrypted group through late first logins, full mailboxes, logouts and stops at any write.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { encryption } from '../../web/client/encryption/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { sleep, until } from '../lib/cluster.mjs';
 import { sized } from '../lib/size.mjs';
 import { CLIENTS, OFFLINE, PLAIN } from './lib/clients.mjs';
+import { encryption } from './lib/encryption/devices.mjs';
 import { Mishaps } from './lib/encryption/mishaps.mjs';
 import { createGroup, eventuallyReads, recoveryKeyOf, SETTINGS, Site } from './lib/encryption/site.mjs';
 import { Workload } from './lib/workload.mjs';

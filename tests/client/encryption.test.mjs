@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
-import { createUserKeys, encryption, newRecoveryKey } from '../../web/client/encryption/node.js';
+import { createUserKeys, newRecoveryKey } from '../../web/client/encryption/node.js';
 import { until } from '../lib/cluster.mjs';
+import { encryption } from './lib/encryption/devices.mjs';
 import { Real } from './lib/real.mjs';
 
 let real;

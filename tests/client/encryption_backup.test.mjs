@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { selectKeys } from '../../web/client/encryption/backup_cleaner.js';
 import { until } from '../lib/cluster.mjs';
+import { deviceRows } from './lib/encryption/devices.mjs';
 import { createGroup, deliver, readHistory, recoveryKeyOf, Site } from './lib/encryption/site.mjs';
 
 const FULL = { type: 'error', name: 'invalid', code: 103, message: 'any text' };
@@ -40,7 +41,7 @@ test('old keys without a message are deleted, on request and every month', async
 
   await ann.remove(second.chat, second.seq);
   await ann.close();
-  await ann.rows.write({ put: [['e/cleaned', 1]] });
+  await deviceRows(ann).put([['cleaned', 1]]);
   const later = await site.login('ann', { rows: ann.rows, tamper: ageKeys });
   await until('the key is deleted', async () => (await countKeys(later)) === 3);
   const fresh = await site.login('ann');

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
+import { javascriptTest } from './lib/encryption/devices.mjs';
 import { OlmPeer } from './lib/encryption/olm_peer.mjs';
 import { createGroup, deliver, readHistory, Site } from './lib/encryption/site.mjs';
 
@@ -18,7 +19,7 @@ test('a device that replaces the dehydrated one does not process its own keys ag
   assert.deepEqual(await readHistory(await site.login('bot'), chat), ['hello']);
 });
 
-test('a new chat with a new peer reads no key of another chat, and leaves no global indexedDB', async (t) => {
+javascriptTest('a new chat with a new peer reads no key of another chat, and leaves no global indexedDB', async (t) => {
   const site = await Site.up(t);
   const bot = await site.login('bot');
   for (let i = 0; i < 3; i++) await deliver(bot, await createGroup(bot), 'earlier', bot);

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { MISSED_MAX } from '../../web/client/encryption/device/missed.js';
 import { createUserKeys } from '../../web/client/encryption/node.js';
 import { until } from '../lib/cluster.mjs';
+import { deviceRows } from './lib/encryption/devices.mjs';
 import { sessionOf } from './lib/encryption/format.mjs';
 import { OlmPeer } from './lib/encryption/olm_peer.mjs';
 import {
@@ -17,7 +18,7 @@ import {
   Site,
 } from './lib/encryption/site.mjs';
 
-const recordsOf = ({ rows }) => rows.range('e/missed/', 'e/missed0');
+const recordsOf = (client) => deviceRows(client).list('missed');
 
 function eventsOf(client) {
   const events = [];
@@ -168,7 +169,7 @@ test('a key that another device has backed up is found, and its refetch survives
 test('a message that an earlier release has stored without its key becomes readable', async (t) => {
   const site = await Site.up(t);
   const { ann, bob, chats } = await unreadableChats(site);
-  await bob.rows.write({ clear: [['e/wanted/', 'e/wanted0']], put: [['e/tracked', undefined]] });
+  await deviceRows(bob).clear('wanted', 'tracked');
   const upgraded = await site.login('bob', { rows: bob.rows });
   await site.login('ann', { rows: ann.rows });
   await shows(upgraded, chats[0], 'late');
@@ -181,8 +182,10 @@ test('the oldest missed key is dropped and reported at the limit', async (t) => 
   await deliver(ann, chat, 'oldest');
   await ann.close();
   const [row] = await recordsOf(ann);
-  const later = { ...row, atMs: row.atMs + 1, to: [{ user: 'cat', identity: '' }] };
-  for (let i = 0; i < MISSED_MAX; i++) ann.rows.apply({ put: [[`e/missed/${chat}/${i}`, { ...later, session: i }]] });
+  const later = { ...row, atMs: Date.now(), at_ms: Date.now(), to: [{ user: 'cat', identity: '' }] };
+  await deviceRows(ann).put(
+    Array.from({ length: MISSED_MAX }, (_, i) => [`missed/${chat}/${i}`, { ...later, session: `${i}` }]),
+  );
   const restarted = await site.login('ann', { rows: ann.rows });
   assert.deepEqual(await restarted.firstMissedKeys, { chat, users: ['bob'], state: 'dropped' });
   await until('the record is deleted', async () => (await recordsOf(ann)).length === MISSED_MAX);

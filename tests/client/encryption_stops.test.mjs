@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { sized } from '../lib/size.mjs';
+import { nativeDeviceOf } from './lib/encryption/devices.mjs';
 import { copyKeys, restoreKeys } from './lib/encryption/key_store.mjs';
 import { OlmPeer } from './lib/encryption/olm_peer.mjs';
 import {
@@ -113,8 +114,14 @@ test('a repair survives a full mailbox and a stop of either device', async (t) =
   await deviceOf(bob); // waits for the end of the attempt
   await bob.close();
   ann = await restart(ann);
+  const isRepaired = () =>
+    site.toDeviceMessages().some(({ by, body }, i) => i >= sent && by === 'bob' && body.includes('m.room.encrypted'));
+  const sent = site.toDeviceMessages().length;
+  await ann.encryption.identity('bob', chat); // so that the next query for bob follows the decryption
   // The sender stops after it has decrypted the repair, and before it has recorded the lost key.
   const stopped = new Promise((done) => {
+    ann.delay = ({ type, users }) =>
+      nativeDeviceOf(ann) && type === 'keys.query' && users && isRepaired() && new Promise(done);
     ann.rows.write = async (batch) =>
       batch.put?.some(([key]) => key.startsWith('e/missed/')) ? new Promise(done) : ann.rows.apply(batch);
   });

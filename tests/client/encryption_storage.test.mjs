@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { Cluster, parley, tempDir, until } from '../lib/cluster.mjs';
 import { offload } from '../lib/cold.mjs';
-import { copyKeys, restoreKeys, wipeKeys } from './lib/encryption/key_store.mjs';
+import { copyKeys, copyRows, restoreKeys, wipeKeys } from './lib/encryption/key_store.mjs';
 import {
   createGroup,
   deliver,
@@ -36,17 +36,11 @@ class Conversation {
   }
 }
 
-function copyRows({ values }) {
-  const rows = new MemoryRows();
-  rows.apply({ put: structuredClone([...values]) });
-  return rows;
-}
-
 // Each function returns the SDK's rows for the next start.
 const DAMAGE = {
   'a wipe of all storage': () => new MemoryRows(),
   'a wipe of the key store': ({ device, rows }) => {
-    wipeKeys(device);
+    wipeKeys(device, { rows });
     return rows;
   },
   'a rollback of all storage': ({ device, oldKeys, oldRows }) => {
@@ -63,7 +57,7 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
     await conversation.round(ann, bob);
     const device = await deviceOf(bob);
     await bob.close();
-    const [oldKeys, oldRows] = [await copyKeys(device), copyRows(bob.rows)];
+    const [oldKeys, oldRows] = [await copyKeys(device), await copyRows(bob)];
 
     bob = await site.login('bob', { rows: bob.rows });
     assert.equal(await deviceOf(bob), device, 'an intact device continues');
@@ -83,7 +77,7 @@ test('without a recovery key, a device reads a key that arrives while it replace
   let [ann, bob] = await site.logins(['ann', 'bob'], { recoveryKey: false });
   const chat = await createGroup(ann, bob);
   await bob.close();
-  const rows = copyRows(bob.rows);
+  const rows = await copyRows(bob);
   await (await site.login('bob', { rows: bob.rows, recoveryKey: false })).close();
 
   let sent;
@@ -99,7 +93,7 @@ for (const [mode, options] of Object.entries({ with: {}, without: { recoveryKey:
     const chat = await createGroup(bob, eve);
     const { devices } = (await bob.request('keys.query')).members[0];
     await bob.close();
-    const rows = copyRows(bob.rows);
+    const rows = await copyRows(bob);
     await (await site.login('bob', { ...options, rows: bob.rows })).close();
 
     const to = [{ user: 'bob', messages: devices.map(({ id }) => ({ device: id, body: '{}' })) }];

@@ -278,6 +278,7 @@ test('a step that finds no files fails', () => {
     'ktlint',
     'swift',
     'python',
+    'crypto',
   ];
   const { output } = lint(steps, ['LICENSE']);
   assert.deepEqual(output.match(/(?<=^lint: )\S+(?= failed$)/gm), steps);

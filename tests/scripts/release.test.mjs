@@ -10,6 +10,7 @@ const COPIES = {
   'sdk/dart/pubspec.yaml': /^version: (.*)/m,
   'sdk/kotlin/pom.xml': /<version>(.*)</,
   'sdk/kotlin/README.md': /"parley:parley:(.*)"/,
+  'sdk/crypto/Cargo.toml': /^version = "(.*)"/m,
   'sdk/python/pyproject.toml': /^version = "(.*)"/m,
   'sdk/python/README.md': /parley_server-(\S+)-py3/,
   'packaging/helm/Chart.yaml': /^version: (.*)/m,

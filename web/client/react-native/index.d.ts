@@ -13,7 +13,7 @@ export {
   SessionEnded,
 } from '../offline/index.js';
 
-export interface Options extends Omit<OfflineOptions, 'file' | 'encryption'> {
+export interface Options extends Omit<OfflineOptions, 'file'> {
   /** The result of `sqliteStorage()`, or a custom storage that admits one client at a time. */
   storage: () => Storage | Promise<Storage>;
   /** `AppState` from `react-native`. The user is active only while the app is. */

@@ -1,9 +1,12 @@
 // In Node, the SDK's keys exist only in the memory of the crypto library. Importing this module puts them into an
-// IndexedDB, as in a browser, so that a test can copy a device or roll it back.
+// IndexedDB, as in a browser, so that a test can copy a device or roll it back. The functions also handle the
+// key file of a native device.
 import { randomUUID } from 'node:crypto';
 import { matrix } from '../../../../web/client/encryption/libraries.js';
 import { MemoryRows } from '../../../../web/client/storage/memory.js';
 import { copyDatabases } from '../indexeddb.mjs';
+import { NativeCopy } from '../../../sdk/crypto/lib/native_copy.mjs';
+import { nativeDeviceOf, nativeDeviceWithId, SNAPSHOT } from './devices.mjs';
 import { MEGOLM, roomIdOf, userIdOf } from './format.mjs';
 import { deviceOf } from './site.mjs';
 
@@ -22,19 +25,35 @@ IDBFactory.prototype.open = function (name, ...version) {
 
 // Returns a snapshot of a device's private keys and sessions.
 export async function copyKeys(device) {
+  const native = await nativeDeviceWithId(device);
+  if (native) return native.snapshot();
   const to = randomUUID();
   await copyDatabases(stores.get(device), to);
   return to;
 }
 
 // These two take effect on the device's next start.
-export const restoreKeys = (device, snapshot) => stores.set(device, snapshot);
-export const wipeKeys = (device) => stores.set(device, randomUUID());
+export function restoreKeys(device, snapshot) {
+  if (typeof snapshot === 'string') stores.set(device, snapshot);
+  else snapshot.owner.beforeNextStart((file) => file.takeKeysOf(snapshot));
+}
+export function wipeKeys(device, client) {
+  stores.set(device, randomUUID());
+  nativeDeviceOf(client)?.beforeNextStart((file) => file.erase());
+}
+
+// Returns a snapshot of the rows that hold the device's counter. A native device has that in its key file.
+export async function copyRows(client) {
+  const rows = new MemoryRows();
+  rows.apply({ put: structuredClone([...client.rows.values]) });
+  return Object.assign(rows, { [SNAPSHOT]: await nativeDeviceOf(client)?.snapshot() });
+}
 
 // A copy of a device's keys. It has no connection, so only cryptography limits what it can read.
 export class DeviceCopy {
   static async of(client) {
     const device = await deviceOf(client);
+    if (nativeDeviceOf(client)) return NativeCopy.of(client, await copyKeys(device));
     const user = new matrix.UserId(userIdOf(client.user));
     return new DeviceCopy(await initialize(user, new matrix.DeviceId(device), await copyKeys(device)));
   }

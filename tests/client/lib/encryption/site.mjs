@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import { setFlagsFromString } from 'node:v8';
 import { BaseClient } from '../../../../web/client/client.js';
-import { encryption } from '../../../../web/client/encryption/node.js';
 import { MemoryRows } from '../../../../web/client/storage/memory.js';
 import { nodeSocketClass } from '../../../../web/client/transport/node_builtin.js';
 import { put } from '../../../../web/client/transport/node_put.js';
@@ -11,6 +10,7 @@ import { openSocket } from '../../../../web/client/transport/websocket.js';
 import { Client as WireClient } from '../../../lib/client.mjs';
 import { until } from '../../../lib/cluster.mjs';
 import { startServer } from '../../../lib/server.mjs';
+import { encryption } from './devices.mjs';
 
 // cluster.mjs turns off the optimizing compiler for WebAssembly, but these tests spend most of their time there.
 setFlagsFromString('--no-liftoff-only --wasm-tier-up --wasm-dynamic-tiering');

@@ -1,5 +1,5 @@
 // A device that keeps its keys in IndexedDB, and that can stop at any write of the SDK or the crypto library. From that
-// write on, it stores and sends nothing, like a closed tab.
+// write on, it stores and sends nothing, like a closed tab. A native device counts its steps as writes.
 import { randomUUID } from 'node:crypto';
 import { MemoryRows } from '../../../../web/client/storage/memory.js';
 import { copyDatabases } from '../indexeddb.mjs';

@@ -1,0 +1,62 @@
+//! Decrypts with the keys at hand. It never waits for the host, so it can run while another call holds the device.
+use super::format::{MESSAGE, Opened, Unreadable, open_event};
+use super::{Context, identities};
+use matrix_sdk_crypto::OlmMachine;
+use serde_json::Value;
+use std::cell::RefCell;
+use std::collections::HashSet;
+
+const CHECKED_MAX: usize = 10_000;
+
+#[derive(Clone)]
+pub struct Ciphertext {
+    pub chat: String,
+    pub sender: String,
+    pub session: String,
+    pub body: String,
+}
+
+pub struct Decrypted {
+    /// The caller must compare it with the entry.
+    pub payload: Value,
+    pub is_unverified: bool,
+}
+
+#[derive(Default)]
+pub struct Reader {
+    machine: RefCell<Option<OlmMachine>>,
+    /// The sessions whose sender's keys were reloaded, because the sender seemed unverified.
+    checked: RefCell<HashSet<String>>,
+}
+
+impl Reader {
+    pub(super) fn use_machine(&self, machine: &OlmMachine) {
+        self.machine.replace(Some(machine.clone()));
+        self.checked.take();
+    }
+
+    pub(super) fn mark_checked(&self, messages: &[&Ciphertext]) {
+        let mut checked = self.checked.borrow_mut();
+        if checked.len() > CHECKED_MAX {
+            checked.clear();
+        }
+        checked.extend(messages.iter().map(|message| message.session.clone()));
+    }
+
+    /// True if `Device::fetch_keys` may improve the result.
+    pub fn needs_keys(&self, message: &Ciphertext, result: &Opened<Decrypted>) -> bool {
+        match result {
+            Ok(decrypted) => decrypted.is_unverified && !self.checked.borrow().contains(&message.session),
+            Err(reason) => *reason == Unreadable::NoKey,
+        }
+    }
+}
+
+impl Context {
+    pub async fn decrypt(&self, message: &Ciphertext) -> Opened<Decrypted> {
+        let machine = self.reader.machine.borrow().clone().ok_or(Unreadable::NoKey)?;
+        let event = open_event(&machine, &message.chat, &message.sender, &message.body, MESSAGE).await?;
+        let has_changed = identities::get(self, &message.sender).map_or(true, |pin| pin.changed);
+        Ok(Decrypted { payload: event.content, is_unverified: has_changed || !event.is_signed })
+    }
+}
