@@ -293,6 +293,18 @@ private func checkPush() async {
     try expect(
       ["type", "platform", "token", "app"].map { world.sent.last?[$0] }, ["device.push", "apns", "0aff", "com.example"])
   }
+  await check("a connection of an earlier release may have left a registration without the secret") {
+    let world = World()
+    let first = try await world.start()
+    await world.logIn()
+    for (rows, isCovered) in [([:], true), (["attempt": "1900000000000"], false)] as [([String: String?], Bool)] {
+      let next = World(writes: world.writes + [rows])
+      let client = try await next.start()
+      await next.run()
+      let row = next.writes.last { $0["push"] != nil }?["push"]??.description ?? ""
+      try expect([JSONObject(parsing: row)?.get("covered"), client.device == first.device], [isCovered, true])
+    }
+  }
   await check("a registration that bypasses the outbox has the secret too") {
     let world = World()
     let client = try await world.start()
@@ -326,6 +338,12 @@ private func checkFiles() async {
     try expect(world.effects.last { $0["is"] == "http" }?.get("base64"), Data("45".utf8).base64EncodedString())
     await respond(["id": 3, "status": 204, "headers": ["upload-offset": "5"], "end": "complete"])
     try await expect(upload.value.ref, "parley:1")
+  }
+  await check("padding in a JPEG and a vendor's trailer after a video are removed, not rejected") {
+    try expect(
+      CleanFile(Data([0xff, 0xd8, 0xff, 0xfe, 0, 2, 0, 0, 0xff, 0xd9])).bytes, Data([0xff, 0xd8, 0xff, 0xd9]))
+    try CleanFile(Data("\0\0\0\u{8}mdatlocation trailer".utf8)).write(to: file("clean"))
+    try expect(Data(contentsOf: file("clean")), Data("\0\0\0\u{8}mdat\0\0\0\0free".utf8) + Data(count: 8))
   }
   await check("removing metadata from a damaged file succeeds or fails, but never crashes") {
     let vectors = file(#filePath).deletingLastPathComponent().appendingPathComponent("../../conformance/vectors")

@@ -12,8 +12,12 @@ final class Registration {
     self.context = context
     // A storage of release 1.1.0 has no row, and may have registered without a secret.
     removal = stored["push"] ?? ["covered": .bool(stored.rows["device"] == nil)]
+    // Such a release may also have connected since, after a downgrade.
+    if removal["own_attempt"] != stored.rows["attempt"] { removal["covered"] = false }
     context.save("push", removal)
   }
+
+  func attempted(_ attempt: Int) { removal["own_attempt"] = .int(attempt) }
 
   func welcomed(_ welcome: Welcome) {
     isSupported = welcome.features.contains("push_secret")

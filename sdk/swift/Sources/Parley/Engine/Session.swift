@@ -169,6 +169,7 @@ final class Session {
     phase = .greeting
     attempt = max(context.wallMs, attempt + 1)
     context.save("attempt", attempt)
+    registration.attempted(attempt)
     let hello = HelloRequest(
       token: token, device: device, cursor: inbox.cursor, features: features + (inflates ? ["deflate"] : []),
       client: "parley-swift", attempt: attempt, state: activity)

@@ -4,15 +4,22 @@ import Foundation
 
 private let fileKept: Set = ["ftyp", "styp", "moov", "mdat", "moof", "mfra", "sidx", "ssix", "wide"]
 private let movieRemoved: Set = ["udta", "meta", "uuid", "free", "skip"]
+private let trailerBytesMax = 65_536
 private let emptyXMP = #"<x:xmpmeta xmlns:x="adobe:ns:meta/"/>"#
 
 /// `whole` and `body` are slices of the file, so their indices are positions in it.
 private struct Box {
   let whole: Data
   let body: Data
+
+  /// A vendor has appended these bytes, which are not a box.
+  var isTrailer = false
   var type: String { whole.type(at: 4) }
 
-  var blanked: [CleanFile.Patch] { [(whole.part(at: 4, 4).indices, Data(latin1: "free")), (body.indices, Data())] }
+  var blanked: [CleanFile.Patch] {
+    if isTrailer { return [(whole.indices, Data(latin1: "\0\0\0\0free"))] }
+    return [(whole.part(at: 4, 4).indices, Data(latin1: "free")), (body.indices, Data())]
+  }
 }
 
 func boxPatches(_ file: Data) throws -> [CleanFile.Patch] {
@@ -28,7 +35,12 @@ private func boxes(in bytes: Data) throws -> [Box] {
   while rest.count >= 8 {
     let short = try rest.number(at: 0, 4)
     let (header, size) = short == 1 ? (16, try rest.number(at: 8, 8)) : (8, short == 0 ? rest.count : short)
-    try checkFormat(size >= header && size <= rest.count)
+    if size < header || size > rest.count {
+      let trailer = Box(whole: rest, body: rest.dropFirst(8), isTrailer: true)
+      try checkFormat(rest.count <= trailerBytesMax && trailer.type != "meta" && !fileKept.contains(trailer.type))
+      try checkFormat(all.contains { $0.type == "mdat" })
+      return all + [trailer]
+    }
     all.append(Box(whole: rest.prefix(size), body: rest.prefix(size).dropFirst(header)))
     rest = rest.dropFirst(size)
   }

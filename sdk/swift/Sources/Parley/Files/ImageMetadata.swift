@@ -19,6 +19,7 @@ private let webPFlags: (exif: UInt8, xmp: UInt8) = (0x08, 0x04)
 func cleanJPEG(_ file: Data) throws -> Data {
   var (clean, at, hasExif) = (Data(file.prefix(2)), 2, false)
   while true {
+    while try file.number(at: at, 1) == 0 { at += 1 }  // padding
     try checkFormat(file.number(at: at, 1) == 0xff)
     let marker = try file.number(at: at + 1, 1)
     if marker == Marker.endOfImage { return clean + file.part(at: at, 2) }

@@ -6,7 +6,7 @@ package struct CleanFile {
   /// Replaces `range` with `bytes`, followed by zeros.
   typealias Patch = (range: Range<Int>, bytes: Data)
 
-  let bytes: Data
+  package let bytes: Data
   private(set) var patches: [Patch] = []
 
   /// Recognizes the format by the content, because a declared type may be wrong. Other formats stay unchanged.
