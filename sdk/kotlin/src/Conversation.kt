@@ -4,7 +4,7 @@ import kotlinx.coroutines.flow.StateFlow
 import parley.engine.*
 
 /** Everything that a chat's screen shows. */
-class ConversationView internal constructor(engine: Engine, screen: Screen, files: OutboxFiles) {
+class ConversationView internal constructor(engine: Engine, screen: Screen) {
     private val id = screen.chat
     private val cached = screen.timeline?.all.orEmpty().map(engine.outbox.overlay(id)::message)
 
@@ -24,7 +24,7 @@ class ConversationView internal constructor(engine: Engine, screen: Screen, file
     val loading: Boolean = screen.loading
 
     /** The user's messages that follow [messages]. Empty while [hasNewer] is true. */
-    val pending: List<PendingMessage> = engine.outbox.pending(files::pathOf).filter(screen::shows)
+    val pending: List<PendingMessage> = engine.outbox.pending.filter(screen::shows)
 
     /** The IDs of the users who are typing. */
     val typing: List<String> = engine.hints.focused[id]?.typing.orEmpty()
@@ -48,7 +48,7 @@ class Conversation internal constructor(
     private val shell: Shell,
     private val screen: Screen,
 ) : AutoCloseable {
-    private val observer = shell.Observer({ screen.chat in it }) { ConversationView(this, screen, shell.files) }
+    private val observer = shell.Observer({ screen.chat in it }) { ConversationView(this, screen) }
     val view: StateFlow<ConversationView> = observer.flow
 
     /** Empty while the chat of [ParleyClient.openDirect] does not exist. */

@@ -1,16 +1,8 @@
 // Attachments. These calls need a connection.
 package parley
 
-import kotlinx.coroutines.CompletableDeferred
-import okhttp3.Call
-import okhttp3.Callback
 import okhttp3.HttpUrl
-import okhttp3.MediaType
-import okhttp3.OkHttpClient
-import okhttp3.RequestBody
 import okhttp3.Response
-import okio.BufferedSink
-import java.io.IOException
 import java.io.InputStream
 import java.io.OutputStream
 
@@ -61,37 +53,9 @@ internal fun putRequest(
     writeOnce: Boolean,
     write: (OutputStream) -> Unit,
 ): okhttp3.Request.Builder {
-    val body = object : RequestBody() {
-        override fun contentType(): MediaType? = null // set as a header, because OkHttp 3 lacks `toMediaType`
-        override fun contentLength() = size
-
-        // OkHttp treats any other exception as a crash of its own thread.
-        override fun writeTo(sink: BufferedSink) {
-            runCatching { write(sink.outputStream()) }.onFailure { throw IOException(it) }
-        }
-    }
-    val put = okhttp3.Request.Builder().url(url).header("Content-Type", contentType).put(body)
+    val put = okhttp3.Request.Builder().url(url).header("Content-Type", contentType).put(requestBody(size, write))
     return if (writeOnce) put.header("If-None-Match", "*") else put
 }
 
 private suspend fun ParleyClient.transfer(request: okhttp3.Request.Builder, consume: (Response) -> Unit) =
     http.exchange(request) { if (it.isSuccessful) consume(it) else error("the HTTP status is ${it.code}") }
-
-internal suspend fun OkHttpClient.exchange(request: okhttp3.Request.Builder, consume: (Response) -> Unit) {
-    val failure = CompletableDeferred<Throwable?>()
-    val callback = object : Callback {
-        override fun onFailure(call: Call, e: IOException) {
-            failure.complete(e)
-        }
-
-        override fun onResponse(call: Call, response: Response) {
-            failure.complete(runCatching { response.use(consume) }.exceptionOrNull())
-        }
-    }
-    val call = newCall(request.build()).apply { enqueue(callback) }
-    try {
-        failure.await()?.let { throw ClientException(ErrorKind.TRANSFER, it.message ?: "$it", it) }
-    } finally {
-        if (!failure.isCompleted) call.cancel()
-    }
-}

@@ -5,9 +5,17 @@ import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.cancelChildren
 import kotlinx.coroutines.channels.Channel
 import kotlinx.coroutines.coroutineScope
+import kotlinx.coroutines.flow.Flow
+import kotlinx.coroutines.flow.distinctUntilChanged
+import kotlinx.coroutines.flow.filter
+import kotlinx.coroutines.flow.map
+import kotlinx.coroutines.flow.onStart
+import kotlinx.coroutines.flow.takeWhile
 import kotlinx.coroutines.launch
+import okhttp3.OkHttpClient
 
 private const val LOGOUT_TIMEOUT_MS = 5000L
+private val REFUSALS = setOf(400, 401, 404) // a server before 1.2 has no `push.remove`
 
 /** Whether a logout has ended the device's push notifications. The user's data is deleted in each case. */
 enum class LogoutResult {
@@ -16,20 +24,66 @@ enum class LogoutResult {
     /** The server was unreachable. Call [ParleyClient.finishLogout] later. */
     PENDING,
 
-    /** The client has no valid token. Delete the app's push token at the push service instead. */
+    /** The device has no valid secret or token. Delete the app's push token at the push service instead. */
     DELETE_PUSH_TOKEN,
 }
 
-internal class Logouts(stored: Json, private val transport: Transport, private val clock: ParleyClock) {
-    @Volatile var rows = stored.keys.filter { it.startsWith("logout/") }.associateWith { stored.child(it) }
-
+internal class Logouts(
+    private val http: OkHttpClient,
+    private val transport: Transport,
+    private val clock: ParleyClock,
+) {
     /** Tries each logout once, and returns the worst result. */
-    suspend fun finish(storage: Rows): LogoutResult = rows.maxOfOrNull { (key, row) ->
-        unregister(row).also { if (it != LogoutResult.PENDING) storage.write(mapOf(key to null)) }
+    suspend fun finish(rows: Map<String, Json>, storage: Rows): LogoutResult = rows.maxOfOrNull { (key, row) ->
+        val result = unregister(row, null)
+        val rest = row.after(result)
+        if (rest != row) storage.write(mapOf(key to rest?.let(::encode)))
+        result
     } ?: LogoutResult.DONE
 
+    /** Tries the logouts on a running client's storage now, and each time that the client becomes live. */
+    suspend fun finishWhileRunning(shell: Shell, connection: Flow<Connection>) {
+        fun rows() = shell.read { registration.logouts }
+        val chances = connection.map { it.live }.distinctUntilChanged().filter { it }.onStart { emit(false) }
+        chances.takeWhile { rows().isNotEmpty() }.collect {
+            for ((key, row) in rows()) {
+                val result = unregister(row, shell.read { session.token.takeIf { row["user"] == context.user } })
+                shell.update { registration.updateLogout(key, row.after(result)) }
+            }
+        }
+    }
+
+    /** A logout that has failed keeps its row, so that no later attempt reports it as done. */
+    private fun Json.after(result: LogoutResult): Json? = when {
+        result == LogoutResult.PENDING -> this
+        result == LogoutResult.DONE -> null
+        string("secret") == "" && bool("covered") -> null // the device has never registered
+        else -> patch("token" to "", "stuck" to true)
+    }
+
+    private suspend fun unregister(row: Json, newerToken: String?): LogoutResult {
+        val bySecret = if (row.string("secret") == "") null else removeBySecret(row)
+        if (bySecret == LogoutResult.PENDING || (bySecret != null && row.bool("covered"))) return bySecret
+        val byToken = removeByToken(row)
+        val hasFailed = byToken == LogoutResult.DELETE_PUSH_TOKEN
+        return if (hasFailed && newerToken != null) removeByToken(row.patch("token" to newerToken)) else byToken
+    }
+
+    /** Returns null if the server cannot use the secret. */
+    private suspend fun removeBySecret(row: Json): LogoutResult? {
+        val url = "${baseUrl(row.string("url"))}v1/push.remove"
+        val fields = row.filterKeys { it in setOf("tenant", "user", "device", "secret") }
+        val (status, frame) = try {
+            clock.within(LOGOUT_TIMEOUT_MS) { http.post(url, fields, bearer = null) }
+        } catch (_: ParleyException) {
+            null
+        } ?: return LogoutResult.PENDING
+        if (frame["type"] == "done") return LogoutResult.DONE
+        return if (status in REFUSALS || frame["name"] == "unsupported") null else LogoutResult.PENDING
+    }
+
     /** Opens a short session, because `device.push` needs one. */
-    suspend fun unregister(row: Json): LogoutResult = coroutineScope {
+    private suspend fun removeByToken(row: Json): LogoutResult = coroutineScope {
         if (row.string("token").isEmpty()) return@coroutineScope LogoutResult.DELETE_PUSH_TOKEN
         val listener = Listener(row)
         val socket = transport.open(row.string("url"), listener)

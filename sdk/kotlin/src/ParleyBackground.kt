@@ -1,12 +1,11 @@
 package parley
 
+import kotlinx.coroutines.CoroutineDispatcher
+import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.withTimeout
-import okhttp3.MediaType
 import okhttp3.OkHttpClient
-import okhttp3.RequestBody
-import okio.BufferedSink
 import parley.engine.*
 import java.io.File
 
@@ -20,21 +19,58 @@ data class PushContent(val chat: ChatSummary, val messages: List<Message>)
  * Acts on push notifications from any thread or process. It uses neither a session nor the client's storage.
  * `directory` is the one that the app passes to [ParleyClient.start]. [token] is called once per operation.
  */
-class ParleyBackground(
+class ParleyBackground internal constructor(
     directory: File,
     private val token: suspend () -> String,
-    private val http: OkHttpClient = defaultHttp,
+    private val http: OkHttpClient,
+    private val clock: ParleyClock,
+    private val io: CoroutineDispatcher,
 ) {
+    constructor(directory: File, token: suspend () -> String, http: OkHttpClient = defaultHttp) :
+        this(directory, token, http, ParleyClock(), Dispatchers.IO)
+
     private val spool = Spool(directory)
 
     /** Loads what a notification is about, given FCM's `data`. Returns null if it names no chat. */
     suspend fun fetch(payload: Json): PushContent? {
         val api = api()
-        val chat = find(api, payload) ?: return null
-        val messages = api.request(HistoryRequest(chat = chat.chat, limit = FETCH_MAX, messagesOnly = true)).messages
-            .filter { it.kind == EntryKind.TEXT && !it.deleted }
-            .filter { it.seq > chat.readSeq && it.sender != api.account.user }
-        return PushContent(ChatSummary(chat.json - "last"), messages.map { it.withoutCiphertext(chat.encrypted) })
+        val subject = Subject(payload)
+        val chat = when {
+            subject.chat != "" -> api.request(ChatGetRequest(chat = subject.chat))
+            subject.hash != "" -> search(api, subject.hash) ?: return null
+            else -> return null
+        }
+        val page = api.request(HistoryRequest(chat = chat.chat, limit = FETCH_MAX, messagesOnly = true))
+        return unreadIn(chat, page, api.account.user)
+    }
+
+    /**
+     * Stores a reply to a notification, given FCM's `data`, and tries to send it. Returns null if it is left for the
+     * client to send. If it is rejected, this throws, and the client also shows it in `pending`.
+     */
+    suspend fun reply(payload: Json, body: String, clientMsgId: String? = null): Sent? {
+        val api = api()
+        val id = clientMsgId.orEmpty().ifEmpty(::newId)
+        val action = actionOn(payload, "send", clock.wallMs, "body" to body, "client_msg_id" to id)
+        return deliver(action, keepsRejected = true) { file ->
+            if (api.account.encrypted.any { action.subject.names(it, api::hashOf) }) throw cannotEncrypt()
+            send(api, action.message(chatOf(api, action.subject)), file)
+        }
+    }
+
+    /**
+     * Marks the messages of a notification as read, given FCM's `data`. Those are the ones up to its `seq`, or else up
+     * to the device's time [receivedMs], by default now. Returns false if the request is left for the client to send.
+     */
+    suspend fun markRead(payload: Json, receivedMs: Long? = null): Boolean {
+        val api = api()
+        val action = actionOn(payload, "read", receivedMs ?: clock.wallMs)
+        return deliver(action) {
+            val chat = chatOf(api, action.subject)
+            val read = action.subject.seq?.let { ReadRequest(chat = chat, seq = it) }
+                ?: findRead(api, chat, receivedMs?.plus(api.account.skewMs) ?: NEVER)
+            if (read != null) api.request(read)
+        } != null
     }
 
     /** Stores a message, and tries to send it. Returns null if it is left for the client to send. */
@@ -46,13 +82,7 @@ class ParleyBackground(
         if (chat in api.account.encrypted) throw cannotEncrypt()
         val message =
             SendRequest(chat = chat, body = body, replyTo = replyTo, replyToId = replyToId, clientMsgId = newId())
-        return deliver(message) { file ->
-            val summary = api.request(ChatGetRequest(chat = chat))
-            if (summary.encrypted) throw cannotEncrypt()
-            if (summary.unavailable) throw ClientException(ErrorKind.OFFLINE, "the chat is unavailable")
-            sendEarlier(api, chat, file)
-            api.request(message)
-        }
+        return deliver(message) { send(api, message, it) }
     }
 
     /** Marks a chat as read up to [seq]. Returns false if the request is left for the client to send. */
@@ -66,37 +96,66 @@ class ParleyBackground(
     }
 
     private suspend fun api() =
-        Api(usingFiles { spool.readAccount() } ?: throw ClientException(ErrorKind.CLOSED, "no user is logged in"))
+        Api(usingFiles(io) { spool.readAccount() } ?: throw ClientException(ErrorKind.CLOSED, "no user is logged in"))
 
-    private suspend fun find(api: Api, payload: Json): ChatSummary? {
-        if (payload.string("chat_id") != "") return api.request(ChatGetRequest(chat = payload.string("chat_id")))
-        val hash = payload.string("chat").ifEmpty { return null }
+    private fun actionOn(payload: Json, type: String, atMs: Long, vararg fields: Field) =
+        PushAction(jsonOf("type" to type, "push" to Subject(payload).toJson(), "at_ms" to atMs, *fields))
+
+    private suspend fun chatOf(api: Api, subject: Subject): String =
+        subject.chat.takeIf { subject.names(it, api::hashOf) } ?: search(api, subject.hash)?.chat ?: throw noSuchChat()
+
+    private suspend fun search(api: Api, hash: String): ChatSummary? {
         var next = ChatsRequest(limit = FETCH_MAX)
         while (true) {
             val page = api.request(next)
-            page.chats.find { pushHash(api.account.device, it.chat) == hash }?.let { return it }
+            page.chats.find { api.hashOf(it.chat) == hash }?.let { return it }
             next = pageAfter(page) ?: return null
         }
     }
 
-    /** A running client may send the spooled request too. The server deduplicates it. */
-    private suspend fun <R> deliver(request: Request<R>, send: suspend (File) -> R): R? {
-        val file = usingFiles { spool.add(request) }
-        try {
-            return send(file).also { usingFiles { file.delete() } }
-        } catch (error: ParleyException) {
-            if (error.isTemporary) return null
-            usingFiles { file.delete() }
-            throw error
+    private suspend fun findRead(api: Api, chat: String, serverMs: Long): ReadRequest? {
+        var before: Long? = null
+        while (true) {
+            val page = api.request(messagesBefore(chat, before))
+            page.readUntil(chat, serverMs)?.let { return it }
+            before = page.continuesBefore ?: return null
         }
     }
 
+    /** A running client may send the spooled request too. The server deduplicates it. */
+    private suspend fun <R> deliver(work: Model, keepsRejected: Boolean = false, send: suspend (File) -> R): R? {
+        try {
+            val file = usingFiles(io) { spool.add(work) }
+            try {
+                return send(file).also { usingFiles(io) { file.delete() } }
+            } catch (error: ParleyException) {
+                if (error.isTemporary) return null
+                if (!keepsRejected) usingFiles(io) { file.delete() }
+                throw error
+            }
+        } finally {
+            spool.signal()
+        }
+    }
+
+    private suspend fun send(api: Api, message: SendRequest, file: File): Sent {
+        val summary = api.request(ChatGetRequest(chat = message.chat))
+        if (summary.encrypted) throw cannotEncrypt()
+        if (summary.unavailable) throw ClientException(ErrorKind.OFFLINE, "the chat is unavailable")
+        sendEarlier(api, message.chat, file)
+        return api.request(message)
+    }
+
     private suspend fun sendEarlier(api: Api, chat: String, own: File) {
-        for ((file, request) in usingFiles { spool.list() }) {
-            if (request.json["chat"] != chat || file >= own) continue
+        for ((file, work) in usingFiles(io) { spool.list() }.filter { (file) -> file < own }) {
+            val request: Request<*> = when (work) {
+                is PushAction if work.isReply && work.subject.names(chat, api::hashOf) -> work.message(chat)
+                is Request<*> if work.json["chat"] == chat -> work
+                else -> continue
+            }
             try {
                 api.request(request)
-                usingFiles { file.delete() }
+                usingFiles(io) { file.delete() }
             } catch (error: ParleyException) {
                 if (error.isTemporary) throw error // a rejected message stays, so that the client shows it in `pending`
             }
@@ -106,10 +165,14 @@ class ParleyBackground(
     private inner class Api(val account: SpoolAccount) {
         private var bearer: String? = null
 
+        fun hashOf(chat: String) = pushHash(account.device, chat)
+
         suspend fun <R> request(request: Request<R>): R {
             val frame = try {
                 if (bearer == null) bearer = withTimeout(HTTP_TIMEOUT_MS) { token() }
-                withTimeout(HTTP_TIMEOUT_MS) { post(request) }
+                // With `as`, the server rejects the token of another user.
+                val fields = request.json.patch("as" to account.user)
+                withTimeout(HTTP_TIMEOUT_MS) { http.post("${account.url}v1/${request.type}", fields, bearer).second }
             } catch (error: Exception) {
                 currentCoroutineContext().ensureActive()
                 throw ClientException(if (bearer == null) ErrorKind.NO_TOKEN else ErrorKind.OFFLINE, "$error", error)
@@ -117,28 +180,20 @@ class ParleyBackground(
             if (frame["type"] == "error") throw ServerException(ErrorFrame(frame))
             return request.readResponse(frame)
         }
-
-        private suspend fun post(request: Request<*>): Json {
-            // With `as`, the server rejects the token of another user.
-            val bytes = encodeFrame(request.json.patch("as" to account.user)).toByteArray()
-            val body = object : RequestBody() {
-                override fun contentType(): MediaType? = null // set as a header, because OkHttp 3 lacks `toMediaType`
-                override fun contentLength() = bytes.size.toLong()
-                override fun writeTo(sink: BufferedSink) = sink.outputStream().write(bytes)
-            }
-            val post = okhttp3.Request.Builder().url("${account.url}v1/${request.type}").post(body)
-                .header("Authorization", "Bearer $bearer")
-                .header("Content-Type", "application/json")
-            var frame = jsonOf()
-            http.exchange(post) {
-                frame = decode(it.body?.string().orEmpty()).orEmpty()
-                // A proxy's error can be JSON too, and must not count as a success.
-                val isFrame = if (it.isSuccessful) "type" in frame else frame["type"] == "error"
-                check(isFrame) { "the response with status ${it.code} is not a frame" }
-            }
-            return frame
-        }
     }
+}
+
+/** Applies the unread rule of docs/reference/derived-state.md to a chat's newest messages. */
+private fun unreadIn(chat: ChatSummary, page: MessagePage, me: String): PushContent {
+    val newest = page.messages
+    val own = newest.findLast { (it.kind == EntryKind.TEXT && it.sender == me) || it.adds(me) }
+    val position = if (chat.role == Role.NONE) NEVER else maxOf(chat.readSeq, own?.seq ?: 0)
+    // An imported message has no `count`.
+    val unread = newest.filter { it.kind == EntryKind.TEXT && it.seq > position }
+        .filter { !it.deleted && !it.silent && it.count > 0 }
+    val isComplete = !page.hasMore || newest.any { it.seq <= position }
+    val summary = chat.json.patch("last" to null, "unread" to if (isComplete) unread.size.toLong() else chat.unread)
+    return PushContent(ChatSummary(summary), unread.map { it.withoutCiphertext(chat.encrypted) })
 }
 
 private val ParleyException.isTemporary

@@ -8,7 +8,6 @@ import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.StateFlow
 import kotlinx.coroutines.flow.filterIsInstance
-import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.flow.flow
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withContext
@@ -26,7 +25,7 @@ import kotlin.random.Random
 class ParleyClient private constructor(
     internal val url: HttpUrl,
     internal val http: OkHttpClient,
-    private val shell: Shell,
+    internal val shell: Shell,
     private val logouts: Logouts,
     /** The storage was damaged at this start. The cache is loaded again, but unsent changes may be lost. */
     val storageWasRebuilt: Boolean,
@@ -42,7 +41,7 @@ class ParleyClient private constructor(
     val chats: StateFlow<List<Chat>> = shell.Observer { this.chats.sorted }.flow
 
     /** The unsent and rejected messages of all chats, oldest first. */
-    val pending: StateFlow<List<PendingMessage>> = shell.Observer { outbox.pending(shell.files::pathOf) }.flow
+    val pending: StateFlow<List<PendingMessage>> = shell.Observer { outbox.pending + actions.pending }.flow
 
     /** The other unconfirmed changes, such as edits, and the last 100 rejected ones, oldest first. */
     val changes: StateFlow<List<PendingChange>> = shell.Observer { outbox.changes }.flow
@@ -86,43 +85,34 @@ class ParleyClient private constructor(
     suspend fun close() = shell.order.inTurn { shell.stop() }
 
     /**
-     * Closes the client, and deletes the user's data including unsent messages. Then tries for up to 5 s to end the
-     * device's push notifications.
+     * Closes the client, and deletes the user's data including unsent messages. Then tries to end the device's push
+     * notifications, with a timeout of 5 s.
      */
     suspend fun logout(): LogoutResult = shell.order.inTurn { shell.stopWith(::wipe) }
 
     private suspend fun wipe(rows: Rows): LogoutResult {
-        logouts.rows += "logout/$device" to shell.read { session.credentials }.patch("url" to socketUrl(url))
+        val own = shell.read { registration.credentials }.patch("url" to socketUrl(url))
+        val unfinished = shell.read { registration.logouts } + ("logout/$device" to own)
         listOf(
             runCatching { shell.keeper?.let { usingFiles(shell.files.io) { it.spool.wipe() } } },
-            runCatching { rows.wipe(logouts.rows) },
+            runCatching { rows.wipe(unfinished) },
             runCatching { shell.files.wipe() },
         ).forEach { it.getOrThrow() }
         val changed = shell.read {
             outbox.clear()
+            actions.clear()
             cache.clear()
             context.take().changed
         }
         shell.publish(changed)
-        return logouts.finish(rows)
-    }
-
-    /** [finishLogout] cannot open the storage while this client has it. */
-    private suspend fun finishEarlierLogouts() {
-        connection.first { it.live }
-        for ((key, row) in logouts.rows) {
-            if (logouts.unregister(row) == LogoutResult.PENDING) continue
-            shell.update {
-                logouts.rows -= key
-                context.save(key) { null }
-            }
-        }
+        return logouts.finish(unfinished, rows)
     }
 
     private suspend fun begin() {
         if (storageWasRebuilt) shell.log("storage_rebuilt", "the storage was damaged; unsent changes may be lost")
         shell.update { context.save("format") { jsonOf("version" to FORMAT_VERSION) } }
-        if (logouts.rows.isNotEmpty()) shell.scope.launch { finishEarlierLogouts() }
+        // `finishLogout` cannot open the storage while this client has it.
+        shell.scope.launch { logouts.finishWhileRunning(shell, connection) }
         shell.watchSpool()
     }
 
@@ -244,13 +234,14 @@ class ParleyClient private constructor(
     }
 
     /** Removes an unsent or rejected message, or one of [changes], from the outbox. Returns false if it is too late. */
-    suspend fun cancel(clientMsgId: String): Boolean = amend { cancel(clientMsgId) }
+    suspend fun cancel(clientMsgId: String): Boolean = amend { outbox.cancel(clientMsgId) || actions.cancel(clientMsgId) }
 
     /** Queues a rejected message or change again. Returns false if there is none with this ID. */
-    suspend fun retry(id: String): Boolean = amend { retry(id) }
+    suspend fun retry(id: String): Boolean = amend { outbox.retry(id) || actions.retry(id) }
 
     /** Replaces the text of an unsent or rejected message. Returns false if the server may have it; then use [edit]. */
-    suspend fun editPending(clientMsgId: String, body: String): Boolean = amend { editPending(clientMsgId, body) }
+    suspend fun editPending(clientMsgId: String, body: String): Boolean =
+        amend { outbox.editPending(clientMsgId, body) || actions.editPending(clientMsgId, body) }
 
     /** Replaces the text of a message. Without [mentions], the message keeps its mentions. */
     suspend fun edit(chat: String, seq: Long, body: String, mentions: List<String>? = null): Sent =
@@ -292,7 +283,7 @@ class ParleyClient private constructor(
             confirmed(frame, it)
             reply.done(request.readResponse(it))
         }
-        session.requests.add(frame, confirming, timeoutMs)
+        submit(frame, confirming, timeoutMs)
     }
 
     private suspend fun <R> enqueue(
@@ -310,8 +301,8 @@ class ParleyClient private constructor(
         }
     }
 
-    private suspend fun amend(work: Outbox.() -> Boolean): Boolean =
-        shell.order.inTurn { shell.call { it.done(outbox.work()) } }
+    private suspend fun amend(work: Engine.() -> Boolean): Boolean =
+        shell.order.inTurn { shell.call { it.done(work()) } }
 
     companion object {
         /**
@@ -338,7 +329,7 @@ class ParleyClient private constructor(
          * Like the other `start`, with more options. [directory] is shared with [ParleyBackground]. With
          * [inBackground], the user is not active until [foreground]. [log] receives diagnostic events, on any thread.
          * The newest messages of the first [prefetchChats] chats are loaded in advance. [ioDispatcher] accesses the
-         * directory and the outbox's files.
+         * directory and the outbox's files. With [pendingInList], the rows of [chats] include the unsent messages.
          */
         suspend fun start(
             url: String,
@@ -357,6 +348,7 @@ class ParleyClient private constructor(
             prefetchChats: Int = 20,
             uploader: Uploader = OkHttpUploader(http),
             ioDispatcher: CoroutineDispatcher = Dispatchers.IO,
+            pendingInList: Boolean = false,
         ): ParleyClient {
             require(prefetchChats >= 0) { "prefetchChats is $prefetchChats; it must not be negative" }
             val base = baseUrl(url)
@@ -366,16 +358,19 @@ class ParleyClient private constructor(
             var shell: Shell? = null
             try {
                 val stored = withContext(dispatcher) { rows.load() }
-                val engine = withContext(dispatcher) { Engine(context, stored, cacheLimits, prefetchChats) }
-                val keeper = directory?.let { usingFiles(ioDispatcher) { SpoolKeeper(Spool(it), engine, "$base") } }
                 val folder = rows.filesFolder() ?: directory?.resolve("parley-files")
-                val files = OutboxFiles(folder, base, uploader, ioDispatcher).apply { keepOnly(engine.outbox.fileIds) }
+                val files = OutboxFiles(folder, base, uploader, ioDispatcher)
+                val engine = withContext(dispatcher) {
+                    Engine(context, stored, cacheLimits, prefetchChats, pendingInList, files::pathOf)
+                }
+                val keeper = directory?.let { usingFiles(ioDispatcher) { SpoolKeeper(Spool(it), engine, "$base") } }
+                files.keepOnly(engine.outbox.fileIds)
                 context.now = clock.elapsedMs
                 if (inBackground) engine.session.setActivity(UserActivity.INACTIVE)
                 engine.session.connect() // first, so that `connection` never starts as CLOSED
                 val connect = { listener: SocketListener -> transport.open(socketUrl(base), listener) }
                 shell = Shell(engine, rows, files, clock, dispatcher, connect, token, keeper, log)
-                val logouts = Logouts(stored, transport, clock)
+                val logouts = Logouts(http, transport, clock)
                 return ParleyClient(base, http, shell, logouts, rows.wasRebuilt).also { it.begin() }
             } catch (error: Exception) {
                 withContext(NonCancellable) { shell?.stop() ?: rows.close() }
@@ -383,7 +378,30 @@ class ParleyClient private constructor(
             }
         }
 
-        /** Retries a [logout] whose result was `PENDING`, and closes [storage]. */
+        @Deprecated("For programs that were compiled against 1.1.0.", level = DeprecationLevel.HIDDEN)
+        suspend fun start(
+            url: String,
+            user: String,
+            token: suspend () -> String,
+            storage: ParleyStorage,
+            cacheLimits: CacheLimits = CacheLimits(),
+            http: OkHttpClient = defaultHttp,
+            transport: Transport = Transport { address, listener -> OkHttpSocket(http, address, listener) },
+            dispatcher: CoroutineDispatcher = Dispatchers.Default,
+            clock: ParleyClock = ParleyClock(),
+            random: () -> Double = Random::nextDouble,
+            directory: File? = null,
+            log: (event: String, detail: String) -> Unit = { _, _ -> },
+            inBackground: Boolean = false,
+            prefetchChats: Int = 20,
+            uploader: Uploader = OkHttpUploader(http),
+            ioDispatcher: CoroutineDispatcher = Dispatchers.IO,
+        ): ParleyClient = start(
+            url, user, token, storage, cacheLimits, http, transport, dispatcher, clock, random,
+            directory, log, inBackground, prefetchChats, uploader, ioDispatcher, pendingInList = false,
+        )
+
+        /** Retries the unfinished logouts in [storage], and closes it. */
         suspend fun finishLogout(
             storage: ParleyStorage,
             http: OkHttpClient = defaultHttp,
@@ -391,7 +409,7 @@ class ParleyClient private constructor(
         ): LogoutResult {
             val rows = Rows(storage)
             try {
-                return Logouts(rows.load(), transport, ParleyClock()).finish(rows)
+                return Logouts(http, transport, ParleyClock()).finish(logoutsIn(rows.load()), rows)
             } finally {
                 withContext(NonCancellable) { rows.close() }
             }
@@ -400,11 +418,3 @@ class ParleyClient private constructor(
 }
 
 internal fun newId() = "${UUID.randomUUID()}".replace("-", "")
-
-private fun socketUrl(base: HttpUrl) = "${base.resolve("v1/ws")}".replaceFirst("http", "ws")
-
-private fun baseUrl(text: String): HttpUrl {
-    val base = text.replace(Regex("^ws"), "http").trimEnd('/').removeSuffix("/v1/ws") + "/"
-    val url = runCatching { okhttp3.Request.Builder().url(base).build().url }.getOrNull() // OkHttp 3 lacks `toHttpUrl`
-    return requireNotNull(url) { "url is \"$text\"; it must be an address such as https://chat.example.com" }
-}

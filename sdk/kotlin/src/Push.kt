@@ -2,7 +2,7 @@ package parley
 
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.flow.mapNotNull
-import kotlinx.coroutines.withTimeoutOrNull
+import parley.engine.*
 
 /** The chat of a notification. [seq] is the message's, if the payload has it. */
 data class PushTarget(val chat: String, val seq: Long?)
@@ -21,14 +21,12 @@ suspend fun ParleyClient.unregisterPush() {
  * the cache belongs to a new chat, so this waits up to [timeoutMs] for it to arrive.
  */
 suspend fun ParleyClient.resolvePush(payload: Json, timeoutMs: Long = 10_000): PushTarget? {
-    if (connection.value.status == ConnectionStatus.OFFLINE) connect() // a push shows that the network is back
-    val chat = payload.string("chat_id").ifEmpty {
-        val hash = payload.string("chat").ifEmpty { return null }
-        fun find(all: List<Chat>) = all.find { pushHash(device, it.id) == hash }?.id
-        find(chats.value) ?: withTimeoutOrNull(timeoutMs) { chats.mapNotNull(::find).first() } ?: return null
+    shell.update { session.wake() } // a push shows that the network is back
+    val subject = Subject(payload)
+    fun find() = shell.read { actions.find(subject) }
+    val chat = subject.chat.ifEmpty {
+        if (subject.hash.isEmpty()) return null
+        find() ?: shell.clock.within(timeoutMs) { chats.mapNotNull { find() }.first() } ?: return null
     }
-    return PushTarget(chat, "${payload["seq"]}".toLongOrNull())
+    return PushTarget(chat, subject.seq)
 }
-
-internal fun pushHash(device: String, chat: String) =
-    okio.Buffer().writeUtf8("$device\u0000$chat").sha256().hex().take(32)

@@ -29,7 +29,7 @@ internal class Shell(
     private val engine: Engine,
     private val storage: Rows,
     val files: OutboxFiles,
-    private val clock: ParleyClock,
+    val clock: ParleyClock,
     dispatcher: CoroutineDispatcher,
     private val connect: (SocketListener) -> ParleySocket,
     private val token: suspend () -> String,
@@ -132,16 +132,11 @@ internal class Shell(
         runCatching { logHook(event, detail) }
     }
 
-    /** Imports the spool, now and then periodically. */
+    /** Imports the spool, now and until the shell stops. */
     suspend fun watchSpool() {
         if (keeper == null) return
         keeper.importRequests(this)
-        scope.launch {
-            while (loop.isActive) {
-                clock.sleep(SPOOL_POLL_MS)
-                keeper.importRequests(this@Shell)
-            }
-        }
+        scope.launch { keeper.watch(this@Shell) }
     }
 
     private fun halt(cause: ParleyException?) {
@@ -204,6 +199,7 @@ internal class Shell(
             is Action.FetchToken -> scope.launch { fetchToken() }
             is Action.OpenSocket -> socket = connect(Listener(action.number))
             is Action.CloseSocket -> socket.also { socket = null }?.close()
+            is Action.ImportSpool -> keeper?.wake()
             is Action.SendText -> socket?.send(action.text)
             is Action.Emit -> read { listeners.toList() }.forEach { it.trySend(action.event) }
             is Action.Complete -> action.deliver()

@@ -5,52 +5,76 @@ import java.io.File
 import java.io.IOException
 import java.nio.file.Files
 import java.nio.file.StandardCopyOption
+import java.util.concurrent.ConcurrentHashMap
 
 private const val SPOOL_MAX = 1000
+private val EXTENSIONS = setOf("request", "action")
 
-internal data class SpoolAccount(val url: String, val user: String, val device: String, val encrypted: Set<String>)
+/** The running clients of this process, by the folder of their spool. */
+private val WATCHERS = ConcurrentHashMap<File, () -> Unit>()
+
+internal data class SpoolAccount(
+    val url: String,
+    val user: String,
+    val device: String,
+    val encrypted: Set<String>,
+    val skewMs: Long,
+)
 
 /**
  * The files that a client shares with push handlers. The client writes the account, and handlers add one file per
- * request. Each file appears by a rename, so that no lock is needed. The calls block.
+ * [Request] or [PushAction]. Each file appears by a rename, so that no lock is needed. The calls block.
  */
 internal class Spool(directory: File) {
-    private val folder = File(directory, "parley-spool")
+    private val folder = File(directory, "parley-spool").absoluteFile
     private val accountFile = File(folder, "account.json")
 
     /** Null before the first client, and after a logout. */
     fun readAccount() = read(accountFile)?.let {
-        SpoolAccount(it.string("url"), it.string("user"), it.string("device"), it.list<String>("encrypted").toSet())
+        val encrypted = it.list<String>("encrypted").toSet()
+        SpoolAccount(it.string("url"), it.string("user"), it.string("device"), encrypted, it.long("skew_ms"))
     }
 
     fun writeAccount(account: SpoolAccount) = with(account) {
         folder.mkdirs()
-        write(accountFile, jsonOf("url" to url, "user" to user, "device" to device, "encrypted" to encrypted.toList()))
+        val login = jsonOf("url" to url, "user" to user, "device" to device)
+        write(accountFile, login.patch("encrypted" to encrypted.toList(), "skew_ms" to skewMs))
     }
 
-    fun add(request: Request<*>): File {
+    fun add(work: Model): File {
         val files = files()
         if (files.size >= SPOOL_MAX) {
             throw ClientException(ErrorKind.OUTBOX_FULL, "the spool already has $SPOOL_MAX requests")
         }
         val last = files.lastOrNull()?.name?.substringBefore('.')?.toLongOrNull() ?: 0
         val number = "${last + 1}".padStart(12, '0')
-        return File(folder, "$number.${newId()}.request").also { write(it, request.frame) }
+        // Release 1.1.0 ignores an action because of its extension.
+        val (extension, json) = if (work is Request<*>) "request" to work.frame else "action" to work.json
+        return File(folder, "$number.${newId()}.$extension").also { write(it, json) }
     }
 
-    /** The readable requests, oldest first. */
-    fun list(): List<Pair<File, Request<*>>> = files().mapNotNull { file ->
+    /** Wakes the client, if it runs in this process. */
+    fun signal() = WATCHERS[folder]?.invoke()
+
+    fun watch(onSignal: () -> Unit): AutoCloseable {
+        WATCHERS[folder] = onSignal
+        return AutoCloseable { WATCHERS.remove(folder, onSignal) }
+    }
+
+    /** The readable requests and actions, oldest first. */
+    fun list(): List<Pair<File, Model>> = files().mapNotNull { file ->
         val frame = read(file).orEmpty()
-        when (frame["type"]) {
-            "send" -> file to SendRequest(frame - "type")
-            "read" -> file to ReadRequest(frame - "type")
-            else -> null
+        when {
+            frame["type"] != "send" && frame["type"] != "read" -> null
+            file.extension == "action" -> file to PushAction(frame)
+            frame["type"] == "send" -> file to SendRequest(frame - "type")
+            else -> file to ReadRequest(frame - "type")
         }
     }
 
     fun wipe() = check(folder.deleteRecursively()) { "cannot delete $folder" }
 
-    private fun files() = folder.listFiles().orEmpty().filter { it.extension == "request" }.sorted()
+    private fun files() = folder.listFiles().orEmpty().filter { it.extension in EXTENSIONS }.sorted()
 
     private fun read(file: File) = try {
         decode(file.readText())

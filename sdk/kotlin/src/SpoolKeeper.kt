@@ -1,11 +1,13 @@
 package parley
 
+import kotlinx.coroutines.channels.Channel
 import parley.engine.*
 
-internal const val SPOOL_POLL_MS = 1000L
+private const val POLL_MS = 1000L
 
 /** The client's side of the spool: maintains the account, and moves requests into the outbox. Its creation blocks. */
 internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
+    private val wakeups = Channel<Unit>(Channel.CONFLATED)
     private var account: SpoolAccount
 
     init {
@@ -15,27 +17,43 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
             throw ClientException(ErrorKind.WRONG_USER, message)
         }
         val encrypted = old?.encrypted.orEmpty() + engine.cache.all.filter { it.summary.encrypted }.map { it.id }
-        account = SpoolAccount(url, engine.context.user, engine.session.device, encrypted)
+        account = SpoolAccount(url, engine.context.user, engine.session.device, encrypted, engine.context.skewMs)
         spool.writeAccount(account)
     }
 
-    /** Records which of the [changed] chats have become encrypted. After a failure, the chat's next change retries. */
+    /** Records the clock's skew, and which [changed] chats have become encrypted. A failure is retried later. */
     suspend fun update(shell: Shell, changed: Set<String>) = logFailure(shell) {
         val found = shell.read { changed.filter { cache[it]?.summary?.encrypted == true } } - account.encrypted
-        if (found.isEmpty()) return@logFailure
+        val skewMs = shell.read { context.skewMs }
+        if (found.isEmpty() && skewMs == account.skewMs) return@logFailure
+        account = account.copy(skewMs = skewMs) // not worth a retry in each step
         account = account.copy(encrypted = account.encrypted + found)
             .also { usingFiles(shell.files.io) { spool.writeAccount(it) } }
     }
 
-    /** A file is deleted only after the outbox has stored its request. */
+    fun wake() {
+        wakeups.trySend(Unit)
+    }
+
+    /** Imports the spool after each [wake]. Only an active app also polls it, for handlers in other processes. */
+    suspend fun watch(shell: Shell): Unit = spool.watch(::wake).use {
+        while (true) {
+            if (shell.read { context.isActive }) shell.clock.within(POLL_MS, wakeups::receive) else wakeups.receive()
+            importRequests(shell)
+        }
+    }
+
+    /** A file is deleted only after the client has stored its content. */
     suspend fun importRequests(shell: Shell) = logFailure(shell) {
-        for ((file, request) in usingFiles(shell.files.io) { spool.list() }) {
+        for ((file, work) in usingFiles(shell.files.io) { spool.list() }) {
             shell.call<Unit>(hurries = false) { reply ->
-                outbox.add(request, Reply(reply.fail) {}, shared = request is SendRequest)
+                if (work is PushAction) return@call actions.add(work, reply)
+                outbox.add(work as Request<*>, Reply(reply.fail) {}, shared = work is SendRequest)
                 reply.done(Unit) // has no effect if a full outbox has failed the call
             }
             usingFiles(shell.files.io) { file.delete() }
-            shell.update { session.shortenBackoff() } // only now, because a failed import repeats with each poll
+            // Only now, because a failed import is repeated.
+            shell.update { if (session.online) session.wake() else session.shortenBackoff() }
         }
     }
 

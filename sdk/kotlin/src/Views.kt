@@ -38,7 +38,33 @@ data class Chat(
     val readSeq: Long,
     /** The name of the group or of the other user, or else the ID. */
     val title: String,
+    /** With the option `pendingInList`, the newest unsent message. Show it instead of [last]. */
+    val pending: PendingMessage?,
+    /** With the option `pendingInList`, the chat has a rejected message. */
+    val failed: Boolean,
 ) {
+    // Programs that were compiled against 1.1.0 need these two signatures.
+    constructor(
+        summary: ChatSummary,
+        state: ChatState,
+        last: Message?,
+        role: Role,
+        unread: Long,
+        readSeq: Long,
+        title: String,
+    ) : this(summary, state, last, role, unread, readSeq, title, null, false)
+
+    fun copy(
+        summary: ChatSummary = this.summary,
+        state: ChatState = this.state,
+        last: Message? = this.last,
+        role: Role = this.role,
+        unread: Long = this.unread,
+        readSeq: Long = this.readSeq,
+        title: String = this.title,
+    ) = Chat(summary, state, last, role, unread, readSeq, title, pending, failed)
+
+    /** With the option `pendingInList`, empty for a direct chat that does not exist yet. Open it by its [peer]. */
     val id get() = summary.chat
     val kind get() = summary.kind
     val channel get() = summary.channel
@@ -68,7 +94,7 @@ data class Chat(
 /** A message of the outbox that is not in its chat yet. */
 data class PendingMessage(
     val request: SendRequest,
-    /** Null for the first message of a direct chat. */
+    /** Null for the first message of a direct chat, and for a reply whose notification has no known chat. */
     val chat: String?,
     /** The server has stored the message. */
     val sent: Boolean,

@@ -12,25 +12,37 @@ import parley.*
 import java.io.File
 import java.io.IOException
 
+private val CAPABILITIES = listOf(
+    "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search",
+    "push_actions", "push_secret", "suspension", "pending_list", "offline_threads",
+)
+
 fun main(arguments: Array<String>) {
     val commands = System.`in`.bufferedReader().lineSequence().map { checkNotNull(decode(it)) }
     if (arguments.isEmpty()) return simulate(commands)
+    if (arguments[0] == "finish_logout") {
+        return println(runBlocking { ParleyClient.finishLogout(SqliteStorage(arguments[3])) }.word)
+    }
     val (_, url, user, token, path) = arguments
     runBlocking(Dispatchers.IO) {
         val shared = File("$path.shared")
         val client = ParleyClient.start(url, user, { token }, SqliteStorage(path), directory = shared)
         val handler = ParleyBackground(shared, { token })
-        commands.forEach(App(client, this, handler) { println(encode(listOf(it))) }::execute)
+        commands.forEach(App(client, this, handler, null) { println(encode(listOf(it))) }::execute)
         client.close()
     }
 }
+
+private val LogoutResult.word
+    get() = if (this == LogoutResult.DELETE_PUSH_TOKEN) "deletePushToken" else name.lowercase()
 
 private fun simulate(commands: Sequence<Json>) {
     var world = World(0, emptyList())
     lateinit var app: App
     fun start(command: Json) {
         world = World(command.long("now_ms"), world.writes.take(command.long("writes").toInt()))
-        world.scope.launch { app = App(world.start(command), world.scope, null, world.effects::add) }
+        val handler = (command["directory"] as String?)?.let { world.handler(File(it)) }
+        world.scope.launch { app = App(world.start(command), world.scope, handler, world, world.effects::add) }
     }
     for (command in commands) {
         when (command["do"]) {
@@ -42,6 +54,7 @@ private fun simulate(commands: Sequence<Json>) {
             "receive" -> world.listener?.received(command.string("text"))
             "closed" -> world.listener.also { world.listener = null }?.closed(command.long("code").toInt(), "")
             "tick" -> world.advance(command.long("ms"))
+            "suspend" -> world.wallMs += command.long("ms")
             "put_progress" -> world.put.progress(command.long("bytes"))
             "put_done" -> world.put.done(command.long("status").toInt())
             else -> app.execute(command)
@@ -57,6 +70,7 @@ private class App(
     val client: ParleyClient,
     val scope: CoroutineScope,
     val handler: ParleyBackground?,
+    val world: World?,
     val report: (Json) -> Unit,
 ) {
     private var conversation: Conversation? = null
@@ -92,7 +106,9 @@ private class App(
             "edit_pending" -> client.editPending(clientMsgId, body)
             "cancel_change" -> client.cancel(client.changes.value[args.long("index").toInt()].id)
             "retry_change" -> client.retry(client.changes.value[args.long("index").toInt()].id)
-            "push_reply" -> return checkNotNull(handler).reply(chat, body)?.json
+            "push_reply", "push_read", "push_fetch", "resolve_push" -> return push(method, args)
+            "register_push" -> client.enqueue(DevicePushRequest(args.patch("platform" to PushPlatform.APNS)))
+            "logout" -> return jsonOf("result" to client.logout().word)
             "search" -> search(args)
             "cancel_search" -> search?.cancel()
             "open" -> open(args)
@@ -108,6 +124,17 @@ private class App(
             else -> error("unknown method $method")
         }
         jsonOf()
+    }
+
+    private suspend fun push(method: String, args: Json): Json? = with(checkNotNull(handler)) {
+        val payload = args.child("payload")
+        when (method) {
+            "push_reply" if "chat" in args -> reply(args.string("chat"), args.string("body"))?.json
+            "push_reply" -> reply(payload, args.string("body"), args["client_msg_id"] as String?)?.json
+            "push_read" -> jsonOf("done" to markRead(payload, args["received_ms"] as Long?))
+            "push_fetch" -> fetch(payload)?.let { jsonOf("chat" to it.chat, "messages" to it.messages) }
+            else -> client.resolvePush(payload)?.let { jsonOf("chat" to it.chat, "seq" to it.seq) }
+        }
     }
 
     private suspend fun send(args: SendRequest) = with(args) {
@@ -141,7 +168,9 @@ private class App(
     }
 
     private fun view() = jsonOf(
-        "capabilities" to listOf("changes", "files", "pending", "prefetch", "around", "direct", "phone", "search"),
+        "capabilities" to CAPABILITIES,
+        "live" to client.connection.value.live,
+        "wakeups" to world?.wakeups,
         "search_pages" to searchPages,
         "connection" to client.connection.value.status,
         "chats" to client.chats.value.map { it.describe() },
@@ -172,4 +201,5 @@ private fun Chat.describe() = jsonOf(
     "others_delivered_seq" to state.othersDeliveredSeq, "others_read_seq" to state.othersReadSeq,
     "pinned_messages" to pinnedMessages, "last" to last,
     "pinned" to state.pinned, "draft" to state.draft, "draft_reply_to" to state.draftReplyTo,
+    "peer" to peer, "pending" to pending?.describe(), "failed" to failed,
 )

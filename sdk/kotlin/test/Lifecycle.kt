@@ -6,7 +6,9 @@ import kotlinx.coroutines.delay
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.runBlocking
 import parley.*
+import parley.engine.pushHash
 import java.io.File
+import java.io.IOException
 import java.util.concurrent.CopyOnWriteArrayList
 import kotlin.test.assertEquals
 import kotlin.test.assertFailsWith
@@ -44,6 +46,9 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
         "ann",
         { token },
         storage,
+        http = defaultHttp.newBuilder()
+            .addInterceptor { if (isOffline) throw IOException("no network") else it.proceed(it.request()) }
+            .build(),
         transport = { to, listener -> OkHttpSocket(defaultHttp, if (isOffline) down else to, listener) },
         directory = File(name),
         log = { event, detail ->

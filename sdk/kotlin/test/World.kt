@@ -37,10 +37,13 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
     var token = CompletableDeferred<String>()
     var listener: SocketListener? = null
     lateinit var put: PutListener
-    override val elapsedMs get() = wallMs
+    override var elapsedMs = wallMs
+
+    /** How often the time has advanced to a timer. */
+    var wakeups = 0
 
     override suspend fun sleep(ms: Long) = suspendCancellableCoroutine<Unit> { sleeper ->
-        sleepers[sleeper] = wallMs + ms
+        sleepers[sleeper] = elapsedMs + ms
         sleeper.invokeOnCancellation { sleepers -= sleeper }
     }
 
@@ -59,19 +62,29 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         prefetchChats = if ("prefetch" in command.list<String>("needs")) 20 else 0,
         uploader = ::upload,
         ioDispatcher = dispatcher,
+        pendingInList = "pending_list" in command.list<String>("needs"),
     )
+
+    /** A push handler that is always offline. */
+    fun handler(directory: File) = ParleyBackground(directory, { error("no network") }, defaultHttp, this, dispatcher)
 
     /** Advances the time, and returns when the client is idle. */
     fun advance(ms: Long) {
-        val end = wallMs + ms
+        val end = elapsedMs + ms
         while (true) {
             while (tasks.isNotEmpty()) tasks.removeFirst().run()
             val (sleeper, at) = sleepers.minByOrNull { it.value }?.takeIf { it.value <= end } ?: break
             sleepers -= sleeper
-            wallMs = at
+            if (at > elapsedMs) wakeups++
+            moveTo(at)
             sleeper.resume(Unit)
         }
-        wallMs = end
+        moveTo(end)
+    }
+
+    private fun moveTo(time: Long) {
+        wallMs += time - elapsedMs
+        elapsedMs = time
     }
 
     private suspend fun fetchToken(): String {

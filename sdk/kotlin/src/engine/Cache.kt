@@ -2,7 +2,7 @@ package parley.engine
 
 import parley.*
 
-private const val EXPIRY_CHECK_MS = 2_000L // timers stop while a phone sleeps, so the clock is read this often
+private const val EXPIRY_CHECK_MS = 2_000L // timers stop while a phone sleeps, so an active app reads the clock this often
 private val TABLES = listOf("message/", "chat/", "range/")
 
 /** The kinds of chats that need work. The cache indexes them, so that no step has to look at all chats. */
@@ -46,7 +46,8 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     }
 
     fun where(subset: Subset) = indexed(subset).toList()
-    fun view(chat: ChatRecord, overlay: Overlay) = chat.view(overlay, contacts.string(chat.summary.peer))
+    fun contactName(user: String) = contacts.string(user)
+    fun view(chat: ChatRecord, overlay: Overlay) = chat.view(overlay, contactName(chat.summary.peer))
 
     fun clear() {
         for (chat in all) {
@@ -116,7 +117,8 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
             deadline = NEVER
             all.forEach { it.expire() }
         }
-        if (deadline != NEVER) alarm.setWithin(minOf(EXPIRY_CHECK_MS, deadline - context.serverMs))
+        val longest = if (context.isActive) EXPIRY_CHECK_MS else NEVER
+        if (deadline != NEVER) alarm.setWithin(minOf(longest, deadline - context.serverMs))
     }
 
     private fun evict(open: List<String>) {

@@ -41,6 +41,10 @@ internal class ChatRecord(
     var listed = row.bool("listed")
     var outdated = row.bool("outdated")
 
+    /** The device has neither a summary nor the chat's first entries, so the chat may be encrypted. */
+    var isUnfamiliar = row.bool("unfamiliar")
+        private set
+
     /** Counts the calls of [outdate]. A summary that was requested before the last call is obsolete. */
     var revision = 0
 
@@ -153,7 +157,7 @@ internal class ChatRecord(
         val skips = head > 0 && (entry.seq > head + 1 || (entry.seq > head && entry.adds(me)))
         if (skips || entry.chatDeleted) invalidate(entry.seq - 1)
         timeline.append(entry)
-        if (!listed) list()
+        if (!listed) list(entry)
         if (entry.chatEncrypted) patch("encrypted" to true)
         if (entry.seq > lastSeq) applyDetails(entry)
 
@@ -167,8 +171,9 @@ internal class ChatRecord(
         return true
     }
 
-    private fun list() {
+    private fun list(entry: Message) {
         listed = true
+        isUnfamiliar = entry.seq > 1
         if (!summary.channel) patch("role" to Role.MEMBER)
         outdate()
     }
@@ -244,6 +249,7 @@ internal class ChatRecord(
         listed = true
         outdated = next.unavailable
         if (next.unavailable) return patch("unavailable" to true)
+        isUnfamiliar = false
         val old = summary
         summary = next
         patch("last" to null, "encrypted" to (old.encrypted || next.encrypted))
@@ -278,6 +284,7 @@ internal class ChatRecord(
             jsonOf(
                 "summary" to summary, "state" to state, "last" to last, "listed" to listed, "outdated" to outdated,
                 "applied" to applied, "count" to count, "seen" to seen, "read_seq" to readSeq,
+                "unfamiliar" to isUnfamiliar,
             )
         }
     }

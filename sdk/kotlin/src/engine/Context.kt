@@ -6,6 +6,9 @@ internal sealed interface Action {
     object FetchToken : Action
     class OpenSocket(val number: Int) : Action
     object CloseSocket : Action
+
+    /** The process is awake anyway, so this is a cheap time to look for the requests of push handlers. */
+    object ImportSpool : Action
     class SendText(val text: String) : Action
 
     /** Passes a new [Message] or a [ChatEventSent] to the application. */
@@ -52,6 +55,9 @@ internal class Context(val user: String, val random: () -> Double, val newId: ()
     var wallMs = 0L
     var skewMs = 0L
     val serverMs get() = wallMs + skewMs
+
+    /** The user sees the app. Otherwise, nothing may poll. */
+    var isActive = true
 
     private val alarms = mutableMapOf<Alarm, Long>()
     private var rows = mutableMapOf<String, () -> Json?>()

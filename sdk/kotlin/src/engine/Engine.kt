@@ -1,6 +1,7 @@
 package parley.engine
 
 import parley.*
+import java.io.File
 
 /** The requests that put the user's content into a chat. */
 private val WITH_CONTENT = setOf("send", "message.edit", "stream.append", "draft", "upload")
@@ -13,7 +14,14 @@ private fun hasContent(frame: Json) =
  * The sync engine of one device. It does no I/O and is not thread-safe: the caller sets the time in [context], passes
  * events and calls to the parts, and then executes the output of [step].
  */
-internal class Engine(val context: Context, rows: Json, limits: CacheLimits, prefetchChats: Int) : Gate {
+internal class Engine(
+    val context: Context,
+    rows: Json,
+    limits: CacheLimits,
+    prefetchChats: Int,
+    pendingInList: Boolean,
+    pathOf: (String) -> File,
+) : Gate {
     val session: Session = Session(context, rows, this, ::handle, ::lost)
     val cache = Cache(context, limits, rows)
     val history = HistoryLoader(context, session, cache)
@@ -21,8 +29,10 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits, pre
     private val streams = Streams(cache, history)
     val channels = Channels(session.requests, cache, ::applyEntry)
     val hints = Hints(context, session, cache, streams::catchUp)
-    val outbox = Outbox(context, session, cache, history, ::confirmed, rows)
-    val chats = ChatRows(context, cache, outbox)
+    val registration = Registration(context, session, rows)
+    val outbox: Outbox = Outbox(context, session, cache, history, pathOf, ::submit, ::confirmed, rows)
+    val actions = PushActions(context, session, cache, outbox, rows)
+    val chats = ChatRows(context, cache, outbox, PendingRows(cache, outbox).takeIf { pendingInList })
     private val prefetch = Prefetch(cache, history, prefetchChats, limits)
     val screens = mutableSetOf<Screen>()
     var sendBeforeSync = false
@@ -38,6 +48,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits, pre
         cache.step(hints.open)
         hints.step()
         streams.step()
+        actions.step(list.isComplete)
         outbox.step()
         history.step(hints.open)
         if (session.online) {
@@ -51,12 +62,21 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits, pre
         return context.take()
     }
 
+    /** Sends a request of the application. */
+    fun submit(frame: Json, reply: Reply<Json>, timeoutMs: Long = NEVER): Call = when (frame["type"]) {
+        "device.push" -> registration.submit(frame, reply, timeoutMs)
+        else -> session.requests.add(frame, reply, timeoutMs)
+    }
+
     /** Content waits until the device knows whether its chat is encrypted, which can change while it is offline. */
     override fun mustWait(frame: Json): Boolean {
+        if (frame["type"] == "device.push" && "secret" in frame) return !session.live
         if (sendBeforeSync || !hasContent(frame)) return false
         if (!session.live) return true
         val chat = cache.target(frame)
-        if (chat?.listed == true) return chat.summary.unavailable || (chat.outdated && !list.isComplete)
+        if (chat?.listed == true) {
+            return chat.summary.unavailable || (chat.outdated && (chat.isUnfamiliar || !list.isComplete))
+        }
         if (!list.isComplete) return true
         return "to" in frame && cache.where(Subset.OUTDATED).any { it.isDirect && it.summary.peer.isEmpty() }
     }
@@ -84,7 +104,7 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits, pre
 
     private fun handle(frame: Json) {
         when (frame["type"]) {
-            "welcome" -> channels.refresh()
+            "welcome" -> welcomed()
             "resync" -> resync(ChatList(frame))
             "message" -> applyEntry(Message(frame - setOf("type", "era", "inbox_seq")))
             "state" -> cache.applyState(StateChanges(frame))
@@ -95,6 +115,11 @@ internal class Engine(val context: Context, rows: Json, limits: CacheLimits, pre
             "presence" -> hints.applyPresence(Presence(frame))
             "chat.event" -> context.act(Action.Emit(ChatEventSent(frame)))
         }
+    }
+
+    private fun welcomed() {
+        channels.refresh()
+        registration.welcomed()
     }
 
     private fun resync(first: ChatList) {

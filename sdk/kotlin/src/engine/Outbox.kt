@@ -22,6 +22,8 @@ internal class Outbox(
     private val session: Session,
     private val cache: Cache,
     private val history: HistoryLoader,
+    private val pathOf: (String) -> File,
+    private val submit: (Json, Reply<Json>) -> Call,
     private val onConfirmed: (request: Json, response: Json) -> Unit,
     rows: Json,
 ) {
@@ -35,14 +37,20 @@ internal class Outbox(
     private val alarm = context.Alarm()
     private var overlaid: Map<Any?, List<Item>>? = null // by chat
 
+    val isFull get() = items.size >= OUTBOX_MAX
     val fileIds get() = items.flatMap { it.files }.map { it.id }.toSet()
     val changes
         get() = items.filter { it.isChange && it.sent == null }
             .map { PendingChange(it.handle, it.frame, it.createdMs, it.error) }
 
-    fun pending(pathOf: (String) -> File) = items.filter { it.type == "send" }.map { item ->
-        val files = item.files.map { PendingFile(pathOf(it.id), it.attachment, it.sentBytes) }
-        PendingMessage(SendRequest(item.frame), chatOf(item), item.sent != null, item.error, item.createdMs, files)
+    val pending get() = numberedPending.map { (_, message) -> message }
+
+    /** The messages, each with its position in the outbox. */
+    val numberedPending get() = items.filter { it.type == "send" }.map { it.number to it.toPending() }
+
+    private fun Item.toPending(): PendingMessage {
+        val copies = files.map { PendingFile(pathOf(it.id), it.attachment, it.sentBytes) }
+        return PendingMessage(SendRequest(frame), chatOf(this), sent != null, error, createdMs, copies)
     }
 
     fun overlay(chat: String): Overlay {
@@ -64,6 +72,7 @@ internal class Outbox(
         keepsMentions: Boolean = false,
         shared: Boolean = false,
         files: List<StoredFile> = emptyList(),
+        createdMs: Long? = null,
     ) {
         val count = if (request is ReadRequest) cache[request.chat]?.countAt(request.seq) else null
         val item = newItem(
@@ -71,6 +80,7 @@ internal class Outbox(
             "keeps_mentions" to keepsMentions,
             "read_count" to count,
             "shared" to shared,
+            "created_ms" to createdMs,
         )
         item.files = files
         val known = withId(item.id).find(item::hasTargetOf)
@@ -79,7 +89,7 @@ internal class Outbox(
             return known.sent?.let { reply.done(it.json) } ?: known.replies.plusAssign(reply)
         }
         if (known != null) handOver(known, item) // the caller retries a rejected message
-        if (items.size >= OUTBOX_MAX) {
+        if (isFull) {
             deleteFiles(item)
             return reply.fail(ClientException(ErrorKind.OUTBOX_FULL, "the outbox already has $OUTBOX_MAX requests"))
         }
@@ -262,7 +272,7 @@ internal class Outbox(
             item.keepsMentions = false
             save(item) // a retry after a restart must be identical
         }
-        item.call = requests.add(item.frameWithFiles(), Reply({ sendFailed(item, it) }) { confirm(item, it) })
+        item.call = submit(item.frameWithFiles(), Reply({ sendFailed(item, it) }) { confirm(item, it) })
     }
 
     /** Old refs are replaced only after a rejection, because the retry of a stored message must be identical. */

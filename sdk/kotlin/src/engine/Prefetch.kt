@@ -18,7 +18,7 @@ internal class Prefetch(private val cache: Cache, private val history: HistoryLo
 
     fun step(list: List<Chat>, open: List<String>) {
         if (isFetching) return
-        val first = list.take(count).map { cache.record(it.id) }
+        val first = list.take(count).mapNotNull { cache[it.id] }
         val chat = first.find { it !in tried && it.needsPage && it.id !in open } ?: return
         tried += chat
         isFetching = true

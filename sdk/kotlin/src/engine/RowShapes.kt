@@ -27,9 +27,12 @@ private val MESSAGE = fields(
     "attachments reactions" to each(OBJECT),
     required = "seq",
 )
+private val NUMBERED = setOf("outbox", "action")
 private val SHAPES = mapOf(
     "session" to fields("user device" to TEXT, "attempt skew" to NUMBER),
     "logout" to fields("url user device token" to TEXT, required = "url"),
+    "push" to fields("secret tenant" to TEXT),
+    "action" to fields("type body client_msg_id" to TEXT, "push error" to OBJECT, required = "push"),
     "cursor" to fields("era" to TEXT, "inbox_seq state_seq" to NUMBER),
     "listing" to fields("page_token" to TEXT, "before limit pages" to NUMBER),
     "range" to fields("from head deadline" to NUMBER),
@@ -50,6 +53,6 @@ private val SHAPES = mapOf(
 /** Returns null unless [text] is a JSON object of the shape that [key] calls for. */
 internal fun decodeRow(key: String, text: String): Json? {
     val table = key.substringBefore('/')
-    if (table == "outbox" && key.substringAfter('/').toLongOrNull() == null) return null
+    if (table in NUMBERED && key.substringAfter('/').toLongOrNull() == null) return null
     return decode(text)?.takeIf(SHAPES[table] ?: OBJECT)
 }

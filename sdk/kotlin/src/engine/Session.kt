@@ -11,6 +11,8 @@ private const val STEADY_MS = 5_000L // a session that lasts this long resets th
 private const val REFRESH_MS = 60_000L // a token is replaced this long before it expires
 private const val QUIET_MS = 25_000L // a ping follows this much silence; shorter intervals keep a phone's radio awake
 private const val PONG_MS = 10_000L
+private const val DOUBT_MS = 5_000L // after this much silence, a woken app is not live until the server responds
+private const val DEAD_MS = 40_000L // the heartbeat allows less silence, so the app was suspended
 private const val QUICK_RETRIES = 6 // in the background, the long backoff starts after this many failures
 private const val IDLE_MIN_MS = 20_000L
 private const val IDLE_MAX_MS = 300_000L
@@ -35,9 +37,7 @@ internal class Session(
     private val watchdog: Watchdog =
         Watchdog(context, { send(PingRequest()) }, { requests.transferMs(isCatchingUp = !live) }, ::timeOut)
     private var phase = Phase.CLOSED
-    private var activity = UserActivity.ACTIVE
     private var error: ParleyException? = null
-    private var token: String? = null
     private var helloToken: String? = null
     private var welcomedToken: String? = null
     private var wasReplaced = false
@@ -47,6 +47,10 @@ internal class Session(
     private var onlineSince = 0L
     private var notBefore = 0L // the earliest time to reconnect, as requested by the server
     private var missing = 0L // the inbox entry that the last pong announced, if it has not arrived
+    private var receivedAt = 0L
+    private var receivedWallMs = 0L
+    private var isInDoubt = false
+    private val activity get() = if (context.isActive) UserActivity.ACTIVE else UserActivity.INACTIVE
     private val hasSocket get() = phase in Phase.OPENING..Phase.ONLINE
 
     val device = rows.child("session").string("device").ifEmpty(context.newId)
@@ -56,13 +60,15 @@ internal class Session(
     var socket = 0
     var welcome: Welcome? = null
     var live = false
+    var token: String? = null
+        private set
     val era get() = inbox.cursor?.era
     val online get() = phase == Phase.ONLINE
     val isDown get() = phase == Phase.WAITING || phase == Phase.CLOSED
     val canPipeline get() = online && "pipelining" in welcome?.features.orEmpty()
     val connection
         get() = when (phase) {
-            Phase.ONLINE -> Connection(ConnectionStatus.ONLINE, live, null)
+            Phase.ONLINE -> Connection(ConnectionStatus.ONLINE, live && !isInDoubt, null)
             Phase.CLOSED -> Connection(ConnectionStatus.CLOSED, false, error)
             Phase.WAITING -> Connection(ConnectionStatus.OFFLINE, false, error)
             else -> Connection(ConnectionStatus.CONNECTING, false, error)
@@ -84,10 +90,28 @@ internal class Session(
 
     fun connect() = if (phase == Phase.CLOSED) begin() else hurry()
 
-    fun networkChanged() = when {
-        online -> watchdog.probe()
-        hasSocket -> deadline.setWithin(watchdog.timeoutMs)
-        else -> hurry()
+    fun networkChanged() {
+        context.act(Action.ImportSpool)
+        when {
+            online -> watchdog.probe()
+            hasSocket -> deadline.setWithin(watchdog.timeoutMs)
+            else -> hurry()
+        }
+    }
+
+    /** Skips the backoff, or checks that the socket has survived a suspension of the app. */
+    fun wake() {
+        context.act(Action.ImportSpool)
+        if (!online) return hurry()
+        // The monotonic clock stops while a phone sleeps.
+        val silenceMs = maxOf(context.now - receivedAt, context.wallMs - receivedWallMs)
+        if (silenceMs > DEAD_MS) {
+            retry(ClientException(ErrorKind.OFFLINE, "the connection has been silent for ${silenceMs / 1000} s"))
+            return hurry()
+        }
+        if (silenceMs >= DOUBT_MS) isInDoubt = true
+        watchdog.probe()
+        planRefresh()
     }
 
     fun disconnect(cause: ParleyException? = null) {
@@ -98,9 +122,9 @@ internal class Session(
     fun setActivity(next: UserActivity) {
         flushAck() // only an active device's ack prevents a push notification
         if (next != activity) send(StateRequest(state = next))
-        activity = next
-        if (next != UserActivity.ACTIVE) return
-        if (wasReplaced) connect() else hurry()
+        context.isActive = next == UserActivity.ACTIVE
+        if (!context.isActive) return
+        if (wasReplaced) connect() else wake()
     }
 
     /** A call from the application does not wait for the long backoff of the background. */
@@ -160,6 +184,9 @@ internal class Session(
     }
 
     fun received(text: String) {
+        receivedAt = context.now
+        receivedWallMs = context.wallMs
+        isInDoubt = false
         for (line in text.split('\n')) {
             if (line.isEmpty() || !hasSocket) continue
             val frame = decode(line)
@@ -181,7 +208,7 @@ internal class Session(
             "resync" -> resync(Resync(frame))
             "message" -> receive(Message(frame))
             "state" -> if (inbox.advanceState(StateChanges(frame))) onEvent(frame)
-            "live" -> live = true
+            "live" -> goLive()
             "reconnect" -> postpone(Reconnect(frame))
             "pong" -> if (!requests.respond(frame)) checkHead(Pong(frame).inboxHead)
             "error" -> if (!requests.respond(frame)) noteError(ErrorFrame(frame))
@@ -193,6 +220,7 @@ internal class Session(
 
     private fun begin() {
         error = null
+        context.act(Action.ImportSpool)
         if (token != null && (tokenLeftMs() ?: 1) > 0) return open()
         phase = Phase.TOKEN
         deadline.set(TOKEN_MS)
@@ -205,7 +233,7 @@ internal class Session(
         context.act(Action.OpenSocket(socket))
     }
 
-    /** Skips the backoff, or checks that the socket has survived a suspension or a change of network. */
+    /** Skips the backoff, or checks the socket. */
     private fun hurry() {
         if (online) {
             ping()
@@ -234,6 +262,11 @@ internal class Session(
         send(StateRequest(state = activity)) // the activity in `hello` does not suppress push notifications
         requests.start(frame.limits ?: Limits())
         onEvent(frame.json)
+    }
+
+    private fun goLive() {
+        live = true
+        context.act(Action.ImportSpool)
     }
 
     private fun leave(next: Phase, cause: ParleyException?, replaced: Boolean = false) {
@@ -332,6 +365,7 @@ internal class Session(
     private fun ping() {
         send(PingRequest())
         deadline.setWithin(PONG_MS)
+        context.act(Action.ImportSpool)
     }
 
     private fun flushAck() {

@@ -122,11 +122,15 @@ internal class Timeline(
         val size = limit.toInt()
         val source = if (thread > 0) all.filter { it.seq == thread || it.thread == thread } else range
         val found = source.filter { it.seq > after && (before == 0L || it.seq < before) }
-        if (isForward && after + 1 < from) return History(emptyList(), hasMore = true, cached = true)
+        val isWhole = thread > 0 && hasThread(thread, source)
+        if (isForward && after + 1 < from && !isWhole) return History(emptyList(), hasMore = true, cached = true)
         if (isForward) return History(found.take(size), found.size > size, cached = true)
         val older = if (around > 0) found.take(found.count { it.seq <= around } + size / 2) else found
-        History(older.takeLast(size), older.size > size || hasOlder, cached = true)
+        History(older.takeLast(size), older.size > size || (hasOlder && !isWhole), cached = true)
     }
+
+    private fun hasThread(seq: Long, cached: List<Message>) =
+        messages[seq]?.let { first -> covers(seq) || cached.size > first.replies } == true
 
     /** A damaged row ends the range, so that it is fetched again like any older message. */
     private fun decodeRows() {
