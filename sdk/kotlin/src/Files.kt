@@ -1,14 +1,14 @@
-// Attachments. These calls need a connection.
+// Attachments outside the outbox.
 package parley
 
 import okhttp3.HttpUrl
-import okhttp3.Response
+import parley.engine.*
 import java.io.InputStream
 import java.io.OutputStream
 
 /**
  * Uploads [size] bytes for a message to [chat] or [to]. Pass the result to `send` within 24 hours. [open] is called for
- * each attempt, and its stream is closed afterwards.
+ * each attempt, and must return the same bytes. Its stream is closed afterwards. An interrupted upload resumes.
  */
 suspend fun ParleyClient.upload(
     size: Long,
@@ -20,42 +20,39 @@ suspend fun ParleyClient.upload(
     height: Long? = null,
     open: () -> InputStream,
 ): Attachment {
-    val link = request(UploadRequest(chat = chat, to = to, contentType = contentType, size = size))
-    val put = putRequest(url.resolve(link), size, contentType, link.writeOnce) { output ->
-        open().use { it.copyTo(output) }
+    val file = Attachment(name = name, contentType = contentType, size = size, width = width, height = height)
+    val attempts = UploadAttempts()
+    fun serverMs() = shell.read { context.serverMs }
+    var link: FileLink? = null
+    while (true) {
+        val begun = link?.ref
+        link = link?.takeIf { it.isSinglePut && it.untilMs > serverMs() }
+            ?: request(UploadRequest(chat, to, contentType, size, resumable = true, ref = begun))
+        if (link.complete) break
+        val sender = FileSender(shell.files.transport, url.resolve(link), link, file, open, attempts::stored)
+        val status = sender.sendRest(isNew = link.ref != begun) ?: sender.sendWhole()
+        when (val next = attempts.after(link, status, serverMs())) {
+            is UploadAttempts.Done -> break
+            is UploadAttempts.Again -> shell.clock.sleep(next.pauseMs)
+            is UploadAttempts.Failed -> throw next.error
+        }
     }
-    transfer(put) {}
-    return Attachment(
-        ref = link.ref,
-        name = name,
-        contentType = contentType,
-        size = size,
-        width = width,
-        height = height,
-    )
+    return Attachment(file.json.patch("ref" to link.ref))
 }
 
 /** Returns a URL for the attachment [ref] of the message [seq]. It needs no token, and lasts at least 15 minutes. */
 suspend fun ParleyClient.fileUrl(chat: String, seq: Long, ref: String): String =
     url.resolve(request(DownloadRequest(chat = chat, seq = seq, ref = ref)))
 
-/** Writes an attachment to [output], and leaves that open. */
+/**
+ * Writes an attachment to [output], and leaves that open. A file that the device has downloaded or sent comes from the
+ * cache, also offline. Any other fails with `offline` without a connection. An interrupted download resumes.
+ */
 suspend fun ParleyClient.download(chat: String, seq: Long, ref: String, output: OutputStream) =
-    transfer(okhttp3.Request.Builder().url(fileUrl(chat, seq, ref))) { it.body?.byteStream()?.copyTo(output) }
+    shell.downloads.download(Holder(chat, seq), ref, output)
+
+/** Deletes the cached files. The files of unsent messages stay. */
+suspend fun ParleyClient.clearFileCache(): Unit = shell.call(hurries = false) { it.done(fileCache.clear()) }
 
 /** A relative link keeps the path prefix of a reverse proxy. */
 internal fun HttpUrl.resolve(link: FileLink) = "${resolve(link.url.removePrefix("/"))}"
-
-internal fun putRequest(
-    url: String,
-    size: Long,
-    contentType: String,
-    writeOnce: Boolean,
-    write: (OutputStream) -> Unit,
-): okhttp3.Request.Builder {
-    val put = okhttp3.Request.Builder().url(url).header("Content-Type", contentType).put(requestBody(size, write))
-    return if (writeOnce) put.header("If-None-Match", "*") else put
-}
-
-private suspend fun ParleyClient.transfer(request: okhttp3.Request.Builder, consume: (Response) -> Unit) =
-    http.exchange(request) { if (it.isSuccessful) consume(it) else error("the HTTP status is ${it.code}") }

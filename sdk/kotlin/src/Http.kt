@@ -23,15 +23,17 @@ internal fun baseUrl(text: String): HttpUrl {
 }
 
 /** Set its type as a header, because OkHttp 3 lacks `toMediaType`. */
-internal fun requestBody(size: Long, write: (OutputStream) -> Unit) = object : RequestBody() {
-    override fun contentType(): MediaType? = null
-    override fun contentLength() = size
+internal fun requestBody(size: Long, canRepeat: Boolean = true, write: (OutputStream) -> Unit) =
+    object : RequestBody() {
+        override fun contentType(): MediaType? = null
+        override fun contentLength() = size
+        override fun isOneShot() = !canRepeat
 
-    // OkHttp treats any other exception as a crash of its own thread.
-    override fun writeTo(sink: BufferedSink) {
-        runCatching { write(sink.outputStream()) }.onFailure { throw IOException(it) }
+        // OkHttp treats any other exception as a crash of its own thread.
+        override fun writeTo(sink: BufferedSink) {
+            runCatching { write(sink.outputStream()) }.onFailure { throw IOException(it) }
+        }
     }
-}
 
 /** Calls the HTTP API, and returns the status and the frame, which can be an error. */
 internal suspend fun OkHttpClient.post(url: String, fields: Json, bearer: String?): Pair<Int, Json> {

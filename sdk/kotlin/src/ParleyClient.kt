@@ -271,6 +271,24 @@ class ParleyClient private constructor(
         enqueue(ReadRequest(chat = chat, seq = upTo, known = if (known?.channel == true) maxOf(upTo, last) else null))
     }
 
+    /**
+     * Returns when the server has confirmed or rejected all unsent changes, including those of push handlers. It skips
+     * the backoff, and waits for as long as the device is offline. Call it from a background job.
+     */
+    suspend fun flush() {
+        shell.keeper?.importRequests(shell)
+        shell.order.inTurn {} // a file may still be on its way into the outbox
+        var waiting: Reply<Unit>? = null
+        try {
+            shell.call<Unit>(hurries = false) { reply ->
+                if (!isFlushed) session.wake()
+                flushes += reply.also { waiting = it }
+            }
+        } finally {
+            shell.read { waiting?.let(flushes::remove) }
+        }
+    }
+
     // ---- any other request ----
 
     /** Stores a change in the outbox, and retries it until the server accepts or rejects it, also after a restart. */
@@ -329,7 +347,8 @@ class ParleyClient private constructor(
          * Like the other `start`, with more options. [directory] is shared with [ParleyBackground]. With
          * [inBackground], the user is not active until [foreground]. [log] receives diagnostic events, on any thread.
          * The newest messages of the first [prefetchChats] chats are loaded in advance. [ioDispatcher] accesses the
-         * directory and the outbox's files. With [pendingInList], the rows of [chats] include the unsent messages.
+         * directory and the files. With [pendingInList], the rows of [chats] include the unsent messages.
+         * [fileCacheBytes] limits the downloaded and sent files that stay on the device.
          */
         suspend fun start(
             url: String,
@@ -349,8 +368,10 @@ class ParleyClient private constructor(
             uploader: Uploader = OkHttpUploader(http),
             ioDispatcher: CoroutineDispatcher = Dispatchers.IO,
             pendingInList: Boolean = false,
+            fileCacheBytes: Long = 256L shl 20,
         ): ParleyClient {
             require(prefetchChats >= 0) { "prefetchChats is $prefetchChats; it must not be negative" }
+            require(fileCacheBytes >= 0) { "fileCacheBytes is $fileCacheBytes; it must not be negative" }
             val base = baseUrl(url)
             val context = Context(user, random, ::newId)
             context.wallMs = clock.wallMs
@@ -358,13 +379,16 @@ class ParleyClient private constructor(
             var shell: Shell? = null
             try {
                 val stored = withContext(dispatcher) { rows.load() }
-                val folder = rows.filesFolder() ?: directory?.resolve("parley-files")
-                val files = OutboxFiles(folder, base, uploader, ioDispatcher)
-                val engine = withContext(dispatcher) {
-                    Engine(context, stored, cacheLimits, prefetchChats, pendingInList, files::pathOf)
-                }
+                suspend fun folder(name: String) = rows.folder(name) ?: directory?.resolve("parley-$name")
+                val (copies, cache) = folder("files") to folder("cache")
+                val resumable = uploader as? FileTransport
+                val files = DeviceFiles(copies, cache, base, uploader, resumable ?: OkHttpFiles(http), ioDispatcher)
+                val bytes = if (cache == null) 0 else fileCacheBytes
+                val resumes = resumable != null
+                val options = Options(cacheLimits, prefetchChats, pendingInList, bytes, resumes, files::pathOf)
+                val engine = withContext(dispatcher) { Engine(context, stored, options) }
                 val keeper = directory?.let { usingFiles(ioDispatcher) { SpoolKeeper(Spool(it), engine, "$base") } }
-                files.keepOnly(engine.outbox.fileIds)
+                withContext(dispatcher) { files.reconcile(engine) }
                 context.now = clock.elapsedMs
                 if (inBackground) engine.session.setActivity(UserActivity.INACTIVE)
                 engine.session.connect() // first, so that `connection` never starts as CLOSED

@@ -22,8 +22,8 @@ internal class Rows(private val storage: ParleyStorage) {
         }
     }
 
-    /** The folder for the outbox's files, if the storage is a known file. */
-    suspend fun filesFolder() = sqlite?.file?.takeIf { usingFiles { it.isFile } }?.let { File("$it.files") }
+    /** A folder next to the storage, if that is a known file. */
+    suspend fun folder(name: String) = sqlite?.file?.takeIf { usingFiles { it.isFile } }?.let { File("$it.$name") }
 
     /** The rows of messages remain text, which their timeline decodes when it is first used. */
     suspend fun load(): Json = usingStorage {

@@ -28,7 +28,7 @@ import parley.engine.*
 internal class Shell(
     private val engine: Engine,
     private val storage: Rows,
-    val files: OutboxFiles,
+    val files: DeviceFiles,
     val clock: ParleyClock,
     dispatcher: CoroutineDispatcher,
     private val connect: (SocketListener) -> ParleySocket,
@@ -38,6 +38,8 @@ internal class Shell(
 ) {
     val scope = CoroutineScope(SupervisorJob() + dispatcher)
     val order = CallOrder(dispatcher)
+    val downloads = Downloads(this)
+    private val uploads = Uploads(this)
     private val wakeups = Channel<Unit>(Channel.CONFLATED)
     private val calls = mutableSetOf<CompletableDeferred<*>>()
     private val listeners = mutableSetOf<SendChannel<Model>>()
@@ -175,7 +177,8 @@ internal class Shell(
     private suspend fun release() {
         halt(null)
         socket?.close()
-        files.abortAll()
+        uploads.stop()
+        downloads.stop()
         publish(emptySet())
         read { calls.toList() }.forEach { it.completeExceptionally(checkNotNull(stopReason)) }
         read { listeners.toList() }.forEach { it.close() }
@@ -203,9 +206,11 @@ internal class Shell(
             is Action.SendText -> socket?.send(action.text)
             is Action.Emit -> read { listeners.toList() }.forEach { it.trySend(action.event) }
             is Action.Complete -> action.deliver()
-            is Action.StartPut -> files.put(action, this)
-            is Action.AbortPut -> files.abort(action.put)
+            is Action.StartPut -> uploads.start(action)
+            is Action.AbortPut -> uploads.abort(action.put)
             is Action.DeleteFile -> files.delete(action.file)
+            is Action.CacheFile -> files.moveToCache(action.file)
+            is Action.DeleteCached -> downloads.delete(action.file)
             is Action.Log -> log(action.event, action.detail)
         }
     }
@@ -234,10 +239,5 @@ internal suspend fun <T> usingStorage(work: suspend () -> T): T = coroutineScope
 }
 
 /** Runs blocking file I/O. */
-internal suspend fun <T> usingFiles(io: CoroutineDispatcher = Dispatchers.IO, work: () -> T): T = withContext(io) {
-    try {
-        work()
-    } catch (error: Exception) {
-        throw error as? ParleyException ?: ClientException(ErrorKind.STORAGE, "$error", error)
-    }
-}
+internal suspend fun <T> usingFiles(io: CoroutineDispatcher = Dispatchers.IO, work: () -> T): T =
+    withContext(io) { locally(ErrorKind.STORAGE, work) }

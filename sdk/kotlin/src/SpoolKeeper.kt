@@ -1,6 +1,8 @@
 package parley
 
 import kotlinx.coroutines.channels.Channel
+import kotlinx.coroutines.sync.Mutex
+import kotlinx.coroutines.sync.withLock
 import parley.engine.*
 
 private const val POLL_MS = 1000L
@@ -8,6 +10,7 @@ private const val POLL_MS = 1000L
 /** The client's side of the spool: maintains the account, and moves requests into the outbox. Its creation blocks. */
 internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
     private val wakeups = Channel<Unit>(Channel.CONFLATED)
+    private val importing = Mutex()
     private var account: SpoolAccount
 
     init {
@@ -43,8 +46,10 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
         }
     }
 
+    suspend fun importRequests(shell: Shell) = logFailure(shell) { importing.withLock { importAll(shell) } }
+
     /** A file is deleted only after the client has stored its content. */
-    suspend fun importRequests(shell: Shell) = logFailure(shell) {
+    private suspend fun importAll(shell: Shell) {
         for ((file, work) in usingFiles(shell.files.io) { spool.list() }) {
             shell.call<Unit>(hurries = false) { reply ->
                 if (work is PushAction) return@call actions.add(work, reply)

@@ -7,11 +7,10 @@ import okhttp3.Response
 import java.io.File
 import java.io.IOException
 
-private const val PROGRESS_BYTES = 65_536
-
 /** An HTTP PUT of [file]. With [writeOnce], it needs the header `If-None-Match: *`. */
 class FilePut(val url: String, val file: File, val size: Long, val contentType: String, val writeOnce: Boolean)
 
+/** Replaces the transfer of the outbox's files. It sends each file as one PUT, so its uploads do not resume. */
 fun interface Uploader {
     /** Starts one attempt to upload a file of the outbox, without blocking. Closing the result aborts it. */
     fun start(put: FilePut, listener: PutListener): AutoCloseable
@@ -26,16 +25,20 @@ interface PutListener {
     fun done(status: Int)
 }
 
-internal class OkHttpUploader(private val http: OkHttpClient) : Uploader {
+internal class OkHttpUploader(private val http: OkHttpClient) :
+    Uploader,
+    FileTransport by OkHttpFiles(http) {
     override fun start(put: FilePut, listener: PutListener): AutoCloseable {
-        val request = putRequest(put.url, put.size, put.contentType, put.writeOnce) { output ->
+        val body = requestBody(put.size) { output ->
             var sent = 0L
-            put.file.forEachBlock(PROGRESS_BYTES) { bytes, count ->
+            put.file.forEachBlock(BLOCK_BYTES) { bytes, count ->
                 output.write(bytes, 0, count)
                 sent += count
                 listener.progress(sent)
             }
         }
+        val request = okhttp3.Request.Builder().url(put.url).put(body)
+        for ((name, value) in putHeaders(put.contentType, put.writeOnce)) request.header(name, value)
         val callback = object : Callback {
             override fun onFailure(call: Call, e: IOException) = listener.done(0)
             override fun onResponse(call: Call, response: Response) = listener.done(response.use { it.code })

@@ -9,12 +9,13 @@ import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import parley.*
+import java.io.ByteArrayOutputStream
 import java.io.File
 import java.io.IOException
 
 private val CAPABILITIES = listOf(
     "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search",
-    "push_actions", "push_secret", "suspension", "pending_list", "offline_threads",
+    "push_actions", "push_secret", "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos",
 )
 
 fun main(arguments: Array<String>) {
@@ -55,6 +56,7 @@ private fun simulate(commands: Sequence<Json>) {
             "closed" -> world.listener.also { world.listener = null }?.closed(command.long("code").toInt(), "")
             "tick" -> world.advance(command.long("ms"))
             "suspend" -> world.wallMs += command.long("ms")
+            "http" -> world.http.receive(command)
             "put_progress" -> world.put.progress(command.long("bytes"))
             "put_done" -> world.put.done(command.long("status").toInt())
             else -> app.execute(command)
@@ -108,6 +110,8 @@ private class App(
             "retry_change" -> client.retry(client.changes.value[args.long("index").toInt()].id)
             "push_reply", "push_read", "push_fetch", "resolve_push" -> return push(method, args)
             "register_push" -> client.enqueue(DevicePushRequest(args.patch("platform" to PushPlatform.APNS)))
+            "download" -> return download(DownloadRequest(args))
+            "clear_file_cache" -> client.clearFileCache()
             "logout" -> return jsonOf("result" to client.logout().word)
             "search" -> search(args)
             "cancel_search" -> search?.cancel()
@@ -138,10 +142,13 @@ private class App(
     }
 
     private suspend fun send(args: SendRequest) = with(args) {
-        val files = json.list<Json>("files").map {
-            OutgoingFile(it.string("content_type"), it.string("name")) { it.string("text").byteInputStream() }
-        }
+        val files = json.list<Json>("files").map(::outgoing)
         client.send(chat.ifEmpty { null }, body, to.ifEmpty { null }, replyTo, mentions, null, null, clientMsgId, files)
+    }
+
+    private suspend fun download(args: DownloadRequest): Json {
+        val output = ByteArrayOutputStream().also { client.download(args.chat, args.seq, args.ref, it) }
+        return jsonOf("base64" to base64(output.toByteArray()))
     }
 
     private suspend fun search(args: Json) {
@@ -179,6 +186,15 @@ private class App(
         "online" to client.presence.value.values.filter { it.state == PresenceState.ONLINE }.map { it.user },
     ) + conversation?.view?.value?.describe().orEmpty()
 }
+
+private fun outgoing(file: Json): OutgoingFile = OutgoingFile(
+    file.string("content_type"),
+    file.string("name"),
+    file["width"] as Long?,
+    file["height"] as Long?,
+    stripMetadata = file.bool("strip_metadata"),
+    thumbnail = file.childOrNull("thumbnail")?.let(::outgoing),
+) { if ("base64" in file) file.bytes("base64").inputStream() else file.string("text").byteInputStream() }
 
 private fun ConversationView.describe() = jsonOf(
     "messages" to messages,

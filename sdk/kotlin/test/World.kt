@@ -36,6 +36,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
     val effects = mutableListOf<Json>()
     var token = CompletableDeferred<String>()
     var listener: SocketListener? = null
+    internal val http = FakeHttp(effects::add)
     lateinit var put: PutListener
     override var elapsedMs = wallMs
 
@@ -60,9 +61,10 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         directory = (command["directory"] as String?)?.let(::File),
         inBackground = command.bool("in_background"),
         prefetchChats = if ("prefetch" in command.list<String>("needs")) 20 else 0,
-        uploader = ::upload,
+        uploader = if ("resume" in command.list<String>("needs")) http else Uploader(::upload),
         ioDispatcher = dispatcher,
         pendingInList = "pending_list" in command.list<String>("needs"),
+        fileCacheBytes = command["file_cache_bytes"] as Long? ?: 1_000_000,
     )
 
     /** A push handler that is always offline. */

@@ -17,11 +17,13 @@ internal sealed interface Action {
     /** Delivers the result of a call. */
     class Complete(val deliver: () -> Unit) : Action
 
-    /** Uploads a stored file. [reply] receives the HTTP status. The caller reports events only while [isCurrent]. */
+    /** One attempt to upload a file. [reply] gets the HTTP status. The caller reports only while [isCurrent]. */
     class StartPut(
         val file: String,
         val attachment: Attachment,
         val link: FileLink,
+        val isNew: Boolean,
+        val stored: (Long) -> Unit,
         val progress: (Long) -> Unit,
         val reply: Reply<Int>,
     ) : Action {
@@ -30,6 +32,10 @@ internal sealed interface Action {
 
     class AbortPut(val put: StartPut) : Action
     class DeleteFile(val file: String) : Action
+
+    /** Moves a copy of the outbox into the file cache. */
+    class CacheFile(val file: String) : Action
+    class DeleteCached(val file: CachedFile) : Action
     class Log(val event: String, val detail: String) : Action
 }
 
@@ -62,7 +68,10 @@ internal class Context(val user: String, val random: () -> Double, val newId: ()
     private val alarms = mutableMapOf<Alarm, Long>()
     private var rows = mutableMapOf<String, () -> Json?>()
     private val actions = mutableListOf<Action>()
-    private var changed = mutableSetOf<String>()
+
+    /** The chats that have changed in this step. */
+    var changed = mutableSetOf<String>()
+        private set
 
     /** The chats that the cache must index again. */
     val unindexed = mutableSetOf<String>()

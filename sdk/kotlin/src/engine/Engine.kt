@@ -10,32 +10,41 @@ private val WITH_CONTENT = setOf("send", "message.edit", "stream.append", "draft
 private fun hasContent(frame: Json) =
     frame["type"] in WITH_CONTENT || (frame["type"] == "search" && frame.string("chat").isNotEmpty())
 
+/** [resumes] is false with an application's own uploader. [pathOf] locates a copy of the outbox. */
+internal class Options(
+    val limits: CacheLimits,
+    val prefetchChats: Int,
+    val pendingInList: Boolean,
+    val fileCacheBytes: Long,
+    val resumes: Boolean,
+    val pathOf: (String) -> File,
+)
+
 /**
  * The sync engine of one device. It does no I/O and is not thread-safe: the caller sets the time in [context], passes
  * events and calls to the parts, and then executes the output of [step].
  */
-internal class Engine(
-    val context: Context,
-    rows: Json,
-    limits: CacheLimits,
-    prefetchChats: Int,
-    pendingInList: Boolean,
-    pathOf: (String) -> File,
-) : Gate {
+internal class Engine(val context: Context, rows: Json, options: Options) : Gate {
     val session: Session = Session(context, rows, this, ::handle, ::lost)
-    val cache = Cache(context, limits, rows)
+    val cache = Cache(context, options.limits, rows)
+    val fileCache = FileCache(context, cache, options.fileCacheBytes, rows)
+    val links = DownloadLinks(session)
     val history = HistoryLoader(context, session, cache)
     private val list = ChatListLoader(context, session.requests, cache, rows)
     private val streams = Streams(cache, history)
     val channels = Channels(session.requests, cache, ::applyEntry)
     val hints = Hints(context, session, cache, streams::catchUp)
     val registration = Registration(context, session, rows)
-    val outbox: Outbox = Outbox(context, session, cache, history, pathOf, ::submit, ::confirmed, rows)
+    val outbox: Outbox = Outbox(context, session, cache, history, fileCache, options, ::submit, ::confirmed, rows)
     val actions = PushActions(context, session, cache, outbox, rows)
-    val chats = ChatRows(context, cache, outbox, PendingRows(cache, outbox).takeIf { pendingInList })
-    private val prefetch = Prefetch(cache, history, prefetchChats, limits)
+    val chats = ChatRows(context, cache, outbox, PendingRows(cache, outbox).takeIf { options.pendingInList })
+    private val prefetch = Prefetch(cache, history, options.prefetchChats, options.limits)
     val screens = mutableSetOf<Screen>()
     var sendBeforeSync = false
+
+    /** The calls that wait until the server has confirmed or rejected all of the user's changes. */
+    val flushes = mutableSetOf<Reply<Unit>>()
+    val isFlushed get() = outbox.isIdle && actions.isIdle
 
     init {
         cache.step(emptyList()) // messages may have disappeared while the app was not running
@@ -56,9 +65,12 @@ internal class Engine(
             channels.step()
         }
         if (session.live && list.isComplete) prefetch.step(chats.sorted, hints.open)
+        links.step()
         session.requests.step()
         outbox.saveAttempts()
         screens.forEach { it.updateStatus() }
+        fileCache.step(context.changed)
+        if (flushes.isNotEmpty() && isFlushed) flushes.drain { it.done(Unit) }
         return context.take()
     }
 

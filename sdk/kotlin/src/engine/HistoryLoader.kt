@@ -4,7 +4,7 @@ import parley.*
 
 internal const val PAGE_SIZE = 50L
 internal const val PAGE_MAX = 200L
-private const val CONNECTING_MS = 5_000L // how long a page waits for the connection before it comes from the cache
+internal const val CONNECTING_MS = 5_000L // how long a page or a file waits for a connection that is being opened
 private const val RETRY_MS = 2_000L
 
 internal val HistoryRequest.isForward get() = after > 0 || fromStart

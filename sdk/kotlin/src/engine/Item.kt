@@ -56,7 +56,7 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
         "keeps_mentions" to keepsMentions,
         "in_doubt" to inDoubt,
         "shared" to shared,
-        "files" to files.map { jsonOf("id" to it.id, "attachment" to it.attachment, "ref_ms" to it.refMs) },
+        "files" to files.map { it.toJson() },
         "sent" to sent,
         "error" to error?.let { (it as? ServerException)?.frame ?: ErrorFrame(name = it.name, message = it.message) },
     )
@@ -77,12 +77,18 @@ internal class StoredFile(row: Json) {
     val id = row.string("id")
     var attachment = Attachment(row.child("attachment"))
 
-    /** When the server issued the `ref`. */
+    /** The ref of the unfinished upload. */
+    var begun = row["begun"] as? String
+
+    /** When the server first issued the ref. */
     var refMs = row.long("ref_ms")
     var progress = 0L
     val sentBytes get() = if (attachment.ref.isEmpty()) progress else attachment.size
 
     fun setRef(ref: String?) {
         attachment = Attachment(attachment.json.patch("ref" to ref))
+        begun = null
     }
+
+    fun toJson() = jsonOf("id" to id, "attachment" to attachment, "ref_ms" to refMs, "begun" to begun)
 }

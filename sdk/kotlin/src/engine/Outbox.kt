@@ -1,7 +1,6 @@
 package parley.engine
 
 import parley.*
-import java.io.File
 
 private const val OUTBOX_MAX = 10_000
 private const val RESYNC_WAIT_MS = 10_000L // a resync may have skipped the entry that a confirmed message waits for
@@ -22,7 +21,8 @@ internal class Outbox(
     private val session: Session,
     private val cache: Cache,
     private val history: HistoryLoader,
-    private val pathOf: (String) -> File,
+    private val fileCache: FileCache,
+    private val options: Options,
     private val submit: (Json, Reply<Json>) -> Call,
     private val onConfirmed: (request: Json, response: Json) -> Unit,
     rows: Json,
@@ -38,6 +38,7 @@ internal class Outbox(
     private var overlaid: Map<Any?, List<Item>>? = null // by chat
 
     val isFull get() = items.size >= OUTBOX_MAX
+    val isIdle get() = items.none { it.isOpen }
     val fileIds get() = items.flatMap { it.files }.map { it.id }.toSet()
     val changes
         get() = items.filter { it.isChange && it.sent == null }
@@ -49,7 +50,7 @@ internal class Outbox(
     val numberedPending get() = items.filter { it.type == "send" }.map { it.number to it.toPending() }
 
     private fun Item.toPending(): PendingMessage {
-        val copies = files.map { PendingFile(pathOf(it.id), it.attachment, it.sentBytes) }
+        val copies = files.map { PendingFile(options.pathOf(it.id), it.attachment, it.sentBytes) }
         return PendingMessage(SendRequest(frame), chatOf(this), sent != null, error, createdMs, copies)
     }
 
@@ -248,7 +249,9 @@ internal class Outbox(
             reject(item, error)
             alarm.set(0) // the chat's next item can start
         }
-        uploads[item] = Upload(context, session, item.frame, file, Reply(::failed) { requeue(item) }) { touch(item) }
+        val reply = Reply<Unit>(::failed) { requeue(item) }
+        uploads[item] =
+            Upload(context, session, item.frame, file, options.resumes, reply, { save(item) }) { touch(item) }
     }
 
     private fun start(item: Item) {
@@ -317,11 +320,18 @@ internal class Outbox(
         uploads.remove(item)?.stop()
     }
 
-    private fun deleteFiles(item: Item) = item.files.forEach { context.act(Action.DeleteFile(it.id)) }
+    /** The files of a sent message move to the cache instead. */
+    private fun deleteFiles(item: Item) {
+        val holder = item.sent?.let { Holder(it.chat, it.seq) }
+        for (file in item.files) {
+            if (holder == null || !fileCache.adopt(file, holder)) context.act(Action.DeleteFile(file.id))
+        }
+    }
 
     private fun remove(item: Item) {
         stop(item)
         deleteFiles(item)
+        item.files = emptyList() // a resync may remove the item again
         items -= item
         save(item, null)
     }

@@ -29,6 +29,7 @@ internal class PushActions(
     private val hashes = mutableMapOf<String, String>()
     private val open get() = waiting.filter { it.action.error == null && !it.isAsking }
 
+    val isIdle get() = waiting.all { it.action.error != null }
     val pending
         get() = waiting.map { it.action }.filter { it.isReply }
             .map { PendingMessage(it.message(null), null, false, it.error, it.atMs + context.skewMs, emptyList()) }

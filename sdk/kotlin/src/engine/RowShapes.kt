@@ -33,6 +33,7 @@ private val SHAPES = mapOf(
     "logout" to fields("url user device token" to TEXT, required = "url"),
     "push" to fields("secret tenant" to TEXT),
     "action" to fields("type body client_msg_id" to TEXT, "push error" to OBJECT, required = "push"),
+    "file" to fields("ref" to TEXT, "holders" to { it is List<*> && it.any() && it.all(OBJECT) }, required = "holders"),
     "cursor" to fields("era" to TEXT, "inbox_seq state_seq" to NUMBER),
     "listing" to fields("page_token" to TEXT, "before limit pages" to NUMBER),
     "range" to fields("from head deadline" to NUMBER),

@@ -1,0 +1,37 @@
+package parley
+
+import java.io.InputStream
+
+/**
+ * A file for [ParleyClient.send]. [open] is called once, on an I/O thread, and its stream is closed afterwards.
+ *
+ * [stripMetadata] removes the location and other metadata from a photo or video and from its [thumbnail], without
+ * recompressing them. The thumbnail becomes the message's next file, with [preview] set.
+ */
+class OutgoingFile(
+    val contentType: String,
+    val name: String? = null,
+    val width: Long? = null,
+    val height: Long? = null,
+    val preview: Boolean? = null,
+    val stripMetadata: Boolean = false,
+    val thumbnail: OutgoingFile? = null,
+    val open: () -> InputStream,
+) {
+    // Programs that were written for 1.1.0 need this signature.
+    constructor(
+        contentType: String,
+        name: String? = null,
+        width: Long? = null,
+        height: Long? = null,
+        preview: Boolean? = null,
+        open: () -> InputStream,
+    ) : this(contentType, name, width, height, preview, false, null, open)
+
+    internal fun withThumbnail(): List<OutgoingFile> {
+        val small = thumbnail ?: return listOf(this)
+        val strips = stripMetadata || small.stripMetadata
+        val next = OutgoingFile(small.contentType, name, small.width, small.height, true, strips, null, small.open)
+        return listOf(this, next)
+    }
+}
