@@ -1,10 +1,10 @@
-// The Kotlin package against a real server: its own checks, the README and the terminal chat.
+// The Kotlin package with a real server: its own checks, the README, the terminal chat and the Android guide.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { KOTLIN_SDK, readFiles } from '../../scripts/lib/kotlin_build.mjs';
+import { KOTLIN_SDK, POM, readFiles } from '../../scripts/lib/kotlin_build.mjs';
 import { app, OKHTTP, program } from './lib/kotlin.mjs';
 import { needs, RELEASES } from './lib/releases.mjs';
 import { setUp } from './lib/sandbox.mjs';
@@ -26,7 +26,12 @@ const current = (path) => readFileSync(join(KOTLIN_SDK, path), 'utf8');
 const released = (commit) => (path) =>
   execFileSync('git', ['show', `${commit}:sdk/kotlin/${path}`], { encoding: 'utf8' });
 
-// Calls the README's second example.
+const LIBRARIES = current('README.md').match(/(?<=(implementation|runtimeOnly)\(")[^"]+/g);
+const examplesIn = (page) => page.match(/(?<=^```kotlin\n).*?(?=^```)/gms);
+const install = (repository) =>
+  execFileSync(process.execPath, ['scripts/package-kotlin.mjs', repository], { encoding: 'utf8' });
+
+// Calls the README's last example.
 const GROUP = `package group
 import createGroup
 suspend fun main(arguments: Array<String>) {
@@ -40,14 +45,13 @@ for (const [release, commit] of Object.entries({ 'this release': null, ...RELEAS
   test(`the installed Kotlin package runs the README and the terminal chat of ${release}`, options, async (t) => {
     const { server, folder, run } = await setUp(t);
     const repository = join(folder, 'repository');
-    const jar = execFileSync(process.execPath, ['scripts/package-kotlin.mjs', repository], { encoding: 'utf8' });
-    const libraries = current('README.md').match(/(?<=(implementation|runtimeOnly)\(")[^"]+/g);
-    const version = libraries[0].split(':')[2];
+    const jar = install(repository);
+    const version = LIBRARIES[0].split(':')[2];
     assert.equal(jar, `${repository}/parley/parley/${version}/parley-${version}.jar\n`);
 
-    const examples = read('README.md').match(/(?<=^```kotlin\n).*?(?=^```)/gms);
+    const examples = examplesIn(read('README.md'));
     const sources = { 'src/Main.kt': examples.join(''), 'src/Chat.kt': read('example/Chat.kt'), 'src/Group.kt': GROUP };
-    const java = app({ ...sources, ...readFiles(folder, 'repository') }, libraries);
+    const java = app({ ...sources, ...readFiles(folder, 'repository') }, LIBRARIES);
     const output = async (main) => (await run([...java(main), server.url, server.token('ann')])).stdout;
     assert.equal(await output('MainKt'), 'ann: Hello from Kotlin\n');
     assert.equal(await output('group.GroupKt'), 'ann bob cat\n');
@@ -60,3 +64,28 @@ for (const [release, commit] of Object.entries({ 'this release': null, ...RELEAS
     assert.match((await chat).stdout, /^\d ann: Hello from Kotlin\n\d bob: Hi Ann\n$/);
   });
 }
+
+const KOTLIN = POM.match(/(?<=<kotlin.version>)[^<]+/)[0];
+const PLUGIN = 'kotlin-compose-compiler-plugin-embeddable';
+const GUIDE_LIBRARIES = [
+  `org.jetbrains.kotlin:kotlin-stdlib:${KOTLIN}`,
+  `org.jetbrains.kotlin:${PLUGIN}:${KOTLIN}`,
+  'org.jetbrains.compose.material3:material3-desktop:1.7.3',
+  'org.jetbrains.compose.ui:ui-test-desktop:1.7.3',
+  `org.jetbrains.skiko:skiko-awt-runtime-linux-${process.arch}:0.8.18`,
+  'org.jetbrains.kotlinx:kotlinx-coroutines-swing:1.8.0',
+  'org.robolectric:android-all:12-robolectric-7732740',
+];
+
+test('the Android guide compiles, and its screens work', async (t) => {
+  const { server, folder, run } = await setUp(t);
+  install(join(folder, 'repository'));
+  const examples = examplesIn(readFileSync('docs/clients/android.md', 'utf8'));
+  const sources = [...examples.map((code, i) => [`Example${i}.kt`, code]), ...Object.entries(readFiles(KOTLIN_SDK, 'guide'))];
+  const files = Object.fromEntries(sources.map(([path, code]) => [`src/${path}`, code]));
+  const plugin = `\${settings.localRepository}/org/jetbrains/kotlin/${PLUGIN}/${KOTLIN}/${PLUGIN}-${KOTLIN}.jar`;
+  const libraries = [LIBRARIES[0], ...GUIDE_LIBRARIES];
+  const java = app({ ...files, ...readFiles(folder, 'repository') }, libraries, `-Xplugin=${plugin}`);
+  const { stdout } = await run([...java('ScreensKt'), server.url, server.token('ann'), server.token('bob')]);
+  assert.match(stdout, /^the screens work$/m);
+});

@@ -120,8 +120,11 @@ internal class Downloads(private val shell: Shell) {
                 failures = 0
             }
             when {
-                status == 403 && !wasDenied -> url = null // it has expired
+                status == 403 && !wasDenied -> url = null
+
+                // it has expired
                 isTemporary(status) && failures < RETRIES_MAX -> shell.clock.sleep(TRANSFER_RETRY_MS shl failures++)
+
                 else -> throw transferFailed("download", status)
             }
             wasDenied = status == 403

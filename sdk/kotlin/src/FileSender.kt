@@ -25,7 +25,9 @@ internal class FileSender(
             onStored(link.partOffset)
             send("PUT", emptyMap(), link.partOffset, link.partSize).status
         }
+
         link.resumable -> sendByTus(isNew).takeIf { it !in NO_TUS }
+
         else -> null
     }
 

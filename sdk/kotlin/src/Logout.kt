@@ -56,8 +56,12 @@ internal class Logouts(
     /** A logout that has failed keeps its row, so that no later attempt reports it as done. */
     private fun Json.after(result: LogoutResult): Json? = when {
         result == LogoutResult.PENDING -> this
+
         result == LogoutResult.DONE -> null
-        string("secret") == "" && bool("covered") -> null // the device has never registered
+
+        string("secret") == "" && bool("covered") -> null
+
+        // the device has never registered
         else -> patch("token" to "", "stuck" to true)
     }
 

@@ -234,7 +234,8 @@ class ParleyClient private constructor(
     }
 
     /** Removes an unsent or rejected message, or one of [changes], from the outbox. Returns false if it is too late. */
-    suspend fun cancel(clientMsgId: String): Boolean = amend { outbox.cancel(clientMsgId) || actions.cancel(clientMsgId) }
+    suspend fun cancel(clientMsgId: String): Boolean =
+        amend { outbox.cancel(clientMsgId) || actions.cancel(clientMsgId) }
 
     /** Queues a rejected message or change again. Returns false if there is none with this ID. */
     suspend fun retry(id: String): Boolean = amend { outbox.retry(id) || actions.retry(id) }

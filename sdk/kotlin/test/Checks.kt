@@ -32,6 +32,7 @@ fun main(arguments: Array<String>) = runBlocking {
     checkStreams(ann, bob, screen)
     checkStorage(startAnn, screen)
     checkFiles(startAnn, bob, screen)
+    checkResuming(url, annToken, screen.chat)
     checkRejections(ann)
     test("a closed client fails its calls, and ends its events") {
         ann.disconnect()

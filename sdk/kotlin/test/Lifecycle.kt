@@ -24,6 +24,7 @@ fun main(arguments: Array<String>) = runBlocking {
         checkHandler(bobToken)
         checkSpool()
         checkImport()
+        checkBackground()
         checkEncrypted()
         checkLogout()
     }
@@ -148,6 +149,30 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
             val (world) = simulated("full", List(10_000) { "outbox/$it" to rejected }.toMap())
             world.advance(300_000)
             assertTrue(world.effects.count { it["is"] == "open" } in 7..10)
+        }
+    }
+
+    suspend fun checkBackground() {
+        test("a disappearing message does not wake up a hidden app") {
+            val row = """{"listed":true,"last":{"seq":1,"body":"soon gone","expires_ms":3000000}}"""
+            val (world, app) = simulated("expiry", mapOf("chat/g:b" to row))
+            world.advance(3_600_000)
+            assertTrue(world.wakeups < 60, "${world.wakeups} wake-ups")
+            assertEquals(true, app.chat("g:b")?.last?.deleted)
+        }
+        test("flush sends what another process has spooled, and waits for the server") {
+            val chat = newChat()
+            val app = start("flush").apply { background() }
+            until { app.chat(chat) != null }
+            app.disconnect()
+            Spool(File("flush")).add(SendRequest(chat = chat, body = "one", clientMsgId = "m1"))
+            val flushed = async { app.flush() }
+            app.pending.first { it.isNotEmpty() }
+            assertFalse(flushed.isCompleted)
+            app.connect()
+            flushed.await()
+            assertEquals("one", texts(chat))
+            app.close()
         }
     }
 

@@ -6,6 +6,8 @@ import kotlinx.coroutines.flow.first
 import parley.*
 import java.io.ByteArrayOutputStream
 import java.io.File
+import java.io.IOException
+import java.util.concurrent.CopyOnWriteArrayList
 import java.util.concurrent.CountDownLatch
 import kotlin.random.Random
 import kotlin.test.assertContentEquals
@@ -74,6 +76,35 @@ internal suspend fun checkFiles(
         ).start(FilePut(bob.url.resolve(link), file, size, "image/png", link.writeOnce), listener)
         assertEquals(2, listener.status.await() / 100)
         assertTrue(listener.steps.first() < size && listener.steps.last() == size)
+    }
+}
+
+internal suspend fun checkResuming(url: String, token: String, chat: String) {
+    test("a direct upload continues after the stored bytes") {
+        val offsets = CopyOnWriteArrayList<String>()
+        val http = defaultHttp.newBuilder().addInterceptor { chain ->
+            val request = chain.request()
+            request.header("Upload-Offset")?.let(offsets::add)
+            if (request.header("Upload-Offset") != "0") return@addInterceptor chain.proceed(request)
+            chain.proceed(request.newBuilder().patch(requestBody(1000) { it.write(BYTES, 0, 1000) }).build()).close()
+            throw IOException("a tunnel")
+        }.build()
+        val client = ParleyClient.start(url, "ann", { token }, MemoryStorage(), http = http)
+        val file = client.upload(BYTES.size.toLong(), chat) { BYTES.inputStream() }
+        val output = ByteArrayOutputStream()
+        client.download(chat, client.send(chat, attachments = listOf(file)).seq, file.ref, output)
+        assertContentEquals(BYTES, output.toByteArray())
+        assertEquals(listOf("0", "1000"), offsets)
+        client.close()
+    }
+    test("an uncached download passes on each byte once, also if the server starts again") {
+        val output = ByteArrayOutputStream()
+        with(StreamSink(output, 6)) {
+            write("abc".toByteArray())
+            restart()
+            for (piece in listOf("ab", "cde", "f")) write(piece.toByteArray())
+        }
+        assertEquals("abcdef", "$output")
     }
 }
 

@@ -94,15 +94,17 @@ const toXml = (coordinates) =>
  * Compiles an app with Maven, and returns a function that gives the command for one of its classes.
  * @param {import('../../../scripts/lib/kotlin_build.mjs').Files} files Sources in `src`, and the SDK in `repository`.
  * @param {string[]} libraries The coordinates of its dependencies.
+ * @param {string} [compilerOption]
  * @returns {(main: string) => string[]}
  */
-export function app(files, libraries) {
+export function app(files, libraries, compilerOption) {
+  const plugins = POM.match(/<build>.*<\/build>/s)[0];
   const pom = `<project>
     <modelVersion>4.0.0</modelVersion>
     ${toXml('example:app:1')}
     ${POM.match(/<properties>.*<\/properties>/s)[0]}
     <dependencies>${libraries.map((library) => `<dependency>${toXml(library)}</dependency>`).join('')}</dependencies>
-    ${POM.match(/<build>.*<\/build>/s)[0]}
+    ${compilerOption ? plugins.replace('-Xjdk-release=1.8', () => compilerOption) : plugins}
   </project>`;
   const folder = project({ 'pom.xml': pom, ...files });
   // The app has a local repository of its own, to keep this SDK out of the user's. It shares all other downloads.
@@ -111,5 +113,7 @@ export function app(files, libraries) {
   for (const name of readdirSync(shared))
     if (!existsSync(join(own, name))) symlinkSync(join(shared, name), join(own, name));
   const jars = dependencies(folder, 'classpath', [`-Dmaven.repo.local=${own}`, 'kotlin:compile']);
-  return (main) => java([join(folder, 'target/classes'), ...jars], main);
+  // With Android's classes, the libraries would assume that they run on a phone.
+  const desktop = jars.filter((jar) => !jar.includes('android-all'));
+  return (main) => java([join(folder, 'target/classes'), ...desktop], main);
 }

@@ -24,10 +24,11 @@ for (const [release, commit] of Object.entries(RELEASES)) {
 
   test(`the jar has every public signature of ${release}`, needs(commit), () => {
     const old = built(oldSdk());
-    // Kotlin's internal classes are public to the JVM.
+    // Kotlin's internal classes, functions and constants are public to the JVM.
     const sources = Object.values(readFiles(old, 'src')).join('');
     const classes = sources.match(/(?<=^internal class )\w+/gm).join('|');
-    const internal = new RegExp(`parley\\.(engine|${classes})\\b|access\\$|\\$parley`);
+    const names = sources.match(/(?<=^internal (const val |(suspend )?fun (<\w+> )?(\w+\.)?))\w+(?=[ (])/gm).join('|');
+    const internal = new RegExp(`parley\\.(engine|${classes})\\b|Kt: .* (${names})\\b|access\\$|\\$parley`);
     const promised = members(old).filter((member) => !internal.test(member));
     assert.ok(promised.some((member) => member.includes('send$default')));
     const present = new Set(members(built(KOTLIN_SDK)));

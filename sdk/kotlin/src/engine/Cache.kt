@@ -2,7 +2,7 @@ package parley.engine
 
 import parley.*
 
-private const val EXPIRY_CHECK_MS = 2_000L // timers stop while a phone sleeps, so an active app reads the clock this often
+private const val EXPIRY_CHECK_MS = 2_000L // timers stop while a phone sleeps, so an active app checks this often
 private val TABLES = listOf("message/", "chat/", "range/")
 
 /** The kinds of chats that need work. The cache indexes them, so that no step has to look at all chats. */

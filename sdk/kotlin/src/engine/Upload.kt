@@ -97,7 +97,9 @@ internal class Upload(
         if (link.isSinglePut) progress(0) else link = FileLink()
         when (next) {
             is UploadAttempts.Done -> finish()
+
             is UploadAttempts.Again -> pause.set(next.pauseMs)
+
             is UploadAttempts.Failed -> {
                 if (!next.canContinue) file.begun = null
                 reply.fail(next.error)

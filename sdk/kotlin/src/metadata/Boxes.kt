@@ -120,6 +120,7 @@ internal class Boxes(private val file: RandomAccessFile) {
         val item = okio.Buffer().apply { for (extent in extents) write(read(extent)) }.readByteArray()
         val empty = when {
             !isExif -> bytesOf(EMPTY_XMP)
+
             else -> byteArrayOf(0, 0, 0, 6) + bytesOf("Exif\u0000\u0000") +
                 exifWith(orientationOf(item.part(4 + item.numberAt(0, 4))))
         }

@@ -15,9 +15,13 @@ internal fun copyWithoutMetadata(source: InputStream, target: File) {
     input.reset()
     when {
         RAW.any { head.hasText(0, it) } || head.hasText(4, "ftypcrx ") -> throw invalid("convert it to JPEG first")
+
         head.hasText(0, "\u00ff\u00d8\u00ff") -> target.writeBytes(cleanJpeg(input.readBytes()))
+
         head.hasText(0, "\u0089PNG\r\n\u001a\n") -> target.writeBytes(cleanPng(input.readBytes()))
+
         head.hasText(0, "RIFF") && head.hasText(8, "WEBP") -> target.writeBytes(cleanWebp(input.readBytes()))
+
         else -> {
             target.outputStream().use { input.copyTo(it) }
             val hasBoxes = head.hasText(0, "\u0000") && FIRST_BOX.matches(head.textAt(4, 4))

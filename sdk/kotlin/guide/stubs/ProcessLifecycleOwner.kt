@@ -1,0 +1,5 @@
+package androidx.lifecycle
+
+object ProcessLifecycleOwner {
+    fun get(): LifecycleOwner = error("a stub")
+}
