@@ -81,7 +81,10 @@ test('the Android guide compiles, and its screens work', async (t) => {
   const { server, folder, run } = await setUp(t);
   install(join(folder, 'repository'));
   const examples = examplesIn(readFileSync('docs/clients/android.md', 'utf8'));
-  const sources = [...examples.map((code, i) => [`Example${i}.kt`, code]), ...Object.entries(readFiles(KOTLIN_SDK, 'guide'))];
+  const sources = [
+    ...examples.map((code, i) => [`Example${i}.kt`, code]),
+    ...Object.entries(readFiles(KOTLIN_SDK, 'guide')),
+  ];
   const files = Object.fromEntries(sources.map(([path, code]) => [`src/${path}`, code]));
   const plugin = `\${settings.localRepository}/org/jetbrains/kotlin/${PLUGIN}/${KOTLIN}/${PLUGIN}-${KOTLIN}.jar`;
   const libraries = [LIBRARIES[0], ...GUIDE_LIBRARIES];
