@@ -36,7 +36,8 @@ internal class OkHttpFiles(http: OkHttpClient) : FileTransport {
             for ((name, value) in request.headers + ("Accept-Encoding" to "identity")) builder.header(name, value)
             uncached.exchange(builder) { response ->
                 request.receive(response.code)?.let { response.body?.byteStream()?.copyTo(it, BLOCK_BYTES) }
-                FileResponse(response.code, response.header("Upload-Offset")?.toLongOrNull())
+                val offset = response.header("Upload-Offset", null) // OkHttp 3 has no default arguments
+                FileResponse(response.code, offset?.toLongOrNull())
             }
         } catch (error: IllegalArgumentException) {
             throw ClientException(ErrorKind.TRANSFER, "the URL or the content type is invalid", error)
