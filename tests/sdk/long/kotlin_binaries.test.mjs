@@ -9,13 +9,16 @@ import { built, program } from '../lib/kotlin.mjs';
 import { extract, needs, RELEASES } from '../lib/releases.mjs';
 import { setUp } from '../lib/sandbox.mjs';
 
+/** The JVM links without type arguments, and a hidden overload has none. @param {string} member @returns {string} */
+const erased = (member) => (member.includes('<') ? erased(member.replace(/<[^<>]*>/g, '')) : member);
+
 /** Lists the JVM's public members of the package `parley`, each as `CLASS: MEMBER`. @param {string} project */
 function members(project) {
   const cwd = join(project, 'target/classes/parley');
   const files = readdirSync(cwd).filter((name) => /^\w+(\$Companion|\$DefaultImpls)?\.class$/.test(name));
   const text = execFileSync('javap', ['-protected', ...files], { cwd, encoding: 'utf8' });
   return [...text.matchAll(/^public .*?(parley\.[\w$]+).*\n((?: .*\n)*)/gm)].flatMap(([, name, body]) =>
-    (body.match(/\S.*/g) ?? []).map((member) => `${name}: ${member}`),
+    (body.match(/\S.*/g) ?? []).map((member) => `${name}: ${erased(member)}`),
   );
 }
 
@@ -26,7 +29,7 @@ for (const [release, commit] of Object.entries(RELEASES)) {
     const old = built(oldSdk());
     // Kotlin's internal classes, functions and constants are public to the JVM.
     const sources = Object.values(readFiles(old, 'src')).join('');
-    const classes = sources.match(/(?<=^internal class )\w+/gm).join('|');
+    const classes = sources.match(/(?<=^internal (data )?class )\w+/gm).join('|');
     const names = sources.match(/(?<=^internal (const val |(suspend )?fun (<\w+> )?(\w+\.)?))\w+(?=[ (])/gm).join('|');
     const internal = new RegExp(`parley\\.(engine|${classes})\\b|Kt: .* (${names})\\b|access\\$|\\$parley`);
     const promised = members(old).filter((member) => !internal.test(member));
