@@ -67,8 +67,9 @@ internal class Logouts(
 
     private suspend fun unregister(row: Json, newerToken: String?): LogoutResult {
         val bySecret = if (row.string("secret") == "") null else removeBySecret(row)
-        if (bySecret == LogoutResult.PENDING || (bySecret != null && row.bool("covered"))) return bySecret
-        val byToken = removeByToken(row)
+        if (bySecret == LogoutResult.DONE && row.bool("covered")) return bySecret
+        val byToken = removeByToken(row) // an application's own transport may work where HTTP does not
+        if (bySecret == LogoutResult.PENDING && byToken != LogoutResult.DONE) return bySecret
         val hasFailed = byToken == LogoutResult.DELETE_PUSH_TOKEN
         return if (hasFailed && newerToken != null) removeByToken(row.patch("token" to newerToken)) else byToken
     }

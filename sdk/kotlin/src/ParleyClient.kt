@@ -86,7 +86,7 @@ class ParleyClient private constructor(
 
     /**
      * Closes the client, and deletes the user's data including unsent messages. Then tries to end the device's push
-     * notifications, with a timeout of 5 s.
+     * notifications, with a timeout of 5 s per request.
      */
     suspend fun logout(): LogoutResult = shell.order.inTurn { shell.stopWith(::wipe) }
 

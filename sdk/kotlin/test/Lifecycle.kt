@@ -37,6 +37,8 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
 
     @Volatile var isOffline = false
 
+    @Volatile var lacksHttp = false
+
     suspend fun start(
         name: String,
         at: String = url,
@@ -48,7 +50,7 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
         { token },
         storage,
         http = defaultHttp.newBuilder()
-            .addInterceptor { if (isOffline) throw IOException("no network") else it.proceed(it.request()) }
+            .addInterceptor { if (isOffline || lacksHttp) throw IOException() else it.proceed(it.request()) }
             .build(),
         transport = { to, listener -> OkHttpSocket(defaultHttp, if (isOffline) down else to, listener) },
         directory = File(name),
@@ -206,17 +208,19 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
         val observer = start("observer")
         suspend fun isRemoved() = observer.request(PushesRequest()).devices.isEmpty()
         observer.connection.first { it.live }
-        for (name in listOf("online", "retry", "restart")) {
+        for (name in listOf("online", "socket", "retry", "restart")) {
             test("a logout deletes the data and the push registration ($name)") {
                 val app = start(name)
                 app.enqueue(DevicePushRequest(platform = PushPlatform.APNS, token = "ab".repeat(32)))
                 app.send(to = "bob", body = "canary")
                 app.disconnect()
                 app.queue("canary")
-                isOffline = name != "online"
+                isOffline = name == "retry" || name == "restart"
+                lacksHttp = name == "socket"
                 assertEquals(if (isOffline) LogoutResult.PENDING else LogoutResult.DONE, app.logout())
                 assertEquals(!isOffline, isRemoved())
                 isOffline = false
+                lacksHttp = false
                 assertEquals(0, app.chats.value.size + app.pending.value.size)
                 assertFalse("canary" in File("$name.db").readText())
                 fails(ErrorKind.CLOSED) { handler(name).reply("g:a", "late") }
