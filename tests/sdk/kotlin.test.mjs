@@ -85,7 +85,7 @@ test('the Android guide compiles, and its screens work', async (t) => {
     ...examples.map((code, i) => [`Example${i}.kt`, code]),
     ...Object.entries(readFiles(KOTLIN_SDK, 'guide')),
   ];
-  const files = Object.fromEntries(sources.map(([path, code]) => [`src/${path}`, code]));
+  const files = Object.fromEntries(sources.map(([path, code]) => [`test/${path}`, code]));
   const plugin = `\${settings.localRepository}/org/jetbrains/kotlin/${PLUGIN}/${KOTLIN}/${PLUGIN}-${KOTLIN}.jar`;
   const libraries = [LIBRARIES[0], ...GUIDE_LIBRARIES];
   const java = app({ ...files, ...readFiles(folder, 'repository') }, libraries, `-Xplugin=${plugin}`);

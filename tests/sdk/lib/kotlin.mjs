@@ -92,7 +92,8 @@ const toXml = (coordinates) =>
 
 /**
  * Compiles an app with Maven, and returns a function that gives the command for one of its classes.
- * @param {import('../../../scripts/lib/kotlin_build.mjs').Files} files Sources in `src`, and the SDK in `repository`.
+ * @param {import('../../../scripts/lib/kotlin_build.mjs').Files} files The SDK in `repository`, and sources in `src`,
+ *   or in `test` if they also use the libraries' runtime dependencies.
  * @param {string[]} libraries The coordinates of its dependencies.
  * @param {string} [compilerOption]
  * @returns {(main: string) => string[]}
@@ -112,8 +113,9 @@ export function app(files, libraries, compilerOption) {
   const own = join(folder, 'repository');
   for (const name of readdirSync(shared))
     if (!existsSync(join(own, name))) symlinkSync(join(shared, name), join(own, name));
-  const jars = dependencies(folder, 'classpath', [`-Dmaven.repo.local=${own}`, 'kotlin:compile']);
+  const goals = ['kotlin:compile', 'kotlin:test-compile'];
+  const jars = dependencies(folder, 'classpath', [`-Dmaven.repo.local=${own}`, ...goals]);
   // With Android's classes, the libraries would assume that they run on a phone.
   const desktop = jars.filter((jar) => !jar.includes('android-all'));
-  return (main) => java([join(folder, 'target/classes'), ...desktop], main);
+  return (main) => java([join(folder, 'target/classes'), join(folder, 'target/test-classes'), ...desktop], main);
 }
