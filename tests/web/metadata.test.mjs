@@ -71,6 +71,21 @@ test('a box with a 64-bit size, or one that extends to the end of the file, is e
   );
 });
 
+test('zeros between the segments of a JPEG are dropped', () => {
+  assert.deepEqual(clean(join('\xff\xd8', profile, '\0\0\0', scan)), join('\xff\xd8', profile, scan));
+});
+
+test('a trailer that is not a box is emptied', () => {
+  const trailer = `LIVE_1234 ${PLACE}`;
+  for (const [name, cleanName] of [
+    ['photo.heic', 'photo.clean.heic'],
+    ['video.mp4', 'video.clean.mp4'],
+  ]) {
+    const empty = '\0\0\0\0free'.padEnd(trailer.length, '\0');
+    assert.deepEqual(clean(join(vector(name), trailer)), join(vector(cleanName), empty));
+  }
+});
+
 test('a truncated file never keeps its location', () => {
   for (const file of [
     jpeg,

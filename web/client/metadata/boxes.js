@@ -9,6 +9,7 @@ import { bytesOf, check, exifWith, joined, orientationOf, textAt, viewOf } from 
 
 const FILE_KEPT = /^(ftyp|styp|moov|mdat|moof|mfra|sidx|ssix|wide)$/;
 const MOVIE_REMOVED = /^(udta|meta|uuid|free|skip)$/;
+const TRAILER_MAX = 65536; // more bytes could be the rest of an `mdat` box whose size is wrong
 const EMPTY_XMP = '<x:xmpmeta xmlns:x="adobe:ns:meta/"/>';
 
 /** Reads big-endian numbers, one after the other. @param {Bytes} bytes */
@@ -20,7 +21,13 @@ function readerOf(bytes, at = 0) {
   };
 }
 
-/** @param {Bytes} bytes */
+/** Returns true if these bytes, which are no box, may be data that a phone has appended. @param {Bytes} rest */
+function isTrailer(rest) {
+  const type = textAt(rest, 4, 4);
+  return rest.length <= TRAILER_MAX && type !== 'meta' && !FILE_KEPT.test(type);
+}
+
+/** Turns a trailer after the media data into a box. @param {Bytes} bytes */
 function boxesOf(bytes) {
   /** @type {Box[]} */
   const boxes = [];
@@ -28,7 +35,11 @@ function boxesOf(bytes) {
     const short = viewOf(bytes).getUint32(at);
     const header = short === 1 ? 16 : 8;
     const size = short === 1 ? readerOf(bytes, at + 8)(8) : short || bytes.length - at;
-    check(size >= header && at + size <= bytes.length);
+    if (size < header || at + size > bytes.length) {
+      check(boxes.some(({ type }) => type === 'mdat') && isTrailer(bytes.subarray(at)));
+      viewOf(bytes).setUint32(at, 0); // the box extends to the end
+      continue;
+    }
     const whole = bytes.subarray(at, at + size);
     boxes.push({ type: textAt(whole, 4, 4), whole, body: whole.subarray(header) });
     at += size;

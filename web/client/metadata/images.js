@@ -28,6 +28,7 @@ export function cleanJpeg(bytes) {
   const parts = [bytes.subarray(0, 2)];
   let hasExif = false;
   for (let at = 2; ; ) {
+    while (bytes[at] === 0) at++; // decoders accept such padding
     check(bytes[at] === 0xff);
     const marker = bytes[at + 1];
     if (marker === JPEG.endOfImage) return joined([...parts, bytes.subarray(at, at + 2)]);
