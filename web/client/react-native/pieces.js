@@ -3,8 +3,11 @@
 
 const PIECE_BYTES = 256 * 1024;
 
-/** Implements as much of fetch as receiveRest() uses. @type {any} */
-export async function fetchInPieces(/** @type {string} */ url, /** @type {any} */ { signal, headers }) {
+/**
+ * Implements as much of fetch as receiveRest() uses.
+ * @param {any} url @param {any} options @returns {Promise<any>}
+ */
+export async function fetchInPieces(url, { signal, headers } = {}) {
   let at = Number(/\d+/.exec(headers.Range ?? '0')?.[0]);
   const request = () => fetch(url, { signal, headers: { Range: `bytes=${at}-${at + PIECE_BYTES - 1}` } });
   const first = await request();
