@@ -66,6 +66,36 @@ test('a registration without a secret gets one when the app registers again', as
   assert.deepEqual([await bea.logout(), await registrations('bea')], ['done', 0]);
 });
 
+test('a logout notices that another client has replaced the registration', async (t) => {
+  const storage = newStorage();
+  for (const Kind of [Client, PlainClient]) {
+    const client = await start(t, 'fay', { storage }, Kind);
+    await register(client);
+    await client.close();
+  }
+  const fay = await start(t, 'fay', { storage, ...NO_TOKEN });
+  assert.deepEqual([await fay.logout(), await registrations('fay')], ['deletePushToken', 1]);
+});
+
+test('a registration through request() gets the secret too', async (t) => {
+  const storage = newStorage();
+  const first = await start(t, 'gus', { storage });
+  await first.request('device.push', { platform: 'apns', token: sha256('gus') });
+  await first.close();
+  const gus = await start(t, 'gus', { storage, ...NO_TOKEN });
+  assert.deepEqual([await gus.logout(), await registrations('gus')], ['done', 0]);
+});
+
+test('a logout uses the token if only the socket reaches the server', async (t) => {
+  const hal = await start(t, 'hal');
+  await register(hal);
+  const { fetch } = globalThis;
+  t.after(() => (globalThis.fetch = fetch));
+  globalThis.fetch = async (url, options) =>
+    `${url}`.endsWith('push.remove') ? new Response("a proxy's page", { status: 404 }) : fetch(url, options);
+  assert.deepEqual([await hal.logout(), await registrations('hal')], ['done', 0]);
+});
+
 test('a pending logout is retried while the program runs', async (t) => {
   const cat = await start(t, 'cat');
   await register(cat);

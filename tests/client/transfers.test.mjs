@@ -93,3 +93,22 @@ test('both clients upload a large file to a bucket in parts', async (t) => {
   await until('the message arrives', () => bob.chat(chat)?.last?.seq === seq);
   for (const { ref } of bob.chat(chat).last.attachments) await assertFile(await bob.file(chat, seq, ref), bytes);
 });
+
+test('the start deletes the files of a chat that the user has left through another client', async (t) => {
+  const rows = new MemoryRows();
+  const options = { storage: () => rows };
+  const first = await enter(t, real, 'lea', options, Client);
+  const { chat } = await first.createGroup('Photos', []);
+  await first.send({ chat, files: [{ bytes: Buffer.from('a photo') }] });
+  const chunks = async () => (await rows.range('b/', 'b0')).length;
+  await until('the file is cached', async () => (await chunks()) === 1);
+  await first.close();
+  const plain = await enter(t, real, 'lea', options, PlainClient);
+  await plain.leave(chat);
+  await until('the device knows', async () => (await rows.get([`c/${chat}`]))[0].role === 'none');
+  await plain.close();
+  const offline = real.client('lea', { ...options, token: () => '' }, Client);
+  t.after(() => offline.close());
+  await offline.connect();
+  await until('the file is deleted', async () => (await chunks()) === 0);
+});

@@ -4,7 +4,7 @@ import { asDeleted } from './chats.js';
 
 /** @typedef {import('./internal.js').StoredMessage} StoredMessage */
 
-const CHECK_MS = 2000; // the longest wait without reading the clock, because timers stop while a device sleeps
+export const CHECK_MS = 2000; // the longest wait without reading the clock, because timers stop while a device sleeps
 
 /** @param {{deleted?: boolean, expiresMs?: number} | null} [part] A message or a quote. */
 const endOf = (part) => (!part?.deleted && part?.expiresMs) || Infinity;
@@ -30,6 +30,7 @@ export function withoutExpired(message, now) {
 /** One timer for the earliest deadline, on the server's clock. */
 export class ExpiryTimer {
   skewMs = 0; // the server's time minus the device's time
+  checkMs = CHECK_MS;
   #clock;
   #onDue;
   #dueMs = Infinity;
@@ -63,11 +64,12 @@ export class ExpiryTimer {
 
   #wait() {
     this.#clock.clear(this.#timer);
-    this.#timer = this.#clock.set(() => this.#check(), Math.max(0, Math.min(CHECK_MS, this.#dueMs - this.now)));
+    this.#timer = this.#clock.set(() => this.check(), Math.max(0, Math.min(this.checkMs, this.#dueMs - this.now)));
     this.#timer?.unref?.(); // a Node program may exit, because the next start catches up
   }
 
-  #check() {
+  check() {
+    if (!Number.isFinite(this.#dueMs)) return;
     if (this.now < this.#dueMs) return this.#wait();
     this.#dueMs = Infinity;
     this.#onDue();

@@ -47,6 +47,7 @@ export class Background {
   activityChanged(activity) {
     const hasReturned = activity === 'active' && !this.#isActive;
     this.#isActive = activity === 'active';
+    this.#liveness().activityChanged(activity);
     if (hasReturned && this.#onlineSince < Infinity) this.#liveness().check();
     return hasReturned && this.#wasReplaced;
   }

@@ -128,6 +128,15 @@ export class OfflineClient extends BaseClient {
     return result;
   }
 
+  /** @param {string} type @param {Record<string, any>} [fields] */
+  request(type, fields) {
+    if (type !== 'device.push' || !fields || typeof fields !== 'object') return super.request(type, fields);
+    return BaseClient.callEngine(this, 'requestPush', fields).catch((error) => {
+      if (error.name === 'TypeError') return super.request(type, fields); // a leader tab of release 1.1.0
+      throw error;
+    });
+  }
+
   logout() {
     this.#loggingOut ??= this.#logOut().finally(() => (this.#loggingOut = undefined));
     return this.#loggingOut;

@@ -116,7 +116,7 @@ export class Downloads {
   async get(place, ref, attachment) {
     if (!attachment) throw notFound(ref);
     const { files } = this.#context;
-    await files.load();
+    await files.ready();
     const file = files.use(ref, place, attachment.size);
     let running = this.#running.get(file);
     if (!running) {

@@ -5,7 +5,7 @@ import { Background } from './background.js';
 import { Changes } from './changes.js';
 import { Damaged } from './damage.js';
 import { Downloads } from './downloads.js';
-import { FileCache, watchWrites } from './file_cache.js';
+import { FileCache } from './file_cache.js';
 import { Gate } from './gate.js';
 import { Liveness } from './liveness.js';
 import { Methods } from './methods.js';
@@ -18,12 +18,24 @@ import { PushActions } from './push_actions.js';
 import { Registration } from './registration.js';
 import { Uploads } from './uploads.js';
 
+/** @typedef {import('../internal.js').Rows} Rows */
+
 // The time online after which a confirmed change that the server has not reported counts as lost, as after a restore.
 const CONFIRMED_MS = 10000;
 // Unlike other errors of the storage, this one starts a new engine on the same storage, and not in memory.
 const REOPEN = new ParleyError({ name: 'replaced' });
 
 export class SessionEnded extends Error {}
+
+/** @param {Rows} rows @param {Rows['write']} write @returns {Rows} */
+const withWrite = (rows, write) => ({
+  database: rows.database,
+  get: (keys) => rows.get(keys),
+  range: (from, to, limit) => rows.range(from, to, limit),
+  close: () => rows.close(),
+  erase: () => rows.erase(),
+  write,
+});
 
 /** @param {import('../internal.js').OfflineOptions} options @returns {Engine} */
 export function createEngine(options) {
@@ -55,12 +67,19 @@ export function createEngine(options) {
     if (event === 'pending' && options.pendingInList) showInList(detail);
     if (isAwaited) return new Promise((done) => options.clock.set(() => done([]), 0));
   }
+  /** @type {Rows['write']} */
+  function write(batch) {
+    const { registration, files } = engine.context;
+    const result = options.rows.write(registration?.withAttempt(batch) ?? batch);
+    files?.written(batch);
+    return result;
+  }
   /** @type {Engine} */
   const engine = new Engine({
     ...options,
     token,
     emit,
-    rows: watchWrites(options.rows, (batch) => engine.context.files?.written(batch)),
+    rows: withWrite(options.rows, write),
     broken: (error) => options.broken(error instanceof Damaged ? REOPEN : error),
     confirmedMs: CONFIRMED_MS,
     cancelsDelayed: true,

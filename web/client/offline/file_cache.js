@@ -10,7 +10,6 @@ import { keysOf } from './copies.js';
  * @typedef {import('../internal.js').Batch} Batch
  * @typedef {import('../internal.js').CachedFile} CachedFile
  * @typedef {import('../internal.js').Holder} Holder
- * @typedef {import('../internal.js').Rows} Rows
  */
 
 const FILES_MAX = 2000;
@@ -18,20 +17,6 @@ const HOLDERS_MAX = 20; // of one file
 
 /** @param {CachedFile} file @returns {import('../internal.js').Put} */
 const rowOf = (file) => [`i/${file.id}`, { ...file }];
-
-/** @param {Rows} rows @param {(batch: Batch) => void} written @returns {Rows} */
-export const watchWrites = (rows, written) => ({
-  database: rows.database,
-  get: (keys) => rows.get(keys),
-  range: (from, to, limit) => rows.range(from, to, limit),
-  close: () => rows.close(),
-  erase: () => rows.erase(),
-  write(batch) {
-    const result = rows.write(batch);
-    written(batch);
-    return result;
-  },
-});
 
 export class FileCache {
   #context;
@@ -50,15 +35,18 @@ export class FileCache {
   }
 
   connected() {
-    this.load().catch(this.#context.failed);
+    this.ready().catch(this.#context.failed);
   }
 
   close() {
     this.#isClosed = true;
   }
 
-  /** Resolves when the index is in memory, and has the files that were sent so far. */
-  load() {
+  /**
+   * Resolves when the index is in memory, and has the files that were sent so far. The engine calls a part's load()
+   * before it has read the chats, which is too early to check the holders.
+   */
+  ready() {
     this.#loaded ??= this.#context.rows.range('i/', 'i0').then((/** @type {CachedFile[]} */ files) => {
       for (const file of files) {
         this.#files.set(file.ref, { ...file });
@@ -91,7 +79,7 @@ export class FileCache {
   adopt({ ref = '', size = 0, contentType = '' }, copy, { chat, seq }) {
     if (!this.#fits(size)) return;
     const reading = this.#context.rows.get(keysOf(copy)).catch(() => /** @type {any[]} */ ([undefined]));
-    this.#loaded = Promise.all([reading, this.load()]).then(([chunks]) => {
+    this.#loaded = Promise.all([reading, this.ready()]).then(([chunks]) => {
       if (chunks.includes(undefined) || this.#files.has(ref) || this.#isFormerMember({ chat, seq })) return;
       const file = this.use(ref, { chat, seq, isAhead: true }, size);
       this.append(file, chunks, { size, type: contentType.split(';')[0], isComplete: true });
@@ -143,7 +131,7 @@ export class FileCache {
   }
 
   async clear() {
-    await this.load();
+    await this.ready();
     await Promise.all([...this.#files.values()].map((file) => this.#release(file, true)));
   }
 

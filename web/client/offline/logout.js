@@ -81,8 +81,13 @@ function removeByToken({ url, token, user, device, attempt }, open) {
 
 /** @param {Login} login @param {import('../internal.js').OpenTransport} open @returns {Promise<Result>} */
 async function unregister(login, open) {
+  const start = CLOCK.now();
   const result = login.secret ? await removeBySecret(login) : 'unsupported';
-  return result === 'pending' || (result === 'done' && login.covered) ? result : removeByToken(login, open);
+  if (result === 'done' && login.covered) return result;
+  if (result !== 'pending') return removeByToken(login, open);
+  // A proxy may forward only the socket. If the token fails, the secret can still succeed later.
+  const hasTime = CLOCK.now() - start < TIMEOUT_MS / 2;
+  return hasTime && (await removeByToken(login, open)) === 'done' ? 'done' : 'pending';
 }
 
 /** Returns false for a login that has never registered. @param {Login} login */

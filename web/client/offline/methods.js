@@ -46,6 +46,11 @@ export class Methods {
     return this.#options.logouts.finish(rows, token ? { user, token } : undefined);
   }
 
+  /** @param {Record<string, any>} fields */
+  requestPush(fields) {
+    return this.#context.registration.request(fields);
+  }
+
   /** @param {Subject} subject @param {number} timeoutMs */
   resolvePush(subject, timeoutMs) {
     return this.#context.notifications.resolve(subject, timeoutMs);

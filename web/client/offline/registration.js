@@ -2,9 +2,10 @@
 import { sha256 } from './sha256.js';
 
 /**
- * @typedef {{secret?: string, tenant?: string, covered?: boolean}} Removal `covered` is true if the device has no
- *   registration that lacks the secret, such as one of release 1.1.0.
- * @typedef {import('../internal.js').OutboxItem} OutboxItem
+ * @typedef {{secret?: string, tenant?: string, covered?: boolean, ownAttempt?: number}} Removal `covered` is true if
+ *   the device has no registration that lacks the secret, such as one of release 1.1.0. `ownAttempt` is the last
+ *   connection attempt of a client that maintains this row.
+ * @typedef {Pick<import('../internal.js').OutboxItem, 'type' | 'error'> & {fields?: object}} Request
  * @typedef {import('../internal.js').Put} Put
  */
 
@@ -27,9 +28,17 @@ export class Registration {
 
   async load() {
     const { rows } = this.#context;
-    const [device, removal = {}] = await rows.get(['k/device', KEY]);
-    this.removal = removal;
+    const [device, attempt, removal = {}] = await rows.get(['k/device', 'k/attempt', KEY]);
+    // A plain or older client that has connected since then may have registered without the secret.
+    this.removal = attempt === removal.ownAttempt ? removal : { ...removal, covered: false };
     if (!device) await rows.write({ put: this.#set({ covered: true }) });
+  }
+
+  /** Records a connection attempt in the write that stores it. @param {import('../internal.js').Batch} batch */
+  withAttempt(batch) {
+    const { put = [] } = batch;
+    const ownAttempt = Number(put.find(([key]) => key === 'k/attempt')?.[1]);
+    return ownAttempt ? { ...batch, put: [...put, ...this.#set({ ownAttempt })] } : batch;
   }
 
   /** @param {Removal} change @returns {Put[]} */
@@ -62,6 +71,20 @@ export class Registration {
     return { ...fields, secret };
   }
 
+  /** Sends a `device.push` request that bypasses the outbox. @param {Record<string, any>} fields */
+  async request(fields) {
+    const { ask, persist } = this.#context;
+    const type = 'device.push';
+    try {
+      const response = await ask(type, await this.prepare(fields));
+      await persist({ put: this.confirmed({ type, fields }) });
+      return response;
+    } catch (error) {
+      await persist({ put: this.refused({ type, error: /** @type {any} */ (error) }) });
+      throw error;
+    }
+  }
+
   // React Native has no secure random numbers, so the token adds to them.
   #newSecret() {
     const { newId, updateSession } = this.#context;
@@ -70,15 +93,18 @@ export class Registration {
     return sha256(seed).slice(0, 32);
   }
 
-  /** Returns the rows to write for an item that the server has confirmed. @param {OutboxItem} item @returns {Put[]} */
-  confirmed({ type, fields }) {
+  /** Returns the rows to write for a request that the server has confirmed. @param {Request} request @returns {Put[]} */
+  confirmed({ type, fields = {} }) {
     if (type !== 'device.push') return [];
     const isRegistered = Object.keys(fields).length > 0;
     if (isRegistered) this.#logouts.dropStuck(this.#context.rows).catch(() => {}); // the next registration tries again
-    return this.#set({ covered: this.#isSupported || !isRegistered });
+    return this.#set({
+      covered: this.#isSupported || !isRegistered,
+      ...(this.#isSupported && { tenant: this.#tenant }),
+    });
   }
 
-  /** A copy of this storage has used the secret to log out. @param {OutboxItem} item @returns {Put[]} */
+  /** A copy of this storage has used the secret to log out. @param {Request} request @returns {Put[]} */
   refused({ type, error }) {
     return type === 'device.push' && error?.name === 'conflict' ? this.#set({ secret: undefined }) : [];
   }
