@@ -33,6 +33,7 @@ fun main(arguments: Array<String>) = runBlocking {
     checkStorage(startAnn, screen)
     checkFiles(startAnn, bob, screen)
     checkResuming(url, annToken, screen.chat)
+    checkPadding()
     checkRejections(ann)
     test("a closed client fails its calls, and ends its events") {
         ann.disconnect()

@@ -231,6 +231,13 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
             }
         }
         observer.close()
+        test("a logout does not trust its secret after an earlier release has used the storage") {
+            val storage = MemoryStorage()
+            start("downgrade", down, storage).close()
+            storage.write(mapOf("push" to encode(jsonOf("secret" to newId(), "covered" to true))))
+            storage.write(mapOf("session" to """{"user":"ann","device":"phone"}"""))
+            assertEquals(LogoutResult.DELETE_PUSH_TOKEN, start("downgrade", url, storage, "invalid").logout())
+        }
         test("a logout with an invalid token says so, and keeps nothing") {
             val storage = MemoryStorage()
             isOffline = true

@@ -4,6 +4,7 @@ package parley.test
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.flow.first
 import parley.*
+import parley.metadata.*
 import java.io.ByteArrayOutputStream
 import java.io.File
 import java.io.IOException
@@ -106,6 +107,16 @@ internal suspend fun checkResuming(url: String, token: String, chat: String) {
         }
         assertEquals("abcdef", "$output")
     }
+}
+
+internal suspend fun checkPadding() = test("a padded JPEG and a video with a vendor's trailer lose their metadata") {
+    fun clean(text: String) = File("clean").also { copyWithoutMetadata(bytesOf(text).inputStream(), it) }
+        .readText(Charsets.ISO_8859_1)
+    val zeros = "\u0000\u0000\u0000"
+    val (start, end) = "\u00ff\u00d8" to "\u00ff\u00d9"
+    assertEquals(start + end, clean("$start\u00ff\u00fe\u0000\u0005GPS$zeros$end"))
+    val video = "$zeros\u0008mdat"
+    assertEquals("$video$zeros\u0000free$zeros", clean(video + "trailer GPS"))
 }
 
 internal suspend fun checkRejections(client: ParleyClient) = test("only the newest 100 rejected changes are kept") {

@@ -318,6 +318,7 @@ internal class Session(
 
     private fun save() = context.save("session") {
         jsonOf("user" to context.user, "device" to device, "attempt" to attempt, "skew" to context.skewMs)
+            .patch("uses_secret" to true) // an earlier release drops this field
     }
 
     // ---- the token ----

@@ -6,6 +6,7 @@ private val FILE_KEPT = Regex("ftyp|styp|moov|mdat|moof|mfra|sidx|ssix|wide")
 private val MOVIE_REMOVED = Regex("udta|meta|uuid|free|skip")
 private const val EMPTY_XMP = """<x:xmpmeta xmlns:x="adobe:ns:meta/"/>"""
 private const val READ_MAX = 16 shl 20 // of a table or a metadata item
+private const val TRAILER_MAX = 65_536
 private const val BLOCK = 65_536L
 
 /** The bytes of the file from [start] up to [end], exclusive. */
@@ -51,8 +52,14 @@ internal class Boxes(private val file: RandomAccessFile) {
             val short = head.numberAt(0, 4)
             val header = if (short == 1L) 16L else 8L
             val length = if (short == 1L) head.numberAt(8, 8) else short.takeIf { it > 0 } ?: rest.size
+            val type = head.textAt(4, 4)
+            val mayBeTrailer = rest.size <= TRAILER_MAX && type != "meta" && !FILE_KEPT.matches(type)
+            if (length !in header..rest.size && mayBeTrailer && any { it.type == "mdat" }) {
+                write(rest.start, ByteArray(4)) // a vendor's trailer becomes a box that extends to the end
+                continue
+            }
             verify(length in header..rest.size)
-            add(Box(head.textAt(4, 4), rest.start, rest.take(length).drop(header)))
+            add(Box(type, rest.start, rest.take(length).drop(header)))
             rest = rest.drop(length)
         }
     }

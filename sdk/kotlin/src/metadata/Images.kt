@@ -36,6 +36,7 @@ internal fun cleanJpeg(bytes: ByteArray) = rebuilt(bytes.part(0, 2)) {
     var hasExif = false
     var at = 2L
     while (true) {
+        while (bytes.numberAt(at, 1) == 0L) at++ // some cameras pad a segment
         verify(bytes.numberAt(at, 1) == 0xffL)
         val marker = bytes.numberAt(at + 1, 1).toInt()
         if (marker == END_OF_IMAGE) return@rebuilt write(bytes.part(at, at + 2))
