@@ -53,6 +53,16 @@ struct ServerChecks {
       try expect(limit >= 5 << 20, true)
       await client.close()
     }
+    await check("Apple's transport for the HTTP API returns responses and errors") {
+      let headers = ["Authorization": "Bearer \(annToken)", "Content-Type": "application/json"]
+      let url = ann.url.appendingPathComponent("v1/history")
+      let chat = try await newChat()
+      for (text, type, isSuccess) in [(#"{"chat":"\#(chat)"}"#, "page", true), ("{}", "error", false)] {
+        let (status, body) = try await urlSessionPost(text, to: url, headers: headers, timeout: 60)
+        try expect(JSONObject(parsing: String(decoding: body, as: UTF8.self))?.type, type)
+        try expect(status == 200, isSuccess)
+      }
+    }
   }
 
   private func checkRequests(_ chat: String) async {

@@ -71,13 +71,21 @@ package struct HTTPCall: Sendable {
     #if os(Linux)
       let response = try await curlPost(body.description, to: url, headers: headers, timeout: timeout)
     #else
-      let call = HTTPCall(method: "POST", url: url, headers: headers, body: .data(Data(body.description.utf8)))
-      guard let response = try await withTimeout(timeout, { try await call.perform() }) else {
-        throw ParleyError(.offline, "the server did not respond in time")
-      }
+      let response = try await urlSessionPost(body.description, to: url, headers: headers, timeout: timeout)
     #endif
     return (response.status, JSONObject(parsing: String(decoding: response.body, as: UTF8.self)) ?? [:])
   }
+}
+
+/// Sends a request of the HTTP API on Apple's systems. It also exists on Linux, so that the tests can run it.
+package func urlSessionPost(_ text: String, to url: URL, headers: [String: String], timeout: TimeInterval) async throws
+  -> (status: Int, body: Data)
+{
+  let call = HTTPCall(method: "POST", url: url, headers: headers, body: .data(Data(text.utf8)))
+  guard let response = try await withTimeout(timeout, { try await call.perform() }) else {
+    throw ParleyError(.offline, "the server did not respond in time")
+  }
+  return (response.status, response.body)
 }
 
 private final class ResponseReader: NSObject, URLSessionDataDelegate {
