@@ -305,6 +305,17 @@ private func checkPush() async {
       try expect([JSONObject(parsing: row)?.get("covered"), client.device == first.device], [isCovered, true])
     }
   }
+  await check("a spooled action that finds no room stays, and does not cause later requests to be repeated") {
+    let rejected = #"{"type":"send","push":{"chat":"00"},"error":{"name":"not_found"}}"#
+    let world = World(writes: [Dictionary(uniqueKeysWithValues: (1...1000).map { ("action/\($0)", rejected) })])
+    let client = try await world.start { $0.directory = file("full") }
+    await world.logIn(chats: [ChatSummary(chat: "a", role: .member)])
+    let (action, request) = ("full/parley-spool/1.action", "full/parley-spool/2.request")
+    try Data(#"{"type":"send","push":{"chat":"00"},"client_msg_id":"1"}"#.utf8).write(to: file(action))
+    try Data(#"{"type":"send","chat":"a","client_msg_id":"2"}"#.utf8).write(to: file(request))
+    await world.run(ms: 1000)
+    try expect([exists(action), exists(request), client.pending.value.first?.id == "2"], [true, false, true])
+  }
   await check("a registration that bypasses the outbox has the secret too") {
     let world = World()
     let client = try await world.start()

@@ -59,16 +59,17 @@ final class SpoolKeeper {
     mustRepeat = importing != nil
     guard importing == nil else { return }
     cancelPoll?()
-    let imports = Result { try spool.list().map { ($0.file, add($0.frame)) } }
-    importing = Task { [shell] in
-      do {
-        for (file, stored) in try imports.get() {
+    var imports: [(file: URL, stored: Promise<Void>)] = []
+    do { imports = try spool.list().map { ($0.file, add($0.frame)) } } catch { report(error) }
+    importing = Task { [shell, imports] in
+      for (file, stored) in imports {
+        do {
           try await stored.value()
           try file.remove()
           shell.run { $0.session.skipBackoff() }  // only now, because a failed import is repeated
+        } catch {
+          report(error)
         }
-      } catch {
-        report(error)
       }
       importing = nil
       if mustRepeat { return importRequests() }
