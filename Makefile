@@ -219,6 +219,7 @@ check-sdk:
 	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk $(filter crypto,$(SDKS))
 
 build-crypto:
+	scripts/npm-install.sh tests/client # its tests use those helpers
 	scripts/crypto.sh build
 
 # The first build of a driver takes minutes, which must not count towards a test's timeout.
@@ -259,7 +260,7 @@ long-valgrind:
 # These files have a longer mode than the one that `make check` runs.
 long-tests:
 	FULL_SIZE=1 NODE_JOBS=1 scripts/test.sh asan build/asan long/stream_failover \
-	    $$(git grep -lE 'lib/size.mjs|test_sized' tests/unit tests/simulation '*.test.mjs')
+	    $$(git grep -lE 'lib/size.mjs|test_sized' tests/unit tests/simulation '*.test.mjs' ':!tests/sdk/crypto')
 
 # The long tests with real processes mostly wait, so the random tests run at the same time.
 long-random: check-build

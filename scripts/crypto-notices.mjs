@@ -20,7 +20,7 @@ const cargo = (command) =>
 
 const TARGETS = '--target aarch64-linux-android --target aarch64-apple-ios --target x86_64-unknown-linux-gnu';
 const linked = new Set(cargo(`tree --edges normal,no-proc-macro --prefix none ${TARGETS}`).match(/^\S+ v\S+/gm));
-/** @type {{name: string, version: string, license: string, authors: string[], source: ?string, manifest_path: string}[]} */
+/** @type {(Record<'name' | 'version' | 'license' | 'source' | 'manifest_path', string> & {authors: string[]})[]} */
 const packages = JSON.parse(cargo('metadata --format-version 1')).packages;
 const crates = packages
   .filter(({ name, version, source }) => source && linked.has(`${name} v${version}`))
@@ -43,7 +43,8 @@ function borrowedText(license) {
 /** @type {Map<string, string[]>} The crates, by license text. */
 const users = new Map();
 for (const { name, version, license, authors, texts } of crates) {
-  const user = `${name} ${version} (${license})${texts.length === 0 && authors.length > 0 ? `, by ${authors.join(', ')}` : ''}`;
+  const credit = texts.length === 0 && authors.length > 0 ? `, by ${authors.join(', ')}` : '';
+  const user = `${name} ${version} (${license})${credit}`;
   for (const text of texts.length > 0 ? texts : [borrowedText(license)])
     users.set(text, [...(users.get(text) ?? []), user]);
 }
@@ -51,8 +52,8 @@ for (const { name, version, license, authors, texts } of crates) {
 const copyleft = crates
   .filter(({ license }) => license.includes('MPL'))
   .map(({ name, version }) => `  ${name} ${version}`);
-console.log(`libparley_crypto contains the Rust crates below, and Rust's standard library (MIT OR Apache-2.0). On Android,
-it also contains SQLite, which is in the public domain.
+console.log(`libparley_crypto contains the Rust crates below, and Rust's standard library (MIT OR Apache-2.0).
+On Android, it also contains SQLite, which is in the public domain.
 
 These crates are used unmodified, under the Mozilla Public License 2.0. To get their source, run \`cargo vendor\` in the
 folder sdk/crypto of parley's source, or download these versions with Cargo:

@@ -50,6 +50,7 @@ command_notices() {
     node ../../scripts/crypto-notices.mjs >"$out/THIRD-PARTY-NOTICES.txt"
 }
 
+# Link-time optimization makes a phone's library smaller. The host's build omits it, because it slows down each edit.
 # Without the target's standard library, as in conda-forge's Rust, that is built from the component rust-src.
 cross() { # TARGET OPTION…
     local std=()
@@ -58,7 +59,8 @@ cross() { # TARGET OPTION…
             die "the standard library for $1 is missing; run \`scripts/deps.sh rust-src\` or \`rustup target add $1\`"
         std=('-Zbuild-std=std,panic_unwind')
     fi
-    RUSTC_BOOTSTRAP=${std:+1} cargo rustc --release --locked ${std[@]+"${std[@]}"} --target "$@"
+    CARGO_PROFILE_RELEASE_LTO=fat RUSTC_BOOTSTRAP=${std:+1} \
+        cargo rustc --release --locked ${std[@]+"${std[@]}"} --target "$@"
 }
 
 command_android() {

@@ -3,7 +3,8 @@
 # It needs the tools of `scripts/deps.sh long`. If a part fails, the artifacts of the earlier parts keep their checksums.
 #
 # usage: release.sh [PART…]
-# parts: source archive deb javascript dart kotlin python chart library-sources (default: all)
+# parts: source archive deb javascript dart kotlin python chart library-sources (default: all of these)
+#        crypto-linux crypto-android crypto-ios: the encryption library; sdk/crypto/README.md lists what each needs
 set -euo pipefail
 umask 022
 cd "$(dirname "$0")/.."
@@ -28,7 +29,7 @@ part_archive() {
 part_library-sources() {
     local doc package source sources apt=(apt-get -qq -o "Dir::Etc::SourceList=$work/sources.list"
         -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work")
-    compgen -G "$out/*-linux-*" >/dev/null || part_archive
+    compgen -G "$out/parley-$version-linux-*" >/dev/null || part_archive
     doc=$(echo build/dist/*/share/doc/parley)
     mapfile -t sources < <(while read -r package source; do
         ! grep -qE 'GPL|\bMPL|(General|Mozilla) Public' "$doc/licenses/$package.txt" || echo "$source"
@@ -67,6 +68,27 @@ part_python() {
     . scripts/toolchains.sh
     [ -x "$SDK_PYTHON" ] || die "the wheel needs the tools of \`scripts/deps.sh python\`"
     "$SDK_PYTHON" -m flit_core.wheel --outdir "$out" sdk/python
+}
+
+pack_crypto() { # PLATFORM FILE…: the files are in build/crypto
+    tar -czf "$out/parley-$version-crypto-$1.tar.gz" --owner=0 --group=0 -C "$PWD/sdk/crypto" LICENSE include \
+        -C "$PWD/build/crypto" "${@:2}"
+}
+
+part_crypto-linux() {
+    scripts/crypto.sh build
+    scripts/crypto.sh notices
+    pack_crypto "linux-$(uname -m)" libparley_crypto.so THIRD-PARTY-NOTICES.txt
+}
+
+part_crypto-android() {
+    scripts/crypto.sh android
+    pack_crypto android android
+}
+
+part_crypto-ios() {
+    scripts/crypto.sh ios
+    pack_crypto ios ios
 }
 
 part_chart() {

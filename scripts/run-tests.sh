@@ -263,12 +263,18 @@ run_node_files() { # JOBS FILE…
     fi
 }
 
+# Without FULL_SIZE, only the files in which two devices must cooperate closely run with both values of DEVICES.
 run_crypto() {
-    local devices file
+    local devices file kinds
     scripts/npm-install.sh web tests/http tests/client
     mkdir -p "$logs/traffic"
     for file in tests/client/{agreement,encryption*}.test.mjs; do
-        for devices in native mixed; do
+        case "${FULL_SIZE:+full}$file" in
+        full* | */encryption.* | *_missed.* | *_lying_server.*) kinds=(native mixed) ;;
+        */agreement.* | *_faults.* | *_canary.*) kinds=(mixed) ;;
+        *) kinds=(native) ;;
+        esac
+        for devices in "${kinds[@]}"; do
             start_node_file "$NODE_JOBS" "$file" "$devices"
         done
     done

@@ -1,4 +1,5 @@
 // Compile-time checks of the subpaths of @parley/client. types.test.mjs runs them.
+import { type CryptoModule, nativeEncryption } from '../../web/client/react-native/encryption.js';
 import { Client as NativeClient, sqliteStorage } from '../../web/client/react-native/index.js';
 import type { Backend as Implementation } from '../../web/client/server/backend.js';
 import { useMessages, usePresence } from '../../web/client/react/index.js';
@@ -73,4 +74,13 @@ export function useNativeClient(
   client.send({ to: 'bob', files: [{ name: 'cat.png' }] });
   useMessages({ to: 'bob' }, { around: 7 }).loadNewer();
   return client;
+}
+
+export function useNativeEncryption(options: ConstructorParameters<typeof NativeClient>[0], module: CryptoModule) {
+  // @ts-expect-error the store key is required
+  nativeEncryption({ module, path: 'keys' });
+  return new NativeClient({
+    ...options,
+    encryption: nativeEncryption({ module, path: 'keys', storeKey: async () => '' }),
+  });
 }

@@ -1,5 +1,5 @@
-//! Encrypts and decrypts files. Each file has its own key, which travels in the message's payload. A file is given by the
-//! paths `from` and `to`, or as base64 in `data`.
+//! Encrypts and decrypts files. Each file has its own key, which travels in the message's payload. A file is given by
+//! the paths `from` and `to`, or as base64 in `data`.
 use crate::calls::Arguments;
 use crate::error::{Error, Result};
 use crate::json::patch;

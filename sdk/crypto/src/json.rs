@@ -56,7 +56,8 @@ pub fn remove_nulls(value: &mut Value) {
     }
 }
 
-/// Parses the host's JSON. The strings of Dart, Kotlin and JavaScript can have unpaired surrogates, which become U+FFFD.
+/// Parses the host's JSON. The strings of Dart, Kotlin and JavaScript can have unpaired surrogates, which become
+/// U+FFFD.
 pub fn parse_lossy<T: DeserializeOwned>(json: &str) -> serde_json::Result<T> {
     serde_json::from_str(json).or_else(|_| serde_json::from_str(&without_lone_surrogates(json)))
 }

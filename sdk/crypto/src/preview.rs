@@ -1,5 +1,5 @@
-//! Decrypts one message for a notification. The handler may run beside the app, with little memory, so this opens no key
-//! file and changes nothing on the server. The key is in the backup, or else in the dehydrated device's mailbox.
+//! Decrypts one message for a notification. The handler may run beside the app, with little memory, so this opens no
+//! key file and changes nothing on the server. The key is in the backup, or else in the dehydrated device's mailbox.
 //!
 //! It uses vodozemac directly, because an `OlmMachine` would check and keep every key that it passes. It checks no
 //! identity, so the server could forge a preview.

@@ -42,11 +42,17 @@ export async function encryptFile(file) {
   return run((attachments) => attachments.encrypt(bytes));
 }
 
-/** @param {Blob} file @param {import('../protocol.js').Attachment} attachment */
-export async function decryptFile(file, { key = '', contentType }) {
-  const bytes = await bytesOf(file);
-  const plain = await run((attachments) => attachments.decrypt(bytes, key)).catch(({ message }) => {
+/** @param {Blob | Uint8Array} file @param {import('../protocol.js').Attachment} attachment */
+export async function decryptBytes(file, { key = '', contentType }) {
+  const sealed = await bytesOf(file);
+  const bytes = await run((attachments) => attachments.decrypt(sealed, key)).catch(({ message }) => {
     throw invalid(`cannot decrypt the file: ${message}`);
   });
-  return new Blob([plain], { type: safeTypeOf(contentType) });
+  return { bytes: /** @type {Uint8Array<ArrayBuffer>} */ (bytes), type: safeTypeOf(contentType) };
+}
+
+/** @param {Blob} file @param {import('../protocol.js').Attachment} attachment */
+export async function decryptFile(file, attachment) {
+  const { bytes, type } = await decryptBytes(file, attachment);
+  return new Blob([bytes], { type });
 }

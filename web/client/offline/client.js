@@ -202,7 +202,8 @@ export class OfflineClient extends BaseClient {
   /** @param {string} chat @param {number} seq @param {string} ref @returns {Promise<Blob>} */
   async file(chat, seq, ref) {
     try {
-      return await this.#toBlob(await BaseClient.callEngine(this, 'file', chat, seq, ref));
+      const { bytes, type } = await this.#decrypted(await BaseClient.callEngine(this, 'file', chat, seq, ref));
+      return new Blob([bytes], { type });
     } catch (error) {
       // A leader tab of release 1.1.0 lacks the method.
       if (/** @type {Error} */ (error).name === 'TypeError') return super.file(chat, seq, ref);
@@ -211,19 +212,14 @@ export class OfflineClient extends BaseClient {
   }
   /** @param {string} chat @param {number} seq @param {string} ref */
   async fileDataUrl(chat, seq, ref) {
-    let file = await BaseClient.callEngine(this, 'file', chat, seq, ref);
-    if (file.attachment.key) {
-      const plain = await this.#toBlob(file);
-      file = { type: plain.type, bytes: new Uint8Array(await plain.arrayBuffer()) };
-    }
-    return `data:${file.type};base64,${toChunks(file.bytes).join('')}`;
+    const { bytes, type } = await this.#decrypted(await BaseClient.callEngine(this, 'file', chat, seq, ref));
+    return `data:${type};base64,${toChunks(bytes).join('')}`;
   }
   /** @param {{bytes: Uint8Array<ArrayBuffer>, type: string, attachment: import('../index.js').Attachment}} file */
-  async #toBlob({ bytes, type, attachment }) {
-    const blob = new Blob([bytes], { type });
-    if (!attachment.key) return blob;
+  async #decrypted({ bytes, type, attachment }) {
+    if (!attachment.key) return { bytes, type };
     if (!this.#encryption) throw noOption();
-    return (await this.#encryption.files()).decryptFile(blob, attachment);
+    return (await this.#encryption.files()).decryptBytes(bytes, attachment);
   }
   /** @returns {Promise<void>} */
   clearFileCache() {

@@ -23,8 +23,8 @@ export interface NativeEncryptionOptions extends EncryptionOptions {
   /** The path of the user's key file, without `file://`. Its folder must exist. Exclude it from backups. */
   path: string;
   /**
-   * 32 random bytes in base64, which encrypt the key file. Keep them in the Keychain or Keystore. If the function fails,
-   * for example on a locked phone, `client.encryption.error` is set, messages wait, and the next use calls it again.
+   * 32 random bytes in base64, which encrypt the key file. Keep them in the Keychain or Keystore. If the function
+   * fails, as on a locked phone, `client.encryption.error` is set, messages wait, and the next use calls it again.
    */
   storeKey: string | (() => string | Promise<string>);
   /** Receives the keys with which a native notification handler can decrypt a message, or null if there are none. */

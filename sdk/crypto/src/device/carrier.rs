@@ -1,6 +1,6 @@
-//! The format of Megolm keys that are sent after their messages. The crate shares a session only from its current index,
-//! so these keys are exported instead. They are encrypted with a single-use Megolm session, the carrier, because a
-//! dehydrated device discards everything in an Olm message except a new session's key.
+//! The format of Megolm keys that are sent after their messages. The crate shares a session only from its current
+//! index, so these keys are exported instead. They are encrypted with a single-use Megolm session, the carrier, because
+//! a dehydrated device discards everything in an Olm message except a new session's key.
 use super::format::{CARRIER, PROBE, open_event, open_with, room_id_of, seal_event};
 use super::mailbox::Received;
 use super::olm::{Addressed, Olm, messages_of};
@@ -15,14 +15,14 @@ const PROOF: &str = "parley.proof";
 /// A to-device message has at most 8,192 bytes.
 const KEYS_PER_MESSAGE: usize = 3;
 
-/// An exported key has no signature, and a forged one would displace the real one. The proof is a message of the session
-/// that names its owner. Only the owner can write it, and only the real key decrypts it.
+/// An exported key has no signature, and a forged one would displace the real one. The proof is a message of the
+/// session that names its owner. Only the owner can write it, and only the real key decrypts it.
 pub async fn create_proof(olm: &Olm, chat: &str) -> Result<String> {
     seal_event(&olm.machine, chat, PROOF, &json!({ "from": olm.context.user })).await
 }
 
-/// Returns the devices that have room and an Olm session. Without this test, each futile attempt would leave a carrier in
-/// the store and a gap in the Olm session.
+/// Returns the devices that have room and an Olm session. Without this test, each futile attempt would leave a carrier
+/// in the store and a gap in the Olm session.
 pub async fn reachable(olm: &Olm, chat: &str, user: &str, devices: &[String]) -> Result<Vec<String>> {
     let probes = devices.iter().map(|device| Addressed::new(user, device, PROBE, json!({})));
     let stored = olm.post(Some(chat), probes.collect()).await?.stored;

@@ -22,8 +22,8 @@ pub async fn fetch_own(host: &Host) -> Result<KeyDirectory> {
     members.into_iter().next().ok_or_else(|| Error::new("malformed_reply", "keys.query has returned no directory"))
 }
 
-/// Changes the user's directory with compare-and-set, and starts again after a conflict. `change` is told whether this is
-/// the last attempt. It returns the fields of `keys.set`, or nothing if no change is needed.
+/// Changes the user's directory with compare-and-set, and starts again after a conflict. `change` is told whether this
+/// is the last attempt. It returns the fields of `keys.set`, or nothing if no change is needed.
 pub async fn update_own(
     host: &Host,
     mut change: impl AsyncFnMut(&KeyDirectory, bool) -> Result<Option<Value>>,

@@ -1,5 +1,5 @@
-//! Records which recipients have missed the key of one of this device's sessions. `resend.rs` sends those keys. Only these
-//! records decide who gets a key. A peer's request or the server's member list never adds a recipient.
+//! Records which recipients have missed the key of one of this device's sessions. `resend.rs` sends those keys. Only
+//! these records decide who gets a key. A peer's request or the server's member list never adds a recipient.
 use super::format::room_id_of;
 use super::repair::Peer;
 use super::{Context, identities};

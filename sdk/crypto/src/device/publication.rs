@@ -63,7 +63,8 @@ impl Publication<'_> {
                     Some(patch(patch(read, fields), json!({ "put": put })))
                 }
                 None if is_backed_up && !is_last_attempt => Some(patch(read, json!({ "put": put }))),
-                None => self.device.as_ref().map(|device| json!({ "put": [device] })), // the old dehydrated device stays
+                // The old dehydrated device keeps its keys.
+                None => self.device.as_ref().map(|device| json!({ "put": [device] })),
             })
         };
         Box::pin(update_own(&context.host, change)).await

@@ -16,7 +16,8 @@ use std::rc::Rc;
 const RETURN_MS: u64 = 3600 * 1000;
 
 impl Device {
-    /// Compares the device with the server. Continues as this device if that is safe, and otherwise replaces or locks it.
+    /// Compares the device with the server. Continues as this device if that is safe, and otherwise replaces or locks
+    /// it.
     pub async fn check(&mut self) -> Result<()> {
         self.needs_lookup = true;
         let own = fetch_own(&self.context.host).await?;

@@ -1,4 +1,5 @@
-//! The recipient's side of a key that did not arrive: replaces broken Olm sessions, and reminds senders of missing keys.
+//! The recipient's side of a key that did not arrive: replaces broken Olm sessions, and reminds senders of missing
+//! keys.
 use super::format::PROBE;
 use super::mailbox::Received;
 use super::olm::{Addressed, Olm};

@@ -147,7 +147,8 @@ impl Attempt<'_> {
     }
 }
 
-/// A device that is gone passes its claim to the user's other devices only if they share history, through a recovery key.
+/// A device that is gone passes its claim to the user's other devices only if they share history, through a recovery
+/// key.
 fn targets_of(recipient: &Recipient, signed: &[SignedDevice]) -> Vec<String> {
     let all = signed.iter().map(|device| device.id.clone());
     let Some(devices) = &recipient.devices else { return all.collect() };

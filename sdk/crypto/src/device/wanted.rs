@@ -1,5 +1,5 @@
-//! Stores the sessions for which neither the mailbox nor the backup had a key. When one of them arrives, its chat is due
-//! until the host has fetched the chat's unreadable messages again.
+//! Stores the sessions for which neither the mailbox nor the backup had a key. When one of them arrives, its chat is
+//! due until the host has fetched the chat's unreadable messages again.
 use super::format::room_id_of;
 use super::reader::Ciphertext;
 use crate::encoding::random;

@@ -1,5 +1,5 @@
-//! Decrypts inbox entries, history pages and chat summaries before the host stores them. An unreadable message becomes a
-//! placeholder with its reason, so it does not block the inbox. `refetch.rs` tries it again.
+//! Decrypts inbox entries, history pages and chat summaries before the host stores them. An unreadable message becomes
+//! a placeholder with its reason, so it does not block the inbox. `refetch.rs` tries it again.
 use super::entry::{
     ciphertext_of, is_placeholder, is_sealed, placeholder, readable, reasons_of, sanitized, with_content,
 };

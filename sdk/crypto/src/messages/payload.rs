@@ -1,5 +1,5 @@
-//! The plaintext inside an encrypted message. The server cannot validate it, so both ends do. Its names are in camel case,
-//! unlike those of the entries and requests.
+//! The plaintext inside an encrypted message. The server cannot validate it, so both ends do. Its names are in camel
+//! case, unlike those of the entries and requests.
 use crate::json::{list, patch, text};
 use serde_json::{Map, Value, json};
 

@@ -1,4 +1,5 @@
-//! The server's quote of an encrypted message is truncated ciphertext, so this builds the quote from the quoted message.
+//! The server's quote of an encrypted message is truncated ciphertext, so this builds the quote from the quoted
+//! message.
 use super::incoming::{KEY_WAIT, Place, decrypt_bodies, place_of, stored};
 use crate::device::format::session_of;
 use crate::host::Request;

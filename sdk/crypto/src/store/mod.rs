@@ -1,8 +1,8 @@
 //! The key file: a SQLite database whose values are encrypted with the store key. The library wraps each step in one
 //! transaction.
 //!
-//! `matrix-sdk-crypto` ignores some errors of its store, and continues. So any failure closes the database, which undoes
-//! the step and fails its commit.
+//! `matrix-sdk-crypto` ignores some errors of its store, and continues. So any failure closes the database, which
+//! undoes the step and fails its commit.
 mod file;
 mod matrix;
 mod megolm;

@@ -1,5 +1,5 @@
-// The two implementations of an encryption device. Tests use the JavaScript one. With DEVICES=native they use sdk/crypto,
-// through the JavaScript side of the React Native module. With DEVICES=mixed, the installations alternate.
+// The two implementations of an encryption device. Tests use the JavaScript one. With DEVICES=native they use
+// sdk/crypto, through the JavaScript side of the React Native module. With DEVICES=mixed, the installations alternate.
 import { test } from 'node:test';
 import { encryption as javascriptEncryption } from '../../../../web/client/encryption/node.js';
 import { nativeEncryption } from '../../../../web/client/react-native/encryption.js';

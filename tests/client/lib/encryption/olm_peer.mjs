@@ -84,6 +84,16 @@ export class OlmPeer {
       .catch((error) => (error.event.name === 'stale_keys' ? this.send(chat, payload) : Promise.reject(error)));
   }
 
+  // Shares many sessions that get no message. They differ only in their IDs, which is faster.
+  async sendKeys(chat, count) {
+    const { members } = await this.wire.request('keys.query', { chat });
+    const session = new Olm.OutboundGroupSession();
+    session.create();
+    const key = { algorithm: MEGOLM, room_id: roomIdOf(chat), session_key: session.session_key() };
+    for (const device of members.filter(({ user }) => user !== this.user).flatMap(verifiedDevices))
+      for (let i = 0; i < count; i++) await this.#share(chat, device, { ...key, session_id: `${i}`.padStart(43, 'A') });
+  }
+
   // Sends exported keys, each `{key, proof}`, to a user's devices.
   async resend(chat, user, keys) {
     const { members } = await this.wire.request('keys.query', { chat, users: [user] });

@@ -5,7 +5,6 @@
  *   kill   the process dies when the commit is written, but before it returns
  *   torn   the process dies after the commit's first write
  *   full   after the commit's first write, the next three fail with ENOSPC */
-#define _GNU_SOURCE
 #include "sdk/crypto/include/parley_crypto.h"
 
 #include <errno.h>

@@ -13,7 +13,7 @@ function build() {
   const folder = tempDir('crypto-host');
   symlinkSync(library(), join(folder, 'libparley_crypto.so'));
   const link = ['-rdynamic', '-pthread', `-L${folder}`, `-Wl,-rpath,${folder}`, '-lparley_crypto'];
-  execFileSync('gcc', ['-I.', '-o', join(folder, 'host'), 'tests/sdk/crypto/lib/host.c', ...link]);
+  execFileSync('gcc', ['-D_GNU_SOURCE', '-I.', '-o', join(folder, 'host'), 'tests/sdk/crypto/lib/host.c', ...link]);
   return join(folder, 'host');
 }
 
@@ -55,8 +55,10 @@ export class LibraryProcess {
     return 1024 * /RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${this.#child.pid}/status`, 'utf8'))[1];
   }
 
+  /** Returns the user and system time of all threads. */
   cpuMs() {
-    return readFileSync(`/proc/${this.#child.pid}/schedstat`, 'utf8').split(' ')[0] / 1e6;
+    const [user, system] = readFileSync(`/proc/${this.#child.pid}/stat`, 'utf8').split(' ').slice(13, 15);
+    return 10 * (Number(user) + Number(system));
   }
 
   close() {

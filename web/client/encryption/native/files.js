@@ -41,6 +41,10 @@ export const nativeFiles = (module) => ({
     const { data, key } = await callOnce(module, 'encrypt_file', { data: await base64Of(file) });
     return { bytes: bytesOf(data), key };
   },
+  async decryptBytes(file, { key, contentType }) {
+    const { data } = await callOnce(module, 'decrypt_file', { data: await base64Of(file), key });
+    return { bytes: bytesOf(data), type: safeTypeOf(contentType) };
+  },
   async decryptFile(file, { key, contentType }) {
     const { data } = await callOnce(module, 'decrypt_file', { data: await base64Of(file), key });
     return (await fetch(`data:${safeTypeOf(contentType)};base64,${data}`)).blob(); // React Native's Blob takes no bytes
