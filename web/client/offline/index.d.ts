@@ -65,7 +65,7 @@ export declare class Client<M extends Metadata = Metadata> extends PlainClient<M
    * chat's queue. It fails with `transfer` if the file storage refuses one, and with `storage` if the copy is lost.
    */
   send(message: NewMessage<M> & { files?: OutgoingFile[] }): Promise<Sent>;
-  /** Deletes the data as `erase()` does, even offline. Then tries for up to 5 s to delete the push registration. */
+  /** Deletes the data as `erase()` does, even offline. Then deletes the push registration (5 s per request). */
   logout(): Promise<LogoutResult>;
   /**
    * Tries a `pending` logout again. Any client on the same storage can do so, without `connect()` or a token. A client

@@ -221,8 +221,8 @@ final class ParleyClient {
   /// Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox.
   Future<void> close() => _shell.inOrder(_shell.stop);
 
-  /// Closes the client, and deletes the user's data including unsent messages. Then tries for up to 5 s to end the
-  /// device's push notifications.
+  /// Closes the client, and deletes the user's data including unsent messages. Then tries to end the device's push
+  /// notifications, with a timeout of 5 s per request.
   Future<LogoutResult> logout() => _shell.inOrder(_logout);
 
   Future<LogoutResult> _logout() async {
