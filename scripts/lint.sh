@@ -75,8 +75,10 @@ step_dart() {
     has_tool dart dart || return
     files '\.dart$' | sed '/\.g\.dart$/d' | xargs -r dart --suppress-analytics format "${check[@]}" || return
     [ -n "${LINT_FIX:-}" ] || (
-        cd sdk/dart && dart --suppress-analytics pub get --offline >/dev/null &&
-            dart --suppress-analytics analyze --fatal-infos
+        for package in sdk/dart sdk/dart_encryption; do
+            dart --suppress-analytics pub get --offline -C "$package" >/dev/null || exit
+        done
+        dart --suppress-analytics analyze --fatal-infos sdk/dart sdk/dart_encryption
     )
 }
 

@@ -56,6 +56,7 @@ part_javascript() {
 
 part_dart() {
     git archive --prefix=parley_dart/ -o "$out/parley-$version-dart.tar.gz" HEAD:sdk/dart
+    git archive --prefix=parley_encryption/ -o "$out/parley-$version-dart-encryption.tar.gz" HEAD:sdk/dart_encryption
 }
 
 part_kotlin() {

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { tempDir } from '../lib/cluster.mjs';
-import { compiled, DART_SDK, dart } from './lib/dart.mjs';
+import { library } from './lib/crypto.mjs';
+import { compiled, DART_ENCRYPTION, DART_SDK, dart } from './lib/dart.mjs';
 import { setUp } from './lib/sandbox.mjs';
 
 const STUBS = resolve('tests/sdk/flutter');
@@ -14,7 +15,7 @@ const PHOTO = resolve('sdk/conformance/vectors/rotated');
 
 /** @param {string} page */
 const codeIn = (page) =>
-  [...readFileSync(page, 'utf8').matchAll(/^```(?:dart|yaml)\n([^]*?)^```/gm)].map(([, code]) => code);
+  [...readFileSync(page, 'utf8').matchAll(/^```(?:dart|yaml|text)\n([^]*?)^```/gm)].map(([, code]) => code);
 
 test('the Dart SDK passes its own checks', async (t) => {
   const { server, folder, run } = await setUp(t);
@@ -48,16 +49,35 @@ test('the installed Dart package runs its README and its terminal chat', async (
   assert.match((await chat).stdout, /^\d ann: Hello from Dart\n\d ann: \n\d bob: Hi Ann\n$/);
 });
 
-test('the code of the Flutter guide passes the analyzer, with stubs for Flutter and its plugins', () => {
+test('the installed package parley_encryption runs its README', async (t) => {
+  const { server, folder, run } = await setUp(t, { EDGE_ENCRYPT_CHATS: 'anyone' });
+  const [dependencies, main, output] = codeIn(join(DART_ENCRYPTION, 'README.md'));
+  const app = join(folder, 'app');
+  cpSync(DART_SDK, join(folder, 'parley_dart'), { recursive: true });
+  cpSync(DART_ENCRYPTION, join(folder, 'parley_encryption'), { recursive: true });
+  mkdirSync(join(app, 'bin'), { recursive: true });
+  writeFileSync(join(app, 'pubspec.yaml'), `name: app\nenvironment:\n  sdk: ^3.8.0\n${dependencies}`);
+  writeFileSync(join(app, 'bin/main.dart'), main);
+  await run([dart, '--suppress-analytics', 'pub', 'get', '--offline'], app);
+  const command = [dart, 'bin/main.dart', server.url, server.token('ann'), server.token('bob')];
+  assert.equal((await run(['env', `LD_LIBRARY_PATH=${dirname(library())}`, ...command], app)).stdout, output);
+});
+
+test('the code of the Flutter and encryption guides passes the analyzer, with stubs for Flutter and its plugins', () => {
   const app = tempDir('flutter');
   const blocks = codeIn('docs/clients/flutter.md');
   const [storage, main] = [blocks.pop(), blocks.join('\n')];
+  const [, encryption] = /^```dart\n([^]*?)^```/m.exec(readFileSync('docs/clients/phone-encryption.md', 'utf8'));
   writeFileSync(join(app, 'storage.dart'), storage);
+  writeFileSync(join(app, 'encryption.dart'), encryption);
   writeFileSync(join(app, 'main.dart'), main.replace("'dart:ui'", "'package:flutter/ui.dart'"));
   cpSync(join(STUBS, 'account.dart'), join(app, 'account.dart'));
   cpSync(join(DART_SDK, 'analysis_options.yaml'), join(app, 'analysis_options.yaml'));
-  const packages = [{ name: 'parley', rootUri: pathToFileURL(join(DART_SDK, 'lib')) }];
-  for (const name of new Set(main.concat(storage).match(/(?<=package:)(?!parley)\w+/g))) {
+  const packages = [
+    { name: 'parley', rootUri: pathToFileURL(join(DART_SDK, 'lib')) },
+    { name: 'parley_encryption', rootUri: pathToFileURL(join(DART_ENCRYPTION, 'lib')) },
+  ];
+  for (const name of new Set(main.concat(storage, encryption).match(/(?<=package:)(?!parley)\w+/g))) {
     cpSync(STUBS, join(app, '.dart_tool', name), { recursive: true }); // packages cannot share a folder
     packages.push({ name, rootUri: name });
   }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { expectedChats, expectedMessages, withoutOptional } from './expected.mjs';
 import { contentsOnDevice, withVectors } from './file_contents.mjs';
+import { withCiphertext } from './library.mjs';
 import { mismatches } from './match.mjs';
 import { idle, payloadOf } from './phone.mjs';
 import { START_MS, USER } from './world.mjs';
@@ -25,7 +26,15 @@ function completed(entry) {
   const { seq, message_id, notice } = entry;
   if (message_id || notice) return entry;
   const ts_ms = START_MS - 1000000 + seq * 1000;
-  return { chat: 'g:team', kind: 'text', sender: 'bob', message_id: `${seq}`, ts_ms, count: seq - 1, ...entry };
+  return {
+    chat: 'g:team',
+    kind: 'text',
+    sender: 'bob',
+    message_id: `${seq}`,
+    ts_ms,
+    count: seq - 1,
+    ...withCiphertext(entry),
+  };
 }
 
 /** @param {Json} frame */
@@ -174,7 +183,27 @@ export class Steps {
     for (const command of world.fileServer.update(settings)) await world.execute(command);
   }
 
+  /** @param {Json} settings */
+  library(settings) {
+    this.#world.library.update(settings);
+    return this.#world.advance(SETTLE_MS);
+  }
+
   // ---- expectations ----
+
+  /** @param {Json} pattern @param {Json} options */
+  async library_got(pattern, { within_ms = SETTLE_MS }) {
+    const { inputs } = this.#world.library;
+    if (!(await this.#world.advance(within_ms, () => this.#findInput(pattern) >= 0)))
+      assert.fail(`no such input among ${JSON.stringify(inputs)}`);
+    this.#check(pattern, inputs.splice(this.#findInput(pattern), 1)[0]);
+  }
+
+  /** @param {Json} pattern */
+  async library_lacks(pattern) {
+    const hasIt = await this.#world.advance(SETTLE_MS, () => this.#findInput(pattern) >= 0);
+    assert.ok(!hasIt, `the library has got ${JSON.stringify(this.#world.library.inputs[this.#findInput(pattern)])}`);
+  }
 
   /** @param {Json} pattern @param {Json} options */
   async transferred(pattern, { within_ms = SETTLE_MS }) {
@@ -288,6 +317,12 @@ export class Steps {
   #find(pattern) {
     const { sent, variables } = this.#world;
     return sent.findIndex(({ frame }) => mismatches(pattern, frame, { ...variables }).length === 0);
+  }
+
+  /** @param {Json} pattern */
+  #findInput(pattern) {
+    const { library, variables } = this.#world;
+    return library.inputs.findIndex((input) => mismatches(pattern, input, { ...variables }).length === 0);
   }
 
   /** @param {Json} pattern @param {Json} actual */

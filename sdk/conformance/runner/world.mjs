@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FileServer } from './file_server.mjs';
+import { Library } from './library.mjs';
 import { encode } from './match.mjs';
 import { Server } from './server.mjs';
 
@@ -20,6 +21,7 @@ const ROUNDS_MAX = 500; // automatic responses without any time passing
 export class World {
   server = new Server();
   fileServer = new FileServer();
+  library = new Library();
   now = START_MS; // the server's clock
   settings = {
     clock_ahead_ms: 0,
@@ -31,6 +33,7 @@ export class World {
     token_user: USER,
     features: [],
     unanswered: [],
+    canary: '',
   };
   /** @type {'closed' | 'opening' | 'open'} */
   socket = 'closed';
@@ -59,16 +62,26 @@ export class World {
 
   /** Starts the SDK from the first `writes` storage writes. */
   start(writes = this.#writes) {
-    const { clock_ahead_ms, random, in_background, file_cache_bytes } = this.settings;
+    const { clock_ahead_ms, random, in_background, file_cache_bytes, encryption, required, store_key_locked } =
+      this.settings;
     this.#writes = writes;
     this.socket = 'closed';
     this.sent = [];
     this.transfers = [];
     this.fileServer.forgetRequests();
-    if (this.needs.some((name) => name === 'files' || name === 'push_actions'))
+    this.library.forgetInstances();
+    if (this.needs.some((name) => ['files', 'push_actions', 'encryption'].includes(name)))
       this.#directory ??= mkdtempSync(join(tmpdir(), 'parley-conformance-'));
     const options = { random, writes, in_background, file_cache_bytes, needs: this.needs, directory: this.#directory };
-    return this.execute({ do: 'start', user: USER, now_ms: this.now + clock_ahead_ms, ...options });
+    return this.execute({
+      do: 'start',
+      user: USER,
+      now_ms: this.now + clock_ahead_ms,
+      ...options,
+      encryption,
+      required,
+      store_key_locked,
+    });
   }
 
   get directory() {
@@ -112,6 +125,8 @@ export class World {
 
   /** @param {Json} effect @returns {Json[]} The commands that respond to it. */
   #apply(effect) {
+    this.#checkCanary(effect);
+    if (effect.is === 'crypto' || effect.is === 'crypto_close') return this.library.take(effect);
     if (effect.is === 'token') return this.settings.unanswered.includes('token') ? [] : [this.#tokenCommand()];
     if (effect.is === 'send') return this.#takeMessage(effect.text);
     if (effect.is === 'http' || effect.is === 'http_abort') return this.fileServer.take(effect, this.now);
@@ -126,6 +141,14 @@ export class World {
     else if (effect.is === 'view') this.view = effect.value;
     else throw new Error(`unknown effect: ${JSON.stringify(effect)}`);
     return [];
+  }
+
+  /** @param {Json} effect */
+  #checkCanary({ is, text, base64 = '', headers }) {
+    const { canary } = this.settings;
+    if (!canary || !['send', 'put', 'http'].includes(is)) return;
+    const sent = [text, Buffer.from(base64, 'base64'), JSON.stringify(headers)].join(' ');
+    assert.ok(!sent.includes(canary), `plaintext has left the device: ${sent}`);
   }
 
   /** @param {string} text */

@@ -5,24 +5,30 @@ import 'dart:io';
 
 import 'package:parley/parley.dart';
 
+import 'encryption.dart';
 import 'fakes.dart';
 
-Future<void> main(List<String> arguments) async {
+Future<void> main(List<String> arguments) => run(arguments);
+
+/// [library] turns on encryption in live mode.
+Future<void> run(List<String> arguments, [CryptoLibrary? library]) async {
   final commands = stdin
       .transform(utf8.decoder)
       .transform(const LineSplitter())
       .map((line) => jsonDecode(line) as Json);
   if (arguments case ['live', final url, final user, final token, final path]) {
     final directory = '$path.shared';
+    final (encryption, previews) = library == null ? (null, null) : liveOptions(library, File('$path.preview'));
     final client = await ParleyClient.start(
       url: url,
       user: user,
       token: () => token,
       storage: SqliteStorage(path),
+      encryption: encryption,
       directory: directory,
     );
     final app = App(client, (effect) => print(jsonEncode([effect])))
-      ..handler = ParleyBackground(directory, () => token);
+      ..handler = ParleyBackground(directory, () => token, previews: previews);
     await commands.forEach(app.execute);
     return client.close();
   }
@@ -49,6 +55,9 @@ Future<void> simulate(Stream<Json> commands) async {
           resumes: needs.contains('resume'),
           fileCacheBytes: command['file_cache_bytes'] as int? ?? 256 << 20,
           pendingInList: needs.contains('pending_list'),
+          encryption: needs.contains('encryption') && command['encryption'] != false
+              ? world.crypto.optionsFor(command)
+              : null,
         );
         app = App(client, world.effects.add)
           ..handler = ParleyBackground('$directory', () => throw Exception('offline'), clock: world);
@@ -68,6 +77,10 @@ Future<void> simulate(Stream<Json> commands) async {
         await world.run(ms);
       case {'do': 'suspend', 'ms': final int ms}:
         world.suspend(ms);
+      case {'do': 'crypto'}:
+        world.crypto.receive(command);
+      case {'method': 'unlock_store_key'}:
+        world.crypto.isStoreKeyLocked = false;
       case {'do': 'http'}:
         world.http.receive(command);
       case {'do': 'put_progress', 'bytes': final int bytes}:
@@ -78,7 +91,7 @@ Future<void> simulate(Stream<Json> commands) async {
         app.execute(command);
         await world.complete(app.client.cancel('')); // this call waits for the copies
       default:
-        app.view['wakeups'] = world.wakeups;
+        app.view.addAll({'wakeups': world.wakeups, 'preview_keys': world.crypto.previewKeys});
         app.execute(command);
     }
     await world.run();
@@ -90,6 +103,7 @@ Future<void> simulate(Stream<Json> commands) async {
 /// Executes `call` and `view`. It reports what its listeners received, so that a missing notification shows.
 class App {
   App(this.client, this.report) {
+    observeEncryption(client.encryption, view);
     client.connection.listen(
       (connection) => view.addAll({'connection': connection.status.name, 'live': connection.live}),
     );
@@ -130,6 +144,7 @@ class App {
       'resume',
       'file_cache',
       'photos',
+      'encryption',
     ],
   };
   late final ParleyBackground handler;
@@ -217,6 +232,22 @@ class App {
         await client.clearFileCache();
       case 'logout':
         return {'result': (await client.logout()).name};
+      case 'encryption':
+        return callEncryption(client.encryption, args);
+      case 'create_chat':
+        return client.enqueue(ChatCreateRequest.fromJson(args));
+      case 'encrypt_chat':
+        return client.encryptChat(chat);
+      case 'forward':
+        return client.forward(given('from')!, seq, chat: given('chat'), to: given('to'));
+      case 'report':
+        await client.enqueue(ReportRequest(chat: chat, seq: seq));
+      case 'leave':
+        await client.enqueue(ChatLeaveRequest(chat: chat));
+      case 'search_local':
+        return {'messages': client.searchLocal(given('query')!, chat: given('chat'))};
+      case 'stream':
+        await client.sendStream(Stream.value(given('text')!), chat: chat);
       default:
         await control(method, args);
     }
@@ -290,6 +321,7 @@ OutgoingFile outgoingFile(Json file) => OutgoingFile(
 Json describePending(PendingMessage message) => {
   ...message.request.json,
   'error': ?message.error?.name,
+  'delay': ?message.delay?.name,
   'created_ms': message.createdMs,
   'files': [
     for (final file in message.files) {...file.attachment.json, 'sent_bytes': file.sentBytes},

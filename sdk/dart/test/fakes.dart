@@ -4,6 +4,8 @@ import 'dart:io';
 
 import 'package:parley/parley.dart';
 
+import 'encryption.dart';
+
 /// The surroundings of one client: virtual time, a fake socket, and a storage that logs its writes.
 class World implements ParleyClock, ParleySocket {
   World({this.wallMs = 1800000000000, Iterable<Map<String, String?>> writes = const []}) : writes = [...writes];
@@ -15,6 +17,7 @@ class World implements ParleyClock, ParleySocket {
   late SocketListener socket;
   late PutListener put;
   late final http = FakeHttp(effects.add);
+  late final crypto = FakeCrypto(effects.add);
   bool isDiskFull = false;
 
   /// How often the time has advanced for a timer.
@@ -42,11 +45,13 @@ class World implements ParleyClock, ParleySocket {
     bool resumes = false,
     int fileCacheBytes = 256 << 20,
     CacheLimits limits = (chats: 100, messages: 200),
+    EncryptionOptions? encryption,
   }) => ParleyClient.start(
     url: 'http://parley.test',
     user: user,
     storage: _LoggingStorage(this),
     cacheLimits: limits,
+    encryption: encryption,
     clock: this,
     prefetchChats: prefetchChats,
     directory: directory,

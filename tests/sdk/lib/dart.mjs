@@ -7,6 +7,7 @@ import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 export const DART_SDK = fileURLToPath(new URL('../../../sdk/dart', import.meta.url));
+export const DART_ENCRYPTION = `${DART_SDK}_encryption`;
 const OUTPUT = fileURLToPath(new URL('../../../build/sdk/dart', import.meta.url));
 const CACHE = process.env.XDG_CACHE_HOME || join(homedir(), '.cache'); // where scripts/deps.sh installs Dart
 
@@ -29,12 +30,17 @@ const sourcesIn = (folder) =>
  */
 export function compiled(program, root = DART_SDK) {
   if (!dart) throw new Error('Dart is not installed; run scripts/deps.sh dart, or set SDKS to test other SDKs');
-  const inputs = [program, execFileSync(dart, ['--version']), ...sourcesIn(root)];
+  const inputs = [program, execFileSync(dart, ['--version']), ...sourcesIn(root), ...sourcesIn(DART_ENCRYPTION)];
   const kernel = join(OUTPUT, `${createHash('sha256').update(inputs.join('\0')).digest('hex').slice(0, 16)}.dill`);
   if (!existsSync(kernel)) {
     const [partial, config] = [`${kernel}.${process.pid}`, `${kernel}.${process.pid}.json`];
     const languageVersion = readFileSync(join(root, 'pubspec.yaml'), 'utf8').match(/sdk: \^(\d+\.\d+)/)[1];
-    const packages = [{ name: 'parley', rootUri: pathToFileURL(root), packageUri: 'lib/', languageVersion }];
+    const packages = Object.entries({ parley: root, parley_encryption: DART_ENCRYPTION }).map(([name, folder]) => ({
+      name,
+      rootUri: pathToFileURL(folder),
+      packageUri: 'lib/',
+      languageVersion,
+    }));
     mkdirSync(OUTPUT, { recursive: true });
     writeFileSync(config, JSON.stringify({ configVersion: 2, packages }));
     const options = ['--no-link-platform', `--packages=${config}`, '-o', partial];
@@ -49,3 +55,6 @@ export function compiled(program, root = DART_SDK) {
 
 /** Returns the command of the conformance driver. */
 export const driver = (root = DART_SDK) => compiled('test/driver.dart', root);
+
+/** Returns the command of the live driver with the native library. */
+export const encryptionDriver = () => compiled(join(DART_ENCRYPTION, 'test/driver.dart'));

@@ -12,10 +12,11 @@ export class LiveDriver {
   #view;
   #calls = 0;
 
-  constructor(command, cluster, user, file = join(tempDir('sdk'), 'storage')) {
+  // `library` is the path of the encryption library, which turns encryption on.
+  constructor(command, cluster, user, file = join(tempDir('sdk'), 'storage'), library = undefined) {
     this.file = file;
     const url = `ws://127.0.0.1:${cluster.port}/v1/ws`;
-    this.#command = [...command, 'live', url, user, cluster.token(user), this.file];
+    this.#command = [...command, 'live', url, user, cluster.token(user), this.file, ...(library ? [library] : [])];
     this.user = user;
   }
 

@@ -2,7 +2,11 @@ import 'dart:async';
 import 'dart:io';
 
 import 'clock.dart';
+import 'encryption/options.dart';
+import 'encryption/previews.dart';
 import 'engine/chat_list.dart';
+import 'engine/decryption.dart';
+import 'engine/entries.dart';
 import 'engine/push_action.dart';
 import 'errors.dart';
 import 'http_api.dart';
@@ -10,8 +14,8 @@ import 'model.dart';
 import 'models.g.dart';
 import 'spool.dart';
 
-const _timeout = Duration(seconds: 10);
 const _fetchMax = 20;
+const _leftForClient = ClientException(ErrorKind.unavailable, 'the client must encrypt this reply');
 
 /// A notification's chat, without `last`, and its newest unread messages in ascending order.
 typedef PushContent = ({ChatSummary chat, List<Message> messages});
@@ -19,14 +23,17 @@ typedef PushContent = ({ChatSummary chat, List<Message> messages});
 /// Acts on push notifications from any isolate or process. It uses neither a session nor the client's storage.
 final class ParleyBackground {
   /// [directory] is the one that the app passes to `ParleyClient.start`. [token] is called once per operation.
-  ParleyBackground(String directory, FutureOr<String> Function() token, {ParleyClock? clock})
+  /// With [previews], [fetch] decrypts.
+  ParleyBackground(String directory, FutureOr<String> Function() token, {ParleyClock? clock, PreviewOptions? previews})
     : _spool = Spool(directory),
       _token = token,
+      _previews = previews,
       _clock = clock ?? ParleyClock();
 
   final Spool _spool;
   final FutureOr<String> Function() _token;
   final ParleyClock _clock;
+  final PreviewOptions? _previews;
 
   /// Loads what a notification is about, given FCM's `data` or APNs' `userInfo`. Returns null if it names no chat.
   Future<PushContent?> fetch(Map<Object?, Object?> payload) => _use((api) async {
@@ -34,7 +41,13 @@ final class ParleyBackground {
     final chat = await _find(api, subject, subject.chat);
     if (chat == null) return null;
     final page = await api.request(HistoryRequest(chat: chat.chat, limit: _fetchMax, messagesOnly: true));
-    return unreadIn(chat, page, api.account.user);
+    readList<Json>(page.json['messages']).forEach(removeForgedFields);
+    final unread = unreadIn(chat, page, api.account.user);
+    final isEncrypted = chat.encrypted || api.account.encrypted.contains(chat.chat);
+    final messages = isEncrypted && _previews != null
+        ? await previewsOf(_previews, chat.chat, unread.messages, api.send)
+        : unread.messages.map((one) => one.withoutCiphertext(isEncrypted)).toList();
+    return (chat: unread.chat, messages: messages);
   });
 
   /// Like [reply], for the chat of a notification. It also works offline, where that chat cannot be found yet.
@@ -44,7 +57,8 @@ final class ParleyBackground {
     final id = clientMsgId == null || clientMsgId.isEmpty ? newId() : clientMsgId;
     final action = PushAction.reply(_subjectOf(payload), body, id, _clock.wallMs);
     return _deliver(action, keepsRejected: true, (file) async {
-      if (api.account.encrypted.any((chat) => api.names(action.subject, chat))) throw cannotEncrypt;
+      final isKnown = api.account.encrypted.any((chat) => api.names(action.subject, chat));
+      if (isKnown || api.account.requiresEncryption) throw api.noPlaintext;
       final chat = await _chatOf(api, action);
       return _send(api, chat, action.replyIn(chat.chat), file);
     });
@@ -66,12 +80,15 @@ final class ParleyBackground {
     return isDone ?? false;
   });
 
-  /// Stores a message, and tries to send it. Returns null if it is left for the client to send.
-  /// [replyToId] is the `messageId` of the message [replyTo], whose seq a restore from backup may reuse.
+  /// Stores a message, and tries to send it. Returns null if it is left for the client to send, as in an
+  /// encrypted chat. [replyToId] is the `messageId` of the message [replyTo], whose seq a restore may reuse.
   Future<Sent?> reply(String chat, String body, {int? replyTo, String? replyToId}) => _use((api) {
-    if (api.account.encrypted.contains(chat)) throw cannotEncrypt;
+    if (api.account.encrypted.contains(chat) && !api.account.encrypts) throw cannotEncrypt;
     final message = SendRequest(chat: chat, body: body, replyTo: replyTo, replyToId: replyToId, clientMsgId: newId());
-    return _deliver(message, (file) async => _send(api, await api.request(ChatGetRequest(chat: chat)), message, file));
+    return _deliver(message, (file) async {
+      if (api.account.encrypted.contains(chat) || api.account.requiresEncryption) throw api.noPlaintext;
+      return _send(api, await api.request(ChatGetRequest(chat: chat)), message, file);
+    });
   });
 
   /// Marks a chat as read up to [seq]. Returns false if the request is left for the client to send.
@@ -129,7 +146,7 @@ final class ParleyBackground {
 
   /// Sends the chat's earlier replies first.
   Future<Sent> _send(_Api api, ChatSummary chat, SendRequest message, File own) async {
-    if (chat.encrypted) throw cannotEncrypt;
+    if (chat.encrypted || api.account.encrypted.contains(chat.chat)) throw api.noPlaintext;
     if (chat.unavailable) throw const ClientException(ErrorKind.offline, 'the chat is unavailable');
     for (final (:file, :content) in _spool.list().where((one) => one.file.path.compareTo(own.path) < 0)) {
       final earlier = switch (content) {
@@ -157,27 +174,14 @@ PushSubject _subjectOf(Map<Object?, Object?> payload) {
 bool _isTemporary(ParleyException error) =>
     error is ServerException ? error.frame.retry != Retry.no : error != cannotEncrypt && error != unknownPushChat;
 
-final class _Api {
-  _Api(this._http, this.account, this._fetchToken);
+final class _Api extends HttpApi {
+  _Api(HttpClient http, this.account, FutureOr<String> Function() token)
+    : super(http, account.url, account.user, token);
 
-  final HttpClient _http;
   final SpoolAccount account;
-  final FutureOr<String> Function() _fetchToken;
-  String? _token;
+
+  /// The reason for a reply to an encrypted chat. Only the client can encrypt, because it has the key file.
+  ParleyException get noPlaintext => account.encrypts ? _leftForClient : cannotEncrypt;
 
   bool names(PushSubject subject, String chat) => subject.names(chat, (id) => pushHash(account.device, id));
-
-  Future<R> request<R>(Request<R> request) async {
-    final Json frame;
-    try {
-      _token ??= await Future.sync(_fetchToken).timeout(_timeout);
-      // With `as`, the server rejects the token of another user.
-      final (url, fields) = (account.url.resolve('v1/${request.type}'), {...request.json, 'as': account.user});
-      (_, frame) = await postFrame(_http, url, fields, token: _token).timeout(_timeout);
-    } catch (error) {
-      throw ClientException(_token == null ? ErrorKind.noToken : ErrorKind.offline, '$error');
-    }
-    if (frame['type'] == 'error') throw ServerException(ErrorFrame.fromJson(frame));
-    return request.readResponse(frame);
-  }
 }

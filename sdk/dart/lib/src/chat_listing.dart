@@ -52,7 +52,8 @@ final class ChatListing {
     final current = messages.where((it) => it.$2.error == null || it.$2.createdMs >= (base.last?.tsMs ?? 0));
     final (place, pending) = current.lastOrNull ?? (-1, null);
     final failed = messages.any((it) => it.$2.error != null);
-    final source = (key is String ? base : base.title, pending?.request.json, pending?.error, pending?.sent, failed);
+    final progress = (pending?.error, pending?.delay, pending?.sent);
+    final source = (key is String ? base : base.title, pending?.request.json, progress, failed);
     final row = _rows[key]?.source == source ? _rows[key]!.row : base.withPending(pending, failed: failed);
     return (source: source, row: row, place: place);
   }

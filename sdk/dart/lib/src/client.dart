@@ -1,15 +1,21 @@
 import 'dart:async';
+import 'dart:io';
 import 'dart:math';
 
 import 'chat_listing.dart';
 import 'clock.dart';
 import 'download.dart';
 import 'downloads.dart';
+import 'encryption/encrypted_files.dart';
+import 'encryption/keyring.dart';
+import 'encryption/options.dart';
+import 'encryption/types.dart';
 import 'engine/cache.dart';
 import 'engine/context.dart';
 import 'engine/engine.dart';
 import 'engine/entries.dart';
 import 'engine/history.dart';
+import 'engine/local_search.dart';
 import 'engine/outbox_item.dart';
 import 'engine/push_action.dart';
 import 'engine/registration.dart';
@@ -35,6 +41,7 @@ import 'value_stream.dart';
 import 'views.dart';
 
 part 'conversation.dart';
+part 'encryption/client_encryption.dart';
 part 'files.dart';
 part 'push.dart';
 part 'search.dart';
@@ -72,6 +79,7 @@ final class ParleyClient {
   /// [fileCacheBytes] limits the downloaded and sent files that stay on the device; one file may take half of it.
   /// [fileTransport] runs the HTTP requests of `send` and `download`. An [uploader] replaces it for uploads.
   /// With [pendingInList], [chats] shows the unsent messages, and has rows with an empty ID for new direct chats.
+  /// With [encryption], the client reads and writes end-to-end encrypted chats.
   static Future<ParleyClient> start({
     required String url,
     required String user,
@@ -89,18 +97,26 @@ final class ParleyClient {
     FileTransport fileTransport = ioFileTransport,
     int fileCacheBytes = 256 << 20,
     bool pendingInList = false,
+    EncryptionOptions? encryption,
   }) async {
     final base = _baseUrl(url);
     if (min(cacheLimits.chats, cacheLimits.messages) < 1) throw ArgumentError('cacheLimits must be at least 1');
     RangeError.checkNotNegative(prefetchChats, 'prefetchChats');
     RangeError.checkNotNegative(fileCacheBytes, 'fileCacheBytes');
+    final keyFile = encryption == null ? null : _keyFile(storage, encryption);
     clock ??= ParleyClock();
-    final context = Context(user, random ?? Random().nextDouble, newId, resumesUploads: uploader == null)
-      ..wallMs = clock.wallMs;
+    final context = Context(
+      user,
+      random ?? Random().nextDouble,
+      newId,
+      resumesUploads: uploader == null,
+      encrypts: encryption != null,
+      requiresEncryption: encryption?.isRequired ?? false,
+    )..wallMs = clock.wallMs;
     final rows = Rows(storage);
     try {
       final stored = await rows.load();
-      final folder = _filesFolder(storage, directory);
+      final folder = _filesFolder(storage, directory) ?? (keyFile == null ? null : '$keyFile.files');
       final engine = Engine(context, stored, cacheLimits, prefetchChats, folder == null ? 0 : fileCacheBytes);
       final files = OutboxFiles(folder, base, fileTransport, uploader);
       context.save('format', {'version': formatVersion});
@@ -109,6 +125,10 @@ final class ParleyClient {
       files.keepOnly({...engine.outbox.fileIds, ...engine.files.fileIds});
       final keeper = directory == null ? null : SpoolKeeper(Spool(directory), shell, base);
       final (downloads, logouts) = (Downloads(shell, base, fileTransport), Logouts(stored, transport, clock));
+      if (encryption != null) {
+        shell.keyring = Keyring(shell, encryption, keyFile!);
+        shell.encryptedFiles = EncryptedFiles(shell, encryption.library, downloads);
+      }
       return ParleyClient._(base, shell, downloads, keeper, logouts, rows.wasRebuilt, pendingInList);
     } catch (error) {
       await rows.close();
@@ -149,7 +169,11 @@ final class ParleyClient {
   late final _presence = Computed(() => _engine.hints.presence);
   late final _settings = Computed(() => _engine.cache.settings);
 
+  /// The user's keys and devices.
+  late final encryption = ClientEncryption._(this);
+
   Engine get _engine => _shell.engine;
+  Keyring? get _keyring => _shell.keyring;
 
   // ---- state ----
 
@@ -195,6 +219,7 @@ final class ParleyClient {
 
   /// Sends queued messages with each login, instead of first learning which chats have become encrypted. This saves a
   /// round trip. Call it only if your app has no encrypted chats, because the server would see the rejected text.
+  /// It has no effect with the option `encryption`.
   void sendBeforeSync() => _shell.run(() => _engine.sendBeforeSync = true);
 
   /// Closes the connection until [connect] is called. The cache and the outbox keep working.
@@ -203,6 +228,7 @@ final class ParleyClient {
   /// Reports that the user sees the app, the default. Checks the connection, or reconnects, also after `replaced`.
   void foreground() {
     _shell.run(() => _engine.session.setActivity(UserActivity.active));
+    _shell.run(_engine.wakeLibrary);
     _keeper?.poll();
   }
 
@@ -221,8 +247,8 @@ final class ParleyClient {
   /// Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox.
   Future<void> close() => _shell.inOrder(_shell.stop);
 
-  /// Closes the client, and deletes the user's data including unsent messages. Then tries to end the device's push
-  /// notifications, with a timeout of 5 s per request.
+  /// Closes the client, and deletes the user's data including unsent messages and keys. Then tries to end the device's
+  /// push notifications, with a timeout of 5 s per request.
   Future<LogoutResult> logout() => _shell.inOrder(_logout);
 
   Future<LogoutResult> _logout() async {
@@ -235,7 +261,7 @@ final class ParleyClient {
         ..._engine.registration.removal,
       };
       try {
-        _keeper?.spool.wipe();
+        await Future.sync(() => _keeper?.spool.wipe()).whenComplete(() => _keyring?.erase());
       } finally {
         await rows.wipe(_logouts.rows).whenComplete(_shell.files.wipe);
       }
@@ -243,7 +269,8 @@ final class ParleyClient {
       _engine.pushActions.clear();
       _engine.cache.clear();
       _publish(_engine.context.take().changed);
-      result = await _logouts.finish(rows.save);
+      final removal = _keyring?.logOut(url);
+      result = await _logouts.finish(rows.save).whenComplete(() => removal);
     });
     return result;
   }
@@ -299,8 +326,14 @@ final class ParleyClient {
 
   /// Searches one [chat], or all chats, on the server. Emits each page as it arrives, including empty ones, until the
   /// search is complete. It waits while the user is rate limited, and sends no request after a cancellation.
+  /// With the option `encryption`, an encrypted chat has one page, from [searchLocal].
   Stream<SearchResults> searchPages(String query, {String? chat, String? after, int? limit}) =>
       _Search(this, SearchRequest(query: query, chat: chat, after: after, limit: limit)).pages.stream;
+
+  /// Searches the texts and file names of the cached messages, and returns the newest matches. Every word must match
+  /// as a prefix, and a quoted phrase as a whole. Case is ignored, but accents are not.
+  List<Message> searchLocal(String query, {String? chat, int limit = pageSize}) =>
+      searchCache(_engine.cache, _engine.outbox, query, chat, limit);
 
   /// Subscribes to the [presence] of at most 200 users, and replaces the previous list.
   void watch(Iterable<String> users) => _shell.run(() => _engine.hints.watch(users.toSet()));
@@ -339,6 +372,22 @@ final class ParleyClient {
     );
     return _enqueue(message, files: [...files])..ignore();
   }
+
+  /// Forwards the message [seq] of the chat [from] to a [chat], or [to] a user. Into or out of an encrypted chat, the
+  /// client sends a copy, and uploads its files again.
+  Future<Sent> forward(String from, int seq, {String? chat, String? to}) {
+    if ((chat == null) == (to == null)) throw ArgumentError('pass exactly one of chat and to');
+    return enqueue(
+      SendRequest(
+        chat: chat,
+        to: to,
+        forward: MessageAt(chat: from, seq: seq),
+      ),
+    )..ignore();
+  }
+
+  /// Permanently encrypts a direct chat, or a group whose history is `fromJoin`. Later messages wait for the result.
+  Future<Sent> encryptChat(String chat) => enqueue(ChatRulesRequest(chat: chat, encrypted: Toggle.on));
 
   /// Removes an unsent or rejected message, or one of [changes], from the outbox. Returns false if it is too late.
   Future<bool> cancel(String clientMsgId) =>
@@ -415,16 +464,18 @@ final class ParleyClient {
   Future<R> request<R>(Request<R> request, {Duration timeout = const Duration(milliseconds: queryTimeoutMs)}) =>
       _request(request, timeout.inMilliseconds).then(request.readResponse);
 
-  Future<Json> _request(Request<Object?> request, int timeoutMs) => _shell.call((reply) {
-    final frame = _engine.outbox.frameOf(request);
-    if (isRegistration(frame)) _engine.registration.uncover();
-    void done(Json response) {
-      _engine.confirmed(frame, response);
-      reply.done(response);
-    }
+  Future<Json> _request(Request<Object?> request, int timeoutMs, [Origin origin = Origin.plain]) =>
+      _shell.call((reply) {
+        final frame = _engine.outbox.frameOf(request);
+        if (origin == Origin.plain && _engine.overtakesConversion(frame)) return reply.fail(plaintextRefused);
+        if (isRegistration(frame)) _engine.registration.uncover();
+        void done(Json response) {
+          _engine.confirmed(frame, response);
+          reply.done(response);
+        }
 
-    _engine.session.requests.add(frame, (done: done, fail: reply.fail), timeoutMs: timeoutMs);
-  });
+        _engine.session.requests.add(frame, (done: done, fail: reply.fail), timeoutMs: timeoutMs, origin: origin);
+      });
 
   Future<R> _enqueue<R>(Request<R> request, {bool keepsMentions = false, List<OutgoingFile> files = const []}) {
     var copies = const <StoredFile>[];
@@ -460,6 +511,7 @@ final class ParleyClient {
       _changes,
       _presence,
       _settings,
+      encryption._disabled,
       ..._conversations.map((one) => one._view),
     ]) {
       stream.close();
@@ -467,8 +519,15 @@ final class ParleyClient {
   }
 }
 
+String? _pathOf(ParleyStorage storage) =>
+    storage is SqliteStorage && !const {'', ':memory:'}.contains(storage.path) ? storage.path : null;
+
+String _keyFile(ParleyStorage storage, EncryptionOptions options) =>
+    options.keyFile ??
+    '${_pathOf(storage) ?? (throw ArgumentError('with this storage, encryption needs a keyFile'))}.keys';
+
 String? _filesFolder(ParleyStorage storage, String? directory) {
-  if (storage is SqliteStorage && !const {'', ':memory:'}.contains(storage.path)) return '${storage.path}.files';
+  if (_pathOf(storage) case final path?) return '$path.files';
   return directory == null ? null : '$directory/parley-files';
 }
 

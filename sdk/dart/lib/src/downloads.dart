@@ -16,7 +16,7 @@ const _connectingMs = 5000; // how long an uncached file waits for a connection 
 const _chunkBytes = 65536;
 const _gone = ClientException(ErrorKind.notFound, 'the message no longer has this file');
 const _lostCopy = FileSystemException('the file has left the cache');
-const _offline = ClientException(ErrorKind.offline, 'the file is not on this device');
+const notOnDevice = ClientException(ErrorKind.offline, 'the file is not on this device');
 
 /// Serves attachments from the file cache, and downloads what it lacks. The readers of a file share one download, and
 /// follow the cached file as it grows.
@@ -56,7 +56,7 @@ final class Downloads {
     _shell.run(() {
       _links.keys.forEach(_engine.session.requests.forget);
       for (final reply in _links.values) {
-        reply.fail(_offline);
+        reply.fail(notOnDevice);
       }
     });
     _links.clear();

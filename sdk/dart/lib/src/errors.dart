@@ -35,15 +35,20 @@ final class ServerException extends ParleyException {
 
 /// The SDK detected the failure itself.
 final class ClientException extends ParleyException {
-  const ClientException(this.kind, this.message);
+  const ClientException(ErrorKind this._kind, this.message) : _name = null;
 
-  @override
-  final ErrorKind kind;
+  /// An error of the encryption library, such as `locked`. Most of those have the [kind] `unknown`.
+  const ClientException.named(String this._name, this.message) : _kind = null;
+
+  final ErrorKind? _kind;
+  final String? _name;
   @override
   final String message;
 
   @override
-  String get name => kind.name.replaceAllMapped(RegExp('[A-Z]'), (letter) => '_${letter[0]!.toLowerCase()}');
+  ErrorKind get kind => _kind ?? super.kind;
+  @override
+  String get name => _name ?? kind.name.replaceAllMapped(RegExp('[A-Z]'), (letter) => '_${letter[0]!.toLowerCase()}');
 }
 
 /// The token callback throws this if the user must log in again. The client then stays closed with the error
@@ -57,15 +62,17 @@ final class SessionEnded implements Exception {
 
 const cannotEncrypt = ClientException(
   ErrorKind.encryptionRequired,
-  'the chat is encrypted, and this SDK cannot encrypt',
+  'the chat is encrypted, and the client was started without the option encryption',
 );
+
+const plaintextRefused = ClientException(ErrorKind.encryptionRequired, 'this request would reveal plaintext');
 
 ParleyException storageError(Object error) =>
     error is ParleyException ? error : ClientException(ErrorKind.storage, '$error');
 
 /// The server's errors (docs/reference/errors.md), followed by those of the SDK.
 enum ErrorKind {
-  /// An error of a newer server.
+  /// An error of a newer server, or of the encryption library.
   unknown,
   malformed,
   unknownType,

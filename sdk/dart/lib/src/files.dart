@@ -4,6 +4,8 @@ part of 'client.dart';
 extension Files on ParleyClient {
   /// Uploads [size] bytes for a message to [chat] or [to]. Pass the result to [send] within 24 hours.
   /// It makes one attempt. The `files` of [send] resume after a failure.
+  ///
+  /// For an encrypted chat, it encrypts the file. Set [encrypt] to false for the chat's picture, which cannot have a key.
   Future<Attachment> upload(
     Stream<List<int>> bytes, {
     required int size,
@@ -13,10 +15,49 @@ extension Files on ParleyClient {
     String? name,
     int? width,
     int? height,
+    bool encrypt = true,
   }) async {
-    final link = await request(UploadRequest(chat: chat, to: to, contentType: contentType, size: size));
-    final headers = putHeaders(contentType, writeOnce: link.writeOnce);
-    final put = startHttp('PUT', resolveLink(url, link), headers, body: bytes, size: size);
+    Future<Attachment> put(Stream<List<int>> body, int size, String type, Origin origin) async {
+      final request = UploadRequest(chat: chat, to: to, contentType: type, size: size);
+      final link = FileLink.fromJson(await _request(request, queryTimeoutMs, origin));
+      await _put(link, body, size, type);
+      return Attachment(ref: link.ref, name: name, contentType: contentType, size: size, width: width, height: height);
+    }
+
+    try {
+      return await put(bytes, size, contentType, encrypt ? Origin.plain : Origin.sealed);
+    } on ClientException catch (error) {
+      if (error != plaintextRefused || !_engine.cache.isEncrypted({'chat': chat, 'to': to})) rethrow;
+      Future<Attachment> send(File file) => put(file.openRead(), file.lengthSync(), ciphertextType, Origin.sealed);
+      return _shell.encryptedFiles!.withCiphertext(bytes, send);
+    }
+  }
+
+  /// Returns a URL for the attachment [ref] of the message [seq]. It needs no token, and lasts at least 15 minutes.
+  Future<Uri> fileUrl(String chat, int seq, String ref) async =>
+      resolveLink(url, await request(DownloadRequest(chat: chat, seq: seq, ref: ref)));
+
+  /// Reads an attachment from the file cache, or downloads it and resumes after failures. An uncached file fails with
+  /// `offline` unless the client is connected, or connects within 5 s. An encrypted file starts once it is complete.
+  Stream<List<int>> download(String chat, int seq, String ref) async* {
+    final message = _engine.cache.isEncrypted({'chat': chat}) ? await _messageWith(chat, seq, ref) : null;
+    final file = message?.attachments.where((file) => file.ref == ref && file.key.isNotEmpty).firstOrNull;
+    yield* file == null
+        ? _downloads.read(DownloadRequest(chat: chat, seq: seq, ref: ref))
+        : (_shell.encryptedFiles ?? (throw cannotEncrypt)).read(message!.patch({'chat': chat}), file);
+  }
+
+  /// Deletes the cached files, except those of pending messages and running downloads.
+  Future<void> clearFileCache() => _shell.call(hurries: false, (reply) => reply.done(_engine.files.clear()));
+
+  Future<void> _put(FileLink link, Stream<List<int>> body, int size, String type) async {
+    final put = startHttp(
+      'PUT',
+      resolveLink(url, link),
+      putHeaders(type, writeOnce: link.writeOnce),
+      body: body,
+      size: size,
+    );
     try {
       final status = (await put.response).status;
       if (status ~/ 100 != 2) throw statusError(status);
@@ -25,18 +66,17 @@ extension Files on ParleyClient {
     } finally {
       put.close();
     }
-    return Attachment(ref: link.ref, name: name, contentType: contentType, size: size, width: width, height: height);
   }
 
-  /// Returns a URL for the attachment [ref] of the message [seq]. It needs no token, and lasts at least 15 minutes.
-  Future<Uri> fileUrl(String chat, int seq, String ref) async =>
-      resolveLink(url, await request(DownloadRequest(chat: chat, seq: seq, ref: ref)));
-
-  /// Reads an attachment from the file cache, or downloads it and resumes after failures. An uncached file fails with
-  /// `offline` unless the client is connected, or connects within 5 s.
-  Stream<List<int>> download(String chat, int seq, String ref) =>
-      _downloads.read(DownloadRequest(chat: chat, seq: seq, ref: ref));
-
-  /// Deletes the cached files, except those of pending messages and running downloads.
-  Future<void> clearFileCache() => _shell.call(hurries: false, (reply) => reply.done(_engine.files.clear()));
+  /// Only the readable message has the key of its file.
+  Future<Message?> _messageWith(String chat, int seq, String ref) async {
+    final source = DownloadRequest(chat: chat, seq: seq, ref: ref);
+    if (!encryption.enabled || _engine.files.isPicture(source)) return _engine.files.messageOf(chat, seq);
+    final message = await _shell.call<Message?>(hurries: false, (reply) {
+      final isMissing = _engine.cache[chat]?.current(seq) == null && _engine.session.isDown;
+      isMissing ? reply.fail(notOnDevice) : _engine.history.find(chat, seq, reply);
+    });
+    if (message?.encrypted != true) return message;
+    throw const ClientException(ErrorKind.notFound, 'this device cannot decrypt the message');
+  }
 }

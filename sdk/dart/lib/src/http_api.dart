@@ -1,8 +1,39 @@
+import 'dart:async';
 import 'dart:convert';
 import 'dart:io';
 
 import 'engine/requests.dart';
+import 'errors.dart';
 import 'model.dart';
+import 'models.g.dart';
+
+const _timeout = Duration(seconds: 10);
+
+/// Sends a user's requests without a session. It calls the token callback at most once.
+class HttpApi {
+  HttpApi(this._http, this._server, this._user, this._fetchToken);
+
+  final HttpClient _http;
+  final Uri _server;
+  final String _user;
+  final FutureOr<String> Function() _fetchToken;
+  String? _token;
+
+  Future<R> request<R>(Request<R> request) async => request.readResponse(await send(request.type, request.json));
+
+  Future<Json> send(String type, Json fields) async {
+    final Json frame;
+    try {
+      _token ??= await Future.sync(_fetchToken).timeout(_timeout);
+      // With `as`, the server rejects the token of another user.
+      final post = postFrame(_http, _server.resolve('v1/$type'), {...fields, 'as': _user}, token: _token);
+      (_, frame) = await post.timeout(_timeout);
+    } catch (error) {
+      throw ClientException(_token == null ? ErrorKind.noToken : ErrorKind.offline, '$error');
+    }
+    return frame['type'] == 'error' ? throw ServerException(ErrorFrame.fromJson(frame)) : frame;
+  }
+}
 
 /// Sends one request to the HTTP API. Returns the status and the frame, which may be an `error`.
 Future<(int, Json)> postFrame(HttpClient http, Uri url, Json fields, {String? token}) async {

@@ -11,7 +11,7 @@ import 'storage.dart';
 const formatVersion = 1;
 
 /// The rows that the server cannot restore.
-final _irreplaceable = RegExp(r'^(format|user|device|attempt|push|outbox/\d+|action/\d+|logout/.+)$');
+final _irreplaceable = RegExp(r'^(format|user|device|attempt|push|encrypted|drafts|outbox/\d+|action/\d+|logout/.+)$');
 final _inUse = Expando<bool>();
 
 /// A storage while a client uses it: checks the format, repairs damage, and knows the keys that a logout must delete.
@@ -63,7 +63,7 @@ final class Rows {
   Future<void> wipe(Json rest) async {
     await _replace(rest);
     if (_storage case SqliteStorage(:final path)) {
-      for (final copy in [File('$path.damaged'), File('$path.rebuilt')]) {
+      for (final copy in const ['damaged', 'rebuilt', 'keys', 'keys-wal'].map((suffix) => File('$path.$suffix'))) {
         if (await copy.exists()) await copy.delete();
       }
     }

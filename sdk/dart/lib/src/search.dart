@@ -36,9 +36,18 @@ final class _Search {
     _isRunning = false;
   }
 
+  SearchResults get _localPage {
+    final SearchRequest(:query, :chat, :limit) = _request;
+    return SearchResults(
+      messages: _client.searchLocal(query, chat: chat, limit: limit > 0 ? limit : pageSize),
+    );
+  }
+
   Future<SearchResults> _fetch() => _client._shell.call((reply) {
     final requests = _client._engine.session.requests;
-    final call = requests.ask(_request, reply.done, reply.fail, timeoutMs: queryTimeoutMs);
+    void fail(ParleyException error) => error == plaintextRefused ? reply.done(_localPage) : reply.fail(error);
+    if (_client._engine.overtakesConversion(_request.frame)) return fail(plaintextRefused);
+    final call = requests.ask(_request, reply.done, fail, timeoutMs: queryTimeoutMs);
     _withdraw = () => _client._shell.run(() {
       requests.forget(call);
       reply.done(SearchResults());

@@ -2,6 +2,8 @@ import 'dart:async';
 import 'dart:math';
 
 import 'clock.dart';
+import 'encryption/encrypted_files.dart';
+import 'encryption/keyring.dart';
 import 'engine/context.dart';
 import 'engine/engine.dart';
 import 'errors.dart';
@@ -31,6 +33,10 @@ final class Shell {
 
   /// Called when the engine's timer has woken the client up.
   void Function()? onTimer;
+
+  /// Set with the option `encryption`.
+  Keyring? keyring;
+  EncryptedFiles? encryptedFiles;
 
   final _calls = <Completer<Object?>>{};
   var _results = <void Function()>[];
@@ -102,6 +108,7 @@ final class Shell {
       call.completeError(stopReason!);
     }
     try {
+      await keyring?.close();
       await last?.call(_storage);
     } catch (error) {
       throw storageError(error);
@@ -190,6 +197,10 @@ final class Shell {
         files.abort(put);
       case DeleteFile(:final file):
         files.delete(file);
+      case CallLibrary():
+        keyring!.execute(action);
+      case FileAction():
+        encryptedFiles!.execute(action);
       case Log(:final event, :final detail):
         log(event, detail);
     }

@@ -11,7 +11,15 @@ import 'models.g.dart';
 const _spoolMax = 1000;
 final _suffixes = RegExp(r'\.(request|action)$');
 
-typedef SpoolAccount = ({Uri url, String user, String device, int skewMs, Set<String> encrypted});
+typedef SpoolAccount = ({
+  Uri url,
+  String user,
+  String device,
+  int skewMs,
+  Set<String> encrypted,
+  bool encrypts,
+  bool requiresEncryption,
+});
 
 /// `content` is a [Request] or a [PushAction].
 typedef Spooled = ({File file, Model content});
@@ -34,12 +42,14 @@ final class Spool {
       device: device,
       skewMs: row['skew_ms'] as int? ?? 0,
       encrypted: readList<String>(row['encrypted']).toSet(),
+      encrypts: row['encrypts'] == true,
+      requiresEncryption: row['required'] == true,
     ),
     _ => null,
   };
 
   void writeAccount(SpoolAccount account) {
-    final (:url, :user, :device, :skewMs, :encrypted) = account;
+    final (:url, :user, :device, :skewMs, :encrypted, :encrypts, :requiresEncryption) = account;
     _folder.createSync(recursive: true);
     _write(_account, {
       'url': '$url',
@@ -47,6 +57,8 @@ final class Spool {
       'device': device,
       'skew_ms': skewMs,
       'encrypted': encrypted.toList(),
+      'encrypts': encrypts,
+      'required': requiresEncryption,
     });
   }
 

@@ -17,7 +17,11 @@ final class SpoolKeeper {
     if (old != null && old.user != engine.context.user) {
       throw ClientException(ErrorKind.wrongUser, 'the directory belongs to ${old.user}; give each user a separate one');
     }
-    _write({...?old?.encrypted, ...engine.cache.all.map((chat) => chat.id).where(_isNew)});
+    _write({
+      ...?old?.encrypted,
+      ...engine.cache.encrypted.chats,
+      ...engine.cache.all.map((chat) => chat.id).where(_isNew),
+    });
     spool.listen(poll);
   }
 
@@ -66,7 +70,15 @@ final class SpoolKeeper {
 
   void _write(Set<String> encrypted) {
     final (context, device) = (_shell.engine.context, _shell.engine.session.device);
-    final account = (url: _url, user: context.user, device: device, skewMs: context.skewMs, encrypted: encrypted);
+    final account = (
+      url: _url,
+      user: context.user,
+      device: device,
+      skewMs: context.skewMs,
+      encrypted: encrypted,
+      encrypts: context.encrypts,
+      requiresEncryption: context.requiresEncryption,
+    );
     spool.writeAccount(account);
     _account = account;
   }

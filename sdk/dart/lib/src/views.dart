@@ -24,7 +24,7 @@ typedef History = ({List<Message> messages, bool hasMore, bool cached});
 const encryptedContentType = 'application/vnd.parley.encrypted';
 
 extension EncryptedMessage on Message {
-  /// The message is end-to-end encrypted, and has no content in this SDK. Show a placeholder for it.
+  /// The message is end-to-end encrypted, and this device cannot read it. Show a placeholder for it.
   bool get encrypted => contentType == encryptedContentType;
 }
 
@@ -116,6 +116,7 @@ final class PendingMessage {
     required this.chat,
     required this.sent,
     this.error,
+    this.delay,
     this.createdMs = 0,
     this.files = const [],
   });
@@ -134,6 +135,9 @@ final class PendingMessage {
 
   /// Why the message was rejected. It then stays in the outbox until it is cancelled.
   final ParleyException? error;
+
+  /// Why the message cannot be encrypted yet, such as `locked`, `no_keys` or `identity_changed`. The client retries.
+  final ParleyException? delay;
 }
 
 /// `path` is the device's copy, which lasts as long as the pending message. `sentBytes` grows to the attachment's size.

@@ -5,6 +5,7 @@ import '../models.g.dart';
 import '../views.dart';
 import 'chat_record.dart';
 import 'context.dart';
+import 'encrypted_chats.dart';
 import 'entries.dart';
 import 'overlay.dart';
 
@@ -20,7 +21,9 @@ enum Subset { outdated, lagging, stale, filled, oversized }
 
 /// The records of all chats, and the work that spans them: expiry, erasure and eviction.
 final class Cache {
-  Cache(this._context, this._limits, Json rows) : _contacts = {...?rows['contacts'] as Json?} {
+  Cache(this._context, this._limits, Json rows)
+    : _contacts = {...?rows['contacts'] as Json?},
+      encrypted = EncryptedChats(_context, rows) {
     settings = readModel(rows['settings'], Settings.fromJson) ?? settings;
     _status = readModel(rows['status'], Status.fromJson) ?? _status;
     for (final MapEntry(:key, :value) in rows.entries) {
@@ -31,10 +34,13 @@ final class Cache {
       }
     }
     _context.unindexed.addAll(_records.keys);
+    all.forEach(_restoreEncryption);
+    _index();
   }
 
   final Context _context;
   final CacheLimits _limits;
+  final EncryptedChats encrypted;
   final _records = <String, ChatRecord>{};
   final _subsets = [for (final _ in Subset.values) <ChatRecord>{}];
   final _byPeer = <String, ChatRecord>{};
@@ -50,7 +56,7 @@ final class Cache {
 
   Iterable<ChatRecord> get all => _records.values;
   ChatRecord? operator [](Object? id) => _records[id];
-  ChatRecord record(String id) => _records[id] ??= ChatRecord(_context, id, _noteDeadline);
+  ChatRecord record(String id) => _records[id] ??= _restoreEncryption(ChatRecord(_context, id, _noteDeadline));
 
   List<ChatRecord> where(Subset subset) => _indexed(subset).toList();
 
@@ -60,7 +66,17 @@ final class Cache {
     _ => this[frame['chat']],
   };
 
-  Chat view(ChatRecord chat, Overlay overlay) => chat.view(overlay, _contacts[chat.summary.peer] as String?);
+  /// Whether a request addresses a chat that is known to be encrypted.
+  bool isEncrypted(Json frame) => target(frame)?.summary.encrypted == true || encrypted.has(frame);
+
+  /// Either argument may be empty.
+  void markEncrypted(String chat, String peer) {
+    encrypted.add(chat, peer);
+    if (this[chat] case final record?) _restoreEncryption(record);
+  }
+
+  Chat view(ChatRecord chat, Overlay overlay) =>
+      chat.view(overlay, _contacts[chat.summary.peer] as String?, encrypted.draftOf(chat.id));
 
   /// The row of a direct chat that does not exist yet.
   Chat viewOfNewChat(String peer) {
@@ -69,6 +85,7 @@ final class Cache {
   }
 
   void clear() {
+    _index(); // remembers the encrypted chats
     for (final chat in all) {
       chat.timeline.restart();
       _context.save('chat/${chat.id}', null);
@@ -117,6 +134,11 @@ final class Cache {
 
   Set<ChatRecord> _indexed(Subset subset) => (this.._index())._subsets[subset.index];
 
+  ChatRecord _restoreEncryption(ChatRecord chat) {
+    if (!chat.summary.encrypted && encrypted.chats.contains(chat.id)) chat.patch({'encrypted': true});
+    return chat;
+  }
+
   ChatRecord? _directChat(String user) {
     _index();
     return _byPeer[user]?.summary.peer == user ? _byPeer[user] : null;
@@ -127,6 +149,7 @@ final class Cache {
     for (final chat in _context.unindexed.map((id) => _records[id]).nonNulls) {
       final peer = chat.summary.peer;
       if (peer.isNotEmpty && _byPeer[peer]?.summary.peer != peer) _byPeer[peer] = chat;
+      if (chat.summary.encrypted) encrypted.add(chat.id, peer);
       for (final subset in Subset.values) {
         _belongs(chat, subset) ? _subsets[subset.index].add(chat) : _subsets[subset.index].remove(chat);
       }

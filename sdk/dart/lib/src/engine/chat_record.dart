@@ -92,7 +92,15 @@ final class ChatRecord {
 
   bool has(int seq) => seq <= max(applied, timeline.head > 0 ? timeline.head : last?.seq ?? 0);
 
-  Chat view(Overlay overlay, String? contactName) {
+  /// The cached message [seq], unless it must be fetched again.
+  Message? current(int seq) {
+    final message = timeline[seq] ?? (last?.seq == seq ? last : null);
+    return message == null || message.stale ? null : message;
+  }
+
+  /// [draft] has the state's fields for a draft that stays on the device.
+  Chat view(Overlay overlay, String? contactName, Json? draft) {
+    final known = state ?? ChatState(chat: id);
     final pending = overlay.read;
     final unread = role == Role.none ? 0 : max(0, _count - max<int>(_seen, pending?.count ?? 0));
     final names = summary.kind == ChatKind.direct
@@ -100,7 +108,7 @@ final class ChatRecord {
         : [summary.name];
     return Chat(
       overlay.summary(summary),
-      state: overlay.state(state ?? ChatState(chat: id)),
+      state: overlay.state(draft == null ? known : ChatState.fromJson(writeFields({...known.json, ...draft}))),
       last: last == null ? null : overlay.message(last!),
       role: role,
       unread: unread,

@@ -5,6 +5,7 @@ import 'dart:math';
 import '../errors.dart';
 import '../model.dart';
 import '../models.g.dart';
+import 'outbox_item.dart';
 
 sealed class Action {}
 
@@ -54,6 +55,30 @@ final class DeleteFile extends Action {
   final String file;
 }
 
+/// Starts a call of the encryption library.
+final class CallLibrary extends Action {
+  CallLibrary(this.name, [this.args = const {}, this.reply]);
+  final String name;
+  final Json args;
+  final Reply<Json>? reply;
+}
+
+sealed class FileAction extends Action {}
+
+/// Writes the ciphertext of a stored file to another one.
+final class EncryptCopy extends FileAction {
+  EncryptCopy(this.file, this.reply);
+  final String file;
+  final Reply<SealedCopy> reply;
+}
+
+/// Downloads and decrypts the files of a message that the user forwards.
+final class CopyAttachments extends FileAction {
+  CopyAttachments(this.message, this.reply);
+  final Message message;
+  final Reply<List<StoredFile>> reply;
+}
+
 final class Log extends Action {
   Log(this.event, this.detail);
   final String event, detail;
@@ -66,7 +91,14 @@ typedef Output = ({Map<String, String?> rows, List<Action> actions, Set<String> 
 typedef Reply<T> = ({void Function(T) done, void Function(ParleyException) fail});
 
 final class Context {
-  Context(this.user, this.random, this.newId, {required this.resumesUploads});
+  Context(
+    this.user,
+    this.random,
+    this.newId, {
+    required this.resumesUploads,
+    this.encrypts = false,
+    this.requiresEncryption = false,
+  });
 
   final String user;
   final double Function() random;
@@ -74,6 +106,9 @@ final class Context {
 
   /// False if the application's uploader can only send a whole file.
   final bool resumesUploads;
+
+  /// The client has the option `encryption`, and that option's `isRequired`.
+  final bool encrypts, requiresEncryption;
 
   /// Monotonic time in milliseconds, for timers.
   int now = 0;

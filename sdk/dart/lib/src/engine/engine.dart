@@ -3,15 +3,18 @@ import 'dart:math';
 import '../errors.dart';
 import '../model.dart';
 import '../models.g.dart';
+import '../views.dart';
 import 'cache.dart';
 import 'channels.dart';
 import 'chat_list.dart';
 import 'chat_rows.dart';
 import 'context.dart';
+import 'decryption.dart';
 import 'entries.dart';
 import 'file_cache.dart';
 import 'hints.dart';
 import 'history.dart';
+import 'library_requests.dart';
 import 'outbox.dart';
 import 'prefetch.dart';
 import 'push_actions.dart';
@@ -25,7 +28,11 @@ const _withContent = {'send', 'message.edit', 'stream.append', 'draft', 'upload'
 
 /// Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words.
 bool _hasContent(Json frame) =>
-    _withContent.contains(frame['type']) || (frame['type'] == 'search' && (frame['chat'] ?? '') != '');
+    _withContent.contains(frame['type']) ||
+    (frame['type'] == 'search' && (frame['chat'] ?? '') != '') ||
+    (frame['type'] == 'stream.finish' && frame['metadata_patch'] != null);
+
+const _foreignKey = ClientException(ErrorKind.invalid, 'the file was uploaded for an encrypted chat; upload it again');
 
 /// The sync engine of one device. It does no I/O: the caller sets the time in [context], passes events and calls to
 /// the parts, and then executes the output of [step].
@@ -35,9 +42,18 @@ final class Engine implements Gate {
       throw ClientException(ErrorKind.wrongUser, 'the storage belongs to $owner; give each user a separate one');
     }
     context.save('user', context.user);
-    session = Session(context, rows, gate: this, onEvent: _handle, onLost: _lost);
+    session = Session(
+      context,
+      rows,
+      gate: this,
+      onFrame: (frame) => _decryption.add(frame),
+      onEvent: _handle,
+      onLost: _lost,
+    );
     cache = Cache(context, limits, rows);
     history = HistoryLoader(context, session, cache);
+    _decryption = Decryption(context, session, cache);
+    libraryRequests = LibraryRequests(session, cache, history);
     _list = ChatListLoader(context, session.requests, cache, rows);
     _streams = Streams(cache, history);
     channels = Channels(session.requests, cache, _applyEntry);
@@ -63,6 +79,8 @@ final class Engine implements Gate {
   late final Outbox outbox;
   late final PushActions pushActions;
   late final ChatRows chats;
+  late final LibraryRequests libraryRequests;
+  late final Decryption _decryption;
   late final Prefetch _prefetch;
   late final ChatListLoader _list;
   late final Streams _streams;
@@ -74,6 +92,7 @@ final class Engine implements Gate {
   /// Lets each part start the work that the current state calls for.
   Output step() {
     context.fireAlarms();
+    _decryption.step();
     cache.step(hints.open, isActive: session.isActive);
     hints.step();
     _streams.step();
@@ -100,8 +119,9 @@ final class Engine implements Gate {
   @override
   bool mustWait(Json frame) {
     if (isRegistration(frame)) return !session.live;
-    if (sendBeforeSync || !_hasContent(frame)) return false;
+    if ((sendBeforeSync && !context.encrypts) || !_hasContent(frame)) return false;
     if (!session.live) return true;
+    if (cache.encrypted.has(frame)) return false;
     if (cache.target(frame) case final chat? when chat.listed) {
       return chat.summary.unavailable || (chat.outdated && (!_list.isComplete || chat.lacksStart));
     }
@@ -112,18 +132,32 @@ final class Engine implements Gate {
 
   @override
   ParleyException? refusal(Json frame) {
-    if (!_hasContent(frame) || cache.target(frame)?.summary.encrypted != true) return null;
-    return cannotEncrypt;
+    if (!_hasContent(frame)) return null;
+    if (cache.isEncrypted(frame)) return context.encrypts ? plaintextRefused : cannotEncrypt;
+    if (context.requiresEncryption && frame['type'] != 'search') return plaintextRefused;
+    final hasKey = readList<Json>(frame['attachments']).any((file) => file['key'] != null);
+    return hasKey && !mustWait(frame) ? _foreignKey : null;
   }
+
+  /// Whether a request that bypasses the outbox would overtake the conversion of its chat.
+  bool overtakesConversion(Json frame) => _hasContent(frame) && outbox.isConverting(frame);
+
+  /// The app has returned from a suspension, which has stopped the library's timer.
+  void wakeLibrary() => _tellLibrary('wake');
+
+  void _tellLibrary(String name, [Json args = const {}]) =>
+      context.encrypts ? context.act(CallLibrary(name, args)) : null;
 
   /// Applies the effects of a successful request that no inbox entry reports, or none in time.
   void confirmed(Json request, Json response) {
     final id = response['chat'] ?? request['chat'];
     final type = request['type'];
+    if (type == 'draft') cache.encrypted.setDraft('$id', null);
     if (id is! String || (!request.containsKey('client_msg_id') && type != 'chat.notify')) return;
     final chat = cache.record(id);
     if (request['encrypted'] case true || 'on') chat.patch({'encrypted': true});
     if (request case {'to': final peer} || {'kind': 'direct', 'members': [final peer]}) chat.patch({'peer': peer});
+    if (chat.summary.encrypted) cache.markEncrypted(id, chat.summary.peer);
     if (type == 'chat.join' && chat.role == Role.none) chat.applySummary(ChatSummary.fromJson(response));
     if (!chat.summary.channel) return;
     if (type == 'message.react') return history.reload(id, request['seq'] as int, () => outbox.settle(request));
@@ -136,6 +170,9 @@ final class Engine implements Gate {
       case 'welcome':
         registration.welcomed(Welcome.fromJson(frame));
         channels.refresh();
+        _tellLibrary('connected', {'server_time_ms': context.serverMs});
+      case 'live':
+        outbox.resume();
       case 'resync':
         cache.clear();
         _list.restart(ChatList.fromJson(frame));
@@ -172,6 +209,10 @@ final class Engine implements Gate {
   }
 
   void _lost() {
+    final (:status, :error, live: _) = session.connection;
+    final end = ErrorFrame(name: error?.name ?? 'closed', message: error?.message ?? 'the client is disconnected');
+    _tellLibrary('disconnected', {if (status == ConnectionStatus.closed) 'error': end});
+    _decryption.lost();
     hints.lost();
     pushActions.lost();
     _streams.clear();

@@ -3,6 +3,7 @@
 import 'dart:convert' hide json;
 import 'dart:math';
 
+import '../encryption/types.dart';
 import '../model.dart';
 import '../models.g.dart';
 import '../views.dart';
@@ -11,6 +12,12 @@ import '../views.dart';
 const never = 1 << 53;
 const _quoteBytes = 200;
 const _content = ['body', 'attachments', 'metadata', 'forwarded'];
+
+/// The fields of a message that the encryption library sets.
+const endToEndFields = ['end_to_end', 'undecryptable', 'unverified_sender'];
+
+/// What an edit replaces in an encrypted message, because its ciphertext has all of the content.
+const sealedFields = [..._content, 'content_type', ...endToEndFields];
 const _details = ['content_type', 'mentions', 'mention_all', 'quote', 'edited_ms', 'reactions', 'stream', 'pieces'];
 const _changes = {EntryKind.unknown, EntryKind.edited, EntryKind.deleted, EntryKind.reacted, EntryKind.pinned};
 final _ciphertext = RegExp(r'^[\w+/]{43}\.[\w+/]+$');
@@ -38,7 +45,7 @@ extension Entries on Message {
   Message asDeleted() {
     if (deleted) return this;
     return patch({
-      ..._removing([..._content, ..._details]),
+      ..._removing([..._content, ..._details, ...endToEndFields]),
       if (kind == EntryKind.renamed) 'off': true,
       'deleted': true,
     });
@@ -49,10 +56,15 @@ extension Entries on Message {
 
   /// An edit can encrypt an older plaintext message. Edits and quotes have no content type, so only their form tells.
   Message withoutCiphertext(bool isChatEncrypted) {
+    if (endToEnd) return this;
     bool hides(String? text) => encrypted || (isChatEncrypted && _ciphertext.hasMatch(text ?? ''));
-    final message = hides(body) ? patch({..._removing(_content), 'content_type': encryptedContentType}) : this;
+    final message = hides(body) ? _withoutContent() : this;
     return hides(quote?.body) ? message._withQuote({'body': null}) : message;
   }
+
+  Message asPlaceholder() => _withoutContent()._withQuote({'body': null});
+
+  Message _withoutContent() => patch({..._removing(_content), 'content_type': encryptedContentType});
 
   Message withoutExpired(int nowMs) {
     if (deadline > nowMs) return this;
@@ -90,7 +102,9 @@ extension Entries on Message {
     final keys = entry.endsStream
         ? const ['body', 'stream', 'pieces', 'expires_ms', 'metadata']
         : const ['body', 'edited_ms', 'mentions', 'mention_all', 'metadata'];
-    return patch({for (final key in keys) key: entry.json[key]});
+    return patch({
+      for (final key in [...keys, if (endToEnd || entry.endToEnd) ...sealedFields]) key: entry.json[key],
+    });
   }
 
   Message _reacted(Message entry, bool isMine) {
@@ -103,15 +117,20 @@ extension Entries on Message {
   }
 
   Message _requoted(Message entry) {
-    // A quote without a sender never changes. A deletion with `users` is only for this user, and keeps quotes.
-    if (quote!.sender.isEmpty || quote!.deleted || entry.users.isNotEmpty) return this;
+    // A quote without a sender never changes. A deletion with `users` is only for this user, and keeps the
+    // quotes that the server builds.
+    if (quote!.sender.isEmpty || quote!.deleted || (entry.users.isNotEmpty && !endToEnd)) return this;
     if (entry.kind == EntryKind.deleted || entry.deleted) return _withoutQuotedText();
     if (entry.kind != EntryKind.edited) return this;
     if (entry.off) return patch({'stale': true});
-    return _withQuote({'body': _excerpt(entry.body), if (entry.endsStream) 'expires_ms': entry.json['expires_ms']});
+    return _withQuote({
+      'body': _excerpt(entry.body),
+      'undecryptable': entry.json['undecryptable'],
+      if (entry.endsStream) 'expires_ms': entry.json['expires_ms'],
+    });
   }
 
-  Message _withoutQuotedText() => _withQuote({'deleted': true, 'body': null});
+  Message _withoutQuotedText() => _withQuote({'deleted': true, 'body': null, 'undecryptable': null});
 
   Message _withQuote(Json fields) => quote == null
       ? this

@@ -70,7 +70,9 @@ final class FileCache {
 
   Set<String> get fileIds => {for (final file in _files.values) file.id};
   bool has(CachedFile file) => _files[file.ref] == file;
-  bool hasCopy(StoredFile copy) => _files[copy.attachment.ref]?.id == copy.id;
+
+  /// The IDs of a pending file's copies that the cache has not adopted.
+  Set<String> spareIds(StoredFile copy) => copy.ids..remove(_files[copy.attachment.ref]?.id);
 
   Message? messageOf(String chat, int seq) {
     final record = _cache[chat];
@@ -108,7 +110,7 @@ final class FileCache {
   void adopt(StoredFile copy, Sent sent) {
     final Attachment(:ref, :size) = copy.attachment;
     if (ref.isEmpty || _files.containsKey(ref)) return;
-    if (_use(_admit(copy.id, ref, size), (chat: sent.chat, seq: sent.seq, isAhead: true)) case final file?)
+    if (_use(_admit(copy.uploadId, ref, size), (chat: sent.chat, seq: sent.seq, isAhead: true)) case final file?)
       reserve(file);
   }
 

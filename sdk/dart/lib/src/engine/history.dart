@@ -1,6 +1,7 @@
 import 'dart:convert';
 import 'dart:math';
 
+import '../encryption/types.dart';
 import '../errors.dart';
 import '../models.g.dart';
 import '../views.dart';
@@ -56,6 +57,16 @@ final class HistoryLoader {
   /// Fetches the current version of a message into the cache. Retries until there is a final response.
   void reload(String chat, int seq, void Function() done) =>
       _fetch(HistoryRequest(chat: chat, around: seq, limit: 1), (done: (_) => done(), fail: (_) => done()));
+
+  /// Finds a message in the cache, or else on the server.
+  void find(String chat, int seq, Reply<Message?> reply) {
+    if (_cache[chat]?.current(seq) case final message?) return reply.done(message);
+    void done(History page) => reply.done(page.messages.where((one) => one.seq == seq).firstOrNull);
+    collect(HistoryRequest(chat: chat, around: seq, limit: 1), (done: done, fail: reply.fail));
+  }
+
+  /// Replaces the cached copies of a page's messages.
+  void refetch(HistoryRequest request, Reply<MessagePage> reply) => _fetch(request, reply, queryTimeoutMs);
 
   /// Loads an open chat again if that has failed.
   void retry(String chat) {
@@ -199,7 +210,7 @@ final class HistoryLoader {
 }
 
 MessagePage _withPrefix(MessagePage page, String known) {
-  final messages = page.messages.map((one) => one.patch({'body': known + one.body}).json);
+  final messages = page.messages.map((one) => one.endToEnd ? one.json : one.patch({'body': known + one.body}).json);
   return MessagePage.fromJson({...page.json, 'messages': messages.toList()});
 }
 

@@ -12,6 +12,7 @@ import 'outbox_item.dart';
 import 'overlay.dart';
 import 'registration.dart';
 import 'requests.dart';
+import 'sealing.dart';
 import 'session.dart';
 import 'targets.dart';
 import 'upload.dart';
@@ -23,6 +24,7 @@ const _settleMs = 10000; // another device may overwrite a confirmed change befo
 const _rejectedMax = 100; // changes, because an app need not cancel them
 const _uploadsMax = 3;
 const _refMs = 23 * 3600000; // the server accepts a file's ref for 24 hours
+const _withText = {'send', 'message.edit', 'draft'};
 const _returnsMax = 2; // a follower that has failed this often waits for its turn, which bounds the repeated work
 
 /// The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
@@ -58,6 +60,7 @@ final class Outbox {
   final void Function(Json request, Json response) _onConfirmed;
   final _items = <Item>[];
   final _uploads = <Item, Upload>{};
+  final _sealings = <Item, Sealing>{};
   late final _alarm = Alarm(_context);
   Map<Object?, List<Item>>? _overlaid; // by chat
   int _lastNumber = 0;
@@ -68,7 +71,7 @@ final class Outbox {
   Requests get _requests => _session.requests;
   bool get isIdle => !_items.any((item) => item.isOpen);
   bool get isFull => _items.length >= outboxMax;
-  Set<String> get fileIds => {for (final item in _items) ...item.files.map((file) => file.id)};
+  Set<String> get fileIds => {for (final item in _items) ...item.files.expand((file) => file.ids)};
 
   List<PendingMessage> pending(String Function(String file) pathOf) => [
     for (final item in _items.where((item) => item.type == 'send'))
@@ -77,6 +80,7 @@ final class Outbox {
         chat: _chatOf(item),
         sent: item.sent != null,
         error: item.error,
+        delay: item.isOpen ? item.delay : null,
         createdMs: item.createdMs,
         files: [for (final it in item.files) (path: pathOf(it.id), attachment: it.attachment, sentBytes: it.sentBytes)],
       ),
@@ -117,6 +121,7 @@ final class Outbox {
       'frame': frame,
       'keeps_mentions': keepsMentions,
       'shared': shared,
+      'secret': _withText.contains(frame['type']) && isConverting(frame),
       if (request is ReadRequest) 'read_count': _cache[request.chat]?.markAt(request.seq).count,
     }, createdMs ?? _context.serverMs);
     item.files.addAll(files);
@@ -154,7 +159,11 @@ final class Outbox {
   bool retry(String id) {
     final old = _revocable(id).where((item) => item.error != null).firstOrNull;
     if (old == null) return false;
-    final item = Item(++_lastNumber, {'frame': old.frame, 'shared': old.shared}, _context.serverMs);
+    final item = Item(++_lastNumber, {
+      'frame': old.frame,
+      'shared': old.shared,
+      'secret': old.secret,
+    }, _context.serverMs);
     _handOver(old, item);
     _items.add(item);
     _save(item, item);
@@ -165,7 +174,7 @@ final class Outbox {
     final item = _revocable(id).where((item) => item.type == 'send').firstOrNull;
     if (item == null) return false;
     item.frame = {...item.frame, 'body': body};
-    item.call == null ? _save(item, item) : _requeue(item);
+    item.call == null && !_sealings.containsKey(item) ? _save(item, item) : _requeue(item);
     return true;
   }
 
@@ -191,6 +200,29 @@ final class Outbox {
     _confirm(item, sent.json);
   }
 
+  /// Whether the outbox is about to encrypt the chat that [frame] addresses.
+  bool isConverting(Json frame) {
+    if (!_context.encrypts) return false;
+    final chat = _cache.target(frame);
+    return _items.any(
+      (item) =>
+          item.isOpen &&
+          switch (item.frame) {
+            {'encrypted': true, 'kind': 'direct', 'members': [final peer]} =>
+              peer == (frame['to'] ?? chat?.summary.peer),
+            {'encrypted': true || 'on', 'chat': final id} => id == (frame['chat'] ?? chat?.id),
+            _ => false,
+          },
+    );
+  }
+
+  /// Retries the items that wait for keys.
+  void resume() {
+    for (final sealing in _sealings.values.toList()) {
+      sealing.resume();
+    }
+  }
+
   void clear() => _items.toList().forEach(_remove);
 
   void resynced() {
@@ -208,7 +240,7 @@ final class Outbox {
       if (!taken.add((lane, item.seq, item.type == 'send')) || taken.contains(lane)) continue;
       // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
       if (item.call?.delay?.chatLimit.isEmpty ?? true) taken.add(lane);
-      if (!item.started && !pipelined.contains(lane)) item.nextFile == null ? _start(item) : _upload(item);
+      if (!item.started && !pipelined.contains(lane)) _advance(item);
     }
     for (final upload in _uploads.values.toList()) {
       upload.step();
@@ -234,13 +266,62 @@ final class Outbox {
     }
   }
 
+  void _advance(Item item) {
+    item.isSealed = _needsSealing(item);
+    if (!item.isSealed) return item.nextFile == null ? _start(item) : _upload(item);
+    if (item.type != 'draft' && (!_session.live || _gate.mustWait(item.frame))) return;
+    final canUpload = item.nextFile != null && item.files.every((file) => file.sealed != null);
+    canUpload ? _upload(item) : _newSealing(item).start();
+  }
+
+  bool _needsSealing(Item item) {
+    if (item.secret) return true;
+    if (!_context.encrypts) return false;
+    if (item.type == 'report' || item.type == 'chat.leave') return _cache.isEncrypted(item.frame);
+    if (item.frame['forward'] case final Json source when _cache.isEncrypted(source)) return true;
+    return _withText.contains(item.type) && (_context.requiresEncryption || _cache.isEncrypted(item.frame));
+  }
+
+  Sealing _newSealing(Item item) {
+    void end(void Function() work) {
+      work();
+      _alarm.set(0); // the item or its successor can start
+    }
+
+    final edits = _items.where((it) => it.type == 'message.edit' && it.sent != null && _chatOf(it) == _chatOf(item));
+    item.started = true;
+    return _sealings[item] = Sealing(
+      _context,
+      _session,
+      _cache,
+      _history,
+      item,
+      Overlay(edits.toList(), _context.user),
+      () => _touch(item),
+      (
+        again: () => end(() => _requeue(item)),
+        send: (frame) => _request(item, frame),
+        kept: () => end(() => _keep(item)),
+        fail: (error) => end(() => _reject(item, error)),
+      ),
+    );
+  }
+
+  /// Completes an item that stays on the device.
+  void _keep(Item item) {
+    _remove(item);
+    for (final reply in item.replies) {
+      reply.done(const {});
+    }
+  }
+
   void _upload(Item item) {
     if (_uploads.length >= _uploadsMax) return;
     item.started = true;
     _uploads[item] = Upload(_context, _session, _gate, item, () => _touch(item), (
       done: (_) => _requeue(item),
       fail: (error) {
-        _reject(item, error);
+        _refused(item, error);
         _alarm.set(0); // the chat's next item can start
       },
     ));
@@ -257,7 +338,7 @@ final class Outbox {
       if (previous == null || !previous.followable || previous.call?.delay != null || previous.id == item.id) continue;
       if (item.started || item.type != 'send' || item.returns >= _returnsMax || item.weight > room) continue;
       // The server would accept the follower of a stored message ahead of the messages before it.
-      if (_isStored(item) || item.files.isNotEmpty) continue;
+      if (_isStored(item) || item.files.isNotEmpty || _needsSealing(item)) continue;
       room -= item.weight;
       item.started = item.follows = item.followable = true;
       final wasInDoubt = item.inDoubt;
@@ -274,7 +355,7 @@ final class Outbox {
 
   /// After a temporary error, the follower returns to the queue until its chat has nothing in flight.
   void _followerFailed(Item item, ParleyException error, bool wasInDoubt) {
-    if (item.call?.delay == null && error.kind != ErrorKind.offline) return _reject(item, error);
+    if (item.call?.delay == null && error.kind != ErrorKind.offline) return _refused(item, error);
     final lane = _laneOf(item);
     for (final other in _items.where((other) => other.followable && _laneOf(other) == lane)) {
       other.followable = false;
@@ -336,17 +417,42 @@ final class Outbox {
       item.keepsMentions = false;
       _save(item, item); // a retry after a restart must be identical
     }
-    item.call = _requests.add(isRegistration(item.frame) ? _registration.withSecret(item.frame) : item.frameWithFiles, (
-      done: (frame) => _confirm(item, frame),
-      fail: (error) => _sendFailed(item, error),
-    ));
+    _request(item, isRegistration(item.frame) ? _registration.withSecret(item.frame) : item.frameWithFiles);
+  }
+
+  void _request(Item item, Json frame) {
+    final Reply<Json> reply = (done: (frame) => _confirm(item, frame), fail: (error) => _sendFailed(item, error));
+    item.call = _requests.add(frame, reply, origin: item.isSealed ? Origin.sealed : Origin.plain);
+  }
+
+  /// Rejects the item, unless it can be encrypted, or encrypted again.
+  void _refused(Item item, ParleyException error) {
+    if (!_context.encrypts || !_withText.contains(item.type)) return _reject(item, error);
+    if (item.isSealed) return _ciphertextRefused(item, error);
+    if (error.kind != ErrorKind.encryptionRequired) return _reject(item, error);
+    if (error is ServerException && item.frame['forward'] == null) {
+      _cache.markEncrypted(_chatOf(item) ?? '', item.frame['to'] as String? ?? '');
+    }
+    if (!_needsSealing(item)) return _reject(item, error);
+    if (error is ServerException) item.inDoubt = false;
+    _requeue(item);
+  }
+
+  /// `invalid` may mean that a restore has undone the chat's conversion. One retry finds that out, and repairs it.
+  void _ciphertextRefused(Item item, ParleyException error) {
+    final isDoubted = error.kind == ErrorKind.invalid && !item.isDoubted && item.call != null;
+    if (!isDoubted && error.kind != ErrorKind.staleKeys) return _reject(item, error);
+    item.isDoubted |= isDoubted;
+    _context.act(CallLibrary('refresh', {'chat': _cache.encrypted.chatOf(item.frame)}));
+    _requeue(item..inDoubt = false);
+    item.sealFailures == 0 ? item.sealFailures++ : _newSealing(item).pause();
   }
 
   /// Old refs are replaced only after a rejection, because the retry of a stored message must be identical.
   void _sendFailed(Item item, ParleyException error) {
     if (item.type == 'device.push' && error.kind == ErrorKind.conflict) _registration.spent();
     final expired = item.files.where((file) => _context.serverMs - file.refMs > _refMs);
-    if (error.kind != ErrorKind.invalid || expired.isEmpty) return _reject(item, error);
+    if (error.kind != ErrorKind.invalid || expired.isEmpty) return _refused(item, error);
     for (final file in expired) {
       file.setRef(null);
     }
@@ -400,6 +506,7 @@ final class Outbox {
   void _stop(Item item) {
     _requests.forget(item.call);
     _uploads.remove(item)?.stop();
+    _sealings.remove(item)?.stop();
   }
 
   void _remove(Item item) {
@@ -409,8 +516,7 @@ final class Outbox {
     _save(item, null);
   }
 
-  void _deleteFiles(Item item) =>
-      item.files.where((file) => !_files.hasCopy(file)).map((file) => DeleteFile(file.id)).forEach(_context.act);
+  void _deleteFiles(Item item) => item.files.expand(_files.spareIds).map(DeleteFile.new).forEach(_context.act);
 
   void _save(Item item, Item? row) {
     _context.save(item.key, row);

@@ -1,3 +1,4 @@
+import '../encryption/types.dart';
 import '../errors.dart';
 import '../model.dart';
 import '../models.g.dart';
@@ -5,6 +6,7 @@ import 'chat_record.dart';
 import 'context.dart';
 import 'requests.dart';
 
+const ciphertextType = 'application/octet-stream';
 const _followerLength = 4096; // a follower counts once more for each such length of text
 
 /// A request in the outbox.
@@ -16,6 +18,7 @@ final class Item {
       files = readModels(row['files'], StoredFile.new),
       keepsMentions = row['keeps_mentions'] == true,
       inDoubt = row['in_doubt'] == true,
+      secret = row['secret'] == true,
       shared = row['shared'] == true,
       sent = readModel(row['sent'], Sent.fromJson),
       error = readModel(row['error'], (json) => ServerException(ErrorFrame.fromJson(json)));
@@ -26,6 +29,9 @@ final class Item {
 
   /// A push handler has this request too, and may send it at any time.
   final bool shared;
+
+  /// The item was queued behind a conversion of its chat. It must not leave as plaintext, even if that fails.
+  final bool secret;
   Json frame;
 
   /// An edit that still needs the message's current mentions, because the server would otherwise remove them.
@@ -35,6 +41,16 @@ final class Item {
   bool follows = false;
   bool followable = false;
   int returns = 0;
+
+  /// The last attempt took the path for encrypted chats.
+  bool isSealed = false;
+
+  /// The server has rejected its ciphertext as `invalid` once.
+  bool isDoubted = false;
+  int sealFailures = 0;
+
+  /// Why the item cannot be encrypted yet.
+  ParleyException? delay;
   Call? call;
   Sent? sent;
   ParleyException? error;
@@ -61,7 +77,7 @@ final class Item {
 
   Json get frameWithFiles => {
     ...frame,
-    if (files.isNotEmpty) 'attachments': [...readList<Json>(frame['attachments']), ...files.map((it) => it.attachment)],
+    if (files.isNotEmpty) 'attachments': [...readList<Json>(frame['attachments']), ...files.map((it) => it.fields)],
   };
 
   Json toJson() => {
@@ -71,6 +87,7 @@ final class Item {
     'keeps_mentions': keepsMentions,
     'in_doubt': inDoubt,
     'shared': shared,
+    if (secret) 'secret': true,
     'files': files,
     'sent': ?sent,
     if (error case final error?)
@@ -78,16 +95,24 @@ final class Item {
   };
 }
 
+/// A file in the application's own storage.
+bool isExternal(Attachment file) => file.key.isEmpty && file.ref.startsWith(RegExp('https?:'));
+
+/// The stored file that has another one's ciphertext, which is of the same size.
+typedef SealedCopy = ({String id, String key});
+
 /// The device's copy of a pending message's file. Its attachment has a `ref` once it is uploaded.
 final class StoredFile {
   StoredFile(Json row)
     : id = row['id'] as String,
       attachment = Attachment.fromJson(row['attachment'] as Json),
+      sealed = readModel(row['sealed'], (it) => (id: it['id'] as String, key: it['key'] as String)),
       begun = row['begun'] as String?,
       refMs = row['ref_ms'] as int? ?? 0;
 
   final String id;
   Attachment attachment;
+  SealedCopy? sealed;
 
   /// The `ref` of the unfinished upload.
   String? begun;
@@ -96,6 +121,10 @@ final class StoredFile {
   int refMs;
   int progress = 0;
 
+  Set<String> get ids => {id, uploadId};
+  String get uploadId => sealed?.id ?? id;
+  String get uploadType => sealed == null ? attachment.contentType : ciphertextType;
+  Json get fields => {...attachment.json, 'key': ?sealed?.key};
   int get sentBytes => attachment.ref.isEmpty ? progress : attachment.size;
 
   void setRef(String? ref) {
@@ -103,5 +132,11 @@ final class StoredFile {
     begun = null;
   }
 
-  Json toJson() => {'id': id, 'attachment': attachment, 'begun': ?begun, 'ref_ms': refMs};
+  Json toJson() => {
+    'id': id,
+    'attachment': attachment,
+    'begun': ?begun,
+    'ref_ms': refMs,
+    if (sealed case (:final id, :final key)) 'sealed': {'id': id, 'key': key},
+  };
 }

@@ -1,5 +1,7 @@
+import '../encryption/types.dart';
 import '../model.dart';
 import '../models.g.dart';
+import '../views.dart';
 import 'chat_record.dart';
 import 'entries.dart';
 import 'outbox_item.dart';
@@ -77,6 +79,8 @@ final class Overlay {
     final keepsText = kind == EntryKind.edited && !item.editsText;
     if (keepsText && message.seq != item.seq) return message;
     final entry = Message.fromJson(frame).patch({
+      if (message.endToEnd && !message.encrypted)
+        for (final key in sealedFields.where((key) => key != 'body')) key: message.json[key],
       'kind': kind,
       'seq': message.asOf + 1,
       'ref_seq': item.seq,

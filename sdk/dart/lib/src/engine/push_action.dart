@@ -75,8 +75,7 @@ final class PushAction extends Model {
   final position = chat.role == Role.none ? never : max(chat.readSeq, own.lastOrNull?.seq ?? 0);
   final messages = [
     for (final one in page.messages) // an imported message has no count
-      if (one.kind == EntryKind.text && one.seq > position && !one.deleted && !one.silent && one.count > 0)
-        one.withoutCiphertext(chat.encrypted),
+      if (one.kind == EntryKind.text && one.seq > position && !one.deleted && !one.silent && one.count > 0) one,
   ];
   final isComplete = !page.hasMore || (page.messages.firstOrNull?.seq ?? 0) <= position;
   final summary = writeFields({...chat.json, 'last': null, if (isComplete) 'unread': messages.length});

@@ -27,15 +27,28 @@ abstract interface class Gate {
   ParleyException? refusal(Json frame);
 }
 
+/// Only the first kind passes the [Gate].
+enum Origin {
+  plain,
+
+  /// The frame has no plaintext, although its type has content.
+  sealed,
+
+  /// A request of the encryption library. It fails with its connection, and its response is not decrypted.
+  library,
+}
+
 /// A request that has no final response yet.
 final class Call {
-  Call._(this._id, this._frame, this._reply, this._deadline) : _text = encodeFrame({..._frame, 'id': _id});
+  Call._(this._id, this._frame, this._reply, this._deadline, this._origin)
+    : _text = encodeFrame({..._frame, 'id': _id});
 
   final int _id;
   final Json _frame;
   final String _text;
   final Reply<Json> _reply;
   final int? _deadline;
+  final Origin _origin;
   late final _bytes = utf8.encode(_text).length + _ackBytes;
   bool _inFlight = false;
   bool _rulesChanged = false; // since the last attempt
@@ -47,6 +60,11 @@ final class Call {
 
   /// The last temporary error.
   ErrorFrame? delay;
+
+  bool get isForLibrary => _origin == Origin.library;
+
+  /// Null if the request names no chat.
+  Object? get chat => _frame['chat'] == '' ? null : _frame['chat'];
 
   /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
   bool get _follows => _frame['predecessor'] != null;
@@ -72,13 +90,25 @@ final class Requests {
   int newId() => ++_lastId;
 
   /// Without a timeout, retries until there is a final response.
-  Call add(Json frame, Reply<Json> reply, {int? timeoutMs}) {
-    final call = Call._(newId(), frame, reply, timeoutMs == null ? null : _context.now + timeoutMs);
+  Call add(Json frame, Reply<Json> reply, {int? timeoutMs, Origin origin = Origin.plain}) {
+    final call = Call._(newId(), frame, reply, timeoutMs == null ? null : _context.now + timeoutMs, origin);
     return _calls[call._id] = call;
   }
 
-  Call ask<R>(Request<R> request, void Function(R) done, void Function(ParleyException) fail, {int? timeoutMs}) =>
-      add(request.frame, (done: (response) => done(request.readResponse(response)), fail: fail), timeoutMs: timeoutMs);
+  Call ask<R>(
+    Request<R> request,
+    void Function(R) done,
+    void Function(ParleyException) fail, {
+    int? timeoutMs,
+    Origin origin = Origin.plain,
+  }) => add(
+    request.frame,
+    (done: (response) => done(request.readResponse(response)), fail: fail),
+    timeoutMs: timeoutMs,
+    origin: origin,
+  );
+
+  Call? operator [](Object? id) => _calls[id];
 
   void forget(Call? call) => _calls.remove(call?._id);
 
@@ -109,7 +139,8 @@ final class Requests {
     for (final call in _calls.values.toList()) {
       call._inFlight = false;
       call._nextAt = 0;
-      if (call._follows) _fail(call, const ClientException(ErrorKind.offline, 'the connection was lost'));
+      if (call._follows || call.isForLibrary)
+        _fail(call, const ClientException(ErrorKind.offline, 'the connection was lost'));
     }
   }
 
@@ -161,7 +192,7 @@ final class Requests {
     var free = (_isEarly ? _earlyWindow : _window) - _calls.values.where((call) => call._inFlight).length;
     for (final call in _calls.values) {
       if (call._nextAt <= _context.now) {
-        if (free == 0 || _gate.mustWait(call._frame)) continue;
+        if (free == 0 || (call._origin == Origin.plain && _gate.mustWait(call._frame))) continue;
         if (_isEarly && (call._bytes > _earlyBytes || call._follows)) return;
         if (!_admit(call, limits)) return; // later requests wait too, to preserve the order
         free--;
@@ -197,7 +228,7 @@ final class Requests {
     if (_limits?.frameBytes case final limit? when limit > 0 && call._bytes > limit) {
       return ClientException(ErrorKind.tooBig, 'the request has ${call._bytes} bytes; the limit is $limit');
     }
-    return _gate.refusal(call._frame);
+    return call._origin == Origin.plain ? _gate.refusal(call._frame) : null;
   }
 
   void _rejected(Call call, ErrorFrame error) {

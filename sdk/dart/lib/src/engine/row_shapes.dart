@@ -38,6 +38,8 @@ Object? _fields(List<String> key, Object? row) => switch (key) {
     (it) => [it.token, it.device, it.attempt, it.json['url'] as String, _removal(it.json)],
   ),
   ['file', final id] => CachedFile(id, row as Json),
+  ['encrypted'] => [readList<String>((row as Json)['chats']), Map<String, String>.from(row['peers'] as Json)],
+  ['drafts'] => [for (final draft in (row as Json).values) _state(ChatState.fromJson(draft as Json))],
   ['push'] => _removal(row as Json),
   ['action', final number] => _read(
     row,

@@ -32,9 +32,15 @@ enum _Phase { closed, token, opening, greeting, online, waiting }
 ///                 ^                               |
 ///                 +----------- waiting <----------+
 final class Session {
-  Session(this._context, Json rows, {required Gate gate, required this.onEvent, required this.onLost})
-    : device = rows['device'] as String? ?? _context.newId(),
-      _attempt = rows['attempt'] as int? ?? 0 {
+  Session(
+    this._context,
+    Json rows, {
+    required Gate gate,
+    required this.onFrame,
+    required this.onEvent,
+    required this.onLost,
+  }) : device = rows['device'] as String? ?? _context.newId(),
+       _attempt = rows['attempt'] as int? ?? 0 {
     _inbox = Inbox(_context, readModel(rows['cursor'], SyncCursor.fromJson), _flushAck);
     requests = Requests(_context, gate, _writeRequest, () => _refresh.setWithin(_context.backoff(5)));
     _context.skewMs = rows['skew'] as int? ?? 0;
@@ -43,6 +49,9 @@ final class Session {
 
   final Context _context;
   final String device;
+
+  /// Receives each frame, and passes it to [handle] once it is decrypted.
+  final void Function(Json frame) onFrame;
 
   /// Receives the server's events. Inbox entries and state changes arrive once, and in order.
   final void Function(Json frame) onEvent;
@@ -63,6 +72,9 @@ final class Session {
   int socket = 0;
   Welcome? welcome;
   bool live = false;
+
+  /// Frames have arrived that have not reached [handle].
+  bool isBehind = false;
   String? get era => _inbox.cursor?.era;
   var _phase = _Phase.closed;
   var _activity = UserActivity.active;
@@ -201,7 +213,7 @@ final class Session {
       // The watchdog's pongs can be too close together to show that an entry is lost.
       final endsProbe = _watchdog.hasPinged && frame['type'] == 'pong' && frame['id'] == null;
       _watchdog.received();
-      if (!endsProbe) _handle(frame);
+      if (!endsProbe) onFrame(frame);
       if (online && frame['type'] != 'pong' && requests.awaitsResponse) _watchdog.expect();
     }
     if (!online) return;
@@ -209,7 +221,10 @@ final class Session {
     _heartbeat.set(_heartbeatMs);
   }
 
-  void _handle(Json frame) {
+  /// Replaces the socket, and continues from the cursor.
+  void reconnect() => _retry(null);
+
+  void handle(Json frame) {
     switch (frame['type']) {
       case 'welcome':
         _welcome(Welcome.fromJson(frame));
@@ -353,7 +368,7 @@ final class Session {
 
   /// An entry that two consecutive pongs announce is no longer in flight, but lost.
   void _checkHead(int head) {
-    final missing = live && head >= _inbox.next ? _inbox.next : 0;
+    final missing = live && !isBehind && head >= _inbox.next ? _inbox.next : 0;
     if (missing > 0 && missing == _missing) return _retry(null);
     _missing = missing;
   }

@@ -1,3 +1,4 @@
+import '../encryption/types.dart';
 import '../models.g.dart';
 import 'cache.dart';
 import 'entries.dart';
@@ -38,7 +39,7 @@ final class Streams {
     final chat = _cache.record(piece.chat);
     final message = chat.timeline[piece.seq];
     if (message == null || _reloading.contains((chat.id, piece.seq))) return false;
-    if (message.stream != StreamState.open || piece.index <= message.pieces) return true;
+    if (message.stream != StreamState.open || message.endToEnd || piece.index <= message.pieces) return true;
     if (piece.reload || piece.index > message.pieces + 1) {
       _reload((chat.id, piece.seq));
     } else {

@@ -50,7 +50,7 @@ final class Upload {
       _failures = 0;
       _pause.cancel();
     }
-    if (_gate.refusal(_item.frame) case final error?) return _reply.fail(error);
+    if (_gate.refusal(_item.frame) case final error? when !_item.isSealed) return _reply.fail(error);
     if (_call?.delay case final delay? when delay.afterMs > _delayMaxMs) return _reply.fail(ServerException(delay));
     // A request that has been silent since the last session ended has probably lost its connection too.
     if (_put != null && _link!.resumable && _session.live && _progressSocket != _socket) {
@@ -78,12 +78,12 @@ final class Upload {
     final request = UploadRequest(
       chat: _item.frame['chat'] as String?,
       to: _item.frame['to'] as String?,
-      contentType: _file.attachment.contentType,
+      contentType: _file.uploadType,
       size: _size,
       resumable: _context.resumesUploads ? true : null,
       ref: _context.resumesUploads ? _file.begun : null,
     );
-    _call = _session.requests.ask(request, _linked, _reply.fail);
+    _call = _session.requests.ask(request, _linked, _reply.fail, origin: _item.isSealed ? Origin.sealed : Origin.plain);
   }
 
   void _linked(FileLink link) {
@@ -116,12 +116,11 @@ final class Upload {
     _start('PATCH', headers, (offset, _size), (result) => _tusEnded(result, isHead: false));
   }
 
-  void _putAll() =>
-      _start('PUT', putHeaders(_file.attachment.contentType, writeOnce: _link!.writeOnce), (0, _size), (result) {
-        _setProgress(0);
-        final status = result.status;
-        status ~/ 100 == 2 || (status == 412 && _link!.writeOnce) ? _finish() : _failed(status);
-      });
+  void _putAll() => _start('PUT', putHeaders(_file.uploadType, writeOnce: _link!.writeOnce), (0, _size), (result) {
+    _setProgress(0);
+    final status = result.status;
+    status ~/ 100 == 2 || (status == 412 && _link!.writeOnce) ? _finish() : _failed(status);
+  });
 
   void _tusEnded(PutResult result, {required bool isHead}) {
     final (:status, :offset) = result;
@@ -151,7 +150,18 @@ final class Upload {
     _progressSocket = _session.socket;
     final progress = ifCurrent<int>((bytes) => _setProgress(range!.$1 + bytes));
     final Reply<PutResult> reply = (done: ifCurrent(done), fail: ifCurrent(_reply.fail));
-    _context.act(_put = put = StartPut(_file.id, _file.attachment, _link!, method, headers, range, progress, reply));
+    _context.act(
+      _put = put = StartPut(
+        _file.uploadId,
+        Attachment(size: _size, contentType: _file.uploadType),
+        _link!,
+        method,
+        headers,
+        range,
+        progress,
+        reply,
+      ),
+    );
   }
 
   void _setStored(int bytes) {

@@ -1,0 +1,126 @@
+// Plays the encryption library (docs/reference/encryption-library.md), so that scenarios test an SDK's own part of
+// encryption without it. Its "ciphertext" is a message's content in base64, or a file's bytes in reverse order.
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+
+/** @typedef {import('./match.mjs').Json} Json */
+
+const TYPE = 'application/vnd.parley.encrypted';
+const SESSION = `${'k'.repeat(43)}.`;
+const FILE_KEY = 'file key';
+const WAKE_MS = 200; // the library cannot speak first, so what a scenario adds waits for the SDK's timer
+const CONTENT = ['body', 'content_type', 'attachments', 'metadata', 'forwarded'];
+const WITHOUT_KEY_FILE = [
+  'open',
+  'connected',
+  'disconnected',
+  'decrypt',
+  'erase',
+  'log_out',
+  'encrypt_file',
+  'decrypt_file',
+];
+
+/** @param {Json} message */
+const contentOf = (message) => Object.fromEntries(CONTENT.map((name) => [name, message[name]]));
+const NO_CONTENT = contentOf({});
+/** @param {Json} content */
+const seal = (content) => SESSION + Buffer.from(JSON.stringify(content)).toString('base64').replace(/=/g, '');
+
+/** Replaces `sealed` with the ciphertext of that content. @param {Json} entry */
+export const withCiphertext = ({ sealed, ...entry }) =>
+  sealed ? { ...entry, body: seal(sealed), ...(entry.kind !== 'edited' && { content_type: TYPE }) } : entry;
+
+/** @param {Json} args @param {boolean} isAllowed */
+function reverseFile({ from, to }, isAllowed) {
+  if (!isAllowed) return { error: { name: 'invalid', message: 'the hash is wrong' } };
+  const bytes = readFileSync(from).reverse();
+  writeFileSync(to, bytes);
+  return { result: { size: bytes.length, key: FILE_KEY } };
+}
+
+export class Library {
+  /** @type {Json[]} The inputs that no step has matched yet. `{closed: true}` stands for closing the key file. */
+  inputs = [];
+  /** @type {Json} */
+  #settings = { undecryptable: null, holds: [], errors: {}, results: {} };
+  /** @type {Json[]} */
+  #outputs = [];
+  /** @type {Json[]} */
+  #held = [];
+  /** @type {number | undefined} The instance that has the key file. */
+  #main;
+
+  /** @param {Json} change */
+  update({ outputs = [], ...settings }) {
+    Object.assign(this.#settings, structuredClone(settings));
+    this.#outputs.push(...outputs, ...this.#held.splice(0).flatMap((input) => this.#answer(input)));
+  }
+
+  forgetInstances() {
+    this.#main = undefined;
+    this.#held = [];
+    this.inputs.length = 0;
+  }
+
+  /** Returns the commands that answer an effect. @param {Json} effect */
+  take({ instance, input }) {
+    const isMain = instance === this.#main;
+    if (!input) {
+      if (isMain) this.#main = undefined;
+      if (isMain) this.inputs.push({ closed: true });
+      return [];
+    }
+    const { call } = input;
+    if (/_file$/.test(call)) assert.ok(!isMain, `${call} would block the instance that has the key file`);
+    if (call === 'erase') assert.equal(this.#main, undefined, 'the key file is still open');
+    if (call !== 'wake') this.inputs.push(input);
+    const isClosed = !isMain && !WITHOUT_KEY_FILE.includes(call);
+    const output = !call ? [] : this.#answer(input, isClosed ? { error: { name: 'closed' } } : undefined);
+    const opens = call === 'open' && output[0]?.result;
+    if (opens) this.#main = instance;
+    if (opens) output.push({ event: 'status', detail: { state: 'ready', recovery: true } });
+    if (opens || (isMain && call === 'wake')) output.push(...this.#outputs.splice(0), { wake_ms: WAKE_MS });
+    return [{ do: 'crypto', instance, output }];
+  }
+
+  /** @param {Json} input @param {Json} [outcome] @returns {Json[]} */
+  #answer(input, outcome) {
+    const { id, call, args } = input;
+    if (id === undefined) return [];
+    if (!this.#settings.holds.includes(call)) return [{ id, ...(outcome ?? this.#outcomeOf(call, args)) }];
+    this.#held.push(input);
+    return [];
+  }
+
+  /** @param {string} call @param {Json} args */
+  #outcomeOf(call, args) {
+    const { errors, results } = this.#settings;
+    if (errors[call]) return { error: { name: errors[call], code: 0, message: 'as the scenario says' } };
+    if (/_file$/.test(call)) return reverseFile(args, call === 'encrypt_file' || args.key === FILE_KEY);
+    if (call === 'decrypt') return { result: { entries: args.entries.map((entry) => this.#decrypt(entry)) } };
+    if (call === 'encrypt') return { result: { fields: this.#encrypt(args) } };
+    return { result: results[call] ?? (call === 'loaded' ? { state: 'ready' } : {}) };
+  }
+
+  /** @param {Json} entry */
+  #decrypt(entry) {
+    if (!entry.body?.startsWith(SESSION)) return entry;
+    const undecryptable = this.#main === undefined ? 'waiting' : this.#settings.undecryptable;
+    const content = undecryptable
+      ? { content_type: TYPE, undecryptable }
+      : JSON.parse(Buffer.from(entry.body.slice(SESSION.length), 'base64').toString());
+    return { ...entry, ...NO_CONTENT, ...content, end_to_end: true };
+  }
+
+  /** @param {Json} args */
+  #encrypt({ fields, edited }) {
+    const sealed = { ...fields, ...NO_CONTENT, body: seal(contentOf({ ...edited, ...fields })), epoch: '1' };
+    const attachments = fields.attachments?.map(({ ref, size }) => ({
+      ref,
+      size,
+      content_type: 'application/octet-stream',
+    }));
+    return edited ? sealed : { ...sealed, content_type: TYPE, attachments };
+  }
+}

@@ -1,0 +1,115 @@
+import 'dart:io';
+
+import '../downloads.dart';
+import '../engine/context.dart';
+import '../engine/outbox_item.dart';
+import '../errors.dart';
+import '../model.dart';
+import '../models.g.dart';
+import '../shell.dart';
+import 'library_loop.dart';
+import 'options.dart';
+import 'types.dart';
+
+const _fileBytes = 25 << 20; // the library's limit
+const _chunkBytes = 65536;
+
+/// Encrypts and decrypts attachments. Transfers and the file cache see only ciphertext. Temporary files are in the
+/// outbox's folder, which a start and a logout clean.
+final class EncryptedFiles {
+  EncryptedFiles(this._shell, this._library, this._downloads);
+
+  final Shell _shell;
+  final CryptoLibrary _library;
+  final Downloads _downloads;
+
+  void execute(FileAction action) => switch (action) {
+    EncryptCopy(:final file, :final reply) => _deliver(_encrypt(file), reply),
+    CopyAttachments(:final message, :final reply) => _deliver(_copyAll(message), reply),
+  };
+
+  /// Releases no byte before the library has checked the file's hash.
+  Stream<List<int>> read(Message message, Attachment file) {
+    final source = _downloads.read(DownloadRequest(chat: message.chat, seq: message.seq, ref: file.ref));
+    return file.key.isEmpty ? source : _decrypt(source, file.key);
+  }
+
+  Stream<List<int>> _decrypt(Stream<List<int>> source, String key) async* {
+    final (from, to) = (await _store(source, limit: _fileBytes), newId());
+    final RandomAccessFile plaintext;
+    try {
+      await callOnce(_library, 'decrypt_file', {'from': _pathOf(from), 'to': _pathOf(to), 'key': key});
+      plaintext = File(_pathOf(to)).openSync();
+    } on FileSystemException catch (error) {
+      throw storageError(error);
+    } finally {
+      [from, to].forEach(_shell.files.delete);
+    }
+    try {
+      for (List<int> chunk; (chunk = plaintext.readSync(_chunkBytes)).isNotEmpty;) {
+        yield chunk;
+      }
+    } finally {
+      plaintext.closeSync();
+    }
+  }
+
+  /// Passes the ciphertext of [bytes] to [use], and returns its result with the file's key.
+  Future<Attachment> withCiphertext(Stream<List<int>> bytes, Future<Attachment> Function(File) use) async {
+    final plaintext = await _store(bytes, limit: _fileBytes);
+    final (:id, :key) = await _encrypt(plaintext).whenComplete(() => _shell.files.delete(plaintext));
+    final attachment = await use(File(_pathOf(id))).whenComplete(() => _shell.files.delete(id));
+    return Attachment.fromJson({...attachment.json, 'key': key});
+  }
+
+  String _pathOf(String id) => _shell.files.pathOf(id);
+
+  void _deliver<T>(Future<T> result, Reply<T> reply) => result.then(
+    (value) => _shell.run(() => reply.done(value)),
+    onError: (Object error) => _shell.run(() => reply.fail(storageError(error))),
+  );
+
+  Future<SealedCopy> _encrypt(String file) async {
+    final id = newId();
+    final result = await callOnce(_library, 'encrypt_file', {'from': _pathOf(file), 'to': _pathOf(id)});
+    return (id: id, key: result['key'] as String);
+  }
+
+  /// Copies all uploaded files of [message] or none.
+  Future<List<StoredFile>> _copyAll(Message message) async {
+    final copies = <StoredFile>[];
+    try {
+      for (final file in message.attachments.where((file) => !isExternal(file))) {
+        final id = await _store(read(message, file), isDurable: true);
+        final attachment = {...file.json, 'ref': null, 'key': null, 'size': File(_pathOf(id)).lengthSync()};
+        copies.add(StoredFile({'id': id, 'attachment': writeFields(attachment)}));
+      }
+      return copies;
+    } catch (_) {
+      copies.map((copy) => copy.id).forEach(_shell.files.delete);
+      rethrow;
+    }
+  }
+
+  /// Writes a new file, and returns its ID.
+  Future<String> _store(Stream<List<int>> bytes, {int? limit, bool isDurable = false}) async {
+    if (_shell.stopReason case final reason?) throw reason; // a logout has deleted the folder
+    final id = newId();
+    RandomAccessFile? file;
+    try {
+      file = (File(_pathOf(id))..createSync(recursive: true)).openSync(mode: FileMode.writeOnly);
+      await for (final chunk in bytes) {
+        file.writeFromSync(chunk);
+        if (limit == null || file.positionSync() <= limit) continue;
+        throw ClientException(ErrorKind.tooBig, 'the limit for a file in an encrypted chat is $limit bytes');
+      }
+      if (isDurable) file.flushSync();
+      return id;
+    } catch (error) {
+      _shell.files.delete(id);
+      throw error is FileSystemException ? storageError(error) : error;
+    } finally {
+      file?.closeSync();
+    }
+  }
+}

@@ -1,0 +1,13 @@
+name: parley_encryption
+description: End-to-end encryption for the parley SDK, through the native library libparley_crypto.
+version: 1.1.0
+publish_to: none
+environment:
+  sdk: ^3.8.0
+platforms:
+  android:
+  ios:
+  linux:
+dependencies:
+  parley:
+    path: ../parley_dart
