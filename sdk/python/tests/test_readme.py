@@ -16,7 +16,7 @@ from live_server import ROOT, until
 from parley_server import Backend
 
 README = (ROOT / "sdk/python/README.md").read_text(encoding="utf-8")
-PROGRAM, _, BOT, CONFIG = re.findall(r"(?ms)^```\w+\n(.*?)^```", README)
+PROGRAM, _, BOT, CONFIG, ENCRYPTED_BOT = re.findall(r"(?ms)^```\w+\n(.*?)^```", README)
 WHEEL, GIT_URL, _ = (shlex.split(line)[0] for line in re.findall(r"pip install (.*)", README))
 
 
@@ -55,7 +55,7 @@ def test_the_types_accept_the_readme_and_find_mistakes(tmp_path):
     mistakes = ["send(bdoy='a')", "history()", "send(body=1)", "send(to='a')['sqe']", "chats(kind='room')"]
     keys = "import uuid; from backend import parley; parley.chat_create(as_=uuid.uuid4(), members={1, 2})"
     wrong = keys + "".join(f"\nparley.{call}" for call in mistakes)
-    for name, text in {"backend": PROGRAM, "bot": BOT, "wrong": wrong}.items():
+    for name, text in {"backend": PROGRAM, "bot": BOT, "encrypted": ENCRYPTED_BOT, "wrong": wrong}.items():
         (tmp_path / f"{name}.py").write_text(text)
     output = run(tmp_path, sys.executable, "-m", "mypy", "--strict", ".", status=1, PYTHONPATH=os.environ["PYTHONPATH"])
     assert re.findall(r"(?m)^(\S+): error", output) == [f"wrong.py:{line + 2}" for line in range(len(mistakes))], output

@@ -33,7 +33,7 @@ def _resolve(transport: Transport, link: Fields) -> str:
     return urljoin(transport.url, url.removeprefix("/v1/"))  # keeps the path prefix of a proxy
 
 
-def _open(file: File) -> contextlib.AbstractContextManager[IO[bytes]]:
+def open_file(file: File) -> contextlib.AbstractContextManager[IO[bytes]]:
     """Returns a file that a retry can read again. The caller's own file stays open."""
     if isinstance(file, bytes | bytearray | memoryview):
         return io.BytesIO(file)
@@ -46,17 +46,21 @@ def _open(file: File) -> contextlib.AbstractContextManager[IO[bytes]]:
     return contextlib.nullcontext(file)
 
 
-def _type_of(name: str) -> str:
+def name_of(source: IO[bytes]) -> str:
+    path = getattr(source, "name", None)
+    return os.path.basename(path) if isinstance(path, str) else ""
+
+
+def type_of(name: str) -> str:
     guess, compression = mimetypes.guess_type(name)
     return guess if guess and not compression else "application/octet-stream"
 
 
 async def upload(transport: Transport, file: File, options: UploadOptions) -> Attachment:
     fields = dict(known("upload_file", UploadOptions, options))
-    with await transport.io.call_blocking(lambda: _open(file)) as source:
-        path = getattr(source, "name", None)
-        name = text_of(fields.pop("name", None)) or (os.path.basename(path) if isinstance(path, str) else "")
-        content_type = fields.get("content_type") or _type_of(name)
+    with await transport.io.call_blocking(lambda: open_file(file)) as source:
+        name = text_of(fields.pop("name", None)) or name_of(source)
+        content_type = fields.get("content_type") or type_of(name)
         start = source.tell()
         size = source.seek(0, os.SEEK_END) - start
         link = await transport.request("upload", {**fields, "content_type": content_type, "size": size})

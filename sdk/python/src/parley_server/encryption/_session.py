@@ -1,0 +1,68 @@
+"""A user's HTTP requests and long polls (docs/reference/long-polling.md)."""
+
+import asyncio
+import json
+import time
+from collections.abc import Callable
+from typing import Any
+
+import httpx
+
+from .._arguments import Fields, secret_of
+from .._connections import AsyncConnections
+from .._errors import ParleyError
+from .._io import AsyncIO
+from .._transport import Transport, error_of
+
+POLL_S = 25
+_NEW_SESSION_PAUSE_S = 0.25
+
+
+class UserIO(AsyncIO):
+    """Authenticates with a user's token, and fetches a new one when the server rejects it."""
+
+    def __init__(self, connections: AsyncConnections, token: str | Callable[[], str]) -> None:
+        super().__init__(connections)
+        self._fetch = token if callable(token) else lambda: token
+        self._token = ""
+
+    async def send(self, method: str, url: str, **options: Any) -> httpx.Response:
+        if method != "POST":  # a file transfer, which may go to a bucket
+            return await super().send(method, url, **options)
+        response = await self._post(url, options)
+        if response.status_code != 401:
+            return response
+        self._token = ""
+        return await self._post(url, options)
+
+    async def _post(self, url: str, options: Fields) -> httpx.Response:
+        if not self._token:
+            self._token = secret_of(await asyncio.to_thread(self._fetch), "token: must be the token of the bot's user")
+        headers = options["headers"] | {"Authorization": f"Bearer {self._token}"}
+        return await super().send("POST", url, **options | {"headers": headers})
+
+
+class Poller:
+    def __init__(self, transport: Transport, device: str) -> None:
+        self._transport = transport
+        self._hello: Fields = {"type": "hello", "device": device, "features": ["state", "edits"], "attempt": 0}
+
+    def restart(self) -> None:
+        """Makes the next poll start a new session at its cursor."""
+        self._hello.pop("last", None)
+
+    async def poll(self, cursor: Fields | None) -> list[Fields]:
+        transport, hello = self._transport, self._hello
+        if hello.get("patient"):
+            await asyncio.sleep(_NEW_SESSION_PAUSE_S)
+        hello.update(cursor=cursor, attempt=max(hello["attempt"] + 1, time.time_ns() // 1_000_000))
+        response = await transport.send("POST", transport.url + "poll", headers=transport.headers, json=hello)
+        if not response.is_success:
+            raise error_of(response)
+        try:
+            *frames, end = (json.loads(line) for line in response.content.splitlines() if line)
+            hello["last"] = {"session": end["session"], "answer": end["answer"]}
+        except (ValueError, KeyError, TypeError):
+            raise ParleyError("unavailable", "poll: the response is incomplete", {"retry": "same"}) from None
+        hello["patient"] = any(frame["type"] == "welcome" for frame in frames)
+        return frames
