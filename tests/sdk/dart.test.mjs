@@ -11,20 +11,34 @@ import { compiled, DART_ENCRYPTION, DART_SDK, dart } from './lib/dart.mjs';
 import { setUp } from './lib/sandbox.mjs';
 
 const STUBS = resolve('tests/sdk/flutter');
-const PHOTO = resolve('sdk/conformance/vectors/rotated');
+const VECTORS = resolve('sdk/conformance/vectors');
+const PHOTO = join(VECTORS, 'rotated');
 
 /** @param {string} page */
 const codeIn = (page) =>
   [...readFileSync(page, 'utf8').matchAll(/^```(?:dart|yaml|text)\n([^]*?)^```/gm)].map(([, code]) => code);
 
-test('the Dart SDK passes its own checks', async (t) => {
-  const { server, folder, run } = await setUp(t);
-  const tokens = [server.token('ann'), server.token('bob')];
-  const { stdout } = await run([...compiled('test/checks.dart'), folder, server.url, ...tokens]);
+/** Turns each line of a program's output into a subtest. */
+async function report(t, { stdout }) {
   for (const line of stdout.trim().split('\n')) {
     const { name, error } = JSON.parse(line);
     await t.test(name, () => assert.ifError(error));
   }
+}
+
+test('the Dart SDK passes its own checks', async (t) => {
+  const { server, folder, run } = await setUp(t);
+  const tokens = [server.token('ann'), server.token('bob')];
+  await report(t, await run([...compiled('test/checks.dart'), folder, server.url, ...tokens, VECTORS]));
+});
+
+test('the package parley_encryption passes its own checks', async (t) => {
+  const { server, run } = await setUp(t, { EDGE_ENCRYPT_CHATS: 'anyone' });
+  const tokens = ['ann', 'bob', 'cat'].map((user) => server.token(user));
+  await report(
+    t,
+    await run([...compiled(join(DART_ENCRYPTION, 'test/checks.dart')), library(), server.url, ...tokens]),
+  );
 });
 
 test('the installed Dart package runs its README and its terminal chat', async (t) => {

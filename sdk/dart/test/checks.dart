@@ -10,16 +10,18 @@ import 'package:parley/src/sha256.dart';
 
 import 'downloads.dart';
 import 'fakes.dart';
+import 'metadata.dart';
 import 'offline.dart';
 
 Future<void> main(List<String> arguments) async {
-  final [folder, url, annToken, bobToken] = arguments;
+  final [folder, url, annToken, bobToken, vectors] = arguments;
   await checkSqlite(folder);
   await checkWithoutServer();
   await checkPush();
   await checkOutboxFiles(folder, url, annToken);
   await checkOutboxLimits(folder);
   await checkDownloads(folder, url, annToken);
+  await checkMetadata(folder, vectors);
   await checkChatList();
   await checkPendingRows();
   await checkFlush(folder);
@@ -115,7 +117,50 @@ Json entry(int inboxSeq, String chat, int seq) => {
   ...Message(era: '1', inboxSeq: inboxSeq, tsMs: inboxSeq, chat: chat, seq: seq, count: seq, kind: EntryKind.text).json,
 };
 
+/// Whether a logout would trust the secret to remove the device's registration.
+Object? isCovered(World world) =>
+    (jsonDecode(world.writes.map((rows) => rows['push']).nonNulls.last) as Json)['covered'];
+
 Future<void> checkWithoutServer() async {
+  await check('the push secret is not trusted after an earlier release has connected', () async {
+    final first = World();
+    await first.start('ann');
+    await first.logIn();
+    for (final attempts in [
+      <String>[],
+      ['1900000000000'],
+    ]) {
+      final world = World(
+        writes: [
+          ...first.writes,
+          for (final attempt in attempts) {'attempt': attempt},
+        ],
+      );
+      await world.start('ann');
+      await world.logIn();
+      expect(isCovered(world), attempts.isEmpty);
+    }
+  });
+  await check('the push secret is not trusted after a direct registration has followed a queued one', () async {
+    final world = World();
+    final client = await world.start('ann');
+    await world.logIn();
+    await world.receive([
+      {
+        'type': 'welcome',
+        'user': 'ann',
+        'features': ['push_secret'],
+      },
+    ]);
+    client.registerPush(PushPlatform.apns, 'queued').ignore();
+    await world.run();
+    client.request(DevicePushRequest(platform: PushPlatform.apns, token: 'direct')).ignore();
+    await world.run();
+    await world.receive([
+      for (final frame in world.sent.where((it) => it['type'] == 'device.push')) {'type': 'done', 'id': frame['id']},
+    ]);
+    expect(isCovered(world), false);
+  });
   await check('after a failed write, the client closes without acknowledging or sending', () async {
     final world = World();
     final client = await world.start('ann');

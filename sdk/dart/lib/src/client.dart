@@ -470,6 +470,7 @@ final class ParleyClient {
         if (origin == Origin.plain && _engine.overtakesConversion(frame)) return reply.fail(plaintextRefused);
         if (isRegistration(frame)) _engine.registration.uncover();
         void done(Json response) {
+          if (isRegistration(frame)) _engine.registration.uncover(); // again, in case it has followed a queued one
           _engine.confirmed(frame, response);
           reply.done(response);
         }

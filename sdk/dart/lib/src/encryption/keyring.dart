@@ -4,6 +4,7 @@ import 'dart:io';
 
 import '../engine/context.dart';
 import '../errors.dart';
+import '../file_system.dart';
 import '../http_api.dart';
 import '../model.dart';
 import '../shell.dart';
@@ -55,12 +56,13 @@ final class Keyring {
   }
 
   Future<void> discardKeyFile() async {
-    if (await _open().then((_) => true, onError: (_) => false)) {
-      throw const ClientException(ErrorKind.conflict, 'the key file is readable; call reset or logout instead');
-    }
+    do {
+      if (await _open().then((_) => true, onError: (_) => false)) {
+        throw const ClientException(ErrorKind.conflict, 'the key file is readable; call reset or logout instead');
+      }
+    } while (_opening != null);
     if (_shell.stopReason case final reason?) throw reason;
-    await callOnce(_options.library, 'erase', {'path': _path});
-    await _open();
+    await (_opening = _attempt(erases: true));
   }
 
   Future<void> close() {
@@ -73,7 +75,14 @@ final class Keyring {
   /// Call it after [close].
   Future<void> erase() async {
     await _storePreviewKeys(null);
-    await callOnce(_options.library, 'erase', {'path': _path});
+    try {
+      await callOnce(_options.library, 'erase', {'path': _path});
+    } on ParleyException {
+      // A missing library must not prevent a logout.
+      for (final file in [File(_path), File('$_path-wal')]) {
+        unlessGone(file.deleteSync);
+      }
+    }
   }
 
   /// Tries to remove this device from the user's directory, so that it gets no more keys.
@@ -97,13 +106,15 @@ final class Keyring {
 
   Future<void> _open() => _opening ??= _attempt();
 
-  Future<void> _attempt() async {
+  Future<void> _attempt({bool erases = false}) async {
     final ended = _attemptEnded = Completer();
     final cancelTimer = _shell.clock.schedule(_openMs, () => _endAttempt(ended));
     ended.future.then((_) => cancelTimer());
     final failed = _status;
     try {
-      await _loop.call('open', _openArguments(await Future.sync(_options.storeKey)));
+      final storeKey = await Future.sync(_options.storeKey); // first, because a locked Keychain is not a lost key
+      if (erases) await callOnce(_options.library, 'erase', {'path': _path});
+      await _loop.call('open', _openArguments(storeKey));
       _isOpen = true;
       if (_status == failed) _setStatus(_loading);
     } catch (cause) {

@@ -92,6 +92,7 @@ final class Engine implements Gate {
   /// Lets each part start the work that the current state calls for.
   Output step() {
     context.fireAlarms();
+    registration.attempted(session.attempt);
     _decryption.step();
     cache.step(hints.open, isActive: session.isActive);
     hints.step();

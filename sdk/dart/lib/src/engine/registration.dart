@@ -8,6 +8,7 @@ bool isRegistration(Json frame) => frame['type'] == 'device.push' && frame.lengt
 final class Registration {
   Registration(this._context, Json rows) : removal = rows['push'] as Json? ?? {} {
     if (rows['device'] == null) _set({'covered': true});
+    if (rows['attempt'] != removal['own_attempt']) uncover(); // an earlier release has connected since
   }
 
   final Context _context;
@@ -20,6 +21,9 @@ final class Registration {
   void Function()? onRegistered;
 
   bool get _isSupported => _server?.features.contains('push_secret') ?? false;
+
+  /// Call it in the step that stores the number of a connection attempt.
+  void attempted(int attempt) => attempt == (removal['own_attempt'] ?? 0) ? null : _set({'own_attempt': attempt});
 
   void welcomed(Welcome server) {
     _server = server;

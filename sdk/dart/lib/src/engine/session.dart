@@ -91,6 +91,7 @@ final class Session {
   int _notBefore = 0; // the earliest time to reconnect, as requested by the server
   int _missing = 0; // the inbox entry that the last pong announced, if it has not arrived
 
+  int get attempt => _attempt;
   bool get online => _phase == _Phase.online;
   bool get isActive => _activity == UserActivity.active;
   bool get isDown => _phase == _Phase.waiting || _phase == _Phase.closed;

@@ -10,6 +10,7 @@ const _fileKept = {'ftyp', 'styp', 'moov', 'mdat', 'moof', 'mfra', 'sidx', 'ssix
 const _movieRemoved = {'udta', 'meta', 'uuid', 'free', 'skip'};
 const _emptyXmp = '<x:xmpmeta xmlns:x="adobe:ns:meta/"/>';
 const _blockBytes = 65536;
+const _trailerMax = 65536; // more bytes could be the rest of an `mdat` box whose size is wrong
 
 typedef _Range = ({int start, int end});
 typedef _Box = ({String type, int start, _Range body});
@@ -34,7 +35,9 @@ extension CleanBoxes on RandomAccessFile {
 
   void _write(int at, List<int> bytes) => (this..setPositionSync(at)).writeFromSync(bytes);
 
+  /// Turns the data that some phones append after the media into a box.
   Iterable<_Box> _boxesIn(_Range range, [int skipped = 0]) sync* {
+    var hasMedia = false;
     for (var at = range.start + skipped; at + 8 <= range.end;) {
       final head = _read((start: at, end: range.end), 16);
       final (header, size) = switch (head.numbers.getUint32(0)) {
@@ -42,8 +45,14 @@ extension CleanBoxes on RandomAccessFile {
         1 => (16, head.numbers.getInt64(8)),
         final size => (8, size),
       };
-      check(size >= header && size <= range.end - at);
-      yield (type: head.textAt(4, 4), start: at, body: (start: at + header, end: at + size));
+      final type = head.textAt(4, 4);
+      if (size < header || size > range.end - at) {
+        check(hasMedia && range.end - at <= _trailerMax && type != 'meta' && !_fileKept.contains(type));
+        _write(at, Uint8List(4)); // the box extends to the end
+        continue;
+      }
+      hasMedia |= type == 'mdat';
+      yield (type: type, start: at, body: (start: at + header, end: at + size));
       at += size;
     }
   }

@@ -18,6 +18,9 @@ Uint8List cleanJpeg(Uint8List bytes) {
   final clean = BytesBuilder(copy: false)..add(bytes.part(0, 2));
   var hasExif = false;
   for (var at = 2; ;) {
+    while (bytes[at] == 0) {
+      at++; // decoders accept such padding
+    }
     check(bytes[at] == 0xff);
     final marker = bytes[at + 1];
     if (marker == _endOfImage) return (clean..add(bytes.part(at, at + 2))).takeBytes();
