@@ -2,9 +2,9 @@ import '../model.dart';
 import 'context.dart';
 
 /// What a client with encryption never forgets, whatever the server says: which chats are encrypted, and their drafts.
+/// A later client without encryption adds no chat, but still refuses plaintext for these.
 final class EncryptedChats {
   EncryptedChats(this._context, Json rows) {
-    if (!_context.encrypts) return;
     if (rows['encrypted'] case final Json row) {
       chats.addAll(readList(row['chats']));
       _peers.addAll({...?row['peers'] as Json?});

@@ -154,10 +154,17 @@ final class Engine implements Gate {
     final id = response['chat'] ?? request['chat'];
     final type = request['type'];
     if (type == 'draft') cache.encrypted.setDraft('$id', null);
+    final encrypts = request['encrypted'] == true || request['encrypted'] == 'on';
+    final peer = switch (request) {
+      {'to': final String peer} || {'kind': 'direct', 'members': [final String peer]} => peer,
+      _ => null,
+    };
+    // The request decides what is encrypted now, because a malicious response could name another chat.
+    if (encrypts) cache.markEncrypted(request['chat'] as String? ?? '', peer ?? '');
     if (id is! String || (!request.containsKey('client_msg_id') && type != 'chat.notify')) return;
     final chat = cache.record(id);
-    if (request['encrypted'] case true || 'on') chat.patch({'encrypted': true});
-    if (request case {'to': final peer} || {'kind': 'direct', 'members': [final peer]}) chat.patch({'peer': peer});
+    if (encrypts) chat.patch({'encrypted': true});
+    if (peer != null) chat.patch({'peer': peer});
     if (chat.summary.encrypted) cache.markEncrypted(id, chat.summary.peer);
     if (type == 'chat.join' && chat.role == Role.none) chat.applySummary(ChatSummary.fromJson(response));
     if (!chat.summary.channel) return;

@@ -66,7 +66,9 @@ final class Hints {
     if (on ? last != null && _context.now - last < _typingMs : last == null) return;
     on ? _typedAt[chat] = _context.now : _typedAt.remove(chat);
     _session.send(TypingRequest(chat: chat, off: on ? null : true));
-    if (on && _cache.encrypted.chats.contains(chat)) _context.act(CallLibrary('typing', {'chat': chat}));
+    if (on && _context.encrypts && _cache.encrypted.chats.contains(chat)) {
+      _context.act(CallLibrary('typing', {'chat': chat}));
+    }
   }
 
   /// A message ends the user's typing indicator.

@@ -121,7 +121,7 @@ final class Outbox {
       'frame': frame,
       'keeps_mentions': keepsMentions,
       'shared': shared,
-      'secret': _withText.contains(frame['type']) && isConverting(frame),
+      'secret': _followsConversion(frame),
       if (request is ReadRequest) 'read_count': _cache[request.chat]?.markAt(request.seq).count,
     }, createdMs ?? _context.serverMs);
     item.files.addAll(files);
@@ -162,7 +162,7 @@ final class Outbox {
     final item = Item(++_lastNumber, {
       'frame': old.frame,
       'shared': old.shared,
-      'secret': old.secret,
+      'secret': old.secret || _followsConversion(old.frame),
     }, _context.serverMs);
     _handOver(old, item);
     _items.add(item);
@@ -215,6 +215,8 @@ final class Outbox {
           },
     );
   }
+
+  bool _followsConversion(Json frame) => _withText.contains(frame['type']) && isConverting(frame);
 
   /// Retries the items that wait for keys.
   void resume() {
