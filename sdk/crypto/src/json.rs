@@ -62,6 +62,12 @@ pub fn parse_lossy<T: DeserializeOwned>(json: &str) -> serde_json::Result<T> {
     serde_json::from_str(json).or_else(|_| serde_json::from_str(&without_lone_surrogates(json)))
 }
 
+/// The parser reserves a name, and rejects all JSON in which an object starts with it. Any user can put that name into
+/// metadata.
+pub fn without_reserved_names(json: &str) -> String {
+    json.replace("\"$serde_json::private::", "\"\u{fffd}serde_json::private::")
+}
+
 fn without_lone_surrogates(json: &str) -> String {
     const ESCAPE: usize = r"\ud800".len();
     let unit_of = |text: &str| u16::from_str_radix(text.strip_prefix(r"\u")?.get(..4)?, 16).ok();

@@ -4,7 +4,7 @@ use crate::calls::{self, Arguments};
 use crate::device::Options;
 use crate::error::{Error, Result};
 use crate::host::Host;
-use crate::json::parse_lossy;
+use crate::json::{parse_lossy, without_reserved_names};
 use crate::keyring::Keyring;
 use crate::messages::incoming;
 use crate::store::{self, Location, Store};
@@ -111,9 +111,14 @@ impl Library {
         Ok(deadline)
     }
 
-    fn accept(&mut self, input: &str) -> Result<()> {
-        let input = serde_json::from_str(input).map_err(|error| Error::invalid(format!("malformed input: {error}")))?;
-        match input {
+    fn accept(&mut self, json: &str) -> Result<()> {
+        let cleaned;
+        let mut input = serde_json::from_str(json);
+        if input.is_err() {
+            cleaned = without_reserved_names(json);
+            input = serde_json::from_str(&cleaned);
+        }
+        match input.map_err(|error| Error::invalid(format!("malformed input: {error}")))? {
             Input { id, call: Some(name), args, .. } => self.start_call(id, name, args.map_or("{}", RawValue::get)),
             Input { id: Some(id), failed: Some(failed), .. } => {
                 let error = parse_lossy(failed.get()).unwrap_or_else(|_| Error::new("offline", failed.get()));
@@ -136,8 +141,12 @@ impl Library {
             Ok(args) => args,
             Err(error) => return finish(Err(error)),
         };
-        // Incoming messages must not wait for a broken key file, so they become placeholders.
-        let fallback = (name == "decrypt").then(|| args.entries().map(incoming::all_waiting).ok()).flatten();
+        // A broken key file must not block incoming messages, or keep the user in a chat.
+        let fallback = match name.as_str() {
+            "decrypt" => args.entries().map(incoming::all_waiting).ok(),
+            "flush" | "typing" => Some(json!({})),
+            _ => None,
+        };
         if let Some(id) = id {
             self.calls.insert(id, fallback.clone());
         }

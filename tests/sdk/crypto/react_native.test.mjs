@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
+import { Library } from '../../../web/client/encryption/native/library.js';
 import { deliver, receive, Site } from '../../client/lib/encryption/site.mjs';
 import { tempDir, until } from '../../lib/cluster.mjs';
 import { bundle } from '../react_native/bundle.mjs';
@@ -62,4 +63,13 @@ test('an encrypted photo from flight mode survives a kill and a locked Keychain'
     [],
   );
   assert.deepEqual((await bob.request('keys.query', { chat, users: ['ann'] })).members[0].devices.length, 1);
+});
+
+test('an exception in a callback is reported, and the rest of its step is handled', async (t) => {
+  const output = JSON.stringify([{ event: 'preview_keys' }, { id: 1, result: { state: 'ready' } }]);
+  const module = { create: () => 0, step: () => output };
+  const library = new Library(module, { event: () => assert.fail('the Keychain is locked') });
+  const { mock } = t.mock.method(globalThis, 'queueMicrotask', () => {});
+  assert.deepEqual(await library.call('loaded'), { state: 'ready' });
+  assert.throws(mock.calls[0].arguments[0], /Keychain/);
 });

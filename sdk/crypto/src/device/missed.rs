@@ -240,7 +240,11 @@ impl Missed {
 
     /// Returns the delay until the next round, unless no key waits.
     pub fn next_round(&self) -> Option<Duration> {
-        if self.woken.is_empty() { (!self.chats.is_empty()).then_some(POLL.base) } else { Some(Duration::ZERO) }
+        if !self.woken.is_empty() {
+            return Some(Duration::ZERO);
+        }
+        let now = Instant::now();
+        self.chats.values().map(|waiting| (waiting.due_at.unwrap_or(now) - now).max(POLL.base)).min()
     }
 }
 

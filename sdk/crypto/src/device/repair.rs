@@ -112,13 +112,9 @@ impl Repair {
         let now = Instant::now();
         self.backoffs.retain(|_, (_, due_at)| now <= *due_at + RETRY.cap);
         let broken = load_broken(&olm.context.store)?;
-        let is_due = |peer: &&Peer| self.backoffs.get(&peer.key).is_none_or(|(_, due_at)| *due_at <= now);
-        let Some(key) = broken.iter().find(is_due).map(|peer| peer.key.clone()) else {
-            return Ok(if self.wanted.is_empty() {
-                (!broken.is_empty()).then_some(RETRY.base)
-            } else {
-                Some(Duration::ZERO)
-            });
+        let delay_of = |peer: &Peer| self.backoffs.get(&peer.key).map_or(Duration::ZERO, |(_, due_at)| *due_at - now);
+        let Some(key) = broken.iter().find(|peer| delay_of(peer).is_zero()).map(|peer| peer.key.clone()) else {
+            return Ok(if self.wanted.is_empty() { broken.iter().map(delay_of).min() } else { Some(Duration::ZERO) });
         };
         let (attempts, due_at) = self.backoffs.entry(key.clone()).or_insert((0, now));
         *due_at = now + RETRY.next(attempts);

@@ -47,6 +47,7 @@ impl Attempt<'_> {
         match Box::pin(self.serve_members()).await {
             Err(error) if error.is("not_found") => self.missed.give_up_chat(self.chat),
             Err(error) if error.is("denied") => self.missed.set_denied(self.chat, true),
+            Err(error) if error.is_refusal() => Err(error),
             result => result.inspect_err(|_| self.missed.retry_soon(self.chat)),
         }
     }

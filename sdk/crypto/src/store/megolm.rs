@@ -14,7 +14,7 @@ impl Store {
     /// Keeps a stored key that opens more messages. The crate does not compare the keys of a dehydrated device.
     pub async fn put_megolm(&self, key: &InboundGroupSession) -> Result<()> {
         let name = name_of(key.room_id(), key.session_id());
-        let sealed = self.seal(&name, &key.pickle().await)?;
+        let Some(sealed) = self.seal(&name, &key.pickle().await)? else { return Ok(()) };
         self.execute(
             "REPLACE INTO megolm SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7
                 WHERE NOT EXISTS (SELECT 1 FROM megolm WHERE name = ?1 AND first_index < ?4)",

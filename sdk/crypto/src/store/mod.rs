@@ -87,9 +87,12 @@ impl Store {
     }
 
     /// Encrypts a value. The name is authenticated, so that rows cannot be swapped.
-    fn seal(&self, name: &str, value: &impl Serialize) -> Result<Vec<u8>> {
+    ///
+    /// Returns nothing for a value that could not be parsed again, because each read of it would fail the store. A peer
+    /// can cause that, with public keys that are nested almost as deeply as the parser allows.
+    fn seal(&self, name: &str, value: &impl Serialize) -> Result<Option<Vec<u8>>> {
         let plain = self.checked(serde_json::to_vec(value)).map(Zeroizing::new)?;
-        Ok(self.0.0.seal(name, &plain))
+        Ok(serde_json::from_slice::<serde_json::Value>(&plain).is_ok().then(|| self.0.0.seal(name, &plain)))
     }
 
     /// Runs a query for names and sealed values, and decrypts the values.
@@ -131,7 +134,8 @@ impl Store {
     }
 
     pub fn put(&self, name: &str, value: &impl Serialize) -> Result<()> {
-        self.execute("REPLACE INTO rows VALUES (?, ?)", &[&name, &self.seal(name, value)?])
+        let Some(sealed) = self.seal(name, value)? else { return Ok(()) };
+        self.execute("REPLACE INTO rows VALUES (?, ?)", &[&name, &sealed])
     }
 
     pub fn remove(&self, name: &str) -> Result<()> {

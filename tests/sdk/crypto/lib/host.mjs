@@ -9,6 +9,8 @@ export const overHttp = (server, user) => async (type, fields) =>
 export class Host {
   /** The events so far. */
   events = [];
+  /** The delay of the last timer. */
+  wakeMs = 0;
   #calls = new Map();
   #lastId = 0;
   #timer;
@@ -41,6 +43,7 @@ export class Host {
     if (ask) this.#perform(id, ask, fields);
     else if (event) this.events.push({ event, detail });
     else if (wake_ms) {
+      this.wakeMs = wake_ms;
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.#step({ call: 'wake' }), wake_ms).unref();
     } else if (error) this.#calls.get(id).fail(Object.assign(new Error(), error));

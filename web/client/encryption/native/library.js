@@ -1,6 +1,6 @@
 // The loop around one instance of the native library. See docs/reference/encryption-library.md.
 import { decode, toWireNames } from '../../codec.js';
-import { ParleyError } from '../../errors.js';
+import { ParleyError, report } from '../../errors.js';
 
 /**
  * @typedef {import('../../react-native/encryption.js').CryptoModule} CryptoModule
@@ -65,12 +65,21 @@ export class Library {
   /** @param {Record<string, any>} item */
   #handle({ id, ask, fields, result, error, event, detail, wakeMs }) {
     if (ask) this.#perform(id, ask, fields);
-    else if (event) this.#handlers?.event(event, detail);
+    else if (event) this.#emit(event, detail);
     else if (wakeMs) this.#handlers?.wake(wakeMs);
     else {
       if (error) this.#calls.get(id)?.fail(new ParleyError(error));
       else this.#calls.get(id)?.done(result);
       this.#calls.delete(id);
+    }
+  }
+
+  /** @param {string} event @param {object} detail */
+  #emit(event, detail) {
+    try {
+      this.#handlers?.event(event, detail);
+    } catch (error) {
+      report(error); // the library would wait forever for the step's remaining requests
     }
   }
 
