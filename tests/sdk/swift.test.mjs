@@ -4,7 +4,8 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
-import { compileForIos, librarySymbols, sdkFiles } from './lib/apple.mjs';
+import { BINDING, compileForIos, librarySymbols, sdkFiles } from './lib/apple.mjs';
+import { library } from './lib/crypto.mjs';
 import { setUp } from './lib/sandbox.mjs';
 import { driver, program, REPOSITORY } from './lib/swift.mjs';
 
@@ -20,33 +21,49 @@ const examplesOf = (page) =>
 
 test('the Swift SDK passes its own checks', async (t) => {
   const command = driver();
-  const { server, run } = await setUp(t);
-  const { stdout } = await run([...command, 'checks', server.url, server.token('ann'), server.token('bob')]);
+  const { server, run } = await setUp(t, { EDGE_ENCRYPT_CHATS: 'anyone' });
+  const tokens = ['ann', 'bob'].map((user) => server.token(user));
+  const { stdout } = await run([...command, 'checks', server.url, ...tokens, library()]);
   for (const { name, error } of stdout.trim().split('\n').map(JSON.parse))
     await t.test(name, () => assert.ifError(error));
 });
 
-test('the Swift package, installed from a folder, runs its README', async (t) => {
-  const { server, folder, run } = await setUp(t);
+test('the Swift packages, installed from a folder, run their READMEs', async (t) => {
+  const { server, folder, run } = await setUp(t, { EDGE_ENCRYPT_CHATS: 'anyone' });
   const [clone, app] = [join(folder, 'parley-1.1'), join(folder, 'app')];
-  for (const path of ['Package.swift', 'sdk/swift'])
-    cpSync(join(REPOSITORY, path), join(clone, path), { recursive: true });
+  const install = (path) => cpSync(join(REPOSITORY, path), join(clone, path), { recursive: true });
+  // Both examples use one folder, so that the SDK is compiled once.
+  const build = (manifest, main) => {
+    mkdirSync(join(app, 'Sources/hello'), { recursive: true });
+    writeFileSync(join(app, 'Package.swift'), manifest.replaceAll('/path/to/parley', clone));
+    writeFileSync(join(app, 'Sources/hello/main.swift'), main);
+    return program('hello', app);
+  };
 
-  const [manifest, main, ...more] = examplesOf('sdk/swift/README.md');
-  mkdirSync(join(app, 'Sources/hello'), { recursive: true });
-  writeFileSync(join(app, 'Package.swift'), manifest.replace('/path/to/parley', clone));
-  writeFileSync(
-    join(app, 'Sources/hello/main.swift'),
-    main.replace('await client.close', (close) => more.join('') + close),
-  );
-  const { stdout } = await run([...program('hello', app), server.url, server.token('ann')]);
-  assert.equal(stdout, 'ann: Hello from Swift\n["ann", "bob", "cat"]\ncat.gif 6\n');
+  await t.test('Parley, without the other package', async () => {
+    ['Package.swift', 'sdk/swift'].forEach(install);
+    const [manifest, main, ...more] = examplesOf('sdk/swift/README.md');
+    const command = build(
+      manifest,
+      main.replace('await client.close', (close) => more.join('') + close),
+    );
+    const { stdout } = await run([...command, server.url, server.token('ann')]);
+    assert.equal(stdout, 'ann: Hello from Swift\n["ann", "bob", "cat"]\ncat.gif 6\n');
+  });
+
+  await t.test('ParleyEncryption', async () => {
+    install('sdk/swift_encryption');
+    const command = build(...examplesOf('sdk/swift_encryption/README.md'));
+    const { stdout } = await run([...command, server.url, library(), server.token('ann'), server.token('bob')]);
+    assert.equal(stdout, 'ann: The door code is 4711.\ndirections.txt: Second floor, room 12\n');
+  });
 });
 
-test("the SDK and the iOS guide compile against stubs of Apple's frameworks", async (t) => {
+test("the SDK and the iOS guides compile against stubs of Apple's frameworks", async (t) => {
   const folder = tempDir('ios');
   const control = 'import Parley\nimport SwiftUI\nlet circle: PresenceCircle = .known\nlet clock = ContinuousClock()\n';
-  const files = [control, ...examplesOf('docs/clients/ios.md')].map((code, i) => {
+  const guides = ['docs/clients/ios.md', 'docs/clients/phone-encryption.md'];
+  const files = [control, ...guides.flatMap(examplesOf)].map((code, i) => {
     writeFileSync(join(folder, `Example${i}.swift`), code);
     return join(folder, `Example${i}.swift`);
   });
@@ -56,10 +73,10 @@ test("the SDK and the iOS guide compile against stubs of Apple's frameworks", as
     // Each conformance to AsyncIteratorProtocol refers to this requirement, without needing it.
     const implicit = 'AsyncIteratorProtocol.next(isolation:)';
     const newer = symbols.filter(({ name, needsNewerIos }) => needsNewerIos && name !== implicit);
-    const found = [...files, ...sdkFiles()]
+    const found = [...files, ...sdkFiles(), BINDING]
       .map((file) => basename(file))
       .flatMap((file) => newer.filter(({ id }) => used.get(file)?.includes(id)).map(({ name }) => `${file}: ${name}`));
-    assert.ok(used.has('Shell.swift'));
+    assert.ok(used.has('Shell.swift') && used.has('NativeCrypto.swift'));
     assert.deepEqual(found.sort(), ['Example0.swift: ContinuousClock', 'Example0.swift: ContinuousClock.init()']);
   });
 

@@ -4,7 +4,7 @@ import Parley
 
 private let capabilities = [
   "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search", "push_actions", "push_secret",
-  "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos",
+  "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos", "encryption",
 ]
 
 @MainActor
@@ -19,6 +19,7 @@ func runDriver() async throws {
       world = World(wallMs: number("now_ms"), writes: Array(world.writes.prefix(number("writes"))))
       let (needs, directory) = (command.get("needs", or: [""]), command.get("directory").map(file))
       world.hasUploader = !needs.contains("resume")
+      world.crypto.isLocked = command.get("store_key_locked", or: false)
       let client = try await world.start(command.get("user", or: "")) {
         $0.random = { command.get("random", or: 0.0) }
         $0.inBackground = command.get("in_background", or: false)
@@ -26,6 +27,10 @@ func runDriver() async throws {
         $0.pendingInList = needs.contains("pending_list")
         $0.directory = directory
         $0.fileCacheBytes = command.get("file_cache_bytes", or: $0.fileCacheBytes)
+        if needs.contains("encryption"), command["encryption"] != false {
+          $0.encryption = world.crypto.options(keyFile: (directory ?? file(".")).appendingPathComponent("keys"))
+          $0.encryption?.required = command.get("required", or: false)
+        }
       }
       app = App(client) { [world] in world.effects.append($0) }
       app?.world = world
@@ -38,6 +43,7 @@ func runDriver() async throws {
     case "closed": world.socket(.closed(code: number("code"), reason: ""))
     case "tick": break
     case "http": world.respond(command)
+    case "crypto": world.crypto.finishStep(of: number("instance"), with: command["output"] ?? [])
     case "suspend": world.suspend(ms: number("ms"))
     case "put_progress": world.put?.progress(number("bytes"))
     case "put_done": world.put?.status.succeed(number("status"))
@@ -50,13 +56,20 @@ func runDriver() async throws {
 }
 
 @MainActor
-func runLiveDriver(url: String, user: String, token: String, path: String) async throws {
-  let directory = file("\(path).shared")
-  let options = ParleyOptions(directory: directory)
+func runLiveDriver(url: String, user: String, token: String, path: String, library: String?) async throws {
+  let (directory, keysFile) = (file("\(path).shared"), file("\(path).preview"))
+  let crypto = library.map { NativeCrypto(path: $0) }
+  var options = ParleyOptions(directory: directory)
+  options.encryption = crypto.map { EncryptionOptions($0) { storeKey } }
+  options.encryption?.onPreviewKeys = { keys in
+    guard let keys else { return (try? FileManager.default.removeItem(at: keysFile)) ?? () }
+    try? Data(keys.utf8).write(to: keysFile, options: .atomic)
+  }
   let client = try await ParleyClient.start(url: url, user: user, storage: SQLiteStorage(file(path)), options: options)
   { token }
   let app = App(client) { output([$0]) }
-  app.handler = ParleyBackground(directory: directory) { token }
+  let previews = crypto.map { PreviewOptions($0) { try String(contentsOf: keysFile, encoding: .utf8) } }
+  app.handler = ParleyBackground(directory: directory, previews: previews) { token }
   let (commands, input) = AsyncStream.makeStream(of: JSONObject.self)
   Thread.detachNewThread {
     while let line = readLine(), let command = JSONObject(parsing: line) { input.yield(command) }
@@ -76,6 +89,7 @@ private final class App {
   private var conversation: Conversation?
   private var search: Task<Void, any Error>?
   private var searchPages: [SearchResults] = []
+  private var encryptionEvents: [JSONObject] = []
   private var observers: [String: Task<Void, Never>] = [:]
   private var received: [String: () -> Fields] = [:]
 
@@ -87,12 +101,26 @@ private final class App {
     observe(client.pending) { ["pending": $0.map(describe)] }
     observe(client.changes) { ["changes": $0.map { $0.frame.patched(["error": $0.error?.name]) }] }
     observe(client.presence) { ["online": $0.filter { $1.state == .online }.keys.sorted()] }
+    let encryption = client.encryption
+    observe(encryption.status) {
+      ["encryption": JSONObject(fields: ["state": $0.state, "recovery": $0.recovery, "error": $0.error?.name])]
+    }
+    record(encryption.approvals, as: "approval")
+    record(encryption.identityChanges, as: "identity")
+    record(encryption.recipients, as: "recipients")
+    record(encryption.missedKeys, as: "missed_keys")
+    record(encryption.keysDropped, as: "keys_dropped")
+  }
+
+  private func record(_ events: AsyncStream<some ParleyModel>, as name: String) {
+    Task { for await event in events { encryptionEvents.append(event.json.patched(["event": name])) } }
   }
 
   func execute(_ command: JSONObject) {
     if command["do"] == "view" {
       let view = JSONObject(fields: [
         "capabilities": capabilities, "search_pages": searchPages, "wakeups": world?.wakeups,
+        "encryption_events": encryptionEvents, "preview_keys": world?.crypto.previewKeys,
       ])
       return report(["is": "view", "value": .object(received.values.reduce(view) { $0.patched($1()) })])
     }
@@ -121,10 +149,10 @@ private final class App {
     let given = Message(json: args)
     let (chat, seq, body, id) = (given.chat, given.seq, given.body, given.clientMsgId)
     let payload = pushPayload(args.get("payload", or: [:]))
+    let recipient = args.get("to").map(Recipient.user) ?? .chat(chat)
     switch method {
     case "send":
       let files = args.get("files", or: [JSONObject]()).map(outgoingFile)
-      let recipient = args.get("to").map(Recipient.user) ?? .chat(chat)
       return try await client.send(
         body, to: recipient, replyTo: args.get("reply_to"), mentions: given.mentions, files: files, clientMsgId: id
       ).json
@@ -146,6 +174,20 @@ private final class App {
       let bytes = try await client.download(args.get("ref", or: ""), of: seq, in: chat)
       return ["base64": .string(bytes.base64EncodedString())]
     case "clear_file_cache": try await client.clearFileCache()
+    case "encryption": return try await call(client.encryption, args)
+    case "unlock_store_key": world?.crypto.isLocked = false
+    case "create_chat": return try await client.enqueue(ChatCreateRequest(json: args)).json
+    case "encrypt_chat": try await client.encryptChat(chat)
+    case "forward": return try await client.forward(seq, from: args.get("from", or: ""), to: recipient).json
+    case "report": try await client.enqueue(ReportRequest(json: args))
+    case "leave": try await client.enqueue(ChatLeaveRequest(chat: chat))
+    case "search_local":
+      return JSONObject(fields: ["messages": client.searchLocal(args.get("query", or: ""), in: args.get("chat"))])
+    case "stream":
+      let (pieces, input) = AsyncStream<String>.makeStream()
+      input.yield(args.get("text", or: ""))
+      input.finish()
+      return try await client.sendStream(pieces, to: recipient).sent.json
     case "cancel": try await client.cancel(id)
     case "retry": try await client.retry(id)
     case "edit_pending": try await client.editPending(id, body: body)
@@ -176,6 +218,26 @@ private final class App {
     case "background": client.background()
     case "connect": client.connect()
     default: fatalError("unknown method \(method)")
+    }
+    return nil
+  }
+
+  private func call(_ encryption: ClientEncryption, _ args: JSONObject) async throws -> JSONObject? {
+    let (id, user) = (args.get("id", or: ""), args.get("user", or: ""))
+    switch args.get("name", or: "") {
+    case "loaded": return JSONObject(fields: ["state": try await encryption.loaded()])
+    case "recovery_key": return JSONObject(fields: ["key": try await encryption.recoveryKey()])
+    case "unlock": try await encryption.unlock(args.get("key", or: ""))
+    case "reset": return JSONObject(fields: ["key": try await encryption.reset(args.get("key"))])
+    case "clean_backup": return JSONObject(fields: ["count": try await encryption.cleanBackup()])
+    case "devices": return JSONObject(fields: ["devices": try await encryption.devices()])
+    case "remove_device": try await encryption.removeDevice(id)
+    case "request_approval": return JSONObject(fields: ["id": try await encryption.requestApproval()])
+    case "answer_approval": try await encryption.answerApproval(id, accept: args.get("accept", or: false))
+    case "identity": return try await encryption.identity(of: user, in: args.chat).json
+    case "verify": try await encryption.verify(user, identity: args.get("identity", or: ""))
+    case "discard_key_file": try await encryption.discardKeyFile()
+    case let name: fatalError("unknown call \(name)")
     }
     return nil
   }
@@ -214,7 +276,9 @@ private func pushPayload(_ json: JSONObject) -> PushPayload {
 
 private func describe(_ message: PendingMessage) -> JSONObject {
   let files = message.files.map { $0.attachment.json.patched(["sent_bytes": $0.sentBytes]) }
-  return message.request.json.patched(["error": message.error?.name, "created_ms": message.createdMs, "files": files])
+  return message.request.json.patched([
+    "error": message.error?.name, "delay": message.delay?.name, "created_ms": message.createdMs, "files": files,
+  ])
 }
 
 private func describe(_ chat: Chat) -> JSONObject {

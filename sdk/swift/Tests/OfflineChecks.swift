@@ -23,6 +23,14 @@ private func checkJSON() async {
     let malformed = ["", "{", "[1,]", "[1 2]", #"{"a"}"#, #""\u12"#, #""\"#, #""\x""#, "nul", "inf", "1 2"]
     for text in malformed + [String(repeating: "[", count: 100_000)] { try expect(JSON(parsing: text), nil) }
   }
+  await check("a repeated key cannot preserve a field that only the encryption library may set") {
+    let world = World()
+    let client = try await world.start()
+    await world.logIn()
+    world.socket(.text(#"{"end_to_end":true,"end_to_end":true,"# + inboxEntry(1, "a", 1).description.dropFirst()))
+    await world.run()
+    try expect(client.chat("a")?.last?.endToEnd, false)
+  }
   await check("a model tolerates the values of a newer server") {
     let message = Message(json: ["kind": "poll", "options": ["a"]])
     try expect(message.kind, .unknown)

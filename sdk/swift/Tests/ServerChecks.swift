@@ -73,7 +73,7 @@ struct ServerChecks {
     }
     await check("input that the server cannot parse does not block the outbox") {
       try await expectError(.malformed) { try await ann.send("hi", to: .chat(chat), replyTo: -1) }
-      for depth in [40, 100] {
+      for depth in [40, 200] {
         let deep = (0..<depth).reduce(JSONObject()) { inner, _ in ["a": .object(inner)] }
         try await expectError(.malformed) { try await ann.send("hi", to: .chat(chat), metadata: deep) }
       }

@@ -43,6 +43,7 @@ final class World: ParleyClock, ParleySocket {
   var effects: [JSONObject] = []
   var isDiskFull = false
   var hasUploader = true
+  private(set) lazy var crypto = FakeCrypto { [weak self] in self?.effects.append($0) }
   private(set) var token = Promise<String>()
   private(set) var socket: SocketListener = { _ in }
   private(set) var put: (progress: @Sendable (Int) -> Void, status: Promise<Int>)?

@@ -6,8 +6,9 @@ import { promisify } from 'node:util';
 import { REPOSITORY, SWIFT } from './swift.mjs';
 
 const SDK = join(REPOSITORY, 'sdk/swift/Sources');
+export const BINDING = join(REPOSITORY, 'sdk/swift_encryption/Sources/ParleyEncryption/NativeCrypto.swift');
 /** The files of tests/sdk/apple. Each follows those that it imports. */
-const STUBS = ['Platform', 'Combine', 'UIKit', 'SwiftUI', 'Network', 'BackgroundTasks', 'UserNotifications'];
+const STUBS = 'Platform Combine UIKit SwiftUI Network BackgroundTasks UserNotifications Security'.split(' ');
 /** The modules of Swift for Linux. They declare which version of iOS has each of their symbols. */
 const LIBRARIES = ['Swift', '_Concurrency', '_StringProcessing', 'Dispatch'].concat(
   ['', 'Essentials', 'Networking', 'Internationalization'].map((part) => `Foundation${part}`),
@@ -25,7 +26,8 @@ const filesIn = (folder) =>
 export const sdkFiles = () => filesIn(join(SDK, 'Parley')).filter((file) => file.endsWith('.swift'));
 
 /**
- * Compiles the SDK and an app against stubs of Apple's frameworks. Warnings are errors.
+ * Compiles the SDK, its encryption package as if the library were linked, and an app, against stubs of Apple's
+ * frameworks. Warnings are errors.
  * @param {string[]} appFiles
  * @param {string} folder For the output.
  * @returns {Promise<Map<string, string>>} For each file name, the index of the symbols that the file uses.
@@ -37,6 +39,7 @@ export async function compileForIos(appFiles, folder) {
     swift(
       ...['-frontend', ...args, '-parse-as-library', '-swift-version', '6', '-warnings-as-errors'],
       ...['-I', folder, '-I', join(SDK, 'ParleyLinux'), '-module-name', name, '-package-name', name],
+      ...['-I', join(REPOSITORY, 'sdk/crypto/include')],
     );
   /** @param {string} name @param {string[]} args */
   const emit = (name, ...args) => compile(name, '-emit-module', '-o', join(folder, `${name}.swiftmodule`), ...args);
@@ -47,6 +50,8 @@ export async function compileForIos(appFiles, folder) {
   };
   for (const name of STUBS) await emit(name, join(REPOSITORY, `tests/sdk/apple/${name}.swift`));
   await emit('Parley', '-experimental-skip-non-inlinable-function-bodies', ...sdkFiles());
+  await emit('ParleyEncryption', BINDING);
+  await check('ParleyEncryption', [BINDING]);
   await emit('Guide', ...appFiles); // a type check alone does not find data races
   await check('Guide', appFiles);
   await check('Parley', sdkFiles());

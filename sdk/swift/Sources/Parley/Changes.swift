@@ -38,7 +38,21 @@ extension ParleyClient {
     try await add(MessagePinRequest(chat: chat, seq: seq, off: off))
   }
 
-  /// Sets the chat's `state.draft` on all of the user's devices. An empty `body` deletes the draft.
+  /// Forwards a message. If either chat is encrypted, the client sends a copy, and uploads its files again.
+  @discardableResult
+  public func forward(_ seq: Int, from chat: String, to recipient: Recipient) async throws -> Sent {
+    try await add(SendRequest(chat: recipient.chat, to: recipient.user, forward: MessageAt(chat: chat, seq: seq)))
+  }
+
+  /// Turns on a chat's end-to-end encryption, permanently. With the option `encryption`, the messages that follow this
+  /// call are never sent as plaintext, even if the server rejects the conversion.
+  @discardableResult
+  public func encryptChat(_ chat: String) async throws -> Sent {
+    try await add(ChatRulesRequest(chat: chat, encrypted: .on))
+  }
+
+  /// Sets the chat's `state.draft` on all of the user's devices, or only on this one if the chat is encrypted. An empty
+  /// `body` deletes the draft.
   public func saveDraft(_ body: String, in chat: String, replyTo: Int? = nil) async throws {
     try await enqueue(DraftRequest(chat: chat, body: body, replyTo: replyTo))
   }

@@ -73,7 +73,7 @@ public final class Conversation: LiveValue<ConversationState> {
   }
 
   /// Reports that the user is typing, or has stopped. Call it for each keystroke; the client limits the rate.
-  public func typing(off: Bool = false) { client.shell.run { $0.hints.setTyping(!off, in: chat) } }
+  public func typing(off: Bool = false) { client.shell.run { $0.setTyping(!off, in: chat) } }
 
   public func close() { screen.close() }
 }

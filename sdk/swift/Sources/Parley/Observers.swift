@@ -11,6 +11,7 @@ final class Observers {
   let settings: LiveValue<UserSettings>
   let messages = Broadcast<Message>()
   let chatEvents = Broadcast<ChatEventSent>()
+  let encryption: EncryptionObservers
   var screens: [Screen] = []
   private let engine: Engine
 
@@ -22,6 +23,7 @@ final class Observers {
     changes = LiveValue { engine.outbox.changes }
     presence = LiveValue { engine.hints.presence }
     settings = LiveValue { engine.cache.settings }
+    encryption = EncryptionObservers(engine)
   }
 
   func publish(_ changed: Set<String>) {
@@ -31,6 +33,7 @@ final class Observers {
     changes.publish(version: engine.outbox.version)
     presence.publishIfChanged()
     settings.publishIfChanged()
+    encryption.status.publishIfChanged()
     for screen in screens { screen.update(changed) }
   }
 
@@ -43,6 +46,7 @@ final class Observers {
     settings.finish()
     messages.finish()
     chatEvents.finish()
+    encryption.finish()
     for screen in screens { screen.close() }
   }
 }

@@ -22,6 +22,13 @@ public final class ParleyClient {
     guard options.cachedChats > 0, options.cachedMessages > 0, options.prefetchChats >= 0 else {
       throw ParleyError(.invalid, "cachedChats and cachedMessages must be at least 1, and prefetchChats at least 0")
     }
+    var options = options
+    if let encryption = options.encryption, encryption.keyFile == nil {
+      guard let file = (storage as? SQLiteStorage)?.keyFile else {
+        throw ParleyError(.invalid, "to encrypt, use SQLiteStorage or set the encryption option keyFile")
+      }
+      options.encryption?.keyFile = file
+    }
     let rows = try Rows(storage)
     do {
       let files = LocalFiles(storage, directory: options.directory)
@@ -42,6 +49,7 @@ public final class ParleyClient {
     self.shell = shell
     storageWasRebuilt = stored.wasRebuilt
     if storageWasRebuilt { shell.options.log("storage_rebuilt", "the storage was damaged; unsent changes may be lost") }
+    shell.run { $0.cipher?.open() }
     connect()
     shell.keeper?.importRequests()
     shell.finishLogouts()
@@ -82,6 +90,8 @@ public final class ParleyClient {
   /// The custom events of the open chats, buffered like ``messages``.
   public var chatEvents: AsyncStream<ChatEventSent> { shell.observers.chatEvents.stream() }
 
+  public var encryption: ClientEncryption { ClientEncryption(client: self) }
+
   public func chat(_ id: String) -> Chat? { shell.engine.chats[id] }
 
   // MARK: The connection
@@ -97,14 +107,18 @@ public final class ParleyClient {
 
   /// Sends queued messages with each login, instead of first learning which chats have become encrypted. This saves a
   /// round trip. Call it only if your app has no encrypted chats, because the server would see the rejected text.
-  public func sendBeforeSync() { shell.run { $0.sendsBeforeSync = true } }
+  /// It has no effect with the option `encryption`.
+  public func sendBeforeSync() { shell.run { $0.sendsBeforeSync = $0.cipher == nil } }
 
   /// Closes the connection until ``connect()`` is called. The cache and the outbox keep working.
   public func disconnect() { shell.run { $0.session.disconnect() } }
 
   /// Reports that the user sees the app, the default. Checks the connection, or reconnects, also after `replaced`.
   public func foreground() {
-    shell.run { $0.session.setActivity(.active) }
+    shell.run {
+      $0.session.setActivity(.active)
+      $0.cipher?.foreground()
+    }
     shell.keeper?.importRequests()
   }
 
@@ -117,8 +131,8 @@ public final class ParleyClient {
   /// Stops the client. Unfinished calls fail with `closed`, but the next client still sends the stored outbox.
   public func close() async { try? await shell.inOrder { self.shell.stop() }.value }
 
-  /// Closes the client, and deletes the user's data including unsent messages. Then tries to end the device's
-  /// push notifications, and waits up to 5 s for each response.
+  /// Closes the client, and deletes the user's data including unsent messages and keys. Then tries to end the
+  /// device's push notifications, and waits up to 5 s for each response.
   public func logout() async throws -> LogoutResult {
     var result = LogoutResult.pending
     let stopping = try await shell.inOrder { [shell] in
@@ -144,14 +158,18 @@ public final class ParleyClient {
     let (engine, rows, logouts) = (shell.engine, shell.rows, shell.logouts)
     logouts.rows["logout/\(device)"] = .object(
       engine.session.credentials.patched(["url": shell.address.socket.absoluteString]))
+    try? await shell.keyring?.erase()  // the wipe deletes the file too, and reports a failure
     try await rows.wipe(
       folders: [shell.keeper?.spool.folder, shell.files.folder, shell.files.cacheFolder].compactMap { $0 },
-      keeping: logouts.rows)
+      keyFile: shell.options.encryption?.keyFile, keeping: logouts.rows)
     engine.outbox.clear()
     engine.actions.clear()
     engine.cache.clear()
     shell.observers.publish(engine.context.take().changed)
-    return try await logouts.finish { try await rows.write([$0: $1]) }
+    let removal = Task { await shell.keyring?.logOut() }
+    let result = try await logouts.finish { try await rows.write([$0: $1]) }
+    _ = await removal.value
+    return result
   }
 
   // MARK: Reading
@@ -188,16 +206,37 @@ public final class ParleyClient {
 
   /// Searches one chat, or all chats, on the server. Yields each page as it arrives, including empty ones, until the
   /// search is complete. It waits while the user is rate limited, and sends no request after the task is cancelled.
+  /// With the option `encryption`, an encrypted chat gives one page from ``searchLocal(_:in:limit:)``.
   public func searchPages(_ query: String, in chat: String? = nil, after: String? = nil, limit: Int? = nil)
     -> AsyncThrowingStream<SearchResults, any Error>
   {
     let next = Locked<SearchRequest?>(SearchRequest(query: query, chat: chat, after: after, limit: limit))
     return AsyncThrowingStream(unfolding: { [self] in
       guard let search = next.withLock({ $0 }) else { return nil }
-      let page = try await request(search)
+      let page = try await results(of: search)
       next.withLock { $0 = page.next.isEmpty ? nil : search.patched(["after": page.next]) }
       return page
     })
+  }
+
+  /// Searches the text and the file names of the cached messages, newest first. Each word of `query` must start a word
+  /// of the message, and a quoted phrase must occur whole.
+  public func searchLocal(_ query: String, in chat: String? = nil, limit: Int = 50) -> [Message] {
+    let (engine, search) = (shell.engine, LocalSearch(query))
+    let found = engine.cache.all.filter { chat == nil || $0.id == chat }.flatMap { record in
+      let last = [record.last].compactMap { $0 }.filter { record.timeline[$0.seq] == nil }
+      return engine.outbox.overlay(record.id).messages(record.timeline.all + last).filter(search.matches)
+    }
+    return Array(found.sorted { ($0.tsMs, $0.seq) > ($1.tsMs, $1.seq) }.prefix(max(0, limit)))
+  }
+
+  private func results(of search: SearchRequest) async throws -> SearchResults {
+    do {
+      return try await request(search)
+    } catch let error as ParleyError where error.kind == .encryptionRequired && encryption.enabled {
+      let limit = search.json.get("limit", or: pageSize)
+      return SearchResults(messages: searchLocal(search.query, in: search.chat, limit: limit))
+    }
   }
 
   /// Subscribes to the ``presence`` of at most 200 users, and replaces the previous list.

@@ -4,7 +4,7 @@ import Foundation
 public struct ParleyError: LocalizedError, Hashable, CustomStringConvertible {
   /// The server's errors (docs/reference/errors.md), followed by those of the SDK.
   public enum Kind: String, Sendable {
-    /// An error of a newer server.
+    /// An error of a newer server, or one of the encryption, such as `locked`. See ``ParleyError/name``.
     case unknown
     case malformed
     case unknownType = "unknown_type"
@@ -58,8 +58,10 @@ public struct ParleyError: LocalizedError, Hashable, CustomStringConvertible {
   /// The server's response, with the error's code and retry delay. Nil if the SDK detected the failure itself.
   public let frame: ErrorFrame?
 
-  public init(_ kind: Kind, _ message: String) {
-    name = kind.rawValue
+  public init(_ kind: Kind, _ message: String) { self.init(name: kind.rawValue, message) }
+
+  init(name: String, _ message: String) {
+    self.name = name
     self.message = message
     frame = nil
   }
@@ -70,13 +72,22 @@ public struct ParleyError: LocalizedError, Hashable, CustomStringConvertible {
     self.frame = frame
   }
 
+  /// An error of the encryption library has a code if the server has one of the same name.
+  init(library json: JSONObject) {
+    let frame = ErrorFrame(json: json)
+    if frame.code > 0 { self.init(frame) } else { self.init(name: frame.name, frame.message) }
+  }
+
   public var kind: Kind { Kind(rawValue: name) ?? .unknown }
   public var description: String { "\(name): \(message)" }
   public var errorDescription: String? { description }
 
+  var asFrame: ErrorFrame { frame ?? ErrorFrame(name: name, message: message) }
   var isTemporary: Bool { frame.map { $0.retry != .no } ?? (kind == .offline || kind == .noToken) }
 
-  static let cannotEncrypt = ParleyError(.encryptionRequired, "the chat is encrypted, and this SDK cannot encrypt")
+  static let cannotEncrypt = ParleyError(
+    .encryptionRequired, "the content must be encrypted, which needs the outbox and the option `encryption`")
+  static let noEncryption = ParleyError(.unsupported, "start the client with the option `encryption`")
   static let noChat = ParleyError(.notFound, "the notification names none of the user's chats")
 
   static func storage(_ error: any Error) -> ParleyError { error as? ParleyError ?? ParleyError(.storage, "\(error)") }

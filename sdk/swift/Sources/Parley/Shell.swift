@@ -12,6 +12,7 @@ final class Shell {
   let observers: Observers
   private(set) lazy var downloads = Downloads(self)
   private(set) var keeper: SpoolKeeper?
+  private(set) var keyring: Keyring?
   private(set) var stopReason: ParleyError?
 
   private let token: TokenProvider
@@ -40,6 +41,7 @@ final class Shell {
     self.token = token
     observers = Observers(engine)
     keeper = try options.directory.map { try SpoolKeeper(Spool($0), self) }
+    keyring = options.encryption.map { Keyring(self, $0) }
     files.keepOnly(engine.outbox.fileIds)
   }
 
@@ -69,12 +71,15 @@ final class Shell {
   func settle() async throws { try await call(hurries: false) { _, reply in reply(.success(())) }.value() as Void }
 
   /// Sends a request without storing it. Cancelling the task withdraws it.
-  func request(_ frame: JSONObject, timeoutMs: Int, failsOffline: Bool = false) async throws -> JSONObject {
+  func request(_ frame: JSONObject, timeoutMs: Int, failsOffline: Bool = false, isExempt: Bool = false) async throws
+    -> JSONObject
+  {
     try Task.checkCancellation()
     var sent: Call?
     let response = call {
       sent = $0.request(frame, timeoutMs: timeoutMs, reply: $1)
       sent?.failsOffline = failsOffline
+      if isExempt { sent?.gate = .exempt }
     }
     defer {
       if Task.isCancelled {
@@ -112,6 +117,7 @@ final class Shell {
     let task = Task {
       await draining?.value
       release(failingCallsWith: reason)
+      await keyring?.close()
       let result = await Task { try await last() }.result
       observers.finish()
       await rows.close()
@@ -224,6 +230,7 @@ final class Shell {
       if aborts { downloads.abort(id) }
       files.deleteCached(id)
     case .pushRegistered: for key in logouts.dropStuck() { run { $0.context.save(key, nil) } }
+    case .crypto(let action): keyring?.execute(action)
     case .log(let event, let detail): options.log(event, detail)
     }
   }
@@ -260,8 +267,8 @@ final class Shell {
     do {
       try Task.checkCancellation()
       let attempt = try UploadAttempt(
-        link: link, url: address.resolve(link.url), content: .file(files.url(of: upload.file)),
-        attachment: upload.file.attachment, isNew: isNew, transport: options.fileTransport,
+        link: link, url: address.resolve(link.url), content: .file(files.url(of: upload.file.uploaded)),
+        attachment: upload.file.uploaded.attachment, isNew: isNew, transport: options.fileTransport,
         uploader: options.customUploader)
       result = .success(try await attempt.run { progress.yield(($0, $1)) })
     } catch {

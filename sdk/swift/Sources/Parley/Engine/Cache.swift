@@ -14,6 +14,7 @@ final class Cache {
   }
 
   let limits: (chats: Int, messages: Int)
+  let encrypted: EncryptedChats
   private(set) var settings: UserSettings {
     didSet { context.save("settings", settings) }
   }
@@ -32,6 +33,7 @@ final class Cache {
   init(_ context: Context, _ stored: Stored, limits: (chats: Int, messages: Int)) {
     self.context = context
     self.limits = limits
+    encrypted = EncryptedChats(context, stored)
     alarm = Alarm(context)
     settings = stored["settings"] ?? UserSettings()
     status = stored["status"] ?? Status()
@@ -43,6 +45,7 @@ final class Cache {
       records[id]?.timeline.restore(ranges[id] ?? [:], messages: stored.messages[id] ?? [:])
       context.changed(id, row: true)
     }
+    for id in encrypted.chats { markEncrypted(id) }
   }
 
   var isInvisible: Bool { status.show == .invisible && (status.untilMs == 0 || status.untilMs > context.serverMs) }
@@ -62,6 +65,7 @@ final class Cache {
     if let chat = records[id] { return chat }
     let chat = ChatRecord(context, id)
     records[id] = chat
+    if encrypted.chats.contains(id) { chat.patch(["encrypted": true]) }
     return chat
   }
 

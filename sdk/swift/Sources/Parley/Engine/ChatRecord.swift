@@ -69,11 +69,21 @@ final class ChatRecord: Unique {
   func has(_ seq: Int) -> Bool { seq <= max(applied, timeline.head > 0 ? timeline.head : lastSeq) }
   func mark(at seq: Int) -> ReadMark { (seq, (seq >= lastSeq ? last : timeline[seq])?.count ?? 0) }
 
-  func view(_ overlay: Overlay, key: Recipient, contactName: String?, unsent: [PendingMessage]) -> Chat {
+  /// The message, unless it must be fetched.
+  func current(_ seq: Int) -> Message? {
+    [timeline[seq], last].compactMap { $0 }.first { $0.seq == seq && !$0.isStale }.map(redact)
+  }
+
+  /// `draft` is the one that stays on the device.
+  func view(_ overlay: Overlay, key: Recipient, contactName: String?, draft: JSONObject?, unsent: [PendingMessage])
+    -> Chat
+  {
+    var state = state ?? ChatState(chat: id)
+    if let draft { state = state.patched(["draft": draft["draft"], "draft_reply_to": draft["draft_reply_to"]]) }
     let read = overlay.read ?? (0, 0)
     let names = summary.kind == .direct ? [contactName ?? "", summary.peerName, summary.peer] : [summary.name]
     return Chat(
-      id: id, key: key, summary: overlay.summary(summary), state: overlay.state(state ?? ChatState(chat: id)),
+      id: id, key: key, summary: overlay.summary(summary), state: overlay.state(state),
       last: last.map(overlay.message), role: role, unread: role == .none ? 0 : max(0, count - max(seen, read.count)),
       readSeq: max(readSeq, read.seq), title: names.first { !$0.isEmpty } ?? id, unsent: unsent)
   }
@@ -81,7 +91,8 @@ final class ChatRecord: Unique {
   /// Removes what the device must not keep. Every message passes through here before it is stored or shown.
   func redact(_ message: Message) -> Message {
     if state?.hidden.contains(message.seq) == true { return message.asHidden() }
-    let result = message.withoutExpired(at: context.serverMs).withoutCiphertext(isChatEncrypted: summary.encrypted)
+    var result = message.withoutExpired(at: context.serverMs).withoutCiphertext(isChatEncrypted: summary.encrypted)
+    if quotesHidden(result) { result = result.withoutQuotedText() }
     context.noteExpiry(result.deadline)
     return result
   }
@@ -143,6 +154,7 @@ final class ChatRecord: Unique {
     for seq in next.hidden {
       if let message = timeline[seq], !message.hidden { timeline.put(message) }
     }
+    if summary.encrypted, !next.hidden.isEmpty { timeline.updateAll { quotesHidden($0) ? $0 : nil } }
     setLast(last)
   }
 
@@ -215,6 +227,12 @@ final class ChatRecord: Unique {
     expireRestriction()
     applyLast(of: next, isBehind: isBehind)
     if rechecks > 0 || last?.isStale == true { outdated = true }
+  }
+
+  /// The device builds the quotes of encrypted messages from its own copies.
+  private func quotesHidden(_ message: Message) -> Bool {
+    guard message.endToEnd, let quote = message.quote, !quote.deleted else { return false }
+    return state?.hidden.contains(quote.seq) == true
   }
 
   private func list(lacksRules: Bool) {

@@ -74,7 +74,7 @@ final class ChatRows {
     let isPeersChat = recipient.user != nil || (!peer.isEmpty && cache.directChat(with: peer) === chat)
     return chat.view(
       outbox.overlay(chat.id), key: isPeersChat ? .user(peer) : recipient, contactName: cache.contactName(peer),
-      unsent: unsent[recipient] ?? [])
+      draft: cache.encrypted.draft(in: chat.id), unsent: unsent[recipient] ?? [])
   }
 
   /// Until its summary names the other user, a direct chat may be the one that a new row represents.

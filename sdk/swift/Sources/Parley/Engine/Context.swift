@@ -14,6 +14,7 @@ enum Action {
   case cacheFile(String)
   case deleteCached(String, aborts: Bool)
   case pushRegistered
+  case crypto(CryptoAction)
   case log(event: String, detail: String)
 }
 

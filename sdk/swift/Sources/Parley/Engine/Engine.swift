@@ -5,7 +5,11 @@ private let withContent: Set = ["send", "message.edit", "stream.append", "draft"
 
 /// Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words.
 private func hasContent(_ frame: JSONObject) -> Bool {
-  withContent.contains(frame.type) || (frame.type == "search" && frame.chat?.isEmpty == false)
+  switch frame.type {
+  case "search": frame.chat?.isEmpty == false
+  case "stream.finish": frame["metadata_patch"] != nil
+  default: withContent.contains(frame.type)
+  }
 }
 
 /// The sync engine of one device. It does no I/O: the caller sets the time in `context`, passes events and calls to
@@ -21,6 +25,9 @@ final class Engine: SessionDelegate {
   let outbox: Outbox
   let actions: PushActions
   let chats: ChatRows
+
+  /// Nil without the option `encryption`.
+  let cipher: Cipher?
   var sendsBeforeSync = false
 
   /// The calls that wait until everything is sent.
@@ -28,6 +35,7 @@ final class Engine: SessionDelegate {
   private let list: ChatListLoader
   private let streams: Streams
   private let prefetch: Prefetch
+  private let decryption: Decryption?
 
   init(_ context: Context, _ stored: Stored, _ options: ParleyOptions, filesFolder: URL?) throws {
     if let owner: String = stored["user"], owner != context.user {
@@ -42,30 +50,40 @@ final class Engine: SessionDelegate {
     channels = Channels(session.requests, cache)
     hints = Hints(context, session, cache, streams)
     files = FileCache(context, stored, cache, bytesMax: filesFolder == nil ? 0 : options.fileCacheBytes)
-    outbox = Outbox(context, stored, session, cache, history, files, folder: filesFolder)
+    if let encryption = options.encryption {
+      let cipher = Cipher(context, session, cache, history, encryption)
+      (self.cipher, decryption) = (cipher, Decryption(session, cache, cipher))
+    } else {
+      (cipher, decryption) = (nil, nil)
+    }
+    outbox = Outbox(context, stored, session, cache, history, files, cipher, folder: filesFolder)
     actions = PushActions(context, stored, session, cache, outbox)
     chats = ChatRows(context, cache, outbox, showsPending: options.pendingInList)
     prefetch = Prefetch(cache, history, chats: options.prefetchChats)
     session.delegate = self
     channels.applyEntry = { [unowned self] in apply($0) }
     outbox.onConfirmed = { [unowned self] in confirmed($0, $1) }
+    cipher?.onResume = { [unowned self] in outbox.resume() }
 
     context.resumesUploads = options.customUploader == nil
     context.save("user", context.user)
     context.save("format", JSONObject(fields: ["version": formatVersion]))
     if options.inBackground { session.setActivity(.inactive) }
+    rememberEncrypted()
     cache.step(open: [])  // messages may have disappeared while the app was not running
   }
 
   /// Unfinished requests and unsaved rows retain the parts that they belong to.
   deinit {
     session.requests.forgetAll()
+    cipher?.discard()
     context.discard()
   }
 
   /// Lets each part start the work that the current state calls for.
   func step() -> Output {
     context.fireAlarms()
+    decryption?.step()
     cache.step(open: hints.open)
     hints.step()
     streams.step()
@@ -79,6 +97,8 @@ final class Engine: SessionDelegate {
     if session.live, list.isComplete { prefetch.step(chats.sorted, open: hints.open) }
     session.requests.step()
     outbox.saveAttempts()
+    rememberEncrypted()
+    cipher?.step()
     files.step()
     while !flushes.isEmpty, outbox.isIdle, actions.isIdle { flushes.removeFirst()(.success(())) }
     return context.take()
@@ -86,10 +106,18 @@ final class Engine: SessionDelegate {
 
   /// Sends a request of the application without storing it.
   func request(_ frame: JSONObject, timeoutMs: Int, reply: @escaping Reply<JSONObject>) -> Call {
-    session.requests.add(withTargetIds(frame, cache, era: session.era), timeoutMs: timeoutMs) { [unowned self] in
+    let identified = withTargetIds(frame, cache, era: session.era)
+    let call = session.requests.add(identified, timeoutMs: timeoutMs) { [unowned self] in
       if case .success(let response) = $0 { confirmed(frame, response) }
       reply($0)
     }
+    if hasContent(frame), outbox.isConverting(frame) { call.gate = .refused }
+    return call
+  }
+
+  func setTyping(_ isOn: Bool, in chat: String) {
+    hints.setTyping(isOn, in: chat)
+    if isOn, session.online, cache.isEncrypted(chat) { cipher?.notify("typing", ["chat": .string(chat)]) }
   }
 
   /// Takes over a request that a push handler has left in the spool.
@@ -105,6 +133,7 @@ final class Engine: SessionDelegate {
     if frame.isRegistration { return !session.live }  // its secret is stored with the tenant of `welcome`
     guard !sendsBeforeSync, hasContent(frame) else { return false }
     guard session.live else { return true }
+    if cipher != nil, cache.isEncrypted(target: frame) { return false }
     if let chat = cache.target(frame), chat.listed {
       return chat.summary.unavailable || chat.lacksRules || (chat.outdated && !list.isComplete)
     }
@@ -113,13 +142,34 @@ final class Engine: SessionDelegate {
   }
 
   func refusal(_ frame: JSONObject) -> ParleyError? {
-    hasContent(frame) && cache.target(frame)?.summary.encrypted == true ? .cannotEncrypt : nil
+    guard hasContent(frame) else { return nil }
+    if cipher != nil, frame.type == "draft", frame.get("body", or: "").isEmpty { return nil }
+    if cache.isEncrypted(target: frame) || (cipher?.isRequired == true && frame.type != "search") {
+      return .cannotEncrypt
+    }
+    guard SendRequest(json: frame).attachments.contains(where: { !$0.key.isEmpty }), !mustWait(frame) else {
+      return nil
+    }
+    return ParleyError(.invalid, "the file was uploaded for an encrypted chat; upload it again for this chat")
+  }
+
+  var holdsFrames: Bool { decryption?.isIdle == false }
+
+  func admit(_ frame: JSONObject) {
+    let call = session.requests.call(for: frame)
+    if call?.gate == .library, session.requests.respond(frame) { return }  // `decrypt` may be waiting for it
+    let checked = frame.mappingEntries(in: nil) { entry, _ in entry.withoutForgedFields() }
+    if let decryption { decryption.add(checked, for: call) } else { session.handle(checked) }
   }
 
   func handle(_ frame: JSONObject) {
     switch frame.type {
-    case "welcome": channels.refresh()
+    case "welcome":
+      channels.refresh()
+      cipher?.connected(Welcome(json: frame))
+      outbox.resume()
     case "resync":
+      rememberEncrypted()
       cache.clear()
       list.restart(ChatList(json: frame))
       outbox.resynced()
@@ -143,6 +193,12 @@ final class Engine: SessionDelegate {
     hints.lost()
     streams.clear()
     prefetch.reset()
+    decryption?.clear()
+    cipher?.disconnected()
+  }
+
+  private func rememberEncrypted() {
+    if cipher != nil { cache.rememberEncrypted(among: context.changedChats) }
   }
 
   private func apply(_ entry: Message) {
@@ -156,14 +212,18 @@ final class Engine: SessionDelegate {
 
   /// Applies the effects of a successful request that no inbox entry reports, or none in time.
   private func confirmed(_ request: JSONObject, _ response: JSONObject) {
-    let type = request.type
+    let (type, creation) = (request.type, ChatCreateRequest(json: request))
+    let peer = creation.kind == .direct && creation.members.count == 1 ? creation.members[0] : nil
+    let encrypts = creation.encrypted || ChatRulesRequest(json: request).encrypted == .on
+    // The request decides, because a lying server could name another chat, or none.
+    if encrypts, cipher != nil { cache.markEncrypted(request.chat ?? "", peer: peer ?? "") }
     guard let id = response.chat ?? request.chat, request["client_msg_id"] != nil || type == "chat.notify" else {
       return
     }
-    let (chat, creation) = (cache.record(id), ChatCreateRequest(json: request))
-    if creation.encrypted || ChatRulesRequest(json: request).encrypted == .on { chat.patch(["encrypted": true]) }
+    let chat = cache.record(id)
+    if encrypts { cache.record(request.chat ?? id).patch(["encrypted": true]) }
     if let peer = request["to"] { chat.patch(["peer": peer]) }
-    if creation.kind == .direct, creation.members.count == 1 { chat.patch(["peer": creation.members[0]]) }
+    if let peer { chat.patch(["peer": peer]) }
     if type == "chat.join", chat.role == .none { chat.apply(summary: ChatSummary(json: response)) }
     guard chat.summary.channel else { return }
     if type == "message.react" {

@@ -5,6 +5,10 @@ let never = 1 << 53
 private let quoteBytes = 200
 private let encryptedType = "application/vnd.parley.encrypted"
 private let content: Fields = ["body": nil, "attachments": nil, "metadata": nil, "forwarded": nil]
+private let endToEndFlags: Fields = ["end_to_end": nil, "undecryptable": nil, "unverified_sender": nil]
+
+/// What an encrypted edit replaces besides `body` and `metadata`.
+let endToEndKeys = ["content_type", "attachments", "forwarded"] + endToEndFlags.map { $0.key }
 private let details: Fields = [
   "content_type": nil, "mentions": nil, "mention_all": nil, "quote": nil, "edited_ms": nil, "reactions": nil,
   "stream": nil, "pieces": nil,
@@ -12,7 +16,7 @@ private let details: Fields = [
 private let ciphertextAlphabet = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+/".utf8)
 
 extension Message {
-  /// The message is end-to-end encrypted, and has no content in this SDK. Show a placeholder for it.
+  /// The message is end-to-end encrypted, and this device cannot read it. Show a placeholder for it.
   public var encrypted: Bool { contentType == encryptedType }
 
   /// The seq of the last entry that this copy reflects.
@@ -42,10 +46,21 @@ extension Message {
 
   /// An edit can encrypt an older plaintext message. Edits and quotes have no content type, so only their form tells.
   func withoutCiphertext(isChatEncrypted: Bool) -> Message {
-    guard encrypted || isChatEncrypted else { return self }
+    guard encrypted || isChatEncrypted, !endToEnd else { return self }
     let message = encrypted || isCiphertext(body) ? patched(content).patched(["content_type": encryptedType]) : self
     return encrypted || isCiphertext(quote?.body ?? "") ? message.withQuote(["body": nil]) : message
   }
+
+  func asPlaceholder() -> Message { patched(["content_type": encryptedType]).withoutCiphertext(isChatEncrypted: true) }
+
+  /// Removes the fields that only the encryption library may set, from an entry of the server.
+  func withoutForgedFields() -> Message {
+    let entry = patched(endToEndFlags).withQuote(["undecryptable": nil])
+    return json["attachments"] == nil
+      ? entry : entry.patched(["attachments": attachments.map { $0.patched(["key": nil]) }])
+  }
+
+  func withoutQuotedText() -> Message { withQuote(["deleted": true, "body": nil, "undecryptable": nil]) }
 
   func withoutExpired(at ms: Int) -> Message {
     if deadline > ms { return self }
@@ -70,7 +85,9 @@ extension Message {
   }
 
   private func asDeleted() -> Message {
-    deleted ? self : patched(content).patched(details).patched(["off": kind == .renamed ? true : nil, "deleted": true])
+    if deleted { return self }
+    let marks: Fields = ["off": kind == .renamed ? true : nil, "deleted": true]
+    return patched(content).patched(details).patched(endToEndFlags).patched(marks)
   }
 
   private func changed(by entry: Message, me: String) -> Message? {
@@ -80,7 +97,8 @@ extension Message {
     if entry.kind == .reacted { return reacted(by: entry, isMine: entry.sender == me) }
     guard entry.kind == .edited else { return nil }
     if entry.off { return patched(["stale": true]) }
-    let keys = entry.endsStream ? ["stream", "pieces", "expires_ms"] : ["edited_ms", "mentions", "mention_all"]
+    var keys = entry.endsStream ? ["stream", "pieces", "expires_ms"] : ["edited_ms", "mentions", "mention_all"]
+    if endToEnd || entry.endToEnd { keys += endToEndKeys }  // encrypted content never mixes with that of the server
     return Message(json: (keys + ["body", "metadata"]).reduce(into: json) { $0[$1] = entry.json[$1] })
   }
 
@@ -94,18 +112,18 @@ extension Message {
   }
 
   private func requoted(by entry: Message) -> Message? {
-    // A quote without a sender never changes. A deletion with `users` is only for this user, and keeps quotes.
-    guard let quote, quote.seq == entry.refSeq, !quote.sender.isEmpty, !quote.deleted, entry.users.isEmpty else {
-      return nil
-    }
+    // A quote without a sender never changes. A deletion with `users` is only for this user, and keeps the
+    // quotes that the server has built.
+    guard let quote, quote.seq == entry.refSeq, !quote.sender.isEmpty, !quote.deleted, entry.users.isEmpty || endToEnd
+    else { return nil }
     if entry.kind == .deleted || entry.deleted { return withoutQuotedText() }
     guard entry.kind == .edited else { return nil }
     if entry.off { return patched(["stale": true]) }
     let expiry = (entry.endsStream ? entry.json : quote.json)["expires_ms"]
-    return withQuote(["body": entry.body.prefix(bytes: quoteBytes), "expires_ms": expiry])
+    let body = entry.body.prefix(bytes: quoteBytes)
+    return withQuote(["body": body, "expires_ms": expiry, "undecryptable": entry.json["undecryptable"]])
   }
 
-  private func withoutQuotedText() -> Message { withQuote(["deleted": true, "body": nil]) }
   private func withQuote(_ fields: Fields) -> Message { patched(["quote": quote?.patched(fields)]) }
 }
 

@@ -95,10 +95,11 @@ final class FileCache {
     return entry
   }
 
-  /// Takes over the outbox's copy of a sent file. Returns false if the caller must delete it.
+  /// Takes over the uploaded copy of a sent file. Returns false if the caller must delete it.
   func adopt(_ file: StoredFile, of place: MessageAt) -> Bool {
-    guard let entry = use(file.attachment.ref, of: place, id: file.id), entry.id == file.id else { return false }
-    context.act(.cacheFile(file.id))
+    let id = file.uploaded.id
+    guard let entry = use(file.attachment.ref, of: place, id: id), entry.id == id else { return false }
+    context.act(.cacheFile(id))
     update(entry, size: file.attachment.size, isComplete: true)
     return true
   }

@@ -73,6 +73,15 @@ final class HistoryLoader {
     fetch(HistoryRequest(chat: chat, around: seq, limit: 1)) { _ in done() }
   }
 
+  /// Returns a message from the cache, or else from the server.
+  func find(_ place: MessageAt, reply: @escaping Reply<Message?>) {
+    if let cached = cache[place.chat]?.current(place.seq) { return reply(.success(cached)) }
+    let request = HistoryRequest(chat: place.chat, around: place.seq, limit: 1)
+    fetch(request, timeoutMs: session.online ? queryTimeoutMs : connectingMs) { [cache] in
+      reply($0.map { _ in cache[place.chat]?.current(place.seq) })
+    }
+  }
+
   /// Loads an open chat again if that has failed.
   func retry(_ chat: String) {
     if errors[chat] != nil { filled[chat] = nil }
@@ -150,7 +159,8 @@ final class HistoryLoader {
     return page.messages.count == request.limit || !page.hasMore
   }
 
-  private func fetch(
+  /// Requests one page, and stores it.
+  func fetch(
     _ request: HistoryRequest, replaces: Bool = false, timeoutMs: Int? = nil, reply: @escaping Reply<MessagePage>
   ) {
     let chat = cache.record(request.chat)
@@ -167,7 +177,8 @@ final class HistoryLoader {
       guard var page = try? result.get() else { return reply(result) }
       guard chat.timeline.generation == generation else { return fetch(request, timeoutMs: timeoutMs, reply: reply) }
       if page.bodyFrom > 0 {
-        page = page.patched(["messages": page.messages.map { $0.patched(["body": known + $0.body]) }])
+        let messages = page.messages.map { $0.endToEnd ? $0 : $0.patched(["body": known + $0.body]) }
+        page = page.patched(["messages": messages])
       }
       if replaces, chat.timeline.head < page.lastSeq { chat.timeline.restart() }
       chat.timeline.merge(page, journal)

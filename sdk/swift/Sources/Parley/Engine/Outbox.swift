@@ -28,22 +28,25 @@ final class Outbox {
   private let cache: Cache
   private let history: HistoryLoader
   private let fileCache: FileCache
+  private let cipher: Cipher?
   private let folder: URL?
   private let alarm: Alarm
   private var items: [OutboxItem]
   private var uploads: [OutboxItem: Upload] = [:]
+  private var sealings: [OutboxItem: Sealing] = [:]
   private var overlaid: [String?: [OutboxItem]]?  // by chat
   private var lastNumber: Int
 
   init(
     _ context: Context, _ stored: Stored, _ session: Session, _ cache: Cache, _ history: HistoryLoader,
-    _ fileCache: FileCache, folder: URL?
+    _ fileCache: FileCache, _ cipher: Cipher?, folder: URL?
   ) {
     self.context = context
     self.session = session
     self.cache = cache
     self.history = history
     self.fileCache = fileCache
+    self.cipher = cipher
     self.folder = folder
     alarm = Alarm(context)
     items = stored.table("outbox").map { OutboxItem(Int($0) ?? 0, $1) }.sorted { $0.number < $1.number }
@@ -54,7 +57,7 @@ final class Outbox {
 
   var isIdle: Bool { !items.contains { $0.isOpen } }
   var isFull: Bool { items.count >= outboxMax }
-  var fileIds: Set<String> { Set(items.flatMap { $0.files.map { $0.id } }) }
+  var fileIds: Set<String> { Set(items.flatMap { $0.files.flatMap { [$0.id, $0.uploaded.id] } }) }
 
   var changes: [PendingChange] {
     items.filter { $0.isChange && $0.sent == nil }.map {
@@ -73,7 +76,7 @@ final class Outbox {
       }
       return PendingMessage(
         request: SendRequest(json: item.frame), chat: chat(of: item), createdMs: item.createdMs, files: files,
-        sent: item.sent != nil, error: item.error, number: item.number)
+        sent: item.sent != nil, error: item.error, delay: item.isOpen ? item.delay : nil, number: item.number)
     }
   }
 
@@ -138,7 +141,7 @@ final class Outbox {
   func editPending(_ id: String, body: String) -> Bool {
     guard let item = revocable(id).first(where: { $0.isMessage }) else { return false }
     item.frame["body"] = .string(body)
-    item.call == nil ? save(item) : requeue(item)
+    item.call == nil && sealings[item] == nil ? save(item) : requeue(item)
     return true
   }
 
@@ -170,6 +173,7 @@ final class Outbox {
 
   func step() {
     removeSettled()
+    keepDrafts()
     let followers = items.filter { $0.follows && $0.isOpen }
     var blocked = Set(followers.map(lane))
     var delayed: [Lane: [OutboxItem]] = [:]
@@ -200,6 +204,7 @@ final class Outbox {
   }
 
   private func start(_ item: OutboxItem) {
+    if needsSealing(item) { return seal(item) }
     if let index = item.nextFile { return upload(index, of: item) }
     item.started = true
     item.followable = item.isMessage
@@ -219,7 +224,7 @@ final class Outbox {
       case .success:
         requeue(item)
       case .failure(let error):
-        reject(item, error)
+        item.files[index].key == nil ? plaintextFailed(item, error) : reject(item, error)
         alarm.set(after: 0)  // the chat's next item can start
       }
     }
@@ -238,7 +243,9 @@ final class Outbox {
       item.keepsMentions = false
       save(item)  // a retry after a restart must be identical
     }
-    submit(item.frameWithFiles, for: item) { self.sendFailed(item, $0) }
+    submit(item.frameWithFiles, for: item) {
+      $0.kind == .encryptionRequired ? self.plaintextFailed(item, $0) : self.sendFailed(item, $0)
+    }
   }
 
   private func sendFollowers(room: Int) {
@@ -247,7 +254,7 @@ final class Outbox {
       guard let previous = last.updateValue(item, forKey: lane(of: item)), previous.followable,
         previous.call?.delay == nil,
         previous.id != item.id, !item.started, item.isMessage, item.files.isEmpty, item.returns < returnsMax,
-        item.weight <= room
+        item.weight <= room, !needsSealing(item)
       else { continue }
       // The server would accept the follower of a stored message ahead of the messages before it.
       let cached = cache[chat(of: item)]?.timeline.all ?? []
@@ -269,11 +276,116 @@ final class Outbox {
     }
   }
 
+  // MARK: Encryption
+
+  /// Whether an open item is going to encrypt the chat that `frame` addresses. False without the option `encryption`.
+  func isConverting(_ frame: JSONObject, before number: Int = .max) -> Bool {
+    guard cipher != nil else { return false }
+    let target = cache.target(frame)
+    let (chat, peer) = (target?.id ?? frame.chat, frame.get("to") ?? target?.summary.peer ?? "")
+    return items.contains { item in
+      guard item.type == "chat.rules" || item.type == "chat.create", item.isOpen, item.number < number else {
+        return false
+      }
+      if item.frame["encrypted"] == "on" { return item.chat == chat }
+      let creation = ChatCreateRequest(json: item.frame)
+      return creation.encrypted && creation.kind == .direct && creation.members.contains(peer)
+    }
+  }
+
+  /// Ends the pauses of the items that wait for keys.
+  func resume() { for sealing in sealings.values { sealing.resume() } }
+
+  private func isSecret(_ item: OutboxItem) -> Bool {
+    item.isSecret || cipher.map { $0.isRequired || cache.isEncrypted(target: item.frame) } == true
+  }
+
+  private func needsSealing(_ item: OutboxItem) -> Bool {
+    guard cipher != nil else { return item.isSecret }
+    switch item.type {
+    case "send", "message.edit":
+      let source: MessageAt? = item.frame.get("forward")
+      return isSecret(item) || source.map { item.needsCopy || cache.isEncrypted($0.chat) } == true
+    case "report", "chat.leave": return cache.isEncrypted(item.chat)
+    default: return false
+    }
+  }
+
+  /// The draft of an encrypted chat stays on the device. Only an empty one is sent, to delete that of the server.
+  private func keepDrafts() {
+    for item in items where item.type == "draft" && item.isOpen {
+      let (chat, isEmpty) = (item.chat ?? "", item.frame.get("body", or: "").isEmpty)
+      let isLocal = cipher != nil && isSecret(item)
+      cache.encrypted.setDraft(isLocal && !isEmpty ? JSONObject(fields: item.stateFields) : nil, in: chat)
+      guard isLocal, !isEmpty || (!item.started && cache[chat]?.state?.json["draft"] == nil) else { continue }
+      for old in items where old.type == "draft" && old.chat == chat && old.number <= item.number {
+        remove(old)
+        old.complete(.success(["type": "done"]))
+      }
+    }
+  }
+
+  private func seal(_ item: OutboxItem) {
+    guard let cipher else { return sealed(item, .failed(.cannotEncrypt)) }
+    guard session.live, !session.delegate.mustWait(item.frame), !isConverting(item.frame, before: item.number) else {
+      return
+    }
+    let edits = items.filter { $0.type == "message.edit" && $0.sent != nil && $0.chat == item.chat }
+    let confirmed = Overlay(items: edits, me: context.user)
+    let sealing = Sealing((context, session, cache, history, cipher), item, confirmed: confirmed) { [unowned self] in
+      sealed(item, $0)
+    }
+    (item.started, sealings[item]) = (true, sealing)
+    sealing.start(isSecret: isSecret(item))
+  }
+
+  private func sealed(_ item: OutboxItem, _ outcome: Sealing.Outcome) {
+    switch outcome {
+    case .again:
+      requeue(item)
+    case .upload(let index):
+      stop(item)
+      item.started = false
+      upload(index, of: item)
+    case .send(let frame):
+      item.delay = nil
+      touch(item)
+      submit(frame, for: item) { self.ciphertextFailed(item, $0) }
+      item.call?.gate = .exempt
+    case .delayed:
+      touch(item)
+    case .failed(let error):
+      reject(item, error)
+      alarm.set(after: 0)  // the chat's next item can start
+    }
+  }
+
+  /// Plaintext that is refused because its chat turns out to be encrypted starts again.
+  private func plaintextFailed(_ item: OutboxItem, _ error: ParleyError) {
+    guard cipher != nil, error.kind == .encryptionRequired, item.hasText else { return reject(item, error) }
+    item.needsCopy = true
+    guard item.type == "draft" ? error.frame == nil : needsSealing(item) else { return reject(item, error) }
+    if error.frame != nil { item.inDoubt = false }
+    requeue(item)
+  }
+
+  /// `invalid` may mean that a restore has undone the chat's conversion, which the library then repeats.
+  private func ciphertextFailed(_ item: OutboxItem, _ error: ParleyError) {
+    let isFirst = item.rejections.insert(error.kind).inserted
+    guard item.hasText, error.kind == .staleKeys || (error.kind == .invalid && isFirst) else {
+      return sendFailed(item, error)
+    }
+    cipher?.notify("refresh", JSONObject(fields: ["chat": cache.encryptedChat(for: item.frame)]))
+    (item.inDoubt, item.call) = (false, nil)
+    save(item)
+    if isFirst { requeue(item) } else { sealings[item]?.pause(for: error) }
+  }
+
   // MARK: Results
 
   /// After a temporary error, the follower returns to the queue until its chat has nothing in flight.
   private func followerFailed(_ item: OutboxItem, _ error: ParleyError, wasInDoubt: Bool) {
-    if item.call?.delay == nil, error.kind != .offline { return reject(item, error) }
+    if item.call?.delay == nil, error.kind != .offline { return plaintextFailed(item, error) }
     for other in items where other.followable && lane(of: other) == lane(of: item) { other.followable = false }
     item.inDoubt = wasInDoubt || item.call?.inDoubt == true
     item.returns += 1
@@ -331,7 +443,9 @@ final class Outbox {
 
   private func newItem(_ fields: Fields) -> OutboxItem {
     lastNumber += 1
-    return OutboxItem(lastNumber, JSONObject(fields: fields))
+    let item = OutboxItem(lastNumber, JSONObject(fields: fields))
+    item.isSecret = item.hasText && isConverting(item.frame)
+    return item
   }
 
   private func obstacle(to item: OutboxItem) -> ParleyError? {
@@ -351,6 +465,7 @@ final class Outbox {
 
   /// Removes a rejected item. Its successor inherits the files, unless it has its own.
   private func handOver(from old: OutboxItem, to next: OutboxItem) {
+    next.isSecret = next.isSecret || old.isSecret
     if next.files.isEmpty { swap(&next.files, &old.files) }
     remove(old)
   }
@@ -364,6 +479,7 @@ final class Outbox {
   private func stop(_ item: OutboxItem) {
     session.requests.forget(item.call)
     uploads.removeValue(forKey: item)?.stop()
+    sealings.removeValue(forKey: item)?.stop()
   }
 
   private func remove(_ item: OutboxItem) {
@@ -377,8 +493,9 @@ final class Outbox {
   /// The files of a sent message move into the cache instead.
   private func deleteFiles(of item: OutboxItem) {
     let place = item.sent.map { MessageAt(chat: chat(of: item), seq: $0.seq) }
-    for file in item.files where place.map({ fileCache.adopt(file, of: $0) }) != true {
-      context.act(.deleteFile(file.id))
+    for file in item.files {
+      if file.key != nil { context.act(.deleteFile(file.id)) }
+      if place.map({ fileCache.adopt(file, of: $0) }) != true { context.act(.deleteFile(file.uploaded.id)) }
     }
   }
 

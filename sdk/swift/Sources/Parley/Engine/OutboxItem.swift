@@ -28,6 +28,19 @@ final class OutboxItem: Unique {
   var sent: Sent?
   var error: ParleyError?
 
+  /// The item was added while its chat's conversion was open, so it is never sent as plaintext.
+  var isSecret: Bool
+
+  /// The server has refused to forward the message itself, because of encryption.
+  var needsCopy = false
+
+  /// Why a ``Sealing`` of the item has paused, and how often.
+  var delay: ParleyError?
+  var pauses = 0
+
+  /// The errors with which the server has rejected the item's ciphertext.
+  var rejections: Set<ParleyError.Kind> = []
+
   /// When a confirmed change stops waiting for the cache.
   var settlesAt: Int?
 
@@ -45,15 +58,16 @@ final class OutboxItem: Unique {
     shared = row.get("shared", or: false)
     keepsMentions = row.get("keeps_mentions", or: false)
     inDoubt = row.get("in_doubt", or: false)
+    isSecret = row.get("secret", or: false)
     sent = row.get("sent")
-    error = row.get("error").map(ParleyError.init)
+    error = row.get("error").map(ParleyError.init(_:))
   }
 
   func row() -> JSONObject {
-    let failure = error.map { $0.frame ?? ErrorFrame(name: $0.name, message: $0.message) }
-    return JSONObject(fields: [
+    JSONObject(fields: [
       "frame": frame, "created_ms": createdMs, "read_count": readCount, "files": files, "shared": shared,
-      "keeps_mentions": keepsMentions, "in_doubt": inDoubt, "sent": sent, "error": failure,
+      "keeps_mentions": keepsMentions, "in_doubt": inDoubt, "sent": sent, "error": error?.asFrame,
+      "secret": isSecret ? true : nil,
     ])
   }
 
@@ -61,6 +75,7 @@ final class OutboxItem: Unique {
   var handle: String { id ?? "change-\(number)" }
   var isOpen: Bool { sent == nil && error == nil }
   var isMessage: Bool { type == "send" }
+  var hasText: Bool { isMessage || type == "message.edit" || type == "draft" }
   var editsText: Bool { type == "message.edit" && frame["body"] != nil && !frame.get("metadata_only", or: false) }
   var isChange: Bool { !isMessage && type != "read" }
 
@@ -71,7 +86,7 @@ final class OutboxItem: Unique {
   var nextFile: Int? { files.firstIndex { $0.attachment.ref.isEmpty } }
 
   var frameWithFiles: JSONObject {
-    let attachments = SendRequest(json: frame).attachments + files.map { $0.attachment }
+    let attachments = SendRequest(json: frame).attachments + files.map { $0.attachment.patched(["key": $0.key]) }
     return files.isEmpty ? frame : frame.patched(["attachments": attachments])
   }
 
@@ -92,6 +107,15 @@ struct StoredFile: ParleyModel {
 
   var id: String { json.get("id", or: "") }
   var attachment: Attachment { json.get("attachment") ?? Attachment() }
+
+  /// Nil unless the file has a second, encrypted copy.
+  var key: String? { json.get("sealed", or: JSONObject()).get("key") }
+
+  /// The copy that goes to the server.
+  var uploaded: StoredFile {
+    guard let sealed: JSONObject = json.get("sealed") else { return self }
+    return StoredFile(json: JSONObject(fields: ["id": sealed["id"], "attachment": attachment.asCiphertext]))
+  }
 
   /// The `ref` of the unfinished upload.
   var begun: String? { json.get("begun") }

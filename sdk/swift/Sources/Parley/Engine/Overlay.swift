@@ -70,6 +70,9 @@ struct Overlay {
       "metadata": metadata,
     ])
     if item.frame.get("for_me", or: false) { entry = entry.patched(["users": [me]]) }
+    if message.endToEnd, message.seq == item.seq {
+      entry = Message(json: endToEndKeys.reduce(into: entry.json) { $0[$1] = message.json[$1] })
+    }
     if keepsText { entry = entry.patched(["body": message.body]) }
     if keepsText || item.keepsMentions {
       entry = entry.patched(["mentions": message.mentions, "mention_all": message.mentionAll])

@@ -8,7 +8,7 @@ struct PushAction: ParleyModel {
   var payload: PushPayload { PushPayload(json: json.get("push", or: [:])) }
   var isReply: Bool { json.type == "send" }
   var id: String? { json.get("client_msg_id") }
-  var error: ParleyError? { json.get("error").map(ParleyError.init) }
+  var error: ParleyError? { json.get("error").map(ParleyError.init(_:)) }
 
   /// When the user acted, on the device's clock.
   var atMs: Int { json.get("at_ms", or: 0) }
@@ -79,7 +79,7 @@ final class PushActions {
     items.map { $0.action }.filter { $0.isReply }.map {
       PendingMessage(
         request: $0.message(in: nil), chat: nil, createdMs: $0.atMs + context.skewMs, files: [], sent: false,
-        error: $0.error, number: 0)
+        error: $0.error, delay: nil, number: 0)
     }
   }
 

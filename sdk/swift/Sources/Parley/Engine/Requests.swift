@@ -15,6 +15,20 @@ private let notExecuted: Set = ["out_of_order", "busy", "rate_limited", "disk_fu
 
 /// A request that has no final response yet.
 final class Call {
+  /// How the rule against plaintext in encrypted chats applies.
+  enum Gate {
+    case plaintext
+    /// Its chat is about to be converted.
+    case refused
+    /// Its content is encrypted, or is meant to be public.
+    case exempt
+    /// The encryption library's own request. Its response is not decrypted, and it ends with its session.
+    case library
+  }
+
+  var gate = Gate.plaintext
+  let frame: JSONObject
+
   /// Whether the server may have executed the request. Nil before the first attempt.
   fileprivate(set) var inDoubt: Bool?
 
@@ -25,7 +39,6 @@ final class Call {
   var failsOffline = false
 
   fileprivate let id: Int
-  fileprivate let frame: JSONObject
   fileprivate let text: String
   fileprivate let deadline: Int?
   fileprivate var reply: Reply<JSONObject>?  // nil once the call has ended, because it retains the call's owner
@@ -121,13 +134,16 @@ final class Requests {
       call.inFlight = false
       call.nextAt = 0
       if call.frame.type == "refresh" { forget(call) }  // the next `hello` has the newest token
-      if call.follows { end(call, .failure(ParleyError(.offline, "the connection was lost"))) }
+      if call.follows || call.gate == .library { end(call, .failure(ParleyError(.offline, "the connection was lost"))) }
     }
   }
 
+  /// The pending request that `frame` responds to.
+  func call(for frame: JSONObject) -> Call? { frame.get("id").flatMap { (id: Int) in calls.first { $0.id == id } } }
+
   /// Returns false if `frame` does not respond to a pending request.
   func respond(_ frame: JSONObject) -> Bool {
-    guard let id: Int = frame.get("id"), let call = calls.first(where: { $0.id == id }) else { return false }
+    guard let call = call(for: frame) else { return false }
     session.registration.answered(call.frame, frame)
     frame.type == "error" ? rejected(call, ErrorFrame(json: frame)) : end(call, .success(frame))
     return true
@@ -205,7 +221,8 @@ final class Requests {
     if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
       return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")
     }
-    return session.delegate.refusal(call.frame)
+    if call.gate == .refused { return .cannotEncrypt }
+    return call.gate == .plaintext ? session.delegate.refusal(call.frame) : nil
   }
 
   private func rejected(_ call: Call, _ error: ErrorFrame) {

@@ -19,6 +19,10 @@ protocol SessionDelegate: AnyObject {
   func mustWait(_ frame: JSONObject) -> Bool
   func refusal(_ frame: JSONObject) -> ParleyError?
 
+  /// Receives each frame first, and passes it to the session's `handle`, at once or after decrypting it.
+  func admit(_ frame: JSONObject)
+  var holdsFrames: Bool { get }
+
   /// Receives the server's events. Inbox entries and state changes arrive once, and in order.
   func handle(_ frame: JSONObject)
   func sessionLost()
@@ -193,6 +197,7 @@ final class Session {
     retry(cause, atOnce: code / 100 == 42)
   }
 
+  func reconnect() { retry(nil) }
   func timeOut() { retry(error ?? ParleyError(.offline, "the server does not respond")) }
 
   func received(_ frames: [JSONObject?]) {
@@ -203,7 +208,7 @@ final class Session {
       // The watchdog's pongs can be too close together to show that an entry is lost.
       let endsProbe = watchdog.hasPinged && isPong && frame["id"] == nil
       watchdog.received()
-      if !endsProbe { handle(frame) }
+      if !endsProbe { delegate.admit(frame) }
       if online, !isPong, requests.awaitsResponse { watchdog.expect() }
     }
     guard online, let interval = welcome?.heartbeatMs else { return }
@@ -211,7 +216,7 @@ final class Session {
     heartbeat.set(after: interval > 0 ? min(quietMs, interval) : quietMs)
   }
 
-  private func handle(_ frame: JSONObject) {
+  func handle(_ frame: JSONObject) {
     switch frame.type {
     case "welcome":
       accept(Welcome(json: frame))
@@ -362,7 +367,7 @@ final class Session {
 
   /// An entry that two consecutive pongs announce is no longer in flight, but lost.
   private func checkHead(_ head: Int) {
-    let announced = live && head >= inbox.next ? inbox.next : 0
+    let announced = live && !delegate.holdsFrames && head >= inbox.next ? inbox.next : 0
     if announced > 0, announced == missing { return retry(nil) }
     missing = announced
   }

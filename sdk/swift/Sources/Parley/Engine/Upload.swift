@@ -90,7 +90,7 @@ final class Upload: Unique {
       (socket, retries.failures) = (session.socket, 0)
       pause.cancel()
     }
-    if let error = session.delegate.refusal(message) { return reply(.failure(error)) }
+    if file.key == nil, let error = session.delegate.refusal(message) { return reply(.failure(error)) }
     if let delay = call?.delay, delay.afterMs > delayMaxMs { return reply(.failure(ParleyError(delay))) }
     guard call == nil, !isPutting, !pause.isSet else { return }
     guard hasLink else { return requestLink() }
@@ -136,8 +136,9 @@ final class Upload: Unique {
   }
 
   private func requestLink() {
+    let attachment = file.uploaded.attachment
     var request = UploadRequest(
-      chat: message.chat, to: message.get("to"), contentType: file.attachment.contentType, size: file.attachment.size)
+      chat: message.chat, to: message.get("to"), contentType: attachment.contentType, size: attachment.size)
     if context.resumesUploads { request = request.patched(["resumable": true, "ref": file.begun]) }
     call = session.requests.ask(request) { [self] result in
       guard case .success(let next) = result else { return reply(result.map { _ in }) }
@@ -146,5 +147,6 @@ final class Upload: Unique {
       if next.complete { return finish() }
       if !hasLink { reply(.failure(ParleyError(.transfer, "the new link has expired; check the clock"))) }
     }
+    if file.key != nil { call?.gate = .exempt }
   }
 }

@@ -25,6 +25,25 @@ final class Downloads {
   init(_ shell: Shell) { self.shell = shell }
 
   func load(_ ref: String, of place: MessageAt) async throws -> Data {
+    let key = try await message(at: place, with: ref)?.attachments.first { $0.ref == ref }?.key ?? ""
+    if key.isEmpty { return try await loadStored(ref, of: place) }
+    guard let keyring = shell.keyring else { throw ParleyError.noEncryption }
+    return try await keyring.decrypt(loadStored(ref, of: place), key: key, at: shell.files.newScratchFile())
+  }
+
+  /// Fetches the message if it may have the file's key.
+  private func message(at place: MessageAt, with ref: String) async throws -> Message? {
+    let (engine, chat) = (shell.engine, shell.engine.cache[place.chat])
+    if let cached = chat?.timeline[place.seq] ?? chat?.current(place.seq) { return cached }
+    guard shell.keyring != nil, engine.cache.isEncrypted(place.chat) || chat?.listed != true,
+      case .unknown = engine.files.access(to: ref, of: place)
+    else { return nil }
+    if engine.session.isDown { throw ParleyError(.offline, "there is no connection") }
+    return try await shell.call { $0.history.find(place, reply: $1) }.value()
+  }
+
+  /// Returns the bytes as the server has them.
+  private func loadStored(_ ref: String, of place: MessageAt) async throws -> Data {
     try await shell.settle()  // a file that has just been sent may still be on its way into the cache
     let (transfer, caller) = (try join(ref, of: place), Promise<Data>())
     transfer.callers.append(caller)

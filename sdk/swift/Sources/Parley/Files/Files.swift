@@ -55,6 +55,11 @@ public struct OutgoingFile: Sendable {
       name: name ?? ownName, contentType: contentType, width: width, height: height, preview: preview)
   }
 
+  init(_ bytes: Data, like original: Attachment) {
+    self.init(.data(bytes), contentType: original.contentType)
+    attachment = original.patched(["ref": nil, "key": nil])
+  }
+
   /// One file for each attachment.
   var parts: [OutgoingFile] {
     guard let thumbnail else { return [self] }
@@ -81,6 +86,11 @@ public struct FilePut: Sendable {
 /// stops when its task is cancelled. The outbox retries after an error.
 public typealias Uploader = @Sendable (FilePut, _ progress: @escaping @Sendable (Int) -> Void) async throws -> Int
 
+extension Attachment {
+  /// All that the server learns about an encrypted file. Encryption keeps the size.
+  var asCiphertext: Attachment { Attachment(contentType: "application/octet-stream", size: size) }
+}
+
 extension ParleyError {
   static let noFile = ParleyError(.notFound, "the message is deleted, or has no such file")
 
@@ -92,16 +102,29 @@ extension ParleyError {
 extension ParleyClient {
   /// Uploads a file, such as a chat's picture, without its thumbnail. Use the result within 24 hours. `progress`
   /// receives the bytes sent. Unlike `send`, this needs a connection, and does not continue after a restart.
+  ///
+  /// A file for an encrypted chat is encrypted. That chat's picture needs `encrypt: false`.
   public func upload(
-    _ file: OutgoingFile, to recipient: Recipient, progress: @escaping @Sendable (Int) -> Void = { _ in }
+    _ file: OutgoingFile, to recipient: Recipient, encrypt: Bool = true,
+    progress: @escaping @Sendable (Int) -> Void = { _ in }
   ) async throws -> Attachment {
     let copy = FileManager.default.temporaryDirectory.appendingPathComponent("parley-\(newId())")
-    defer { try? copy.remove() }
+    let sealed = copy.appendingPathExtension("sealed")
+    defer { for url in [copy, sealed] { try? url.remove() } }
     do {
       if file.stripMetadata { try await file.store(at: copy) }
       let content = file.stripMetadata ? .file(copy) : file.content
       let attachment = file.attachment.patched(["size": try content.size()])
-      return attachment.patched(["ref": try await upload(content, as: attachment, to: recipient, progress)])
+      do {
+        let ref = try await upload(content, as: attachment, to: recipient, isExempt: !encrypt, progress)
+        return attachment.patched(["ref": ref])
+      } catch let error as ParleyError where error.kind == .encryptionRequired {
+        guard let keyring = shell.keyring else { throw error }
+        if !file.stripMetadata { try await file.store(at: copy) }
+        let key = try await keyring.encrypt(copy, to: sealed)
+        let ref = try await upload(.file(sealed), as: attachment.asCiphertext, to: recipient, isExempt: true, progress)
+        return attachment.patched(["ref": ref, "key": key])
+      }
     } catch  where !(error is CancellationError) {
       throw ParleyError.storage(error)
     }
@@ -126,16 +149,16 @@ extension ParleyClient {
 
   /// Returns the file's `ref`.
   private func upload(
-    _ content: FileContent, as attachment: Attachment, to recipient: Recipient,
+    _ content: FileContent, as attachment: Attachment, to recipient: Recipient, isExempt: Bool,
     _ progress: @escaping @Sendable (Int) -> Void
   ) async throws -> String {
     let retries = Locked(UploadRetries())
     var begun: String?
     while true {
-      let link = try await request(
-        UploadRequest(
-          chat: recipient.chat, to: recipient.user, contentType: attachment.contentType, size: attachment.size,
-          resumable: true, ref: begun))
+      let request = UploadRequest(
+        chat: recipient.chat, to: recipient.user, contentType: attachment.contentType, size: attachment.size,
+        resumable: true, ref: begun)
+      let link = FileLink(json: try await shell.request(request.frame, timeoutMs: queryTimeoutMs, isExempt: isExempt))
       if link.complete { return link.ref }
       let attempt = try UploadAttempt(
         link: link, url: shell.address.resolve(link.url), content: content, attachment: attachment,

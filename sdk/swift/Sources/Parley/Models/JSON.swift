@@ -60,6 +60,7 @@ public struct JSONObject: Sendable, Hashable, ExpressibleByDictionaryLiteral {
       case (let index?, nil):
         keys.remove(at: index)
         values.remove(at: index)
+        self[key] = nil  // parsed text may repeat a key
       case (nil, let value?):
         keys.append(key)
         values.append(value)

@@ -95,7 +95,7 @@ private func appendQuoted(_ value: String, to text: inout String) {
 
 private struct Parser {
   private struct Malformed: Error {}
-  private static let depthMax = 64  // above the server's limit, and within the stack of any thread
+  private static let depthMax = 128  // above the limit of encrypted metadata, and within the stack of any thread
   private static let escapes: [Unicode.Scalar: UInt16] = [
     "\"": 0x22, "\\": 0x5c, "/": 0x2f, "b": 8, "t": 9, "n": 10, "f": 12, "r": 13,
   ]

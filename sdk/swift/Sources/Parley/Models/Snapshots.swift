@@ -61,6 +61,9 @@ public struct PendingMessage: Sendable, Hashable, Identifiable {
   /// Why the message was rejected. It then stays in the outbox until it is cancelled or retried.
   public let error: ParleyError?
 
+  /// Why a message for an encrypted chat waits, such as the error `locked`, `no_keys` or `identity_changed`.
+  public let delay: ParleyError?
+
   /// Its place in the outbox.
   let number: Int
 }

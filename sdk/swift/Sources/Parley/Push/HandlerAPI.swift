@@ -4,10 +4,10 @@ private let timeout: TimeInterval = 10
 private let chatsPerPage = 20  // the chat of a notification is usually among the newest ones
 
 /// The HTTP API, for one operation of a push handler.
-final class HandlerAPI {
+final class HandlerAPI: Sendable {
   let account: Spool.Account
   private let provider: TokenProvider
-  private var token: String?
+  private let token = Locked<String?>(nil)
 
   init(_ account: Spool.Account, _ provider: @escaping TokenProvider) {
     self.account = account
@@ -46,12 +46,15 @@ final class HandlerAPI {
 
   private func bearer() async throws -> String {
     do {
-      if token == nil { token = try await withTimeout(timeout) { [provider] in try await provider() } }
+      if token.withLock({ $0 }) == nil {
+        let next = try await withTimeout(timeout) { [provider] in try await provider() }
+        token.withLock { $0 = next }
+      }
     } catch {
       try Task.checkCancellation()
       throw ParleyError(.noToken, "\(error)")
     }
-    guard let token else { throw ParleyError(.noToken, "the token callback timed out") }
+    guard let token = token.withLock({ $0 }) else { throw ParleyError(.noToken, "the token callback timed out") }
     return token
   }
 }

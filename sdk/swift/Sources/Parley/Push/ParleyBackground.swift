@@ -1,6 +1,7 @@
 import Foundation
 
 private let fetchMax = 20
+private let leftForClient = ParleyError(.offline, "the client has to encrypt the reply")
 
 /// What a notification is about.
 public struct PushContent: Sendable {
@@ -15,11 +16,14 @@ public struct PushContent: Sendable {
 public struct ParleyBackground: Sendable {
   package var wallMs: @Sendable () -> Int = { Int(Date().timeIntervalSince1970 * 1000) }
   private let spool: Spool
+  private let previews: PreviewOptions?
   private let token: TokenProvider
 
   /// `directory` is the one in the app's ``ParleyOptions``. `token` is called once per operation.
-  public init(directory: URL, token: @escaping TokenProvider) {
+  /// Without `previews`, `fetch` returns placeholders for encrypted messages.
+  public init(directory: URL, previews: PreviewOptions? = nil, token: @escaping TokenProvider) {
     spool = Spool(directory)
+    self.previews = previews
     self.token = token
   }
 
@@ -29,11 +33,17 @@ public struct ParleyBackground: Sendable {
       let trusted = payload.chat.map { PushPayload(["chat_id": $0]) } ?? payload
       guard let chat = try await api.find(trusted) else { return nil }
       let page = try await api.request(HistoryRequest(chat: chat.chat, limit: fetchMax, messagesOnly: true))
-      return unread(in: page, of: chat, me: api.account.user)
+      let isEncrypted = chat.encrypted || api.account.encrypted.contains(chat.chat)
+      let (summary, messages) = unread(in: page, of: chat, me: api.account.user)
+      if isEncrypted, let previews {
+        return PushContent(chat: summary, messages: await previews.decrypt(messages, in: chat.chat, api))
+      }
+      return PushContent(chat: summary, messages: messages.map { $0.withoutCiphertext(isChatEncrypted: isEncrypted) })
     }
   }
 
-  /// Stores a reply to a notification, and tries to send it. Returns nil if it is left for the client to send.
+  /// Stores a reply to a notification, and tries to send it. Returns nil if it is left for the client to send,
+  /// which is always so if the client has to encrypt it.
   ///
   /// A rejected reply throws, and also appears in the client's `pending` with its error, so that its text is not lost.
   /// Calls with the same `clientMsgId` are one message.
@@ -44,9 +54,7 @@ public struct ParleyBackground: Sendable {
     return try await use { api in
       try await deliver(action.json, keepsRejected: true) { file in
         let account = api.account
-        if account.encrypted.contains(where: { payload.names($0, on: account.device) }) {
-          throw ParleyError.cannotEncrypt
-        }
+        try account.checkPlaintext(isEncrypted: account.encrypted.contains { payload.names($0, on: account.device) })
         guard let chat = try await api.find(payload) else { throw ParleyError.noChat }
         return try await send(action.message(in: chat.chat), to: chat, spooledAs: file, api)
       }
@@ -60,10 +68,11 @@ public struct ParleyBackground: Sendable {
     _ body: String, in chat: String, replyTo: Int? = nil, replyToId: String? = nil
   ) async throws -> Sent? {
     try await use { api in
-      if api.account.encrypted.contains(chat) { throw ParleyError.cannotEncrypt }
+      if api.account.encrypted.contains(chat), !api.account.encrypts { throw ParleyError.cannotEncrypt }
       let message = SendRequest(chat: chat, clientMsgId: newId(), body: body, replyTo: replyTo, replyToId: replyToId)
       return try await deliver(message.frame) { file in
-        try await send(message, to: api.request(ChatGetRequest(chat: chat)), spooledAs: file, api)
+        try api.account.checkPlaintext(isEncrypted: api.account.encrypted.contains(chat))
+        return try await send(message, to: api.request(ChatGetRequest(chat: chat)), spooledAs: file, api)
       }
     }
   }
@@ -129,7 +138,7 @@ public struct ParleyBackground: Sendable {
   private func send(_ message: SendRequest, to chat: ChatSummary, spooledAs own: URL, _ api: HandlerAPI) async throws
     -> Sent
   {
-    if chat.encrypted { throw ParleyError.cannotEncrypt }
+    try api.account.checkPlaintext(isEncrypted: chat.encrypted || api.account.encrypted.contains(chat.chat))
     if chat.unavailable { throw ParleyError(.offline, "the chat is unavailable") }
     for (file, spooled) in try spool.list() where file.lastPathComponent < own.lastPathComponent {
       let action = PushAction(json: spooled)
@@ -142,12 +151,23 @@ public struct ParleyBackground: Sendable {
         continue  // a rejected message stays, so that the client shows it in `pending`
       }
     }
-    return try await api.request(message)
+    do {
+      return try await api.request(message)
+    } catch let error as ParleyError where error.kind == .encryptionRequired && api.account.encrypts {
+      throw leftForClient
+    }
+  }
+}
+
+extension Spool.Account {
+  /// A handler cannot encrypt. Its error is temporary if the client can.
+  fileprivate func checkPlaintext(isEncrypted: Bool) throws {
+    if isEncrypted || isRequired { throw encrypts ? leftForClient : ParleyError.cannotEncrypt }
   }
 }
 
 /// Applies the unread rule of docs/reference/derived-state.md to a chat's newest messages.
-private func unread(in page: MessagePage, of chat: ChatSummary, me: String) -> PushContent {
+private func unread(in page: MessagePage, of chat: ChatSummary, me: String) -> (ChatSummary, [Message]) {
   let own = page.messages.last { ($0.kind == .text && $0.sender == me) || $0.adds(me) }
   let position = chat.role == .none ? Int.max : max(chat.readSeq, own?.seq ?? 0)
   // An imported message has no `count`.
@@ -155,7 +175,6 @@ private func unread(in page: MessagePage, of chat: ChatSummary, me: String) -> P
     $0.kind == .text && $0.seq > position && !$0.deleted && !$0.silent && $0.count > 0
   }
   let isComplete = !page.hasMore || page.messages.contains { $0.seq <= position }
-  return PushContent(
-    chat: chat.patched(["last": nil, "unread": isComplete ? unread.count : chat.unread]),
-    messages: unread.map { $0.withoutCiphertext(isChatEncrypted: chat.encrypted) })
+  let summary = chat.patched(["last": nil, "unread": isComplete ? unread.count : chat.unread])
+  return (summary, unread.map { $0.withoutForgedFields() })
 }

@@ -9,10 +9,14 @@ struct Spool: Sendable {
     let address: ServerAddress
     let user: String
     let device: String
-    var encrypted: Set<String>
+    var encrypted: Set<String> = []
 
     /// The server's time minus that of the device.
-    var skewMs: Int
+    var skewMs = 0
+
+    /// The client has the option `encryption`, and its option `required`.
+    var encrypts = false
+    var isRequired = false
   }
 
   let folder: URL
@@ -27,13 +31,15 @@ struct Spool: Sendable {
       let encrypted: [String] = json.get("encrypted")
     else { return nil }
     return Account(
-      address: address, user: user, device: device, encrypted: Set(encrypted), skewMs: json.get("skew_ms", or: 0))
+      address: address, user: user, device: device, encrypted: Set(encrypted), skewMs: json.get("skew_ms", or: 0),
+      encrypts: json.get("encrypts", or: false), isRequired: json.get("required", or: false))
   }
 
   func write(_ account: Account) throws {
     let json = JSONObject(fields: [
       "url": account.address.base.absoluteString, "user": account.user, "device": account.device,
-      "encrypted": Array(account.encrypted), "skew_ms": account.skewMs,
+      "encrypted": Array(account.encrypted), "skew_ms": account.skewMs, "encrypts": account.encrypts,
+      "required": account.isRequired,
     ])
     try folder.createFolder()
     try accountFile.store(object: json)

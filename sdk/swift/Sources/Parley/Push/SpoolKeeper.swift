@@ -27,10 +27,11 @@ final class SpoolKeeper {
     }
     self.spool = spool
     self.shell = shell
-    let encrypted = Set(engine.cache.all.filter { $0.summary.encrypted }.map { $0.id }).union(old?.encrypted ?? [])
+    let encrypted = Set(engine.cache.all.filter { $0.summary.encrypted }.map { $0.id })
+      .union(old?.encrypted ?? []).union(engine.cache.encrypted.chats)
     account = Spool.Account(
       address: shell.address, user: engine.context.user, device: engine.session.device, encrypted: encrypted,
-      skewMs: engine.context.skewMs)
+      skewMs: engine.context.skewMs, encrypts: engine.cipher != nil, isRequired: engine.cipher?.isRequired == true)
     try spool.write(account)
     Self.running[spool.folder.path] = self
   }
@@ -39,7 +40,7 @@ final class SpoolKeeper {
   /// change retries.
   func update(_ changed: Set<String>) {
     var next = account
-    next.encrypted.formUnion(changed.filter { shell.engine.cache[$0]?.summary.encrypted == true })
+    next.encrypted.formUnion(changed.filter { shell.engine.cache.isEncrypted($0) })
     next.skewMs = shell.engine.context.skewMs
     guard next.encrypted.count > account.encrypted.count || abs(next.skewMs - account.skewMs) > skewToleranceMs else {
       return

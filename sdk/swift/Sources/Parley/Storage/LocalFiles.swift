@@ -49,6 +49,12 @@ struct LocalFiles: Sendable {
     if !id.isEmpty { try? folder?.appendingPathComponent(id).remove() }
   }
 
+  /// A path for a temporary file. In the outbox's folder, a logout or the next start deletes what a crash has left.
+  func newScratchFile() -> URL {
+    try? folder?.createFolder()
+    return (folder ?? FileManager.default.temporaryDirectory).appendingPathComponent("parley-\(newId())")
+  }
+
   /// Deletes the copies that a crash has left behind.
   func keepOnly(_ ids: Set<String>) {
     try? folder?.children().map { $0.lastPathComponent }.filter { !ids.contains($0) }.forEach(delete)

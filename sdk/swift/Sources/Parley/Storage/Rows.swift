@@ -4,7 +4,9 @@ import Foundation
 let formatVersion = 1
 
 /// The rows that the server cannot restore.
-private let irreplaceable: Set = ["format", "user", "device", "attempt", "outbox", "action", "push", "logout"]
+private let irreplaceable: Set = [
+  "format", "user", "device", "attempt", "outbox", "action", "push", "logout", "encrypted", "drafts",
+]
 
 /// The contents of a storage at the start.
 struct Stored: Sendable {
@@ -73,9 +75,13 @@ actor Rows {
   }
 
   /// Deletes all of the user's data including `folders`, as far as possible, and stores `rest` instead.
-  func wipe(folders: [URL], keeping rest: [String: JSON]) async throws {
-    let copies = (storage as? SQLiteStorage).map { [$0.damagedFile, $0.rebuiltFile] } ?? []
-    let results = (folders + copies).map { Result(catching: $0.remove) }
+  func wipe(folders: [URL], keyFile: URL?, keeping rest: [String: JSON]) async throws {
+    let sqlite = storage as? SQLiteStorage
+    let copies = sqlite.map { [$0.damagedFile, $0.rebuiltFile] } ?? []
+    let keyFiles = [keyFile, sqlite?.keyFile].compactMap { $0 }.flatMap {
+      [$0, URL(fileURLWithPath: $0.path + "-wal")]
+    }
+    let results = (keyFiles + folders + copies).map { Result(catching: $0.remove) }
     try await replace(with: rest)
     for result in results { try result.get() }
   }
@@ -97,6 +103,7 @@ private func hasShape(_ row: JSON, for path: [String]) -> Bool {
   case "user", "device": String(jsonValue: row) != nil
   case "attempt", "skew": Int(jsonValue: row) != nil
   case "cursor", "contacts", "listing", "settings", "status", "action", "push", "logout", "range": object != nil
+  case "encrypted", "drafts": object != nil
   case "chat": object?.get("summary") as JSONObject? != nil
   case "outbox": path.last.flatMap { Int($0) } != nil && object?.get("frame", or: JSONObject()).type.isEmpty == false
   default: row != .null

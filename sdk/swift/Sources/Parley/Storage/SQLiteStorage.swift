@@ -13,7 +13,9 @@ private let setup = [
   "CREATE TABLE IF NOT EXISTS parley (key TEXT PRIMARY KEY, value TEXT NOT NULL)",
   "COMMIT",
 ]
-private let salvaged = ["format", "user", "device", "attempt", "outbox/*", "action/*", "push", "logout/*", "chat/*"]
+private let salvaged = [
+  "format", "user", "device", "attempt", "outbox/*", "action/*", "push", "logout/*", "chat/*", "encrypted", "drafts",
+]
 
 /// Stores the rows in an SQLite file, on a queue of its own. `load` replaces a damaged file.
 ///
@@ -30,6 +32,7 @@ public final class SQLiteStorage: ParleyStorage {
   /// The file and its folder are created if they are missing.
   public init(_ file: URL) { self.file = file }
 
+  var keyFile: URL { file.appendingPathExtension("keys") }
   var damagedFile: URL { file.appendingPathExtension("damaged") }
   var rebuiltFile: URL { file.appendingPathExtension("rebuilt") }
 

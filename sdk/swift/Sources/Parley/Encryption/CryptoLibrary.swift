@@ -1,0 +1,73 @@
+/// The native encryption library (docs/reference/encryption-library.md). The package `ParleyEncryption` provides it.
+public protocol CryptoLibrary: Sendable {
+  func create() -> any CryptoInstance
+}
+
+/// One instance of the library. Its calls never overlap.
+public protocol CryptoInstance: Sendable {
+  /// Takes one JSON message, and returns a JSON array. It throws only if the library is missing.
+  func step(_ input: String) async throws -> String
+  func close() async
+}
+
+extension CryptoInstance {
+  func step(_ input: JSONObject) async -> Result<[JSONObject], ParleyError> {
+    do {
+      let output: String = try await step(input.description)
+      guard let items = JSON(parsing: output).flatMap([JSONObject].init(jsonValue:)) else {
+        return .failure(ParleyError(.unsupported, "the output of the encryption library is not a JSON array"))
+      }
+      return .success(items)
+    } catch {
+      return .failure(ParleyError(.unsupported, "the encryption library is unavailable: \(error)"))
+    }
+  }
+}
+
+extension CryptoLibrary {
+  /// Makes one call that needs no key file, in an instance of its own. `ask` sends its requests to the server.
+  @discardableResult
+  func callOnce(
+    _ name: String, _ args: JSONObject, ask: @Sendable (JSONObject) async throws -> JSONObject = { _ in [:] }
+  ) async throws -> JSONObject {
+    let instance = create()
+    var inputs = [JSONObject(fields: ["id": 1, "call": name, "args": args])]
+    var outcome: Result<JSONObject, ParleyError>?
+    while outcome == nil, !inputs.isEmpty {
+      let output = await instance.step(inputs.removeFirst())
+      if case .failure(let error) = output { outcome = .failure(error) }
+      for item in (try? output.get()) ?? [] {
+        guard let request = item.libraryRequest else {
+          outcome = item.libraryOutcome ?? outcome
+          continue
+        }
+        do {
+          inputs.append(item.answered(with: .success(try await ask(request))))
+        } catch {
+          inputs.append(item.answered(with: .failure(error as? ParleyError ?? ParleyError(.offline, "\(error)"))))
+        }
+      }
+    }
+    await instance.close()
+    guard let outcome else { throw ParleyError(.unsupported, "the encryption library did not finish \(name)") }
+    return try outcome.get()
+  }
+}
+
+// The items of the library's output.
+extension JSONObject {
+  var libraryRequest: JSONObject? { self["ask"].map { self.get("fields", or: JSONObject()).patched(["type": $0]) } }
+
+  var libraryOutcome: Result<JSONObject, ParleyError>? {
+    if let error: JSONObject = self.get("error") { return .failure(ParleyError(library: error)) }
+    return self["result"] == nil ? nil : .success(self.get("result", or: JSONObject()))
+  }
+
+  /// The input that answers this request.
+  func answered(with result: Result<JSONObject, ParleyError>) -> JSONObject {
+    switch result {
+    case .success(let reply): JSONObject(fields: ["id": self["id"], "reply": reply])
+    case .failure(let error): JSONObject(fields: ["id": self["id"], "failed": error.asFrame])
+    }
+  }
+}

@@ -1,0 +1,1 @@
+../../swift_encryption/Sources/ParleyEncryption/NativeCrypto.swift
