@@ -60,8 +60,8 @@ part_dart() {
 }
 
 part_kotlin() {
-    node scripts/package-kotlin.mjs "$work/maven"
-    cp "$work"/maven/parley/parley/*/* "$out/"
+    node scripts/package-kotlin.mjs --encryption "$work/maven"
+    cp "$work"/maven/parley/*/*/* "$out/"
 }
 
 part_python() {

@@ -9,6 +9,8 @@ import { fileURLToPath } from 'node:url';
 
 export const KOTLIN_SDK = fileURLToPath(new URL('../../sdk/kotlin', import.meta.url));
 export const POM = readFileSync(join(KOTLIN_SDK, 'pom.xml'), 'utf8');
+export const KOTLIN_ENCRYPTION = `${KOTLIN_SDK}_encryption`;
+export const ENCRYPTION_POM = readFileSync(join(KOTLIN_ENCRYPTION, 'pom.xml'), 'utf8');
 export const QUICK_START = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 const OUTPUT = fileURLToPath(new URL('../../build/sdk/kotlin', import.meta.url));
 
@@ -51,4 +53,14 @@ export function build(root = KOTLIN_SDK, pom = POM) {
   const folder = project({ 'pom.xml': pom, ...readFiles(root, 'src'), ...readFiles(root, 'test') });
   maven(folder, 'package');
   return folder;
+}
+
+/** Builds `parley-encryption`, and returns its jar. It uses the SDK's jar directly, so that nothing is installed. */
+export function buildEncryption() {
+  const sdk = `<scope>system</scope><systemPath>${join(build(), 'target/parley.jar')}</systemPath>`;
+  const pom = ENCRYPTION_POM.replace('</dependency>', (end) => sdk + end);
+  const sources = { ...readFiles(KOTLIN_ENCRYPTION, 'src'), ...readFiles(KOTLIN_ENCRYPTION, 'resources') };
+  const folder = project({ 'pom.xml': pom, ...sources });
+  maven(folder, 'package');
+  return join(folder, 'target/parley-encryption.jar');
 }

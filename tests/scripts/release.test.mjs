@@ -10,6 +10,8 @@ const COPIES = {
   'sdk/dart/pubspec.yaml': /^version: (.*)/m,
   'sdk/kotlin/pom.xml': /<version>(.*)</,
   'sdk/kotlin/README.md': /"parley:parley:(.*)"/,
+  'sdk/kotlin_encryption/pom.xml': /<version>(.*)</,
+  'sdk/kotlin_encryption/README.md': /"parley:parley-encryption:(.*)"/,
   'sdk/crypto/Cargo.toml': /^version = "(.*)"/m,
   'sdk/python/pyproject.toml': /^version = "(.*)"/m,
   'sdk/python/README.md': /parley_server-(\S+)-py3/,

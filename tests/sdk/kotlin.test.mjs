@@ -2,12 +2,21 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { KOTLIN_SDK, POM, readFiles } from '../../scripts/lib/kotlin_build.mjs';
+import { KOTLIN_ENCRYPTION, KOTLIN_SDK, POM, readFiles } from '../../scripts/lib/kotlin_build.mjs';
+import { library } from './lib/crypto.mjs';
 import { app, OKHTTP, program } from './lib/kotlin.mjs';
 import { needs, RELEASES } from './lib/releases.mjs';
 import { setUp } from './lib/sandbox.mjs';
+
+/** Turns each line of a program's output into a subtest. */
+async function report(t, stdout) {
+  for (const line of stdout.trim().split('\n')) {
+    const { name, error } = JSON.parse(line);
+    await t.test(name, () => assert.ifError(error));
+  }
+}
 
 for (const [major, options] of Object.entries(OKHTTP)) {
   test(`the Kotlin SDK passes its own checks on OkHttp ${major}`, async (t) => {
@@ -15,10 +24,7 @@ for (const [major, options] of Object.entries(OKHTTP)) {
     assert.deepEqual(command.join().match(/(?<=\/okhttp(-jvm)?-)\d+/g), [major]);
     const { server, run } = await setUp(t);
     const { stdout } = await run([...command, server.url, server.token('ann'), server.token('bob')]);
-    for (const line of stdout.trim().split('\n')) {
-      const { name, error } = JSON.parse(line);
-      await t.test(name, () => assert.ifError(error));
-    }
+    await report(t, stdout);
   });
 }
 
@@ -26,10 +32,12 @@ const current = (path) => readFileSync(join(KOTLIN_SDK, path), 'utf8');
 const released = (commit) => (path) =>
   execFileSync('git', ['show', `${commit}:sdk/kotlin/${path}`], { encoding: 'utf8' });
 
-const LIBRARIES = current('README.md').match(/(?<=(implementation|runtimeOnly)\(")[^"]+/g);
+const librariesIn = (page) => page.match(/(?<=(implementation|runtimeOnly)\(")[^"]+/g);
+const LIBRARIES = librariesIn(current('README.md'));
+const ENCRYPTION_README = readFileSync(join(KOTLIN_ENCRYPTION, 'README.md'), 'utf8');
 const examplesIn = (page) => page.match(/(?<=^```kotlin\n).*?(?=^```)/gms);
-const install = (repository) =>
-  execFileSync(process.execPath, ['scripts/package-kotlin.mjs', repository], { encoding: 'utf8' });
+const install = (...args) =>
+  execFileSync(process.execPath, ['scripts/package-kotlin.mjs', ...args], { encoding: 'utf8' });
 
 // Calls the README's last example.
 const GROUP = `package group
@@ -65,6 +73,20 @@ for (const [release, commit] of Object.entries({ 'this release': null, ...RELEAS
   });
 }
 
+test('the installed parley-encryption runs its README, and passes its checks', async (t) => {
+  const { server, folder, run } = await setUp(t, { EDGE_ENCRYPT_CHATS: 'anyone' });
+  const [, jar] = install('--encryption', join(folder, 'repository')).split('\n');
+  assert.match(execFileSync('jar', ['tf', jar], { encoding: 'utf8' }), /^META-INF\/proguard\/.+\.pro$/m);
+  const files = { 'src/Main.kt': examplesIn(ENCRYPTION_README)[0], ...readFiles(KOTLIN_ENCRYPTION, 'test') };
+  const java = app({ ...files, ...readFiles(folder, 'repository') }, librariesIn(ENCRYPTION_README));
+  const output = async (main, ...users) => {
+    const command = java(main, [`-Djava.library.path=${dirname(library())}`]);
+    return (await run([...command, server.url, ...users.map((user) => server.token(user))])).stdout;
+  };
+  assert.equal(await output('MainKt', 'ann', 'bob'), ENCRYPTION_README.match(/^```text\n(.*?)^```/ms)[1]);
+  await report(t, await output('parley.crypto.test.ChecksKt', 'cat'));
+});
+
 const KOTLIN = POM.match(/(?<=<kotlin.version>)[^<]+/)[0];
 const PLUGIN = 'kotlin-compose-compiler-plugin-embeddable';
 const GUIDE_LIBRARIES = [
@@ -77,17 +99,18 @@ const GUIDE_LIBRARIES = [
   'org.robolectric:android-all:12-robolectric-7732740',
 ];
 
-test('the Android guide compiles, and its screens work', async (t) => {
+test('the guides for Android compile, and their screens work', async (t) => {
   const { server, folder, run } = await setUp(t);
-  install(join(folder, 'repository'));
-  const examples = examplesIn(readFileSync('docs/clients/android.md', 'utf8'));
+  install('--encryption', join(folder, 'repository'));
+  const pages = ['android', 'phone-encryption'].map((name) => readFileSync(`docs/clients/${name}.md`, 'utf8'));
+  const examples = pages.flatMap(examplesIn);
   const sources = [
     ...examples.map((code, i) => [`Example${i}.kt`, code]),
     ...Object.entries(readFiles(KOTLIN_SDK, 'guide')),
   ];
   const files = Object.fromEntries(sources.map(([path, code]) => [`test/${path}`, code]));
   const plugin = `\${settings.localRepository}/org/jetbrains/kotlin/${PLUGIN}/${KOTLIN}/${PLUGIN}-${KOTLIN}.jar`;
-  const libraries = [LIBRARIES[0], ...GUIDE_LIBRARIES];
+  const libraries = [librariesIn(ENCRYPTION_README)[0], ...GUIDE_LIBRARIES];
   const java = app({ ...files, ...readFiles(folder, 'repository') }, libraries, `-Xplugin=${plugin}`);
   const { stdout } = await run([...java('ScreensKt'), server.url, server.token('ann'), server.token('bob')]);
   assert.match(stdout, /^the screens work$/m);

@@ -1,9 +1,7 @@
 package parley
 
 import kotlinx.coroutines.CancellationException
-import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.Deferred
-import kotlinx.coroutines.SupervisorJob
 import kotlinx.coroutines.async
 import kotlinx.coroutines.cancelAndJoin
 import kotlinx.coroutines.currentCoroutineContext
@@ -18,7 +16,7 @@ private const val RETRIES_MAX = 4 // without progress
 /** Serves files from the cache, and downloads what it lacks. Calls for the same ref share one transfer. */
 internal class Downloads(private val shell: Shell) {
     private val files = shell.files
-    private val scope = CoroutineScope(shell.scope.coroutineContext + SupervisorJob(shell.scope.coroutineContext.job))
+    private val scope = shell.childScope()
     private val transfers = mutableMapOf<CachedFile, Deferred<Unit>>() // guarded by the shell's lock
 
     suspend fun download(holder: Holder, ref: String, output: OutputStream) {

@@ -10,9 +10,12 @@ sealed class ParleyException(val name: String, override val message: String, cau
 /** The server rejected a request or the session. [frame] has the error's code and retry delay. */
 class ServerException(val frame: ErrorFrame) : ParleyException(frame.name, frame.message, null)
 
-/** The SDK detected the failure itself. */
-class ClientException(kind: ErrorKind, message: String, cause: Throwable? = null) :
-    ParleyException(kind.name.lowercase(), message, cause)
+/** The SDK or the encryption library detected the failure. Most of the library's errors have only a [name]. */
+class ClientException internal constructor(name: String, message: String, cause: Throwable?) :
+    ParleyException(name, message, cause) {
+    constructor(kind: ErrorKind, message: String, cause: Throwable? = null) :
+        this(kind.name.lowercase(), message, cause)
+}
 
 /**
  * The token callback throws this if the user must log in again. The client then stays closed with the error `no_token`
@@ -21,11 +24,15 @@ class ClientException(kind: ErrorKind, message: String, cause: Throwable? = null
 class SessionEnded(override val message: String = "the token callback has ended the session") : Exception()
 
 internal fun cannotEncrypt() =
-    ClientException(ErrorKind.ENCRYPTION_REQUIRED, "the chat is encrypted, and this SDK cannot encrypt")
+    ClientException(ErrorKind.ENCRYPTION_REQUIRED, "the chat is encrypted; start needs the option encryption")
+
+internal fun plaintextRefused() = ClientException(ErrorKind.ENCRYPTION_REQUIRED, "this request would reveal plaintext")
+
+internal fun clientClosed() = ClientException(ErrorKind.CLOSED, "the client is closed")
 
 /** The server's errors (docs/reference/errors.md), followed by those of the SDK. */
 enum class ErrorKind {
-    /** An error of a newer server. */
+    /** An error of a newer server, or of the encryption library. */
     UNKNOWN,
     MALFORMED,
     UNKNOWN_TYPE,

@@ -9,6 +9,7 @@ import java.io.OutputStream
 /**
  * Uploads [size] bytes for a message to [chat] or [to]. Pass the result to `send` within 24 hours. [open] is called for
  * each attempt, and must return the same bytes. Its stream is closed afterwards. An interrupted upload resumes.
+ * A file for an encrypted chat is encrypted.
  */
 suspend fun ParleyClient.upload(
     size: Long,
@@ -19,15 +20,48 @@ suspend fun ParleyClient.upload(
     width: Long? = null,
     height: Long? = null,
     open: () -> InputStream,
+): Attachment = upload(size, chat, to, contentType, name, width, height, encrypt = true, open)
+
+/** Like the other `upload`. Set [encrypt] to false for the picture of an encrypted chat, which cannot have a key. */
+suspend fun ParleyClient.upload(
+    size: Long,
+    chat: String? = null,
+    to: String? = null,
+    contentType: String = "application/octet-stream",
+    name: String? = null,
+    width: Long? = null,
+    height: Long? = null,
+    encrypt: Boolean,
+    open: () -> InputStream,
 ): Attachment {
     val file = Attachment(name = name, contentType = contentType, size = size, width = width, height = height)
+    val target = jsonOf("chat" to chat, "to" to to)
+    try {
+        val ref = transfer(target, file, if (encrypt) Origin.PLAIN else Origin.SEALED, open)
+        return Attachment(file.json.patch("ref" to ref))
+    } catch (error: ClientException) {
+        val isRefused = error.kind == ErrorKind.ENCRYPTION_REQUIRED && shell.read { cache.isEncrypted(target) }
+        val files = shell.encryptedFiles?.takeIf { isRefused } ?: throw error
+        val sealed = Attachment(contentType = CIPHERTEXT_TYPE, size = size)
+        return Attachment(file.json + files.upload(open) { transfer(target, sealed, Origin.SEALED, it::inputStream) })
+    }
+}
+
+/** Returns the file's ref. */
+private suspend fun ParleyClient.transfer(
+    target: Json,
+    file: Attachment,
+    origin: Origin,
+    open: () -> InputStream,
+): String {
+    val fields = target.patch("content_type" to file.contentType, "size" to file.size, "resumable" to true)
     val attempts = UploadAttempts()
     fun serverMs() = shell.read { context.serverMs }
     var link: FileLink? = null
     while (true) {
         val begun = link?.ref
         link = link?.takeIf { it.isSinglePut && it.untilMs > serverMs() }
-            ?: request(UploadRequest(chat, to, contentType, size, resumable = true, ref = begun))
+            ?: submit(UploadRequest(fields.patch("ref" to begun)), QUERY_TIMEOUT_MS, origin)
         if (link.complete) break
         val sender = FileSender(shell.files.transport, url.resolve(link), link, file, open, attempts::stored)
         val status = sender.sendRest(isNew = link.ref != begun) ?: sender.sendWhole()
@@ -37,7 +71,7 @@ suspend fun ParleyClient.upload(
             is UploadAttempts.Failed -> throw next.error
         }
     }
-    return Attachment(file.json.patch("ref" to link.ref))
+    return link.ref
 }
 
 /** Returns a URL for the attachment [ref] of the message [seq]. It needs no token, and lasts at least 15 minutes. */
@@ -46,10 +80,26 @@ suspend fun ParleyClient.fileUrl(chat: String, seq: Long, ref: String): String =
 
 /**
  * Writes an attachment to [output], and leaves that open. A file that the device has downloaded or sent comes from the
- * cache, also offline. Any other fails with `offline` without a connection. An interrupted download resumes.
+ * cache, also offline. Any other fails with `offline` without a connection. An interrupted download resumes. An
+ * encrypted file is written once it is complete.
  */
-suspend fun ParleyClient.download(chat: String, seq: Long, ref: String, output: OutputStream) =
-    shell.downloads.download(Holder(chat, seq), ref, output)
+suspend fun ParleyClient.download(chat: String, seq: Long, ref: String, output: OutputStream) {
+    shell.ensureRunning()
+    val holder = Holder(chat, seq)
+    val file = attachmentOf(holder, ref)
+    if (file == null || file.key == "") return shell.downloads.download(holder, ref, output)
+    (shell.encryptedFiles ?: throw cannotEncrypt()).download(holder, file, output)
+}
+
+/** In an encrypted chat, it fetches a message that is not cached, because only that has the file's key. */
+private suspend fun ParleyClient.attachmentOf(holder: Holder, ref: String): Attachment? {
+    val cached = shell.read { fileCache.attachment(holder, ref) }
+    if (cached != null || shell.read { holder.chat !in cache.encrypted.chats }) return cached
+    val message = shell.call<Message?> {
+        if (session.isDown) it.fail(notOnDevice()) else history.find(holder.chat, holder.seq, it)
+    }
+    return message?.attachments?.find { it.ref == ref } ?: throw noSuchFile(ref)
+}
 
 /** Deletes the cached files. The files of unsent messages stay. */
 suspend fun ParleyClient.clearFileCache(): Unit = shell.call(hurries = false) { it.done(fileCache.clear()) }

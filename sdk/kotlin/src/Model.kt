@@ -56,7 +56,7 @@ private fun plain(value: Any?): Any? = when (value) {
 }
 
 @Suppress("UNCHECKED_CAST")
-private fun asObject(value: Any?) = value as? Json
+internal fun asObject(value: Any?) = value as? Json
 
 @Suppress("UNCHECKED_CAST")
 internal fun <T> Json.list(key: String) = (this[key] as? List<T>).orEmpty()

@@ -2,14 +2,10 @@ package parley
 
 import kotlinx.coroutines.CoroutineDispatcher
 import kotlinx.coroutines.Dispatchers
-import kotlinx.coroutines.currentCoroutineContext
-import kotlinx.coroutines.ensureActive
-import kotlinx.coroutines.withTimeout
 import okhttp3.OkHttpClient
 import parley.engine.*
 import java.io.File
 
-private const val HTTP_TIMEOUT_MS = 10_000L
 private const val FETCH_MAX = 20L
 
 /** A notification's chat, without `last`, and its newest unread messages in ascending order. */
@@ -25,9 +21,18 @@ class ParleyBackground internal constructor(
     private val http: OkHttpClient,
     private val clock: ParleyClock,
     private val io: CoroutineDispatcher,
+    private val previews: PreviewOptions?,
 ) {
     constructor(directory: File, token: suspend () -> String, http: OkHttpClient = defaultHttp) :
-        this(directory, token, http, ParleyClock(), Dispatchers.IO)
+        this(directory, token, http, previews = null)
+
+    /** With [previews], [fetch] decrypts. */
+    constructor(
+        directory: File,
+        token: suspend () -> String,
+        http: OkHttpClient = defaultHttp,
+        previews: PreviewOptions?,
+    ) : this(directory, token, http, ParleyClock(), Dispatchers.IO, previews)
 
     private val spool = Spool(directory)
 
@@ -41,18 +46,21 @@ class ParleyBackground internal constructor(
             else -> return null
         }
         val page = api.request(HistoryRequest(chat = chat.chat, limit = FETCH_MAX, messagesOnly = true))
-        return unreadIn(chat, page, api.account.user)
+        val (summary, unread) = unreadIn(chat, page, api.account.user)
+        val isEncrypted = chat.encrypted || chat.chat in api.account.encrypted
+        val decrypted = previews?.takeIf { isEncrypted }?.decrypt(chat.chat, unread, api::send, clock)
+        return PushContent(summary, decrypted ?: unread.map { it.withoutCiphertext(isEncrypted) })
     }
 
     /**
      * Stores a reply to a notification, given FCM's `data`, and tries to send it. Returns null if it is left for the
-     * client to send. If it is rejected, this throws, and the client also shows it in `pending`.
+     * client to send, as in an encrypted chat. If it is rejected, this throws, and the client shows it in `pending`.
      */
     suspend fun reply(payload: Json, body: String, clientMsgId: String? = null): Sent? {
         val api = api()
         val id = clientMsgId.orEmpty().ifEmpty(::newId)
         val action = actionOn(payload, "send", clock.wallMs, "body" to body, "client_msg_id" to id)
-        return deliver(action, keepsRejected = true) { file ->
+        return deliver(api, action, keepsRejected = true) { file ->
             if (api.account.encrypted.any { action.subject.names(it, api::hashOf) }) throw cannotEncrypt()
             send(api, action.message(chatOf(api, action.subject)), file)
         }
@@ -65,7 +73,7 @@ class ParleyBackground internal constructor(
     suspend fun markRead(payload: Json, receivedMs: Long? = null): Boolean {
         val api = api()
         val action = actionOn(payload, "read", receivedMs ?: clock.wallMs)
-        return deliver(action) {
+        return deliver(api, action) {
             val chat = chatOf(api, action.subject)
             val read = action.subject.seq?.let { ReadRequest(chat = chat, seq = it) }
                 ?: findRead(api, chat, receivedMs?.plus(api.account.skewMs) ?: NEVER)
@@ -79,10 +87,10 @@ class ParleyBackground internal constructor(
     /** The same, with the `messageId` of the message [replyTo], whose seq a restore from backup may reuse. */
     suspend fun reply(chat: String, body: String, replyTo: Long?, replyToId: String?): Sent? {
         val api = api()
-        if (chat in api.account.encrypted) throw cannotEncrypt()
+        if (chat in api.account.encrypted && !api.account.encrypts) throw cannotEncrypt()
         val message =
             SendRequest(chat = chat, body = body, replyTo = replyTo, replyToId = replyToId, clientMsgId = newId())
-        return deliver(message) { send(api, message, it) }
+        return deliver(api, message) { send(api, message, it) }
     }
 
     /** Marks a chat as read up to [seq]. Returns false if the request is left for the client to send. */
@@ -92,7 +100,7 @@ class ParleyBackground internal constructor(
     suspend fun markRead(chat: String, seq: Long, messageId: String?): Boolean {
         val api = api()
         val request = ReadRequest(chat = chat, seq = seq, messageId = messageId)
-        return deliver(request) { api.request(request) } != null
+        return deliver(api, request) { api.request(request) } != null
     }
 
     private suspend fun api() =
@@ -123,13 +131,20 @@ class ParleyBackground internal constructor(
     }
 
     /** A running client may send the spooled request too. The server deduplicates it. */
-    private suspend fun <R> deliver(work: Model, keepsRejected: Boolean = false, send: suspend (File) -> R): R? {
+    private suspend fun <R> deliver(
+        api: Api,
+        work: Model,
+        keepsRejected: Boolean = false,
+        send: suspend (File) -> R,
+    ): R? {
         try {
             val file = usingFiles(io) { spool.add(work) }
             try {
                 return send(file).also { usingFiles(io) { file.delete() } }
             } catch (error: ParleyException) {
-                if (error.isTemporary) return null
+                // Only the client can encrypt, because it has the key file.
+                val needsClient = error.kind == ErrorKind.ENCRYPTION_REQUIRED && api.account.encrypts
+                if (error.isTemporary || needsClient) return null
                 if (!keepsRejected) usingFiles(io) { file.delete() }
                 throw error
             }
@@ -139,6 +154,7 @@ class ParleyBackground internal constructor(
     }
 
     private suspend fun send(api: Api, message: SendRequest, file: File): Sent {
+        if (api.account.requiresEncryption || message.chat in api.account.encrypted) throw cannotEncrypt()
         val summary = api.request(ChatGetRequest(chat = message.chat))
         if (summary.encrypted) throw cannotEncrypt()
         if (summary.unavailable) throw ClientException(ErrorKind.OFFLINE, "the chat is unavailable")
@@ -162,24 +178,8 @@ class ParleyBackground internal constructor(
         }
     }
 
-    private inner class Api(val account: SpoolAccount) {
-        private var bearer: String? = null
-
+    private inner class Api(val account: SpoolAccount) : HttpApi(http, account.url, account.user, token) {
         fun hashOf(chat: String) = pushHash(account.device, chat)
-
-        suspend fun <R> request(request: Request<R>): R {
-            val frame = try {
-                if (bearer == null) bearer = withTimeout(HTTP_TIMEOUT_MS) { token() }
-                // With `as`, the server rejects the token of another user.
-                val fields = request.json.patch("as" to account.user)
-                withTimeout(HTTP_TIMEOUT_MS) { http.post("${account.url}v1/${request.type}", fields, bearer).second }
-            } catch (error: Exception) {
-                currentCoroutineContext().ensureActive()
-                throw ClientException(if (bearer == null) ErrorKind.NO_TOKEN else ErrorKind.OFFLINE, "$error", error)
-            }
-            if (frame["type"] == "error") throw ServerException(ErrorFrame(frame))
-            return request.readResponse(frame)
-        }
     }
 }
 
@@ -193,7 +193,7 @@ private fun unreadIn(chat: ChatSummary, page: MessagePage, me: String): PushCont
         .filter { !it.deleted && !it.silent && it.count > 0 }
     val isComplete = !page.hasMore || newest.any { it.seq <= position }
     val summary = chat.json.patch("last" to null, "unread" to if (isComplete) unread.size.toLong() else chat.unread)
-    return PushContent(ChatSummary(summary), unread.map { it.withoutCiphertext(chat.encrypted) })
+    return PushContent(ChatSummary(summary), unread.map { Message(it.json.withoutForgedFields()) })
 }
 
 private val ParleyException.isTemporary

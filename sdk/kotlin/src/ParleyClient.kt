@@ -3,6 +3,7 @@ package parley
 import kotlinx.coroutines.CoroutineDispatcher
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.NonCancellable
+import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.flow.Flow
@@ -56,6 +57,9 @@ class ParleyClient private constructor(
     /** The custom events of the open chats. */
     val chatEvents: Flow<ChatEventSent> = shell.events.filterIsInstance()
 
+    /** The user's keys and devices. */
+    val encryption = ClientEncryption(shell)
+
     fun chat(id: String): Chat? = shell.read { this.chats[id] }
 
     // ---- the connection ----
@@ -69,6 +73,7 @@ class ParleyClient private constructor(
     /**
      * Sends queued messages with each login, instead of first learning which chats have become encrypted. This saves a
      * round trip. Call it only if your app has no encrypted chats, because the server would see the rejected text.
+     * It has no effect with the option `encryption`.
      */
     fun sendBeforeSync() = shell.update { sendBeforeSync = true }
 
@@ -76,7 +81,10 @@ class ParleyClient private constructor(
     fun disconnect() = shell.update { session.disconnect() }
 
     /** Reports that the user sees the app, the default. Checks the connection, or reconnects, also after `replaced`. */
-    fun foreground() = shell.update { session.setActivity(UserActivity.ACTIVE) }
+    fun foreground() = shell.update {
+        session.setActivity(UserActivity.ACTIVE)
+        context.tellLibrary("wake") // a suspension has stopped its timer
+    }
 
     /** Reports that the app is hidden, so that the server sends push notifications. */
     fun background() = shell.update { session.setActivity(UserActivity.INACTIVE) }
@@ -85,8 +93,8 @@ class ParleyClient private constructor(
     suspend fun close() = shell.order.inTurn { shell.stop() }
 
     /**
-     * Closes the client, and deletes the user's data including unsent messages. Then tries to end the device's push
-     * notifications, with a timeout of 5 s per request.
+     * Closes the client, and deletes the user's data including unsent messages and keys. Then tries to end the device's
+     * push notifications, with a timeout of 5 s per request.
      */
     suspend fun logout(): LogoutResult = shell.order.inTurn { shell.stopWith(::wipe) }
 
@@ -95,6 +103,7 @@ class ParleyClient private constructor(
         val unfinished = shell.read { registration.logouts } + ("logout/$device" to own)
         listOf(
             runCatching { shell.keeper?.let { usingFiles(shell.files.io) { it.spool.wipe() } } },
+            runCatching { shell.keyring?.erase() },
             runCatching { rows.wipe(unfinished) },
             runCatching { shell.files.wipe() },
         ).forEach { it.getOrThrow() }
@@ -105,7 +114,10 @@ class ParleyClient private constructor(
             context.take().changed
         }
         shell.publish(changed)
-        return logouts.finish(unfinished, rows)
+        return coroutineScope {
+            if ("token" in own) launch { shell.keyring?.logOut(HttpApi(http, "$url", user) { own.string("token") }) }
+            logouts.finish(unfinished, rows)
+        }
     }
 
     private suspend fun begin() {
@@ -158,6 +170,7 @@ class ParleyClient private constructor(
     /**
      * Searches one [chat], or all chats, on the server. Emits each page as it arrives, including empty ones, until the
      * search is complete. It waits while the user is rate limited, and sends no request after a cancellation.
+     * With the option `encryption`, an encrypted chat has one page, from [searchLocal].
      */
     fun searchPages(
         query: String,
@@ -177,7 +190,14 @@ class ParleyClient private constructor(
         currentCoroutineContext().ensureActive()
         var call: Call? = null
         try {
-            return shell.call { call = session.requests.ask(request, QUERY_TIMEOUT_MS, it.fail, it.done) }
+            return shell.call {
+                if (overtakesConversion(request.frame)) return@call it.fail(plaintextRefused())
+                call = session.requests.ask(request, QUERY_TIMEOUT_MS, it.fail, it.done)
+            }
+        } catch (error: ClientException) {
+            if (error.kind != ErrorKind.ENCRYPTION_REQUIRED || !encryption.enabled) throw error
+            val limit = request.limit.takeIf { it > 0 } ?: PAGE_SIZE
+            return SearchResults(messages = searchLocal(request.query, request.chat, limit.toInt()))
         } finally {
             shell.update { session.requests.forget(call) }
         }
@@ -232,6 +252,18 @@ class ParleyClient private constructor(
         )
         return enqueue(message, keepsMentions = false, files.toList())
     }
+
+    /**
+     * Forwards the message [seq] of the chat [from] to a [chat], or [to] a user. Into or out of an encrypted chat, the
+     * client sends a copy, and uploads its files again.
+     */
+    suspend fun forward(from: String, seq: Long, chat: String? = null, to: String? = null): Sent {
+        require((chat == null) != (to == null)) { "pass exactly one of chat and to" }
+        return enqueue(SendRequest(chat = chat, to = to, forward = MessageAt(chat = from, seq = seq)))
+    }
+
+    /** Permanently encrypts a direct chat, or a group whose history is `FROM_JOIN`. Later messages wait for it. */
+    suspend fun encryptChat(chat: String): Sent = enqueue(ChatRulesRequest(chat = chat, encrypted = Toggle.ON))
 
     /** Removes an unsent or rejected message, or one of [changes], from the outbox. Returns false if it is too late. */
     suspend fun cancel(clientMsgId: String): Boolean =
@@ -296,13 +328,17 @@ class ParleyClient private constructor(
     suspend fun <R> enqueue(request: Request<R>): R = enqueue(request, keepsMentions = false)
 
     /** Sends a request without storing it. Retries for [timeoutMs], and then fails with `offline`. */
-    suspend fun <R> request(request: Request<R>, timeoutMs: Long = QUERY_TIMEOUT_MS): R = shell.call { reply ->
+    suspend fun <R> request(request: Request<R>, timeoutMs: Long = QUERY_TIMEOUT_MS): R =
+        submit(request, timeoutMs, Origin.PLAIN)
+
+    internal suspend fun <R> submit(request: Request<R>, timeoutMs: Long, origin: Origin): R = shell.call { reply ->
         val frame = outbox.frameOf(request)
+        if (origin == Origin.PLAIN && overtakesConversion(frame)) return@call reply.fail(plaintextRefused())
         val confirming = Reply<Json>(reply.fail) {
             confirmed(frame, it)
             reply.done(request.readResponse(it))
         }
-        submit(frame, confirming, timeoutMs)
+        submit(frame, confirming, timeoutMs, origin)
     }
 
     private suspend fun <R> enqueue(
@@ -349,7 +385,8 @@ class ParleyClient private constructor(
          * [inBackground], the user is not active until [foreground]. [log] receives diagnostic events, on any thread.
          * The newest messages of the first [prefetchChats] chats are loaded in advance. [ioDispatcher] accesses the
          * directory and the files. With [pendingInList], the rows of [chats] include the unsent messages.
-         * [fileCacheBytes] limits the downloaded and sent files that stay on the device.
+         * [fileCacheBytes] limits the downloaded and sent files that stay on the device. With [encryption], the client
+         * reads and writes end-to-end encrypted chats.
          */
         suspend fun start(
             url: String,
@@ -370,17 +407,22 @@ class ParleyClient private constructor(
             ioDispatcher: CoroutineDispatcher = Dispatchers.IO,
             pendingInList: Boolean = false,
             fileCacheBytes: Long = 256L shl 20,
+            encryption: EncryptionOptions? = null,
         ): ParleyClient {
             require(prefetchChats >= 0) { "prefetchChats is $prefetchChats; it must not be negative" }
             require(fileCacheBytes >= 0) { "fileCacheBytes is $fileCacheBytes; it must not be negative" }
             val base = baseUrl(url)
-            val context = Context(user, random, ::newId)
+            val context = Context(user, random, ::newId, encryption != null, encryption?.required == true)
             context.wallMs = clock.wallMs
             val rows = Rows(storage)
             var shell: Shell? = null
             try {
                 val stored = withContext(dispatcher) { rows.load() }
-                suspend fun folder(name: String) = rows.folder(name) ?: directory?.resolve("parley-$name")
+                val keyFile = encryption?.let {
+                    requireNotNull(it.keyFile ?: rows.sibling("keys")) { "this storage needs the option keyFile" }
+                }
+                suspend fun folder(name: String) =
+                    rows.sibling(name) ?: directory?.resolve("parley-$name") ?: keyFile?.let { File("$it.$name") }
                 val (copies, cache) = folder("files") to folder("cache")
                 val resumable = uploader as? FileTransport
                 val files = DeviceFiles(copies, cache, base, uploader, resumable ?: OkHttpFiles(http), ioDispatcher)
@@ -394,7 +436,7 @@ class ParleyClient private constructor(
                 if (inBackground) engine.session.setActivity(UserActivity.INACTIVE)
                 engine.session.connect() // first, so that `connection` never starts as CLOSED
                 val connect = { listener: SocketListener -> transport.open(socketUrl(base), listener) }
-                shell = Shell(engine, rows, files, clock, dispatcher, connect, token, keeper, log)
+                shell = Shell(engine, rows, files, clock, dispatcher, connect, token, keeper, log, encryption, keyFile)
                 val logouts = Logouts(http, transport, clock)
                 return ParleyClient(base, http, shell, logouts, rows.wasRebuilt).also { it.begin() }
             } catch (error: Exception) {

@@ -7,7 +7,7 @@ import java.io.File
 internal const val FORMAT_VERSION = 1L
 
 /** The rows that the server cannot restore. */
-private val IRREPLACEABLE = Regex("format|session|push|(outbox|action)/\\d+|logout/.+")
+private val IRREPLACEABLE = Regex("format|session|push|encrypted|drafts|(outbox|action)/\\d+|logout/.+")
 
 /** A storage while a client uses it: checks the format, repairs damage, and knows the keys that a logout deletes. */
 internal class Rows(private val storage: ParleyStorage) {
@@ -22,8 +22,8 @@ internal class Rows(private val storage: ParleyStorage) {
         }
     }
 
-    /** A folder next to the storage, if that is a known file. */
-    suspend fun folder(name: String) = sqlite?.file?.takeIf { usingFiles { it.isFile } }?.let { File("$it.$name") }
+    /** A file or folder next to the storage, if that is a known file. */
+    suspend fun sibling(name: String) = sqlite?.file?.takeIf { usingFiles { it.isFile } }?.let { File("$it.$name") }
 
     /** The rows of messages remain text, which their timeline decodes when it is first used. */
     suspend fun load(): Json = usingStorage {

@@ -1,8 +1,10 @@
 package parley
 
+import kotlinx.coroutines.CancellationException
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineDispatcher
 import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.Deferred
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.SupervisorJob
@@ -11,6 +13,7 @@ import kotlinx.coroutines.channels.Channel
 import kotlinx.coroutines.channels.SendChannel
 import kotlinx.coroutines.channels.awaitClose
 import kotlinx.coroutines.coroutineScope
+import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.MutableStateFlow
@@ -20,6 +23,7 @@ import kotlinx.coroutines.flow.callbackFlow
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.withContext
 import parley.engine.*
+import java.io.File
 
 /**
  * Does the engine's I/O. One lock guards the engine and this class, and is never held during I/O. Events that occur
@@ -30,15 +34,19 @@ internal class Shell(
     private val storage: Rows,
     val files: DeviceFiles,
     val clock: ParleyClock,
-    dispatcher: CoroutineDispatcher,
+    val dispatcher: CoroutineDispatcher,
     private val connect: (SocketListener) -> ParleySocket,
     private val token: suspend () -> String,
     val keeper: SpoolKeeper?,
     private val logHook: (String, String) -> Unit,
+    encryption: EncryptionOptions?,
+    keyFile: File?,
 ) {
     val scope = CoroutineScope(SupervisorJob() + dispatcher)
     val order = CallOrder(dispatcher)
     val downloads = Downloads(this)
+    val keyring = encryption?.let { Keyring(this, it, checkNotNull(keyFile)) }
+    val encryptedFiles = encryption?.let { EncryptedFiles(this, it.library) }
     private val uploads = Uploads(this)
     private val wakeups = Channel<Unit>(Channel.CONFLATED)
     private val calls = mutableSetOf<CompletableDeferred<*>>()
@@ -80,6 +88,21 @@ internal class Shell(
     }
 
     fun ensureRunning(): Unit = throw read { stopReason } ?: return
+
+    /** A scope for work that must end before the storage closes. */
+    fun childScope() = CoroutineScope(dispatcher + SupervisorJob(scope.coroutineContext[Job]))
+
+    /** Waits for work of a [childScope], and fails with the reason if the shell stops first. */
+    suspend fun <T> await(work: Deferred<T>): T = try {
+        work.await()
+    } catch (error: CancellationException) {
+        currentCoroutineContext().ensureActive()
+        ensureRunning()
+        throw error
+    }
+
+    /** Lets any thread complete a reply of the engine. */
+    fun <T> updating(reply: Reply<T>) = Reply<T>({ update { reply.fail(it) } }) { update { reply.done(it) } }
 
     /** Passes an event or call to the engine, and schedules a step. Does nothing once the shell is stopping. */
     fun update(work: Engine.() -> Unit) {
@@ -144,7 +167,7 @@ internal class Shell(
     private fun halt(cause: ParleyException?) {
         update {
             session.disconnect(cause)
-            stopReason = cause ?: ClientException(ErrorKind.CLOSED, "the client is closed")
+            stopReason = cause ?: clientClosed()
         }
         wakeups.close()
     }
@@ -152,6 +175,7 @@ internal class Shell(
     /** A failed write stops the client, because it must neither acknowledge nor send what it has not stored. */
     private suspend fun serve() {
         try {
+            keyring?.start()
             while (wakeups.receiveCatching().isSuccess) advance()
         } catch (error: ParleyException) {
             halt(error)
@@ -178,7 +202,9 @@ internal class Shell(
         halt(null)
         socket?.close()
         uploads.stop()
+        encryptedFiles?.stop()
         downloads.stop()
+        keyring?.stop()
         publish(emptySet())
         read { calls.toList() }.forEach { it.completeExceptionally(checkNotNull(stopReason)) }
         read { listeners.toList() }.forEach { it.close() }
@@ -211,6 +237,9 @@ internal class Shell(
             is Action.DeleteFile -> files.delete(action.file)
             is Action.CacheFile -> files.moveToCache(action.file)
             is Action.DeleteCached -> downloads.delete(action.file)
+            is Action.CallLibrary -> keyring?.execute(action)
+            is Action.EncryptCopy -> encryptedFiles?.encryptCopy(action)
+            is Action.CopyAttachments -> encryptedFiles?.copyAttachments(action)
             is Action.Log -> log(action.event, action.detail)
         }
     }

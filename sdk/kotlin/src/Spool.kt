@@ -19,6 +19,8 @@ internal data class SpoolAccount(
     val device: String,
     val encrypted: Set<String>,
     val skewMs: Long,
+    val encrypts: Boolean,
+    val requiresEncryption: Boolean,
 )
 
 /**
@@ -31,14 +33,16 @@ internal class Spool(directory: File) {
 
     /** Null before the first client, and after a logout. */
     fun readAccount() = read(accountFile)?.let {
+        val (url, user, device) = listOf("url", "user", "device").map(it::string)
         val encrypted = it.list<String>("encrypted").toSet()
-        SpoolAccount(it.string("url"), it.string("user"), it.string("device"), encrypted, it.long("skew_ms"))
+        SpoolAccount(url, user, device, encrypted, it.long("skew_ms"), it.bool("encrypts"), it.bool("required"))
     }
 
     fun writeAccount(account: SpoolAccount) = with(account) {
         folder.mkdirs()
-        val login = jsonOf("url" to url, "user" to user, "device" to device)
-        write(accountFile, login.patch("encrypted" to encrypted.toList(), "skew_ms" to skewMs))
+        val login = jsonOf("url" to url, "user" to user, "device" to device, "skew_ms" to skewMs)
+        val options = jsonOf("encrypts" to encrypts, "required" to requiresEncryption)
+        write(accountFile, login.patch("encrypted" to encrypted.toList()) + options)
     }
 
     fun add(work: Model): File {

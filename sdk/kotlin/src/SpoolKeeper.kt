@@ -19,14 +19,17 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
             val message = "the directory belongs to ${old.user}; give each user a separate one"
             throw ClientException(ErrorKind.WRONG_USER, message)
         }
-        val encrypted = old?.encrypted.orEmpty() + engine.cache.all.filter { it.summary.encrypted }.map { it.id }
-        account = SpoolAccount(url, engine.context.user, engine.session.device, encrypted, engine.context.skewMs)
+        val cached = engine.cache.all.filter { it.summary.encrypted }.map { it.id }
+        val encrypted = old?.encrypted.orEmpty() + engine.cache.encrypted.chats + cached
+        account = with(engine.context) {
+            SpoolAccount(url, user, engine.session.device, encrypted, skewMs, encrypts, requiresEncryption)
+        }
         spool.writeAccount(account)
     }
 
     /** Records the clock's skew, and which [changed] chats have become encrypted. A failure is retried later. */
     suspend fun update(shell: Shell, changed: Set<String>) = logFailure(shell) {
-        val found = shell.read { changed.filter { cache[it]?.summary?.encrypted == true } } - account.encrypted
+        val found = shell.read { changed.filter { cache.isEncrypted(it) } } - account.encrypted
         val skewMs = shell.read { context.skewMs }
         if (found.isEmpty() && skewMs == account.skewMs) return@logFailure
         account = account.copy(skewMs = skewMs) // not worth a retry in each step

@@ -16,7 +16,8 @@ private val SETUP = listOf(
     "PRAGMA secure_delete = ON",
     "PRAGMA journal_mode = TRUNCATE",
 )
-private val SALVAGED = listOf("format", "session", "push", "outbox/*", "action/*", "logout/*", "chat/*")
+private val SALVAGED =
+    listOf("format", "session", "push", "encrypted", "drafts", "outbox/*", "action/*", "logout/*", "chat/*")
 
 /** SQLite's messages for a corrupt file, as opposed to a locked or full one. Drivers share no exception type. */
 private val DAMAGE = Regex("disk image is malformed|malformed database schema|is not a database")
@@ -74,6 +75,7 @@ class SqliteStorage private constructor(
     internal fun deleteCopies() {
         if (file == null || !file.isFile) return
         for (copy in listOf(damaged(file), rebuilt(file))) Files.deleteIfExists(copy.toPath())
+        deleteKeyFile(File("$file.keys")) // an earlier start may have had the option `encryption`
     }
 
     private fun damaged(file: File) = File("$file.damaged")

@@ -22,7 +22,7 @@ data class History(val messages: List<Message>, val hasMore: Boolean, val cached
 
 internal const val ENCRYPTED_TYPE = "application/vnd.parley.encrypted"
 
-/** The message is end-to-end encrypted, and has no content in this SDK. Show a placeholder for it. */
+/** The message is end-to-end encrypted, and this device cannot read it. Show a placeholder for it. */
 val Message.encrypted get() = contentType == ENCRYPTED_TYPE
 
 /** One row of the chat list. */
@@ -103,7 +103,28 @@ data class PendingMessage(
     /** When the user sent the message, in Unix milliseconds on the server's clock. */
     val createdMs: Long,
     val files: List<PendingFile>,
+    /** Why the message cannot be encrypted yet, such as `locked` or `identity_changed`. The client retries. */
+    val delay: ParleyException?,
 ) {
+    // Programs that were compiled against 1.1.0 need these two signatures.
+    constructor(
+        request: SendRequest,
+        chat: String?,
+        sent: Boolean,
+        error: ParleyException?,
+        createdMs: Long,
+        files: List<PendingFile>,
+    ) : this(request, chat, sent, error, createdMs, files, null)
+
+    fun copy(
+        request: SendRequest = this.request,
+        chat: String? = this.chat,
+        sent: Boolean = this.sent,
+        error: ParleyException? = this.error,
+        createdMs: Long = this.createdMs,
+        files: List<PendingFile> = this.files,
+    ) = PendingMessage(request, chat, sent, error, createdMs, files, delay)
+
     // Programs that were compiled against 1.0.0 need these two signatures.
     constructor(request: SendRequest, chat: String?, sent: Boolean, error: ParleyException?) :
         this(request, chat, sent, error, 0, emptyList())
@@ -113,7 +134,7 @@ data class PendingMessage(
         chat: String? = this.chat,
         sent: Boolean = this.sent,
         error: ParleyException? = this.error,
-    ) = PendingMessage(request, chat, sent, error, createdMs, files)
+    ) = PendingMessage(request, chat, sent, error, createdMs, files, delay)
 }
 
 /** [path] is the device's copy, which lasts as long as the pending message. [sentBytes] grows to the file's size. */

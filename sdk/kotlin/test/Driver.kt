@@ -6,6 +6,7 @@ import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.flow.flowOf
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import parley.*
@@ -16,6 +17,7 @@ import java.io.IOException
 private val CAPABILITIES = listOf(
     "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search",
     "push_actions", "push_secret", "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos",
+    "encryption",
 )
 
 fun main(arguments: Array<String>) {
@@ -27,8 +29,10 @@ fun main(arguments: Array<String>) {
     val (_, url, user, token, path) = arguments
     runBlocking(Dispatchers.IO) {
         val shared = File("$path.shared")
-        val client = ParleyClient.start(url, user, { token }, SqliteStorage(path), directory = shared)
-        val handler = ParleyBackground(shared, { token })
+        val live = arguments.getOrNull(5)?.let { LiveEncryption(it, File("$path.preview")) }
+        val storage = SqliteStorage(path)
+        val client = ParleyClient.start(url, user, { token }, storage, directory = shared, encryption = live?.options)
+        val handler = ParleyBackground(shared, { token }, previews = live?.previews)
         commands.forEach(App(client, this, handler, null) { println(encode(listOf(it))) }::execute)
         client.close()
     }
@@ -57,6 +61,7 @@ private fun simulate(commands: Sequence<Json>) {
             "tick" -> world.advance(command.long("ms"))
             "suspend" -> world.wallMs += command.long("ms")
             "http" -> world.http.receive(command)
+            "crypto" -> world.crypto.receive(command)
             "put_progress" -> world.put.progress(command.long("bytes"))
             "put_done" -> world.put.done(command.long("status").toInt())
             else -> app.execute(command)
@@ -76,6 +81,7 @@ private class App(
     val report: (Json) -> Unit,
 ) {
     private var conversation: Conversation? = null
+    private val encryption = EncryptionApp(client.encryption, scope)
     private var search: Job? = null
     private val searchPages = mutableListOf<SearchResults>()
 
@@ -113,6 +119,15 @@ private class App(
             "download" -> return download(DownloadRequest(args))
             "clear_file_cache" -> client.clearFileCache()
             "logout" -> return jsonOf("result" to client.logout().word)
+            "encryption" -> return encryption.call(args)
+            "unlock_store_key" -> world?.crypto?.isStoreKeyLocked = false
+            "create_chat" -> return client.enqueue(ChatCreateRequest(args)).json
+            "encrypt_chat" -> return client.encryptChat(chat).json
+            "forward" -> return forward(args).json
+            "report" -> client.enqueue(ReportRequest(args))
+            "leave" -> client.enqueue(ChatLeaveRequest(args))
+            "stream" -> client.sendStream(flowOf(args.string("text")), chat)
+            "search_local" -> return searchLocal(SearchRequest(args))
             "search" -> search(args)
             "cancel_search" -> search?.cancel()
             "open" -> open(args)
@@ -146,6 +161,12 @@ private class App(
         client.send(chat.ifEmpty { null }, body, to.ifEmpty { null }, replyTo, mentions, null, null, clientMsgId, files)
     }
 
+    private suspend fun forward(args: Json) =
+        client.forward(args.string("from"), args.long("seq"), args["chat"] as String?, args["to"] as String?)
+
+    private suspend fun searchLocal(args: SearchRequest) =
+        jsonOf("messages" to client.searchLocal(args.query, args.chat.ifEmpty { null }))
+
     private suspend fun download(args: DownloadRequest): Json {
         val output = ByteArrayOutputStream().also { client.download(args.chat, args.seq, args.ref, it) }
         return jsonOf("base64" to base64(output.toByteArray()))
@@ -178,13 +199,14 @@ private class App(
         "capabilities" to CAPABILITIES,
         "live" to client.connection.value.live,
         "wakeups" to world?.wakeups,
+        "preview_keys" to world?.crypto?.previewKeys,
         "search_pages" to searchPages,
         "connection" to client.connection.value.status,
         "chats" to client.chats.value.map { it.describe() },
         "pending" to client.pending.value.map { it.describe() },
         "changes" to client.changes.value.map { jsonOf("type" to it.type, "error" to it.error?.name) },
         "online" to client.presence.value.values.filter { it.state == PresenceState.ONLINE }.map { it.user },
-    ) + conversation?.view?.value?.describe().orEmpty()
+    ) + encryption.view() + conversation?.view?.value?.describe().orEmpty()
 }
 
 private fun outgoing(file: Json): OutgoingFile = OutgoingFile(
@@ -207,6 +229,7 @@ private fun ConversationView.describe() = jsonOf(
 
 private fun PendingMessage.describe() = request.json.patch(
     "error" to error?.name,
+    "delay" to delay?.name,
     "created_ms" to createdMs,
     "files" to files.map { it.attachment.json.patch("sent_bytes" to it.sentBytes) },
 )

@@ -37,6 +37,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
     var token = CompletableDeferred<String>()
     var listener: SocketListener? = null
     internal val http = FakeHttp(effects::add)
+    val crypto = FakeCrypto(effects::add)
     lateinit var put: PutListener
     override var elapsedMs = wallMs
 
@@ -65,10 +66,12 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         ioDispatcher = dispatcher,
         pendingInList = "pending_list" in command.list<String>("needs"),
         fileCacheBytes = command["file_cache_bytes"] as Long? ?: 1_000_000,
+        encryption = crypto.optionsFor(command),
     )
 
     /** A push handler that is always offline. */
-    fun handler(directory: File) = ParleyBackground(directory, { error("no network") }, defaultHttp, this, dispatcher)
+    fun handler(directory: File) =
+        ParleyBackground(directory, { error("no network") }, defaultHttp, this, dispatcher, previews = null)
 
     /** Advances the time, and returns when the client is idle. */
     fun advance(ms: Long) {

@@ -2,7 +2,16 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { build, KOTLIN_SDK, maven, POM, project, QUICK_START, readFiles } from '../../../scripts/lib/kotlin_build.mjs';
+import {
+  build,
+  buildEncryption,
+  KOTLIN_SDK,
+  maven,
+  POM,
+  project,
+  QUICK_START,
+  readFiles,
+} from '../../../scripts/lib/kotlin_build.mjs';
 
 /** The Maven options that select each tested version of OkHttp. The POM declares 4.12, and 1.0.0 declared 3.13. */
 export const OKHTTP = {
@@ -86,6 +95,9 @@ export function onAndroid(level) {
 /** Returns the command of the conformance driver. */
 export const driver = (root = KOTLIN_SDK) => program('Driver', root);
 
+/** Returns the command of the live driver with `parley-encryption`. */
+export const encryptionDriver = () => java([...classPathOf(build()), buildEncryption()], 'parley.test.DriverKt');
+
 /** @param {string} coordinates `group:artifact:version` */
 const toXml = (coordinates) =>
   coordinates.replace(/(.*):(.*):(.*)/, '<groupId>$1</groupId><artifactId>$2</artifactId><version>$3</version>');
@@ -96,7 +108,7 @@ const toXml = (coordinates) =>
  *   or in `test` if they also use the libraries' runtime dependencies.
  * @param {string[]} libraries The coordinates of its dependencies.
  * @param {string} [compilerOption]
- * @returns {(main: string) => string[]}
+ * @returns {(main: string, options?: string[]) => string[]} `options` are for the JVM.
  */
 export function app(files, libraries, compilerOption) {
   const plugins = POM.match(/<build>.*<\/build>/s)[0];
@@ -117,5 +129,6 @@ export function app(files, libraries, compilerOption) {
   const jars = dependencies(folder, 'classpath', [`-Dmaven.repo.local=${own}`, ...goals]);
   // With Android's classes, the libraries would assume that they run on a phone.
   const desktop = jars.filter((jar) => !jar.includes('android-all'));
-  return (main) => java([join(folder, 'target/classes'), join(folder, 'target/test-classes'), ...desktop], main);
+  const classPath = [join(folder, 'target/classes'), join(folder, 'target/test-classes'), ...desktop];
+  return (main, options) => java(classPath, main, options);
 }

@@ -168,7 +168,7 @@ const ENGINES = {
       ['close_codes', 'Session.kt', 'code / 100 == 43', 'false'],
       ['connection', 'Session.kt', 'context.now - onlineSince >= STEADY_MS', 'true'],
       ['disappearing', 'Entries.kt', 'endOf(json.child("quote"))', 'NEVER'],
-      ['encrypted', 'Engine.kt', 'cache.target(frame)?.summary?.encrypted != true', 'true'],
+      ['encrypted', 'Engine.kt', 'cache.isEncrypted(frame)', 'false'],
       ['gaps', 'Session.kt', 'entry.inboxSeq > inbox.next', 'false'],
       ['outbox', 'Outbox.kt', 'item.toJson()', 'null'],
       ['recorded/edits', 'Entries.kt', 'entry.thread == seq', 'false'],

@@ -19,6 +19,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     private var deadline = 0L // no message disappears before this time
     private var status = Status(rows.child("status"))
 
+    val encrypted = EncryptedChats(context, rows)
     var settings = Settings(rows.child("settings"))
     val all: Collection<ChatRecord> get() = records.values
     val isInvisible get() = status.show == StatusShow.INVISIBLE && status.untilMs !in 1..context.serverMs
@@ -32,10 +33,12 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
             if (row is String) chat.timeline.undecoded[key] = row
         }
         context.unindexed += records.keys
+        all.forEach(::restoreEncryption)
+        index()
     }
 
     operator fun get(id: String) = records[id]
-    fun record(id: String) = records.getOrPut(id) { ChatRecord(context, id, ::noteDeadline) }
+    fun record(id: String) = records.getOrPut(id) { ChatRecord(context, id, ::noteDeadline).also(::restoreEncryption) }
 
     /** The chat that a request addresses with `chat` or `to`. */
     fun target(frame: Json) = if (frame.string("to") != "") direct(frame.string("to")) else this[frame.string("chat")]
@@ -47,9 +50,22 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
 
     fun where(subset: Subset) = indexed(subset).toList()
     fun contactName(user: String) = contacts.string(user)
-    fun view(chat: ChatRecord, overlay: Overlay) = chat.view(overlay, contactName(chat.summary.peer))
+
+    fun view(chat: ChatRecord, overlay: Overlay) =
+        chat.view(overlay, contactName(chat.summary.peer), encrypted.draftOf(chat.id))
+
+    /** Whether a request addresses a chat that is known to be encrypted. */
+    fun isEncrypted(frame: Json) = target(frame)?.summary?.encrypted == true || encrypted.has(frame)
+    fun isEncrypted(chat: String) = this[chat]?.summary?.encrypted == true || chat in encrypted.chats
+
+    /** Either argument may be empty. */
+    fun markEncrypted(chat: String, peer: String = "") {
+        encrypted.add(chat, peer)
+        if (chat != "") restoreEncryption(record(chat))
+    }
 
     fun clear() {
+        index() // remembers the encrypted chats
         for (chat in all) {
             chat.timeline.restart()
             context.save("chat/${chat.id}") { null }
@@ -85,6 +101,10 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
         evict(open)
     }
 
+    private fun restoreEncryption(chat: ChatRecord) {
+        if (!chat.summary.encrypted && chat.id in encrypted.chats) chat.patch("encrypted" to true)
+    }
+
     private fun indexed(subset: Subset): Set<ChatRecord> {
         index()
         return subsets.getValue(subset)
@@ -94,6 +114,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
         val chat = records[id] ?: return@drain
         val peer = chat.summary.peer
         if (peer.isNotEmpty() && byPeer[peer]?.summary?.peer != peer) byPeer[peer] = chat
+        if (chat.summary.encrypted) encrypted.add(id, peer)
         for ((subset, members) in subsets) if (chat.belongsTo(subset)) members += chat else members -= chat
     }
 

@@ -75,12 +75,17 @@ internal class ChatRecord(
 
     fun has(seq: Long) = seq <= maxOf(applied, if (timeline.head > 0) timeline.head else lastSeq)
 
-    fun view(overlay: Overlay, contactName: String): Chat {
+    /** The cached message [seq], unless it must be fetched again. */
+    fun current(seq: Long) = (timeline[seq] ?: last?.takeIf { it.seq == seq })?.takeIf { !it.stale }
+
+    /** [draft] has the state's fields for a draft that stays on the device. */
+    fun view(overlay: Overlay, contactName: String, draft: Json?): Chat {
         val pending = overlay.read
         val unread = if (role == Role.NONE) 0 else maxOf(0, count - maxOf(seen, pending?.count ?: 0))
         val name = if (isDirect) contactName.ifEmpty { summary.peerName }.ifEmpty { summary.peer } else summary.name
         val read = maxOf(readSeq, pending?.seq ?: 0)
-        val own = overlay.state(state ?: ChatState(chat = id))
+        val known = state ?: ChatState(chat = id)
+        val own = overlay.state(if (draft == null) known else ChatState(known.json - "draft_reply_to" + draft))
         return Chat(overlay.summary(summary), own, last?.let(overlay::message), role, unread, read, name.ifEmpty { id })
     }
 

@@ -36,6 +36,15 @@ internal sealed interface Action {
     /** Moves a copy of the outbox into the file cache. */
     class CacheFile(val file: String) : Action
     class DeleteCached(val file: CachedFile) : Action
+
+    /** Starts a call of the encryption library. */
+    class CallLibrary(val name: String, val args: Json, val reply: Reply<Json>?) : Action
+
+    /** Writes the ciphertext of a copy of the outbox to another file. */
+    class EncryptCopy(val file: String, val reply: Reply<SealedCopy>) : Action
+
+    /** Downloads and decrypts the files of a message that the user forwards. */
+    class CopyAttachments(val holder: Holder, val files: List<Attachment>, val reply: Reply<List<StoredFile>>) : Action
     class Log(val event: String, val detail: String) : Action
 }
 
@@ -53,7 +62,14 @@ internal class Output(val rows: Map<String, String?>, val actions: List<Action>,
 internal class Reply<in T>(val fail: (ParleyException) -> Unit = {}, val done: (T) -> Unit)
 
 /** What the parts of the engine share instead of doing I/O: the time, timers, and the output of the current step. */
-internal class Context(val user: String, val random: () -> Double, val newId: () -> String) {
+internal class Context(
+    val user: String,
+    val random: () -> Double,
+    val newId: () -> String,
+    /** The client has the option `encryption`. */
+    val encrypts: Boolean,
+    val requiresEncryption: Boolean,
+) {
     /** Monotonic time in milliseconds, for timers. */
     var now = 0L
 
@@ -85,6 +101,11 @@ internal class Context(val user: String, val random: () -> Double, val newId: ()
     /** [row] is evaluated once, at the end of the step. Null deletes the row. */
     fun save(key: String, row: () -> Json?) = rows.set(key, row)
     fun act(action: Action) = actions.plusAssign(action)
+
+    /** Calls the encryption library, if there is one, and ignores the outcome. */
+    fun tellLibrary(name: String, vararg args: Field) {
+        if (encrypts) act(Action.CallLibrary(name, jsonOf(*args), null))
+    }
 
     /** Without [row], the change concerns only the chat's conversation. */
     fun changed(chat: String, row: Boolean = false) {

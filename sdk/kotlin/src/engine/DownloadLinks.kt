@@ -2,6 +2,8 @@ package parley.engine
 
 import parley.*
 
+internal fun notOnDevice() = ClientException(ErrorKind.OFFLINE, "the file is not on this device")
+
 /** Requests the URLs of uncached files. Offline, a screen should show a placeholder at once. */
 internal class DownloadLinks(private val session: Session) {
     private val calls = mutableMapOf<Reply<FileLink>, Call>()
@@ -23,7 +25,7 @@ internal class DownloadLinks(private val session: Session) {
         if (!session.isDown) return
         for (call in calls.values.toList()) {
             session.requests.forget(call)
-            call.reply.fail(ClientException(ErrorKind.OFFLINE, "the file is not on this device"))
+            call.reply.fail(notOnDevice())
         }
     }
 }

@@ -7,8 +7,11 @@ import java.io.File
 private val WITH_CONTENT = setOf("send", "message.edit", "stream.append", "draft", "upload")
 
 /** Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words. */
-private fun hasContent(frame: Json) =
-    frame["type"] in WITH_CONTENT || (frame["type"] == "search" && frame.string("chat").isNotEmpty())
+private fun hasContent(frame: Json) = when (frame["type"]) {
+    "search" -> frame.string("chat").isNotEmpty()
+    "stream.finish" -> "metadata_patch" in frame
+    else -> frame["type"] in WITH_CONTENT
+}
 
 /** [resumes] is false with an application's own uploader. [pathOf] locates a copy of the outbox. */
 internal class Options(
@@ -25,11 +28,13 @@ internal class Options(
  * events and calls to the parts, and then executes the output of [step].
  */
 internal class Engine(val context: Context, rows: Json, options: Options) : Gate {
-    val session: Session = Session(context, rows, this, ::handle, ::lost)
+    val session: Session = Session(context, rows, this, { decryption.add(it) }, ::handle, ::lost)
     val cache = Cache(context, options.limits, rows)
     val fileCache = FileCache(context, cache, options.fileCacheBytes, rows)
     val links = DownloadLinks(session)
     val history = HistoryLoader(context, session, cache)
+    private val decryption: Decryption = Decryption(context, session, cache)
+    val libraryRequests = LibraryRequests(session, cache, history)
     private val list = ChatListLoader(context, session.requests, cache, rows)
     private val streams = Streams(cache, history)
     val channels = Channels(session.requests, cache, ::applyEntry)
@@ -53,6 +58,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     /** Lets each part start the work that the current state calls for. */
     fun step(): Output {
         context.fireAlarms()
+        decryption.step()
         screens.forEach { it.findChat() }
         cache.step(hints.open)
         hints.step()
@@ -75,16 +81,17 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     }
 
     /** Sends a request of the application. */
-    fun submit(frame: Json, reply: Reply<Json>, timeoutMs: Long = NEVER): Call = when (frame["type"]) {
+    fun submit(frame: Json, reply: Reply<Json>, timeoutMs: Long, origin: Origin): Call = when (frame["type"]) {
         "device.push" -> registration.submit(frame, reply, timeoutMs)
-        else -> session.requests.add(frame, reply, timeoutMs)
+        else -> session.requests.add(frame, reply, timeoutMs, origin)
     }
 
     /** Content waits until the device knows whether its chat is encrypted, which can change while it is offline. */
     override fun mustWait(frame: Json): Boolean {
         if (frame["type"] == "device.push" && "secret" in frame) return !session.live
-        if (sendBeforeSync || !hasContent(frame)) return false
+        if ((sendBeforeSync && !context.encrypts) || !hasContent(frame)) return false
         if (!session.live) return true
+        if (cache.encrypted.has(frame)) return false
         val chat = cache.target(frame)
         if (chat?.listed == true) {
             return chat.summary.unavailable || (chat.outdated && (chat.isUnfamiliar || !list.isComplete))
@@ -94,19 +101,30 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     }
 
     override fun refusal(frame: Json): ParleyException? {
-        if (!hasContent(frame) || cache.target(frame)?.summary?.encrypted != true) return null
-        return cannotEncrypt()
+        if (!hasContent(frame)) return null
+        if (cache.isEncrypted(frame)) return if (context.encrypts) plaintextRefused() else cannotEncrypt()
+        if (context.requiresEncryption && frame["type"] != "search") return plaintextRefused()
+        if (SendRequest(frame).attachments.all { it.key == "" } || mustWait(frame)) return null
+        return ClientException(ErrorKind.INVALID, "the file was uploaded for an encrypted chat; upload it again")
     }
+
+    /** Whether a request that bypasses the outbox would overtake the conversion of its chat. */
+    fun overtakesConversion(frame: Json) = hasContent(frame) && outbox.isConverting(frame)
 
     /** Applies the effects of a successful request that no inbox entry reports, or none in time. */
     fun confirmed(request: Json, response: Json) {
+        val encrypts = request.bool("encrypted") || request["encrypted"] == "on"
+        val peer = if (request["kind"] == "direct") request.list<String>("members").singleOrNull() else request["to"]
+        // The request decides what is encrypted now, because a malicious response could name another chat.
+        if (encrypts) cache.markEncrypted(request.string("chat"), peer as? String ?: "")
         val id = (response["chat"] ?: request["chat"]) as? String ?: return
         val type = request["type"]
+        if (type == "draft") cache.encrypted.setDraft(id, null)
         if ("client_msg_id" !in request && type != "chat.notify") return
         val chat = cache.record(id)
-        if (request.bool("encrypted") || request["encrypted"] == "on") chat.patch("encrypted" to true)
-        val peer = if (request["kind"] == "direct") request.list<String>("members").singleOrNull() else request["to"]
+        if (encrypts) chat.patch("encrypted" to true)
         if (peer != null) chat.patch("peer" to peer)
+        if (chat.summary.encrypted) cache.markEncrypted(id, chat.summary.peer)
         if (type == "chat.join" && chat.role == Role.NONE) chat.applySummary(ChatSummary(response))
         if (!chat.summary.channel) return
         if (type == "message.react") return history.reload(id, request.long("seq")) { outbox.settle(request) }
@@ -117,6 +135,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     private fun handle(frame: Json) {
         when (frame["type"]) {
             "welcome" -> welcomed()
+            "live" -> outbox.resume()
             "resync" -> resync(ChatList(frame))
             "message" -> applyEntry(Message(frame - setOf("type", "era", "inbox_seq")))
             "state" -> cache.applyState(StateChanges(frame))
@@ -132,6 +151,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     private fun welcomed() {
         channels.refresh()
         registration.welcomed()
+        context.tellLibrary("connected", "server_time_ms" to context.serverMs)
     }
 
     private fun resync(first: ChatList) {
@@ -157,6 +177,10 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     }
 
     private fun lost() {
+        val (status, _, error) = session.connection
+        val end = ErrorFrame(name = error?.name ?: "closed", message = error?.message ?: "the client is disconnected")
+        context.tellLibrary("disconnected", "error" to end.takeIf { status == ConnectionStatus.CLOSED })
+        decryption.lost()
         hints.lost()
         streams.clear()
         prefetch.reset()

@@ -9,6 +9,12 @@ internal const val NEVER = 1L shl 53
 private const val QUOTE_BYTES = 200
 internal val MENTIONS = setOf("mentions", "mention_all")
 private val CONTENT = setOf("body", "attachments", "metadata", "forwarded")
+
+/** The fields of a message that the encryption library sets. */
+internal val END_TO_END = setOf("end_to_end", "undecryptable", "unverified_sender")
+
+/** What an edit replaces in an encrypted message, because its ciphertext has all of the content. */
+internal val SEALED = CONTENT + "content_type" + END_TO_END
 private val DETAILS =
     setOf("content_type", "mentions", "mention_all", "quote", "edited_ms", "reactions", "stream", "pieces")
 private val EDITED = setOf("body", "edited_ms", "mentions", "mention_all", "metadata")
@@ -35,7 +41,7 @@ internal fun Message.patch(vararg fields: Field) = Message(json.patch(*fields))
 
 internal fun Message.asDeleted(): Message {
     if (deleted) return this
-    val rest = Message(json - CONTENT - DETAILS).patch("deleted" to true)
+    val rest = Message(json - SEALED - DETAILS).patch("deleted" to true)
     return if (kind == EntryKind.RENAMED) rest.patch("off" to true) else rest
 }
 
@@ -44,10 +50,13 @@ internal fun Message.asHidden() = if (hidden) this else asDeleted().patch("hidde
 
 /** An edit can encrypt an older plaintext message. Edits and quotes have no content type, so their form decides. */
 internal fun Message.withoutCiphertext(isChatEncrypted: Boolean): Message {
+    if (endToEnd) return this
     fun hides(text: String?) = text != null && (encrypted || (isChatEncrypted && CIPHERTEXT.matches(text)))
-    val message = if (hides(body)) Message(json - CONTENT).patch("content_type" to ENCRYPTED_TYPE) else this
+    val message = if (hides(body)) withoutContent() else this
     return if (hides(quote?.body)) message.withQuote("body" to null) else message
 }
+
+internal fun Message.asPlaceholder() = withoutContent().withQuote("body" to null)
 
 internal fun Message.withoutExpired(nowMs: Long) = when {
     deadline > nowMs -> this
@@ -76,7 +85,12 @@ private fun Message.changed(entry: Message, me: String) = when {
     entry.kind == EntryKind.REACTED -> reacted(entry, entry.sender == me)
     entry.kind != EntryKind.EDITED -> this
     entry.off -> patch("stale" to true)
-    else -> withFieldsOf(entry, if (entry.endsStream) STREAMED else EDITED)
+    else -> edited(entry)
+}
+
+private fun Message.edited(entry: Message): Message {
+    val keys = (if (entry.endsStream) STREAMED else EDITED) + if (endToEnd || entry.endToEnd) SEALED else emptySet()
+    return Message(json - keys + entry.json.filterKeys { it in keys })
 }
 
 private fun Message.reacted(entry: Message, isMine: Boolean): Message {
@@ -88,23 +102,25 @@ private fun Message.reacted(entry: Message, isMine: Boolean): Message {
     return patch("reactions" to all.filter { it.count > 0 })
 }
 
-/** A quote without a sender never changes. A deletion with `users` is only for this user, and keeps quotes. */
+/**
+ * A quote without a sender never changes. A deletion with `users` is only for this user, and keeps the quotes that the
+ * server builds.
+ */
 private fun Message.requoted(entry: Message): Message {
     val old = quote ?: return this
     return when {
-        old.seq != entry.refSeq || old.sender.isEmpty() || old.deleted || entry.users.isNotEmpty() -> this
+        old.seq != entry.refSeq || old.sender.isEmpty() || old.deleted -> this
+        entry.users.isNotEmpty() && !endToEnd -> this
         entry.kind == EntryKind.DELETED || entry.deleted -> withoutQuotedText()
         entry.kind != EntryKind.EDITED -> this
         entry.off -> patch("stale" to true)
         entry.endsStream -> withQuote("body" to excerpt(entry.body), "expires_ms" to entry.json["expires_ms"])
-        else -> withQuote("body" to excerpt(entry.body))
+        else -> withQuote("body" to excerpt(entry.body), "undecryptable" to entry.json["undecryptable"])
     }
 }
 
-private fun Message.withFieldsOf(entry: Message, keys: Set<String>) =
-    Message(json - keys + entry.json.filterKeys { it in keys })
-
-private fun Message.withoutQuotedText() = withQuote("deleted" to true, "body" to null)
+private fun Message.withoutContent() = Message(json - CONTENT).patch("content_type" to ENCRYPTED_TYPE)
+private fun Message.withoutQuotedText() = withQuote("deleted" to true, "body" to null, "undecryptable" to null)
 private fun Message.withQuote(vararg fields: Field) = patch("quote" to quote?.json?.patch(*fields))
 private fun endOf(part: Json) = part.long("expires_ms").takeIf { it > 0 && !part.bool("deleted") } ?: NEVER
 

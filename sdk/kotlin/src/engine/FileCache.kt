@@ -84,12 +84,13 @@ internal class FileCache(private val context: Context, private val cache: Cache,
         evict()
     }
 
-    /** Takes over the copy of a sent file. Returns false if the caller must delete it. */
+    /** Takes over the uploaded copy of a sent file. Returns false if the caller must delete it. */
     fun adopt(copy: StoredFile, holder: Holder): Boolean {
         val attachment = copy.attachment
         if (attachment.ref in files || !holds(holder, attachment.ref) || !fits(attachment.size)) return false
-        context.act(Action.CacheFile(copy.id))
-        use(add(copy.id, jsonOf("ref" to attachment.ref, "size" to attachment.size, "complete" to true)), holder)
+        context.act(Action.CacheFile(copy.uploadId))
+        val row = jsonOf("ref" to attachment.ref, "size" to attachment.size, "complete" to true)
+        use(add(copy.uploadId, row), holder)
         return true
     }
 

@@ -52,6 +52,7 @@ internal class Hints(
         if (focus.role != null || !isDue) return
         focus.typedAt = context.now.takeIf { on }
         session.send(TypingRequest(chat = chat, off = !on))
+        if (on && chat in cache.encrypted.chats) context.tellLibrary("typing", "chat" to chat)
     }
 
     /** A message ends the user's typing indicator. */

@@ -20,7 +20,8 @@ private fun HistoryRequest.without(known: Message?): HistoryRequest {
 
 private fun MessagePage.withPrefix(known: String): MessagePage {
     if (bodyFrom == 0L) return this
-    return MessagePage(json.patch("messages" to messages.map { it.patch("body" to known + it.body).json }))
+    val whole = messages.map { if (it.endToEnd) it else it.patch("body" to known + it.body) }
+    return MessagePage(json.patch("messages" to whole))
 }
 
 /** Serves pages from the cache where possible, and keeps the open chats filled. */
@@ -50,6 +51,17 @@ internal class HistoryLoader(private val context: Context, private val session: 
     /** Fetches the current version of a message into the cache. Retries until there is a final response. */
     fun reload(chat: String, seq: Long, done: () -> Unit) =
         fetch(HistoryRequest(chat = chat, around = seq, limit = 1), NEVER, { done() }) { done() }
+
+    /** Finds a message in the cache, or else on the server. */
+    fun find(chat: String, seq: Long, reply: Reply<Message?>) {
+        cache[chat]?.current(seq)?.let { return reply.done(it) }
+        val request = HistoryRequest(chat = chat, around = seq, limit = 1)
+        collect(request, Reply(reply.fail) { page -> reply.done(page.messages.find { it.seq == seq }) })
+    }
+
+    /** Replaces the cached copies of a page's messages. */
+    fun refetch(request: HistoryRequest, reply: Reply<MessagePage>) =
+        fetch(request, QUERY_TIMEOUT_MS, reply.fail, done = reply.done)
 
     /** Loads an open chat again if that has failed. */
     fun retry(chat: String) {

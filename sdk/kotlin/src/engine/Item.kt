@@ -3,6 +3,7 @@ package parley.engine
 import parley.*
 
 private const val FOLLOWER_LENGTH = 4096 // a follower counts once more for each such length of text
+internal const val CIPHERTEXT_TYPE = "application/octet-stream"
 private val REPLACEABLE = setOf("read", "draft", "device.push")
 
 /** A request in the outbox. */
@@ -18,6 +19,19 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
 
     /** A push handler has this request too, and may send it at any time. */
     val shared = row.bool("shared")
+
+    /** The item was queued behind a conversion of its chat. It must not leave as plaintext, even if that fails. */
+    val secret = row.bool("secret")
+
+    /** The last attempt took the path for encrypted chats. */
+    var isSealed = false
+
+    /** The server has rejected its ciphertext as `invalid` once. */
+    var isDoubted = false
+    var sealFailures = 0
+
+    /** Why the item cannot be encrypted yet. */
+    var delay: ParleyException? = null
 
     /** An edit that still needs the message's current mentions, because the server would otherwise remove them. */
     var keepsMentions = row.bool("keeps_mentions")
@@ -41,12 +55,14 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
 
     /** The server has not executed the request, and is not about to. */
     val isRevocable get() = sent == null && (error != null || !(inDoubt || shared))
+    val origin get() = if (isSealed) Origin.SEALED else Origin.PLAIN
     val weight get() = 1 + frame.string("body").length / FOLLOWER_LENGTH
     val nextFile get() = files.find { it.attachment.ref.isEmpty() }
 
     fun frameWithFiles(): Json {
         if (files.isEmpty()) return frame
-        return frame.patch("attachments" to SendRequest(frame).attachments + files.map { it.attachment })
+        val own = files.map { it.attachment.json.patch("key" to it.sealed?.key) }
+        return frame.patch("attachments" to frame.list<Json>("attachments") + own)
     }
 
     fun toJson() = jsonOf(
@@ -56,6 +72,7 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
         "keeps_mentions" to keepsMentions,
         "in_doubt" to inDoubt,
         "shared" to shared,
+        "secret" to secret,
         "files" to files.map { it.toJson() },
         "sent" to sent,
         "error" to error?.let { (it as? ServerException)?.frame ?: ErrorFrame(name = it.name, message = it.message) },
@@ -72,10 +89,20 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
     }
 }
 
+/** The file that has the ciphertext of a [StoredFile], and is of the same size. */
+internal class SealedCopy(val id: String, val key: String)
+
 /** The device's copy of a pending message's file. Its attachment has a `ref` once it is uploaded. */
 internal class StoredFile(row: Json) {
     val id = row.string("id")
     var attachment = Attachment(row.child("attachment"))
+    var sealed = row.childOrNull("sealed")?.let { SealedCopy(it.string("id"), it.string("key")) }
+    val ids get() = setOf(id, uploadId)
+    val uploadId get() = sealed?.id ?: id
+
+    /** The type and size of the file [uploadId]. */
+    val upload
+        get() = if (sealed == null) attachment else Attachment(contentType = CIPHERTEXT_TYPE, size = attachment.size)
 
     /** The ref of the unfinished upload. */
     var begun = row["begun"] as? String
@@ -91,4 +118,5 @@ internal class StoredFile(row: Json) {
     }
 
     fun toJson() = jsonOf("id" to id, "attachment" to attachment, "ref_ms" to refMs, "begun" to begun)
+        .patch("sealed" to sealed?.let { jsonOf("id" to it.id, "key" to it.key) })
 }

@@ -10,6 +10,7 @@ private const val SETTLE_MS = 10_000L // another device may overwrite a confirme
 private const val REJECTED_MAX = 100 // changes, because an app need not cancel them
 private const val UPLOADS_MAX = 3
 private const val REF_MS = 23 * 3_600_000L // the server accepts a file's ref for 24 hours
+private val WITH_TEXT = setOf("send", "message.edit", "draft")
 
 /**
  * The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
@@ -23,7 +24,7 @@ internal class Outbox(
     private val history: HistoryLoader,
     private val fileCache: FileCache,
     private val options: Options,
-    private val submit: (Json, Reply<Json>) -> Call,
+    private val submit: (Json, Reply<Json>, timeoutMs: Long, Origin) -> Call,
     private val onConfirmed: (request: Json, response: Json) -> Unit,
     rows: Json,
 ) {
@@ -34,12 +35,13 @@ internal class Outbox(
     private var lastNumber = items.lastOrNull()?.number ?: 0
     private val requests = session.requests
     private val uploads = mutableMapOf<Item, Upload>()
+    private val sealings = mutableMapOf<Item, Sealing>()
     private val alarm = context.Alarm()
     private var overlaid: Map<Any?, List<Item>>? = null // by chat
 
     val isFull get() = items.size >= OUTBOX_MAX
     val isIdle get() = items.none { it.isOpen }
-    val fileIds get() = items.flatMap { it.files }.map { it.id }.toSet()
+    val fileIds get() = items.flatMap { it.files }.flatMap { it.ids }.toSet()
     val changes
         get() = items.filter { it.isChange && it.sent == null }
             .map { PendingChange(it.handle, it.frame, it.createdMs, it.error) }
@@ -51,7 +53,8 @@ internal class Outbox(
 
     private fun Item.toPending(): PendingMessage {
         val copies = files.map { PendingFile(options.pathOf(it.id), it.attachment, it.sentBytes) }
-        return PendingMessage(SendRequest(frame), chatOf(this), sent != null, error, createdMs, copies)
+        val reason = delay.takeIf { isOpen }
+        return PendingMessage(SendRequest(frame), chatOf(this), sent != null, error, createdMs, copies, reason)
     }
 
     fun overlay(chat: String): Overlay {
@@ -81,6 +84,7 @@ internal class Outbox(
             "keeps_mentions" to keepsMentions,
             "read_count" to count,
             "shared" to shared,
+            "secret" to followsConversion(request.frame),
             "created_ms" to createdMs,
         )
         item.files = files
@@ -114,7 +118,8 @@ internal class Outbox(
     /** Moves a rejected item to the end of the queue. */
     fun retry(id: String): Boolean {
         val old = revocable(id).find { it.error != null } ?: return false
-        val item = newItem(old.frame, "shared" to old.shared)
+        val item = newItem(old.frame, "shared" to old.shared, "secret" to (old.secret || followsConversion(old.frame)))
+        item.keepsMentions = old.keepsMentions
         handOver(old, item)
         items += item
         save(item)
@@ -124,7 +129,7 @@ internal class Outbox(
     fun editPending(id: String, body: String): Boolean {
         val item = revocable(id).find { it.type == "send" } ?: return false
         item.frame = frameOf(SendRequest(item.frame.patch("body" to body)))
-        if (item.call == null) save(item) else requeue(item)
+        if (item.call == null && item !in sealings) save(item) else requeue(item)
         return true
     }
 
@@ -141,6 +146,21 @@ internal class Outbox(
         val keys = setOf("chat", "seq", "message_id", "ts_ms", "client_msg_id")
         confirm(item, entry.json.filterKeys { it in keys }.patch("state" to SentState.SENT))
     }
+
+    /** Whether the outbox is about to encrypt the chat that [frame] addresses. */
+    fun isConverting(frame: Json): Boolean {
+        if (!context.encrypts) return false
+        val chat = cache.target(frame)
+        val id = frame.string("chat").ifEmpty { chat?.id }
+        val peer = frame.string("to").ifEmpty { chat?.summary?.peer }
+        return items.filter { it.isOpen }.map { it.frame }.filter { it.bool("encrypted") || it["encrypted"] == "on" }
+            .any { if (it["kind"] == "direct") it["members"] == listOf(peer) else id != null && it["chat"] == id }
+    }
+
+    private fun followsConversion(frame: Json) = frame.string("type") in WITH_TEXT && isConverting(frame)
+
+    /** Retries the items that wait for keys. */
+    fun resume() = sealings.values.toList().forEach { it.resume() }
 
     fun clear() = items.toList().forEach(::remove)
 
@@ -160,7 +180,7 @@ internal class Outbox(
             if (isBlocked) continue
             // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
             if (item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
-            if (!item.started && lane !in pipelined) start(item)
+            if (!item.started && lane !in pipelined) advance(item)
         }
         uploads.values.toList().forEach { it.step() }
         if (session.canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight })
@@ -195,7 +215,7 @@ internal class Outbox(
             val previous = last.put(laneOf(item), item) ?: continue
             if (!previous.followable || previous.call?.delay != null || previous.id == item.id) continue
             if (item.started || item.type != "send" || item.returns >= RETURNS_MAX || item.weight > room) continue
-            if (item.files.isNotEmpty()) continue
+            if (item.files.isNotEmpty() || needsSealing(item)) continue
             // The server would accept the follower of a stored message ahead of the messages before it.
             val stored = chatOf(item)?.let { cache[it] }?.timeline?.all.orEmpty()
             if (stored.any { it.clientMsgId == item.id && it.sender == context.user }) continue
@@ -211,7 +231,7 @@ internal class Outbox(
 
     /** After a temporary error, the follower returns to the queue until its chat has nothing in flight. */
     private fun followerFailed(item: Item, error: ParleyException, wasInDoubt: Boolean) {
-        if (item.call?.delay == null && error.kind != ErrorKind.OFFLINE) return reject(item, error)
+        if (item.call?.delay == null && error.kind != ErrorKind.OFFLINE) return refused(item, error)
         items.filter { it.followable && laneOf(it) == laneOf(item) }.forEach { it.followable = false }
         item.inDoubt = wasInDoubt || item.call?.inDoubt == true
         item.returns++
@@ -242,16 +262,57 @@ internal class Outbox(
     private fun chatOf(item: Item) =
         (item.sent?.json?.get("chat") ?: item.frame["chat"]) as? String ?: cache.target(item.frame)?.id
 
+    private fun advance(item: Item) {
+        item.isSealed = needsSealing(item)
+        if (!item.isSealed) return start(item)
+        if (item.type != "draft" && (!session.live || requests.gate.mustWait(item.frame))) return
+        val file = item.nextFile?.takeIf { item.files.all { it.sealed != null } }
+        if (file != null) upload(item, file) else newSealing(item).start()
+    }
+
+    private fun needsSealing(item: Item) = when {
+        item.secret -> true
+        !context.encrypts -> false
+        item.type == "report" || item.type == "chat.leave" -> cache.isEncrypted(item.frame)
+        item.type !in WITH_TEXT -> false
+        else -> context.requiresEncryption || listOf(item.frame, item.frame.child("forward")).any(cache::isEncrypted)
+    }
+
+    private fun newSealing(item: Item): Sealing {
+        val owner = object : Sealing.Owner {
+            override fun again() = end { requeue(item) }
+            override fun send(frame: Json) = request(item, frame)
+            override fun fail(error: ParleyException) = end { reject(item, error) }
+            override fun delayChanged() = touch(item)
+
+            override fun keep() = end {
+                remove(item)
+                item.replies.forEach { it.done(emptyMap()) }
+            }
+
+            private fun end(work: () -> Unit) {
+                work()
+                alarm.set(0) // the item or its successor can start
+            }
+        }
+        val edits = items.filter { it.type == "message.edit" && it.sent != null && chatOf(it) == chatOf(item) }
+        item.started = true
+        return Sealing(context, session, cache, history, item, Overlay(edits, context.user), owner)
+            .also { sealings[item] = it }
+    }
+
     private fun upload(item: Item, file: StoredFile) {
         if (uploads.size >= UPLOADS_MAX) return
         item.started = true
         fun failed(error: ParleyException) {
-            reject(item, error)
+            refused(item, error)
             alarm.set(0) // the chat's next item can start
         }
         val reply = Reply<Unit>(::failed) { requeue(item) }
         uploads[item] =
-            Upload(context, session, item.frame, file, options.resumes, reply, { save(item) }) { touch(item) }
+            Upload(context, session, item.frame, file, item.origin, options.resumes, reply, { save(item) }) {
+                touch(item)
+            }
     }
 
     private fun start(item: Item) {
@@ -275,13 +336,41 @@ internal class Outbox(
             item.keepsMentions = false
             save(item) // a retry after a restart must be identical
         }
-        item.call = submit(item.frameWithFiles(), Reply({ sendFailed(item, it) }) { confirm(item, it) })
+        request(item, item.frameWithFiles())
+    }
+
+    private fun request(item: Item, frame: Json) {
+        item.call = submit(frame, Reply({ sendFailed(item, it) }) { confirm(item, it) }, NEVER, item.origin)
+    }
+
+    /** Rejects the item, unless it can be encrypted, or encrypted again. */
+    private fun refused(item: Item, error: ParleyException) {
+        if (!context.encrypts || item.type !in WITH_TEXT) return reject(item, error)
+        if (item.isSealed) return ciphertextRefused(item, error)
+        if (error.kind != ErrorKind.ENCRYPTION_REQUIRED) return reject(item, error)
+        if (error is ServerException && "forward" !in item.frame) {
+            cache.markEncrypted(chatOf(item).orEmpty(), item.frame.string("to"))
+        }
+        if (!needsSealing(item)) return reject(item, error)
+        if (error is ServerException) item.inDoubt = false
+        requeue(item)
+    }
+
+    /** `invalid` may mean that a restore has undone the chat's conversion. One retry finds that out, and repairs it. */
+    private fun ciphertextRefused(item: Item, error: ParleyException) {
+        val isDoubted = error.kind == ErrorKind.INVALID && !item.isDoubted && item.call != null
+        if (!isDoubted && error.kind != ErrorKind.STALE_KEYS) return reject(item, error)
+        if (isDoubted) item.isDoubted = true
+        context.tellLibrary("refresh", "chat" to cache.encrypted.chatOf(item.frame))
+        item.inDoubt = false
+        requeue(item)
+        if (item.sealFailures == 0) item.sealFailures++ else newSealing(item).pause()
     }
 
     /** Old refs are replaced only after a rejection, because the retry of a stored message must be identical. */
     private fun sendFailed(item: Item, error: ParleyException) {
         val expired = item.files.filter { context.serverMs - it.refMs > REF_MS }
-        if (error.kind != ErrorKind.INVALID || expired.isEmpty()) return reject(item, error)
+        if (error.kind != ErrorKind.INVALID || expired.isEmpty()) return refused(item, error)
         expired.forEach { it.setRef(null) }
         item.inDoubt = false
         requeue(item)
@@ -318,13 +407,15 @@ internal class Outbox(
     private fun stop(item: Item) {
         requests.forget(item.call)
         uploads.remove(item)?.stop()
+        sealings.remove(item)?.stop()
     }
 
     /** The files of a sent message move to the cache instead. */
     private fun deleteFiles(item: Item) {
         val holder = item.sent?.let { Holder(it.chat, it.seq) }
         for (file in item.files) {
-            if (holder == null || !fileCache.adopt(file, holder)) context.act(Action.DeleteFile(file.id))
+            val isAdopted = holder != null && fileCache.adopt(file, holder)
+            for (id in if (isAdopted) file.ids - file.uploadId else file.ids) context.act(Action.DeleteFile(id))
         }
     }
 

@@ -67,7 +67,9 @@ internal class Overlay(private val items: List<Item>, private val me: String) {
         val keepsText = kind == EntryKind.EDITED && !item.editsText
         if (keepsText && message.seq != item.seq) return message
         val kept = if (keepsText || item.keepsMentions) message.json.filterKeys { it in MENTIONS } else emptyMap()
-        val entry = Message(frame + kept).patch(
+        val isReadable = message.endToEnd && !message.encrypted
+        val sealed = if (isReadable) message.json.filterKeys { it in SEALED } else emptyMap()
+        val entry = Message(frame + kept + sealed).patch(
             "kind" to kind,
             "seq" to message.asOf + 1,
             "ref_seq" to item.seq,

@@ -29,8 +29,19 @@ internal interface Gate {
     fun refusal(frame: Json): ParleyException?
 }
 
+/** Only the first kind of request passes the [Gate]. */
+internal enum class Origin {
+    PLAIN,
+
+    /** The frame has no plaintext, although its type has content. */
+    SEALED,
+
+    /** A request of the encryption library. It fails with its connection, and its response is not decrypted. */
+    LIBRARY,
+}
+
 /** A request that has no final response yet. */
-internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val deadline: Long) {
+internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val deadline: Long, val origin: Origin) {
     val text = encodeFrame(frame.patch("id" to id))
     val bytes = text.toByteArray().size + ACK_BYTES
     var inFlight = false
@@ -69,12 +80,13 @@ internal class Requests(
     fun newId() = ++lastId
 
     /** Without a timeout, retries until there is a final response. */
-    fun add(frame: Json, reply: Reply<Json>, timeoutMs: Long = NEVER) =
-        Call(newId(), frame, reply, context.now + minOf(timeoutMs, NEVER)).also { calls[it.id] = it }
+    fun add(frame: Json, reply: Reply<Json>, timeoutMs: Long = NEVER, origin: Origin = Origin.PLAIN) =
+        Call(newId(), frame, reply, context.now + minOf(timeoutMs, NEVER), origin).also { calls[it.id] = it }
 
     fun <R> ask(request: Request<R>, timeoutMs: Long = NEVER, fail: (ParleyException) -> Unit = {}, done: (R) -> Unit) =
         add(request.frame, Reply(fail) { done(request.readResponse(it)) }, timeoutMs)
 
+    operator fun get(id: Long) = calls[id]
     fun forget(call: Call?) = call != null && calls.remove(call.id) != null
 
     fun start(announced: Limits) {
@@ -102,7 +114,8 @@ internal class Requests(
         for (call in calls.values.toList()) {
             call.inFlight = false
             call.nextAt = 0
-            if (call.follows) fail(call, ClientException(ErrorKind.OFFLINE, "the connection was lost"))
+            val endsWithSocket = call.follows || call.origin == Origin.LIBRARY
+            if (endsWithSocket) fail(call, ClientException(ErrorKind.OFFLINE, "the connection was lost"))
         }
     }
 
@@ -146,7 +159,7 @@ internal class Requests(
         var free = (if (isEarly) EARLY_WINDOW else WINDOW) - calls.values.count { it.inFlight }
         for (call in calls.values) {
             if (call.nextAt <= context.now) {
-                if (free == 0 || gate.mustWait(call.frame)) continue
+                if (free == 0 || (call.origin == Origin.PLAIN && gate.mustWait(call.frame))) continue
                 if (isEarly && (call.bytes > EARLY_BYTES || call.follows)) return
                 if (!admit(call, limits)) return // later requests wait too, to preserve the order
                 free--
@@ -178,7 +191,8 @@ internal class Requests(
             call.deadline <= context.now -> ClientException(ErrorKind.OFFLINE, "the server did not respond in time")
             call.inFlight -> null
             limit in 1..<size -> ClientException(ErrorKind.TOO_BIG, "the request has $size bytes; the limit is $limit")
-            else -> gate.refusal(call.frame)
+            call.origin == Origin.PLAIN -> gate.refusal(call.frame)
+            else -> null
         }
     }
 

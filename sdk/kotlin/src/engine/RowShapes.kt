@@ -32,6 +32,7 @@ private val SHAPES = mapOf(
     "session" to fields("user device" to TEXT, "attempt skew" to NUMBER),
     "logout" to fields("url user device token" to TEXT, required = "url"),
     "push" to fields("secret tenant" to TEXT),
+    "encrypted" to fields("chats" to each(TEXT), "peers" to OBJECT),
     "action" to fields("type body client_msg_id" to TEXT, "push error" to OBJECT, required = "push"),
     "file" to fields("ref" to TEXT, "holders" to { it is List<*> && it.any() && it.all(OBJECT) }, required = "holders"),
     "cursor" to fields("era" to TEXT, "inbox_seq state_seq" to NUMBER),
@@ -46,7 +47,7 @@ private val SHAPES = mapOf(
     ),
     "outbox" to fields(
         "frame" to fields("type chat to client_msg_id" to TEXT, "attachments" to each(OBJECT), required = "type"),
-        "files" to each(fields("id" to TEXT, "attachment" to OBJECT, required = "id")),
+        "files" to each(fields("id" to TEXT, "attachment sealed" to OBJECT, required = "id")),
         required = "frame",
     ),
 )

@@ -18,13 +18,15 @@ private const val IDLE_MIN_MS = 20_000L
 private const val IDLE_MAX_MS = 300_000L
 
 /**
- * The connection: login, reconnecting with backoff, heartbeats and token refresh. [onEvent] receives the server's
- * events. Inbox entries and state changes arrive once, and in order.
+ * The connection: login, reconnecting with backoff, heartbeats and token refresh. [onFrame] receives each frame, and
+ * passes it to [handle] once it is decrypted. [onEvent] receives the server's events. Inbox entries and state changes
+ * arrive once, and in order.
  */
 internal class Session(
     private val context: Context,
     rows: Json,
     gate: Gate,
+    private val onFrame: (Json) -> Unit,
     private val onEvent: (Json) -> Unit,
     private val onLost: () -> Unit,
 ) {
@@ -60,6 +62,9 @@ internal class Session(
     var socket = 0
     var welcome: Welcome? = null
     var live = false
+
+    /** Frames have arrived that have not reached [handle]. */
+    var isBehind = false
     var token: String? = null
         private set
     val era get() = inbox.cursor?.era
@@ -194,7 +199,7 @@ internal class Session(
             // The watchdog's pongs can be too close together to show that an entry is lost.
             val endsProbe = watchdog.hasPinged && frame["type"] == "pong" && frame["id"] == null
             watchdog.received()
-            if (!endsProbe) handle(frame)
+            if (!endsProbe) onFrame(frame)
             if (online && frame["type"] != "pong" && requests.awaitsResponse) watchdog.expect()
         }
         if (!online) return
@@ -202,13 +207,16 @@ internal class Session(
         heartbeat.set(welcome?.heartbeatMs?.takeIf { it in 1..QUIET_MS } ?: QUIET_MS)
     }
 
-    private fun handle(frame: Json) {
+    /** Replaces the socket, and continues from the cursor. */
+    fun reconnect() = retry(null)
+
+    fun handle(frame: Json) {
         when (frame["type"]) {
             "welcome" -> welcomed(Welcome(frame))
             "resync" -> resync(Resync(frame))
             "message" -> receive(Message(frame))
             "state" -> if (inbox.advanceState(StateChanges(frame))) onEvent(frame)
-            "live" -> goLive()
+            "live" -> goLive(frame)
             "reconnect" -> postpone(Reconnect(frame))
             "pong" -> if (!requests.respond(frame)) checkHead(Pong(frame).inboxHead)
             "error" -> if (!requests.respond(frame)) noteError(ErrorFrame(frame))
@@ -264,8 +272,9 @@ internal class Session(
         onEvent(frame.json)
     }
 
-    private fun goLive() {
+    private fun goLive(frame: Json) {
         live = true
+        onEvent(frame)
         context.act(Action.ImportSpool)
     }
 
@@ -359,7 +368,7 @@ internal class Session(
 
     /** An entry that two consecutive pongs announce is no longer in flight, but lost. */
     private fun checkHead(head: Long) {
-        val announced = if (live && head >= inbox.next) inbox.next else 0
+        val announced = if (live && !isBehind && head >= inbox.next) inbox.next else 0
         if (announced > 0 && announced == missing) retry(null) else missing = announced
     }
 

@@ -31,7 +31,7 @@ internal class Streams(private val cache: Cache, private val history: HistoryLoa
         val timeline = cache.record(piece.chat).timeline
         val message = timeline[piece.seq]
         if (message == null || (piece.chat to piece.seq) in reloading) return false
-        if (message.stream != StreamState.OPEN || piece.index <= message.pieces) return true
+        if (message.stream != StreamState.OPEN || message.endToEnd || piece.index <= message.pieces) return true
         if (piece.reload || piece.index > message.pieces + 1) {
             reload(piece.chat, piece.seq)
         } else {

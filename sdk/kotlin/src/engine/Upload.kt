@@ -13,6 +13,7 @@ internal class Upload(
     private val session: Session,
     private val message: Json,
     private val file: StoredFile,
+    private val origin: Origin,
     private val resumes: Boolean,
     private val reply: Reply<Unit>,
     private val onChange: () -> Unit,
@@ -34,12 +35,12 @@ internal class Upload(
             attempts.failures = 0
             pause.cancel()
         }
-        gate.refusal(message)?.let { return reply.fail(it) }
+        if (origin == Origin.PLAIN) gate.refusal(message)?.let { return reply.fail(it) }
         call?.delay?.let { if (it.afterMs > DELAY_MAX_MS) return reply.fail(ServerException(it)) }
         if (call != null || put != null || pause.isSet) return
         if (!hasLink) return requestLink()
         if (!session.live || gate.mustWait(message)) return
-        put = Action.StartPut(file.id, file.attachment, link, isNew, ::stored, ::progress, Reply(reply.fail, ::ended))
+        put = Action.StartPut(file.uploadId, file.upload, link, isNew, ::stored, ::progress, Reply(reply.fail, ::ended))
             .also(context::act)
     }
 
@@ -55,12 +56,12 @@ internal class Upload(
         val request = UploadRequest(
             chat = message["chat"] as? String,
             to = message["to"] as? String,
-            contentType = file.attachment.contentType,
+            contentType = file.upload.contentType,
             size = file.attachment.size,
             resumable = true.takeIf { resumes },
             ref = file.begun.takeIf { resumes },
         )
-        call = session.requests.ask(request, fail = reply.fail, done = ::linked)
+        call = session.requests.add(request.frame, Reply(reply.fail) { linked(FileLink(it)) }, origin = origin)
     }
 
     private fun linked(next: FileLink) {

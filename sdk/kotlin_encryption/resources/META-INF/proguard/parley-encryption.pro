@@ -1,0 +1,4 @@
+# R8 reads this file from the jar. The native library exports its functions under the names of this class.
+-keep class parley.crypto.NativeLibrary {
+    native <methods>;
+}
