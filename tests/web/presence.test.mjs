@@ -25,8 +25,8 @@ const addContact = (page, user) =>
   page.evaluate(async (id) => (await import('/app/model.js')).model.client.addContact(id), user);
 
 // Logs in two users who are each other's contacts, each with their direct chat open.
-async function pair(one, two) {
-  const people = await Promise.all([login(one.toLowerCase(), one), login(two.toLowerCase(), two)]);
+async function pair(one, two, prepareTwo) {
+  const people = await Promise.all([login(one.toLowerCase(), one), login(two.toLowerCase(), two, {}, prepareTwo)]);
   const [a, b] = people.map(({ page }) => page);
   await Promise.all([addContact(a, two.toLowerCase()), addContact(b, one.toLowerCase())]);
   await startChat(a, two.toLowerCase());
@@ -37,7 +37,12 @@ async function pair(one, two) {
 
 describe('presence', { concurrency: 2 }, () => {
   test('presence follows hiding the page, blocking and losing the network', async () => {
-    const [ann, bob] = await pair('Ann', 'Bob');
+    // The browser's offline mode can keep a socket open, so the test also closes the server's end.
+    const sockets = [];
+    let isCut = false;
+    const [ann, bob] = await pair('Ann', 'Bob', (page) =>
+      page.routeWebSocket(/v1\/ws/, (socket) => (isCut ? socket.close() : sockets.push(socket.connectToServer()))),
+    );
     await isNow(ann.page, 'Bob', 'online');
     await reads(ann.page, /^online$/);
     await hide(bob.page, true);
@@ -54,11 +59,14 @@ describe('presence', { concurrency: 2 }, () => {
     await isNow(ann.page, 'Bob', 'online');
     await isNow(bob.page, 'Ann', 'online');
     const left = Date.now();
+    isCut = true;
     await bob.context.setOffline(true);
+    for (const socket of sockets) await socket.close();
     await reads(ann.page, 'last seen just now');
     assert.ok(Date.now() - left > 13000, 'a short outage is not reported');
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
     await isNow(bob.page, 'Ann', 'online'); // while offline, bob sees ann's last known state
+    isCut = false;
     await bob.context.setOffline(false);
     await isNow(ann.page, 'Bob', 'online');
     await done(ann, bob);
