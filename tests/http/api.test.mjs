@@ -137,7 +137,7 @@ test('responses have Date, Allow and CORS headers where HTTP requires them', asy
   const rows = [
     [await get('ann', 'send?to=bob&client_msg_id=x&body=x'), 'allow', 'POST, OPTIONS'],
     [await request(port, '/v1/chats', { method: 'DELETE' }), 'allow', 'GET, POST, OPTIONS'],
-    [await request(port, '/v1/media/x', { method: 'DELETE' }), 'allow', 'GET, HEAD, PUT, OPTIONS'],
+    [await request(port, '/v1/media/x', { method: 'DELETE' }), 'allow', 'GET, HEAD, PUT, PATCH, OPTIONS'],
     [await request(port, '/v1/openapi.json', { headers: origin }), 'access-control-allow-origin', '*'],
     [await request(port, '/v1/asyncapi.json', { headers: origin }), 'access-control-allow-origin', '*'],
   ];
