@@ -153,3 +153,35 @@ test('sign-up is retried while the server is busy', async () => {
   await until('the request was sent twice', () => n === 2);
   await context.close();
 });
+
+test('a tab takes the new token that was stored before its old one was refused', async () => {
+  const post = async (type, fields, token) => {
+    const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
+    const response = await fetch(`${base}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) });
+    assert.equal(response.status, 200, type);
+    return response.json();
+  };
+  const [user, password, fresh] = ['fay', 'correct horse', 'battery staple'];
+  const first = await post('account.create', { user, password, name: 'Fay' });
+  const context = await browser.newContext({ serviceWorkers: 'block' });
+  const page = await context.newPage();
+  let delay = Promise.resolve(); // holds back what the server sends
+  await page.routeWebSocket(/v1\/ws/, (socket) => {
+    const server = socket.connectToServer();
+    server.onMessage((message) => delay.then(() => socket.send(message)));
+    server.onClose((code) => delay.then(() => socket.close({ code })));
+  });
+  await page.goto(`${base}/#token=${first.token}`);
+  await online(page, 'Fay');
+
+  let release;
+  delay = new Promise((done) => (release = done));
+  await post('account.password', { password, new_password: fresh }, first.token);
+  const { token } = await post('account.login', { user, password: fresh });
+  await page.evaluate((login) => localStorage.setItem('login', JSON.stringify(login)), { user, token });
+  const loaded = page.waitForEvent('load');
+  release();
+  await loaded;
+  await online(page, 'Fay');
+  await context.close();
+});

@@ -206,8 +206,10 @@ export function logIn(login, ended) {
     isOver = true;
     removeLogin(login.user, needsToken ? used || login.token : undefined);
     if (needsToken) client.close(); // unsent messages are kept for the next login
-    // Reload if another tab logs this user in again.
-    addEventListener('storage', () => loginOf(login.user) && location.reload());
+    // Reload if another tab logs this user in again. After a password change, it may have done so already.
+    const reloadIfLoggedIn = () => loginOf(login.user) && location.reload();
+    addEventListener('storage', reloadIfLoggedIn);
+    reloadIfLoggedIn();
     ended(error ? t.sessionEnded(errorMessage(error)) : '');
   });
   return client;
