@@ -158,7 +158,8 @@ TEST(request_class_matches_its_permission)
                              : EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE | EDGE_RIGHT_ADMIN;
         assert_true(kind != EDGE_REQUEST_READ || (right & reads) != 0 || of_anybody);
         assert_true(kind != EDGE_REQUEST_WRITE || (right & (EDGE_RIGHT_READ | EDGE_RIGHT_AS)) == 0);
-        assert_true(kind != EDGE_REQUEST_WRITE || right != EDGE_RIGHT_NONE);
+        bool has_own_secret = body == CLIENT__REQUEST__BODY_PUSH_REMOVE; /* it is sent without a key or token */
+        assert_true(kind != EDGE_REQUEST_WRITE || right != EDGE_RIGHT_NONE || has_own_secret);
         n++;
     }
     assert_true(n > 40);
