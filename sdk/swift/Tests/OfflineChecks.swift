@@ -13,6 +13,7 @@ func runOfflineChecks() async {
   await checkSession()
   await checkPush()
   await checkFiles()
+  await checkForgeries()
 }
 
 private func checkJSON() async {

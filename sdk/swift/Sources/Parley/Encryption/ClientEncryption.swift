@@ -60,17 +60,9 @@ public struct ClientEncryption {
   /// Starts again as a new device, after the error `wrong_store_key`. Fails with `conflict` if the file is readable,
   /// and with the name `locked` if the store key is unavailable.
   public func discardKeyFile() async throws {
-    guard let keyring = shell.keyring else { throw ParleyError.noEncryption }
-    do {
-      try await open()
-    } catch let error as ParleyError where error.name != "locked" && shell.stopReason == nil {
-      try await keyring.erase()
-      return try await open()
-    }
-    throw ParleyError(.conflict, "the key file is readable; call reset or logout instead")
+    guard enabled else { throw ParleyError.noEncryption }
+    try await shell.call { $0.cipher?.replaceKeyFile(reply: $1) }.value() as Void
   }
-
-  private func open() async throws { try await shell.call { $0.cipher?.open(reply: $1) }.value() as Void }
 
   @discardableResult
   private func call(_ name: String, _ args: JSONObject = [:]) async throws -> JSONObject {

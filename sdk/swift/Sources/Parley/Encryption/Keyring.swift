@@ -7,6 +7,7 @@ enum CryptoAction {
   case step(JSONObject)
   case fetchStoreKey(Reply<String>)
   case fetchRecoveryKey(Reply<JSONObject>)
+  case erase(Reply<Void>)
   case emit(event: String, detail: JSONObject)
   case encryptFile(StoredFile, Reply<StoredFile>)
   /// Downloads a message's files into copies for the outbox.
@@ -45,6 +46,7 @@ final class Keyring {
           throw ParleyError(.offline, "the recoveryKey callback has failed: \(error)")
         }
       }
+    case .erase(let reply): perform(reply) { try await self.erase() }
     case .emit(let event, let detail): emit(event, detail)
     case .encryptFile(let file, let reply): perform(reply) { [files = shell.files] in try await self.seal(file, files) }
     case .copyFiles(let attachments, let place, let reply):

@@ -72,6 +72,23 @@ final class Cipher {
     afterAttempt { [unowned self] in start(name, args, reply) }
   }
 
+  /// Erases a key file that cannot be opened. This is part of the next attempt, so that no other one can interfere.
+  func replaceKeyFile(reply: @escaping Reply<Void>) {
+    open { [unowned self] in
+      guard case .failure(let error) = $0 else {
+        return reply(.failure(ParleyError(.conflict, "the key file is readable; call reset or logout instead")))
+      }
+      if error.name == "locked" { return reply(.failure(error)) }
+      if isOpening { return replaceKeyFile(reply: reply) }
+      (isOpening, waiting) = (true, [])
+      let action = CryptoAction.erase { [unowned self] result in
+        if case .failure(let error) = result { opened(error) } else { beginAttempt() }
+      }
+      context.act(.crypto(action))
+      open(reply: reply)
+    }
+  }
+
   // MARK: Events
 
   func connected(_ welcome: Welcome) {
@@ -136,7 +153,7 @@ final class Cipher {
   }
 
   private func beginAttempt() {
-    (isOpening, waiting) = (true, [])
+    (isOpening, waiting) = (true, waiting ?? [])
     patience.set(after: storeKeyMs)
     let action = CryptoAction.fetchStoreKey { [unowned self] in
       patience.cancel()

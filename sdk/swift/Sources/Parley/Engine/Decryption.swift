@@ -24,8 +24,7 @@ final class Decryption {
 
   /// `call` is the request that the frame responds to.
   func add(_ frame: JSONObject, for call: Call?) {
-    // A page without its request could later be taken for that of another chat.
-    if call == nil, frame["id"] != nil, frame["messages"] != nil { return }
+    if isOrphan(frame) { return }
     notice(frame, call)
     var (hasEntries, hasSecrets) = (false, false)
     _ = frame.mappingEntries(in: call?.frame.chat) { entry, chat in
@@ -71,8 +70,13 @@ final class Decryption {
         if result.endToEnd, !result.encrypted { cache.markEncrypted(chat) }
         return result.endToEnd ? result.patched(["stream": nil]) : result  // the server could append text to a stream
       }
-      session.handle(readable)
+      if !isOrphan(frame) { session.handle(readable) }
     }
+  }
+
+  /// A page without its request could be taken for that of another chat.
+  private func isOrphan(_ frame: JSONObject) -> Bool {
+    frame["id"] != nil && frame["messages"] != nil && session.requests.call(for: frame) == nil
   }
 
   private func isSecret(_ entry: Message, in chat: String) -> Bool { entry.encrypted || cache.isEncrypted(chat) }

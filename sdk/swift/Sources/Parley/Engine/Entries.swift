@@ -8,7 +8,7 @@ private let content: Fields = ["body": nil, "attachments": nil, "metadata": nil,
 private let endToEndFlags: Fields = ["end_to_end": nil, "undecryptable": nil, "unverified_sender": nil]
 
 /// What an encrypted edit replaces besides `body` and `metadata`.
-let endToEndKeys = ["content_type", "attachments", "forwarded"] + endToEndFlags.map { $0.key }
+let endToEndKeys = ["content_type", "attachments", "forwarded", "stream"] + endToEndFlags.map { $0.key }
 private let details: Fields = [
   "content_type": nil, "mentions": nil, "mention_all": nil, "quote": nil, "edited_ms": nil, "reactions": nil,
   "stream": nil, "pieces": nil,
@@ -96,7 +96,7 @@ extension Message {
     if entry.kind == .deleted || entry.deleted { return asDeleted() }
     if entry.kind == .reacted { return reacted(by: entry, isMine: entry.sender == me) }
     guard entry.kind == .edited else { return nil }
-    if entry.off { return patched(["stale": true]) }
+    if entry.off || (entry.endToEnd && entry.sender != sender) { return patched(["stale": true]) }
     var keys = entry.endsStream ? ["stream", "pieces", "expires_ms"] : ["edited_ms", "mentions", "mention_all"]
     if endToEnd || entry.endToEnd { keys += endToEndKeys }  // encrypted content never mixes with that of the server
     return Message(json: (keys + ["body", "metadata"]).reduce(into: json) { $0[$1] = entry.json[$1] })
@@ -118,7 +118,7 @@ extension Message {
     else { return nil }
     if entry.kind == .deleted || entry.deleted { return withoutQuotedText() }
     guard entry.kind == .edited else { return nil }
-    if entry.off { return patched(["stale": true]) }
+    if entry.off || (entry.endToEnd && entry.sender != quote.sender) { return patched(["stale": true]) }
     let expiry = (entry.endsStream ? entry.json : quote.json)["expires_ms"]
     let body = entry.body.prefix(bytes: quoteBytes)
     return withQuote(["body": body, "expires_ms": expiry, "undecryptable": entry.json["undecryptable"]])
