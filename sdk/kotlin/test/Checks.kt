@@ -34,6 +34,7 @@ fun main(arguments: Array<String>) = runBlocking {
     checkFiles(startAnn, bob, screen)
     checkResuming(url, annToken, screen.chat)
     checkPadding()
+    checkForgeries()
     checkRejections(ann)
     test("a closed client fails its calls, and ends its events") {
         ann.disconnect()

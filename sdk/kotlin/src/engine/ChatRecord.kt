@@ -125,6 +125,13 @@ internal class ChatRecord(
         outdate()
     }
 
+    /** An earlier release stores `end_to_end` if the server sends it, and keeps it after a plaintext edit. */
+    fun distrustEndToEnd() {
+        if (last?.endToEnd != true && timeline.undecoded.values.none { "\"end_to_end\":" in it }) return
+        last = last?.let { Message(it.json.withoutForgedFields()) }
+        invalidate()
+    }
+
     /** The server reports a block or unblock before it has updated the direct chat, so the summary may lag. */
     fun expectBlock(blocked: Boolean) {
         rechecks = if (blocked == (role == Role.NONE)) 0 else BLOCK_RECHECKS

@@ -19,7 +19,7 @@ internal class Registration(private val context: Context, private val session: S
 
     init {
         // After a downgrade, an earlier release may have registered without the secret.
-        if (!rows.child("session").bool("uses_secret")) change("covered" to ("session" !in rows))
+        if (isFromEarlierRelease(rows)) change("covered" to ("session" !in rows))
     }
 
     /** Sends a `device.push`. The gate holds back a frame with a secret until [welcomed] has stored the tenant. */

@@ -17,6 +17,9 @@ private const val QUICK_RETRIES = 6 // in the background, the long backoff start
 private const val IDLE_MIN_MS = 20_000L
 private const val IDLE_MAX_MS = 300_000L
 
+/** Whether the storage is new, or its last client was of a release before 1.2. */
+internal fun isFromEarlierRelease(rows: Json) = !rows.child("session").bool("uses_secret")
+
 /**
  * The connection: login, reconnecting with backoff, heartbeats and token refresh. [onFrame] receives each frame, and
  * passes it to [handle] once it is decrypted. [onEvent] receives the server's events. Inbox entries and state changes

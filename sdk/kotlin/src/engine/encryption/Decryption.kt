@@ -33,8 +33,11 @@ private fun Json.mapEntries(requestedChat: String?, change: (entry: Json, chat: 
  * parts, the storage and the acks deal only with readable messages and placeholders.
  */
 internal class Decryption(private val context: Context, private val session: Session, private val cache: Cache) {
-    /** [secret] has one element for each entry of the frame, which is null unless the entry needs the library. */
-    private class Held(val frame: Json, val secret: List<Message?>) {
+    /**
+     * [secret] has one element for each entry of the frame, which is null unless the entry needs the library. [call] is
+     * the request that the frame answered when it arrived.
+     */
+    private class Held(val frame: Json, val secret: List<Message?>, val call: Call?) {
         val isReadable = secret.all { it == null }
 
         fun frameWith(results: Iterator<Message>): Json {
@@ -57,7 +60,7 @@ internal class Decryption(private val context: Context, private val session: Ses
             val isSecret = chat in cache.encrypted.chats || Message(entry).encrypted
             entry.withoutForgedFields().also { secret += if (isSecret) Message(it).patch("chat" to chat) else null }
         }
-        val one = Held(frame, secret)
+        val one = Held(frame, secret, call)
         val isOrdered = secret.isNotEmpty() || frame["type"] in ORDERED
         if (one.isReadable && (held.isEmpty() || !isOrdered)) return session.handle(frame)
         if (held.size == HELD_MAX) return session.reconnect()
@@ -93,7 +96,12 @@ internal class Decryption(private val context: Context, private val session: Ses
         isRunning = false
         session.isBehind = held.isNotEmpty()
         val socket = session.socket
-        for (one in ready) if (session.socket == socket) session.handle(one.frameWith(results))
+        for (one in ready) {
+            if (session.socket != socket) return
+            val frame = one.frameWith(results)
+            // The entries were decrypted for the chat of that request, and no other chat may show them.
+            if (session.requests[frame.long("id")] === one.call) session.handle(frame)
+        }
     }
 
     private fun accepted(result: Message): Message {
