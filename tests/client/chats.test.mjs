@@ -10,6 +10,7 @@ import {
   applyOwn,
   applyState,
   applySummary,
+  applyToMessage,
 } from '../../web/client/chats.js';
 import { Outbox } from '../../web/client/outbox.js';
 
@@ -207,4 +208,11 @@ test('a state update without a read position keeps that of the summary', () => {
   applySummary(chat, { chat: 'g', kind: 'group', channel: true, readSeq: 5 }, 'ann');
   applyState(chat, { chat: 'g', mentions: 1 });
   assert.equal(toPublicChat(chat, [], {}).readSeq, 5);
+});
+
+test("another user's encrypted edit does not change a quote", () => {
+  const reply = { seq: 2, encrypted: true, quote: { seq: 1, sender: 'bob', body: 'original' } };
+  const edit = { seq: 3, kind: 'edited', refSeq: 1, encrypted: true, body: 'edited' };
+  const quoteAfter = (sender) => applyToMessage(reply, { ...edit, sender }, 'ann').quote.body;
+  assert.deepEqual(['bob', 'eve'].map(quoteAfter), ['edited', 'original']);
 });

@@ -185,7 +185,7 @@ function changeQuote(reply, entry) {
   if (quote?.seq !== entry.refSeq || !quote?.sender || (entry.users?.length && !reply.encrypted)) return reply;
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
   if (quote.deleted || (!deleted && (entry.kind !== 'edited' || entry.off))) return reply;
-  if (!deleted && reply.encrypted && !entry.encrypted) return reply;
+  if (!deleted && reply.encrypted && !(entry.encrypted && entry.sender === quote.sender)) return reply;
   const { undecryptable, ...rest } = quote;
   const reason = entry.undecryptable && { undecryptable: entry.undecryptable };
   if (entry.endsStream && entry.expiresMs) rest.expiresMs = entry.expiresMs;

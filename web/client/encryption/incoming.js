@@ -150,7 +150,9 @@ export class Incoming {
     if (!quote?.body) return entry;
     if (!entry.encrypted && !(this.#context.cache.isEncrypted(entry) && isCiphertext(quote))) return entry;
     const hasText = (/** @type {Message} */ one) =>
-      one.kind === 'edited' ? one.refSeq === quote.seq && !one.off && one.seq < entry.seq : one.seq === quote.seq;
+      one.kind === 'edited'
+        ? one.refSeq === quote.seq && one.sender === quote.sender && !one.off && one.seq < entry.seq
+        : one.seq === quote.seq;
     const versions = batch.filter((one) => one.chat === chat && hasText(one));
     const newest = versions.sort((a, b) => (a.editedMs ?? 0) - (b.editedMs ?? 0)).at(-1);
     const { body = '', undecryptable, deleted } = newest ?? (await this.#quoted(chat, quote.seq));
