@@ -75,6 +75,7 @@ export class Library {
     if (/_file$/.test(call)) assert.ok(!isMain, `${call} would block the instance that has the key file`);
     if (call === 'erase') assert.equal(this.#main, undefined, 'the key file is still open');
     if (call !== 'wake') this.inputs.push(input);
+    if (call === 'erase' && this.#settings.holds.includes(call)) return []; // it takes one step, which never ends
     const isClosed = !isMain && !WITHOUT_KEY_FILE.includes(call);
     const output = !call ? [] : this.#answer(input, isClosed ? { error: { name: 'closed' } } : undefined);
     const opens = call === 'open' && output[0]?.result;

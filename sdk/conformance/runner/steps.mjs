@@ -133,9 +133,10 @@ export class Steps {
     return this.receive(frames);
   }
 
-  /** @param {Json} frame */
-  reply(frame) {
-    const { id, chat, client_msg_id } = this.#matched.frame;
+  /** @param {Json} frame @param {Json} options */
+  reply(frame, { ahead = 0 }) {
+    const { chat, client_msg_id } = this.#matched.frame;
+    const id = ahead ? this.#matched.frame.id + ahead : this.#matched.frame.id;
     return this.receive([{ id, ...(frame.type === 'ack' && { state: 'sent', chat, client_msg_id }), ...frame }]);
   }
 

@@ -220,6 +220,21 @@ Future<void> checkStoredRows(String folder) async {
     final world = changed('range/a', '{"from":1,"head":3}')..writes.add({'message/a/1': '{"seq":1,"expires_ms":5}'});
     expect((await world.start('ann')).open('a').view.value.messages.first.deleted, true);
   });
+  await check('a message that an earlier release has stored is not shown as end-to-end encrypted', () async {
+    const message = '{"seq":1,"kind":"text","body":"from the server","end_to_end":true}';
+    for (final (push, isTrusted) in [('{"own_attempt":5}', true), ('{}', false)]) {
+      final rows = {
+        'attempt': '5',
+        'push': push,
+        'chat/a': '{"listed":true,"last":$message}',
+        'range/b': '{"from":1,"head":1}',
+        'message/b/1': message,
+      };
+      final client = await World(writes: [rows]).start('ann');
+      final shown = [client.chats.value.single.last, client.open('b').view.value.messages.firstOrNull];
+      expect([for (final one in shown) one?.endToEnd == true], [isTrusted, isTrusted]);
+    }
+  });
   await check('a row of the wrong shape is repaired', () async {
     for (final (key, text) in [
       ('user', '7'),

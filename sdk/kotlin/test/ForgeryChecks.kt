@@ -6,25 +6,6 @@ import parley.*
 import kotlin.test.assertEquals
 
 internal suspend fun checkForgeries() {
-    test("a response that precedes its request cannot show the message of another chat") {
-        val world = World(0, emptyList())
-        val app = world.startEncrypting()
-        world.token.complete("token")
-        world.decryptAll()
-        world.listener?.opened()
-        world.receive(jsonOf("type" to "welcome", "user" to "ann"))
-        world.scope.async { app.history("g:other") }
-        world.decryptAll()
-        val id = world.effects.mapNotNull { decode(it.string("text")) }.maxOf { it.long("id") } + 1
-        val sealed = Message(seq = 1, kind = EntryKind.TEXT, contentType = ENCRYPTED_TYPE)
-        val page = jsonOf("type" to "page", "id" to id, "last_seq" to 1, "messages" to listOf(sealed))
-        world.receive(page.patch("chat" to "g:other"))
-        val history = world.scope.async { app.history("g:team") }
-        world.decryptAll()
-        world.receive(page)
-        world.decryptAll()
-        assertEquals("decrypted for g:team", history.await().messages.single().body)
-    }
     test("a message that an earlier release has stored is not shown as end-to-end encrypted") {
         val message = """{"seq":1,"kind":"text","body":"from the server","end_to_end":true}"""
         suspend fun flagsAfter(session: String): List<Boolean> {
@@ -46,23 +27,4 @@ internal suspend fun checkForgeries() {
 private suspend fun World.startEncrypting(): ParleyClient {
     val command = jsonOf("user" to "ann", "random" to 0.5, "directory" to "forgeries", "needs" to listOf("encryption"))
     return scope.async { start(command) }.also { advance(0) }.await()
-}
-
-private fun World.receive(frame: Json) {
-    listener?.received(encode(frame))
-    advance(0)
-}
-
-/** Plays the library until the client is idle. Each text names the chat for which it was decrypted. */
-private fun World.decryptAll() {
-    while (true) {
-        advance(0)
-        val step = effects.find { it["is"] == "crypto" } ?: return
-        effects.remove(step)
-        val input = step.child("input")
-        val entries = input.child("args").list<Json>("entries")
-            .map { it.patch("end_to_end" to true, "content_type" to null, "body" to "decrypted for ${it["chat"]}") }
-        val output = listOfNotNull(input["id"]).map { jsonOf("id" to it, "result" to jsonOf("entries" to entries)) }
-        crypto.receive(step.patch("output" to output))
-    }
 }

@@ -14,7 +14,7 @@ private val CONTENT = setOf("body", "attachments", "metadata", "forwarded")
 internal val END_TO_END = setOf("end_to_end", "undecryptable", "unverified_sender")
 
 /** What an edit replaces in an encrypted message, because its ciphertext has all of the content. */
-internal val SEALED = CONTENT + "content_type" + END_TO_END
+internal val SEALED = CONTENT + "content_type" + "stream" + END_TO_END
 private val DETAILS =
     setOf("content_type", "mentions", "mention_all", "quote", "edited_ms", "reactions", "stream", "pieces")
 private val EDITED = setOf("body", "edited_ms", "mentions", "mention_all", "metadata")
@@ -84,9 +84,12 @@ private fun Message.changed(entry: Message, me: String) = when {
     deleted || entry.kind == EntryKind.DELETED || entry.deleted -> asDeleted()
     entry.kind == EntryKind.REACTED -> reacted(entry, entry.sender == me)
     entry.kind != EntryKind.EDITED -> this
-    entry.off -> patch("stale" to true)
+    entry.lacksTextOf(sender) -> patch("stale" to true)
     else -> edited(entry)
 }
+
+/** An encrypted edit proves only that its own sender wrote the text. */
+private fun Message.lacksTextOf(author: String) = off || (endToEnd && sender != author)
 
 private fun Message.edited(entry: Message): Message {
     val keys = (if (entry.endsStream) STREAMED else EDITED) + if (endToEnd || entry.endToEnd) SEALED else emptySet()
@@ -113,7 +116,7 @@ private fun Message.requoted(entry: Message): Message {
         entry.users.isNotEmpty() && !endToEnd -> this
         entry.kind == EntryKind.DELETED || entry.deleted -> withoutQuotedText()
         entry.kind != EntryKind.EDITED -> this
-        entry.off -> patch("stale" to true)
+        entry.lacksTextOf(old.sender) -> patch("stale" to true)
         entry.endsStream -> withQuote("body" to excerpt(entry.body), "expires_ms" to entry.json["expires_ms"])
         else -> withQuote("body" to excerpt(entry.body), "undecryptable" to entry.json["undecryptable"])
     }

@@ -8,6 +8,7 @@ import 'context.dart';
 import 'encrypted_chats.dart';
 import 'entries.dart';
 import 'overlay.dart';
+import 'registration.dart';
 
 const _expiryCheckMs = 2000; // the longest wait without reading the clock, because timers stop while a phone sleeps
 const _hiddenCheckMs = 3600000; // the same in the background, where no screen shows the messages
@@ -35,6 +36,11 @@ final class Cache {
     }
     _context.unindexed.addAll(_records.keys);
     all.forEach(_restoreEncryption);
+    if (isFromEarlierRelease(rows)) {
+      for (final chat in all) {
+        chat.distrustEndToEnd();
+      }
+    }
     _index();
   }
 

@@ -1,5 +1,6 @@
 import 'dart:math';
 
+import '../encryption/types.dart';
 import '../model.dart';
 import '../models.g.dart';
 import '../views.dart';
@@ -159,6 +160,13 @@ final class ChatRecord {
     timeline.restart(after);
     last = last?.patch({'stale': true});
     outdate();
+  }
+
+  /// An earlier release stores `end_to_end` if the server sends it, and keeps it after a plaintext edit.
+  void distrustEndToEnd() {
+    if (last?.endToEnd != true && !timeline.undecoded.values.any((row) => row.contains('"end_to_end":'))) return;
+    last = last?.patch({for (final key in endToEndFields) key: null});
+    invalidate();
   }
 
   /// The server reports a block or unblock before it has updated the direct chat, so the summary may lag.

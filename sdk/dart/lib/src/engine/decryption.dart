@@ -5,6 +5,7 @@ import '../views.dart';
 import 'cache.dart';
 import 'context.dart';
 import 'entries.dart';
+import 'requests.dart';
 import 'session.dart';
 
 const _heldMax = 2000;
@@ -33,7 +34,7 @@ final class Decryption {
   final Context _context;
   final Session _session;
   final Cache _cache;
-  var _held = <({Json frame, List<_Entry> secret})>[];
+  var _held = <({Json frame, List<_Entry> secret, Call? request})>[];
   bool _isRunning = false;
 
   void add(Json frame) {
@@ -49,7 +50,7 @@ final class Decryption {
     final isOrdered = entries.isNotEmpty || _ordered.contains(frame['type']);
     if (secret.isEmpty && (_held.isEmpty || !isOrdered)) return _session.handle(frame);
     if (_held.length == _heldMax) return _session.reconnect();
-    _held.add((frame: frame, secret: secret));
+    _held.add((frame: frame, secret: secret, request: request));
     _session.isBehind = true;
   }
 
@@ -90,7 +91,8 @@ final class Decryption {
     _session.isBehind = _held.isNotEmpty;
     final socket = _session.socket;
     for (final (_, one) in frames.takeWhile((_) => _session.socket == socket)) {
-      _session.handle(one.frame);
+      // The entries were decrypted for the chat of that request, and no other chat may show them.
+      if (_session.requests[one.frame['id']] == one.request) _session.handle(one.frame);
     }
   }
 

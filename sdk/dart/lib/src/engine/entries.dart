@@ -17,7 +17,7 @@ const _content = ['body', 'attachments', 'metadata', 'forwarded'];
 const endToEndFields = ['end_to_end', 'undecryptable', 'unverified_sender'];
 
 /// What an edit replaces in an encrypted message, because its ciphertext has all of the content.
-const sealedFields = [..._content, 'content_type', ...endToEndFields];
+const sealedFields = [..._content, 'content_type', 'stream', ...endToEndFields];
 const _details = ['content_type', 'mentions', 'mention_all', 'quote', 'edited_ms', 'reactions', 'stream', 'pieces'];
 const _changes = {EntryKind.unknown, EntryKind.edited, EntryKind.deleted, EntryKind.reacted, EntryKind.pinned};
 final _ciphertext = RegExp(r'^[\w+/]{43}\.[\w+/]+$');
@@ -98,7 +98,7 @@ extension Entries on Message {
     if (deleted || entry.kind == EntryKind.deleted || entry.deleted) return asDeleted();
     if (entry.kind == EntryKind.reacted) return _reacted(entry, entry.sender == me);
     if (entry.kind != EntryKind.edited) return this;
-    if (entry.off) return patch({'stale': true});
+    if (entry._lacksTextOf(sender)) return patch({'stale': true});
     final keys = entry.endsStream
         ? const ['body', 'stream', 'pieces', 'expires_ms', 'metadata']
         : const ['body', 'edited_ms', 'mentions', 'mention_all', 'metadata'];
@@ -106,6 +106,9 @@ extension Entries on Message {
       for (final key in [...keys, if (endToEnd || entry.endToEnd) ...sealedFields]) key: entry.json[key],
     });
   }
+
+  /// An encrypted edit proves only that its own sender wrote the text.
+  bool _lacksTextOf(String author) => off || (endToEnd && sender != author);
 
   Message _reacted(Message entry, bool isMine) {
     final all = reactions;
@@ -122,7 +125,7 @@ extension Entries on Message {
     if (quote!.sender.isEmpty || quote!.deleted || (entry.users.isNotEmpty && !endToEnd)) return this;
     if (entry.kind == EntryKind.deleted || entry.deleted) return _withoutQuotedText();
     if (entry.kind != EntryKind.edited) return this;
-    if (entry.off) return patch({'stale': true});
+    if (entry._lacksTextOf(quote!.sender)) return patch({'stale': true});
     return _withQuote({
       'body': _excerpt(entry.body),
       'undecryptable': entry.json['undecryptable'],

@@ -4,11 +4,14 @@ import 'context.dart';
 
 bool isRegistration(Json frame) => frame['type'] == 'device.push' && frame.length > 1;
 
+/// Whether a release before 1.2 has made the last connection attempt.
+bool isFromEarlierRelease(Json rows) => rows['attempt'] != (rows['push'] as Json?)?['own_attempt'];
+
 /// Gives the device's push registration a secret, with which a logout can remove it without a token.
 final class Registration {
   Registration(this._context, Json rows) : removal = rows['push'] as Json? ?? {} {
     if (rows['device'] == null) _set({'covered': true});
-    if (rows['attempt'] != removal['own_attempt']) uncover(); // an earlier release has connected since
+    if (isFromEarlierRelease(rows)) uncover();
   }
 
   final Context _context;

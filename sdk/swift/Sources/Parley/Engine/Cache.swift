@@ -46,6 +46,9 @@ final class Cache {
       context.changed(id, row: true)
     }
     for id in encrypted.chats { markEncrypted(id) }
+    if stored.isFromEarlierRelease {
+      for chat in all { chat.distrustEndToEnd(rows: stored.messages[chat.id] ?? [:]) }
+    }
   }
 
   var isInvisible: Bool { status.show == .invisible && (status.untilMs == 0 || status.untilMs > context.serverMs) }

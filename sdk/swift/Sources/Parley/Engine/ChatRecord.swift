@@ -128,6 +128,14 @@ final class ChatRecord: Unique {
     outdate()
   }
 
+  /// An earlier release stores `end_to_end` if the server sends it, and keeps it after a plaintext edit.
+  func distrustEndToEnd(rows: [Int: String]) {
+    func isMarked(_ row: String) -> Bool { JSONObject(parsing: row)?["end_to_end"] != nil }
+    guard last?.endToEnd == true || rows.values.contains(where: isMarked) else { return }
+    last = last?.withoutForgedFields()
+    invalidate()
+  }
+
   /// The server reports a block or unblock before it has updated the direct chat, so the summary may lag.
   func expect(blocked: Bool) {
     rechecks = blocked == (role == .none) ? 0 : blockRechecks

@@ -13,7 +13,7 @@ final class Registration {
     // A storage of release 1.1.0 has no row, and may have registered without a secret.
     removal = stored["push"] ?? ["covered": .bool(stored.rows["device"] == nil)]
     // Such a release may also have connected since, after a downgrade.
-    if removal["own_attempt"] != stored.rows["attempt"] { removal["covered"] = false }
+    if stored.isFromEarlierRelease { removal["covered"] = false }
     context.save("push", removal)
   }
 
@@ -42,6 +42,14 @@ final class Registration {
   }
 
   private static func newSecret() -> String { (0..<32).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined() }
+}
+
+extension Stored {
+  /// Whether a release before 1.2 has made the last connection attempt.
+  var isFromEarlierRelease: Bool {
+    let removal: JSONObject = self["push"] ?? [:]
+    return removal["own_attempt"] != rows["attempt"]
+  }
 }
 
 extension JSONObject {
