@@ -15,7 +15,7 @@ cd "$(dirname "$0")/.."
 PATH=${XDG_CACHE_HOME:-${HOME:-}/.cache}/parley/rust/bin:$PATH
 CARGO_TARGET_DIR=$(mkdir -p "${CARGO_TARGET_DIR:=build/cargo}" && cd "$CARGO_TARGET_DIR" && pwd)
 export CARGO_TARGET_DIR
-unset MAKEFLAGS # Cargo would warn that it cannot reach the job server of a calling make
+unset MAKEFLAGS MFLAGS # Cargo would warn that it cannot reach the job server of a calling make
 out=$PWD/build/crypto
 mkdir -p "$out"
 cd sdk/crypto
