@@ -57,7 +57,16 @@ static void put_default(const ProtobufCMessageDescriptor *of, const ProtobufCFie
     }
 }
 
-static void put_string(const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
+/* In these messages, `device` is an encryption device, whose ID may be a key in base64. */
+static bool names_encryption_device(const ProtobufCMessageDescriptor *of, const char *field)
+{
+    return strcmp(field, "device") == 0 &&
+           (of == &client__device_address__descriptor || of == &client__claimed_key__descriptor ||
+            of == &client__device_message__descriptor || of == &client__keys_sync__descriptor);
+}
+
+static void put_string(const ProtobufCMessageDescriptor *of, const ProtobufCFieldDescriptor *field, uint32_t max,
+                       mesh_buf *out)
 {
     const char *name = field->name;
     /* A single ID may be empty, which means that the field is absent. An ID in an array must not be empty. */
@@ -65,7 +74,7 @@ static void put_string(const ProtobufCFieldDescriptor *field, uint32_t max, mesh
     mesh_buf_puts(out, "\"type\":\"string\"");
     if (edge_json_schema_is_user(name)) {
         mesh_buf_printf(out, ",\"pattern\":\"^[!-~]{%d,%d}$\"", min, MESH_USER_ID_MAX);
-    } else if (edge_json_schema_is_id(name)) {
+    } else if (edge_json_schema_is_id(name) && !names_encryption_device(of, name)) {
         mesh_buf_printf(out, ",\"pattern\":\"^[A-Za-z0-9_.:-]{%d,%d}$\"", min, MESH_ID_MAX);
     } else if (max > 0) {
         mesh_buf_printf(out, ",\"maxLength\":%u", max);
@@ -74,7 +83,8 @@ static void put_string(const ProtobufCFieldDescriptor *field, uint32_t max, mesh
 
 /* Appends the JSON Schema keywords that describe one value of the field. `max` is the value's maximum length or numeric
  * maximum, or 0 for no limit. */
-static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
+static void put_value(edge_json_schemas *to, const ProtobufCMessageDescriptor *of,
+                      const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
     switch (field->type) {
     case PROTOBUF_C_TYPE_MESSAGE:
@@ -101,7 +111,7 @@ static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *fie
         if (edge_json_is_object_field(field)) {
             mesh_buf_puts(out, "\"type\":\"object\",\"additionalProperties\":true");
         } else {
-            put_string(field, max, out);
+            put_string(of, field, max, out);
         }
         break;
     }
@@ -124,11 +134,11 @@ void edge_json_schema_put_field(edge_json_schemas *to, const ProtobufCMessageDes
     mesh_buf_puts(out, "{");
     edge_json_schema_put_description(of, field->name, out);
     if (field->label != PROTOBUF_C_LABEL_REPEATED) {
-        put_value(to, field, max, out);
+        put_value(to, of, field, max, out);
         put_default(of, field, out);
     } else {
         mesh_buf_puts(out, "\"type\":\"array\",\"items\":{");
-        put_value(to, field, 0, out);
+        put_value(to, of, field, 0, out);
         mesh_buf_puts(out, "}");
         if (max > 0) {
             mesh_buf_printf(out, ",\"maxItems\":%u", max);
