@@ -213,7 +213,9 @@ check-build:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) all libparley build-unit build-simulation build-random build-corpus build-push \
 	    build-web build-bench
 
+# The tests of an SDK also compile its earlier releases, its guides and its examples, so a file may take longer.
 SDKS ?= dart kotlin swift python crypto
+check-sdk: export FILE_SECONDS ?= 1200
 check-sdk:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk build-crypto $(addprefix driver-,$(filter dart kotlin swift,$(SDKS)))
 	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk $(filter crypto,$(SDKS))
