@@ -171,3 +171,28 @@ test("the guide's photo from a second tab is sent after both tabs were closed, a
   const next = await inTab(([login]) => window.start({ ...login, token: () => '' }));
   for (const tab of [online, next]) assert.deepEqual(await tab.evaluate(() => window.client.chats), []);
 });
+
+test("the chat list shows the server's version of an edit, also if it was updated while that was stored", async (t) => {
+  const rows = new MemoryRows();
+  const write = rows.write.bind(rows);
+  let release;
+  rows.write = async (batch) => {
+    const isEntry = batch.put?.some(([, row]) => row?.editedMs && row.body === 'second' && row.seq);
+    if (isEntry && !release) await new Promise((done) => (release = done));
+    return write(batch);
+  };
+  const uma = await start(t, 'uma', { storage: () => rows });
+  await uma.live();
+  const { chat } = await uma.createGroup('Team', []);
+  const { chat: other } = await uma.createGroup('Other', []);
+  const { seq } = await uma.send({ chat, body: 'first' });
+  await until('the message arrives', () => uma.chat(chat)?.last?.seq === seq);
+  uma.edit(chat, seq, 'second', { mentions: ['stranger'] }); // the server drops a mention of a non-member
+  await until('the entry is being stored', () => release);
+  const replied = uma.reply({ chat_id: other }, 'this updates the list before it is stored');
+  await until('the reply is pending', () => uma.pending.length > 0);
+  release();
+  await replied;
+  await until('the mention is gone', () => !uma.chat(chat).last.mentions?.length);
+  assert.equal(uma.chat(chat).last.body, 'second');
+});

@@ -94,16 +94,16 @@ export class Changes {
 
   /** @param {ConfirmedItem} item */
   async #giveUp(item) {
-    const { cache, refetch, show } = this.#context;
+    const { refetch, show } = this.#context;
     await this.#drop(item);
-    cache.touch(item);
     show();
     refetch({ chat: item.fields.chat, seq: item.fields.seq });
   }
 
   /** @param {ConfirmedItem} item */
   dropped(item) {
-    const { clock, messages, persist } = this.#context;
+    const { cache, clock, messages, persist } = this.#context;
+    cache.touch(item); // the list may have shown the change on top of its entry
     clock.clear(this.#deadlines.get(item));
     this.#deadlines.delete(item);
     messages.serialize(() => persist({ put: [[keyOf(item), undefined]] }));
