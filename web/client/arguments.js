@@ -105,6 +105,7 @@ const rules = {
   rename: rule,
   pin: rule,
   post: rule,
+  mentionAll: role,
   keepDays: count,
   disappearS: is(
     '0, or an integer from 5 to 2419200',
@@ -127,6 +128,7 @@ const ENVELOPE = {
   replyTo: count,
   replyToId: id,
   cursorEra: id,
+  threadOnly: flag,
   ...MENTIONS,
   metadata: record,
   clientMsgId: id,
@@ -217,6 +219,10 @@ export const ASYNCHRONOUS = {
   bans: { chat: id, options: page },
   answer: { chat: id, accept: boolean },
   read: { chat: id, seq: optional(seq) },
+  replyInThread: { message: record },
+  followThread: { chat: id, thread: seq, on: flag },
+  readThread: { chat: id, thread: seq, seq: optional(seq) },
+  threadRoot: { chat: id, thread: seq },
   markUnread: { chat: id, on: flag },
   muteChat: { chat: id, untilMs: time },
   pinChat: { chat: id, on: flag },
@@ -309,6 +315,7 @@ const CLIENT_OPTIONS = object({
   keep: is('a positive integer or Infinity', (value) => value === Infinity || (Number.isInteger(value) && value > 0)),
   region: text,
   encryption: is('the result of encryption()', (value) => typeof value.attach === 'function'),
+  threads: is('the export of @parley/client/threads', (value) => typeof value === 'function'),
   name: text,
 });
 

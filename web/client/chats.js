@@ -221,8 +221,12 @@ export function withoutErased(message, { sender: user, tsMs = 0 }) {
 export function applyToMessage(message, entry, me) {
   const now = entry.erased ? withoutErased(message, entry) : message;
   if ((now.asOf ?? now.seq) >= entry.seq) return now;
-  if (entry.kind === 'text')
-    return entry.thread === now.seq ? { ...now, replies: (now.replies ?? 0) + 1, asOf: entry.seq } : now;
+  if (entry.thread === now.seq) {
+    const { replies = 0, deletedReplies = 0 } = now;
+    if (entry.kind === 'text') return { ...now, replies: replies + 1, lastReplyMs: entry.tsMs, asOf: entry.seq };
+    if (entry.kind === 'deleted') return { ...now, deletedReplies: deletedReplies + 1, asOf: entry.seq };
+  }
+  if (entry.kind === 'text') return now;
   return entry.refSeq === now.seq ? changeMessage(now, entry, me) : changeQuote(now, entry);
 }
 
@@ -258,7 +262,7 @@ export function applyEntry(chat, entry, me) {
   // Update the chat's last message and membership only if this entry is newer than `chat.last`. A summary from the
   // server's chat list may already have included this entry.
   if (entry.seq > (chat.last?.seq ?? 0)) {
-    if (isMessage(entry)) chat.last = entry;
+    if (isMessage(entry) && !entry.threadOnly) chat.last = entry;
     if (entry.count || entry.kind === 'text') chat.importedMs = entry.count ? 0 : entry.tsMs;
     if (isDisplayed(entry) && entry.kind !== 'text') applyMembership(chat, entry, me);
   }
@@ -282,7 +286,8 @@ function applyPeer(chat, { sender, senderName, senderAlias, erased, byAdmin }, m
 function applyCount(chat, entry, me) {
   const count = entry.count ?? 0;
   const joins = entry.users?.includes(me) && (entry.kind === 'added' || entry.kind === 'created');
-  if (joins || (entry.kind === 'text' && entry.sender === me)) chat.seen = Math.max(chat.seen, count);
+  if (joins || (entry.kind === 'text' && entry.sender === me && !entry.threadOnly))
+    chat.seen = Math.max(chat.seen, count);
   chat.count = Math.max(chat.count, count);
 }
 
@@ -511,6 +516,6 @@ export function toPublicChat(record, items, contacts) {
 }
 
 /** @param {StoredMessage} message @returns {Message} */
-export function toPublicMessage({ asOf, era, ...message }) {
+export function toPublicMessage({ asOf, era, prior, ...message }) {
   return message;
 }

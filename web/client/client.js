@@ -63,6 +63,9 @@ export class BaseClient extends RequestMethods {
   me = { settings: {}, audience: {}, status: {}, blocked: [], contacts: {} };
   /** @type {Pending[]} */
   pending = [];
+  /** @type {import('./index.js').Thread[]} */
+  threads = [];
+  threadsAvailable = false;
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
   encryption = new EncryptionMethods((method, ...args) => this.#call('encryption', method, ...args));
@@ -121,6 +124,7 @@ export class BaseClient extends RequestMethods {
     this.url = url;
     this.tenant = options.tenant || 'default';
     this.encryption.enabled = Boolean(encryption);
+    this.threadsEnabled = Boolean(options.threads);
     this.#platform = platform;
     this.#tab = platform.newId();
     this.#files = new Files(url, (type, fields) => this.#call('ask', type, fields), platform.put);
@@ -267,6 +271,7 @@ export class BaseClient extends RequestMethods {
       },
       isProgram: !isPage(),
       encryption: this.#options.encryption,
+      threads: /** @type {any} */ (this.#options.threads),
       copyFile: (from, file, where) => this.#attachments.copy(from, file, where),
     });
     try {
@@ -319,7 +324,7 @@ export class BaseClient extends RequestMethods {
    * Replaces the local state with a snapshot of the engine.
    * @param {import('./internal.js').Snapshot} snapshot
    */
-  #onSnapshot({ connection, chats, pending, me, presence, encryption }) {
+  #onSnapshot({ connection, chats, pending, me, presence, encryption, threads }) {
     this.#chats.clear();
     this.presence = new Map(presence.map((person) => [person.user, person]));
     this.#sendScreen();
@@ -327,6 +332,7 @@ export class BaseClient extends RequestMethods {
     if (encryption) this.#onEvent('encryption', encryption); // absent if the leader tab runs release 0.1.0
     this.#onEvent('pending', pending);
     this.#onEvent('chats', chats);
+    this.#onEvent('threads', threads);
     this.#onEvent('connection', connection);
   }
 
@@ -340,6 +346,12 @@ export class BaseClient extends RequestMethods {
     if (event === 'connection' && value === this.connection) return;
     if (event === 'connection') this.connection = value;
     if (event === 'encryption') Object.assign(this.encryption, { error: undefined }, value);
+    if (event === 'threads') {
+      if (!this.threadsEnabled) return; // the leader tab has other options
+      this.threadsAvailable = Boolean(value);
+      this.threads = value ?? [];
+      return this.#emit(event, this.threads);
+    }
     if (event === 'me') this.me = value;
     if (event === 'pending') this.pending = value;
     if (event === 'presence') for (const person of value) this.presence.set(person.user, person);
@@ -465,6 +477,37 @@ export class BaseClient extends RequestMethods {
    */
   #set(type, fields) {
     return markHandled(this.#write(type, fields).then(() => {}));
+  }
+
+  // ---- threads ----
+
+  get threadUnread() {
+    const unread = this.threads.filter((item) => item.unread > 0);
+    return { threads: unread.length, mentions: unread.reduce((sum, item) => sum + item.mentions, 0) };
+  }
+  /** @param {string} chat @param {number} thread */
+  thread(chat, thread) {
+    return this.threads.find((item) => item.chat === chat && item.thread === thread);
+  }
+  /** @param {import('./index.js').NewReply} reply */
+  replyInThread({ thread, alsoToChat, ...message }) {
+    if (!thread || !message.chat) return Promise.reject(invalid('replyInThread: message must have chat and thread'));
+    // In a thread that no user follows, the server takes such a reply for a mere quote.
+    if (alsoToChat && !this.thread(message.chat, thread)) markHandled(this.followThread(message.chat, thread));
+    return this.send({ ...message, replyTo: message.replyTo || thread, threadOnly: !alsoToChat || undefined });
+  }
+  /** @param {string} chat @param {number} thread @param {boolean} [on] */
+  followThread(chat, thread, on = true) {
+    return this.#set('thread.follow', { chat, thread, off: !on });
+  }
+  /** @param {string} chat @param {number} thread @param {number} [seq] */
+  readThread(chat, thread, seq = this.thread(chat, thread)?.lastSeq) {
+    return seq ? this.#set('thread.read', { chat, thread, seq }) : Promise.resolve();
+  }
+  /** @param {string} chat @param {number} thread @returns {Promise<import('./protocol.js').Message | undefined>} */
+  threadRoot(chat, thread) {
+    // A leader tab of release 1.1.0 has only `find`.
+    return this.#call(this.threadsAvailable ? 'threadRoot' : 'find', chat, thread);
   }
 
   // ---- streamed messages ----

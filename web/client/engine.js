@@ -4,7 +4,7 @@
 // The engine queues each inbox entry from the session in #inbox. It stores the message and chat rows. Then delivery.js
 // emits the messages, persists the cursor, and only then acknowledges the entry. For outgoing messages, see
 // mutations.js. The engine's parts share one `Context`, which internal.d.ts describes. offline/engine.js adds optional
-// parts to it.
+// parts to it, and the option `threads` adds one more.
 import { Calls } from './calls.js';
 import { Channels } from './channels/channels.js';
 import { readsLog } from './channels/records.js';
@@ -115,6 +115,7 @@ export class Engine {
   #services() {
     return {
       ...this.#options,
+      threads: undefined,
       emit: this.#emit.bind(this),
       cache: this.#cache,
       messages: this.#messages,
@@ -141,7 +142,7 @@ export class Engine {
 
   /** Loads the persisted state and starts connecting. */
   async start() {
-    const { rows, clock, newId, encryption } = this.#options;
+    const { rows, clock, newId, encryption, threads } = this.#options;
     for (const part of this.#observers) await part.load?.();
     const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = '', skewMs = 0] = await rows.get(
       ['device', 'attempt', 'cursor', 'me', 'failed', 'skew'].map((key) => `k/${key}`),
@@ -156,6 +157,10 @@ export class Engine {
     await this.#listing.load();
     this.#mutations.load(await rows.range('o/', 'o0'));
     if (encryption) this.context.cipher = await encryption.attach(this.context, device);
+    if (threads) {
+      this.context.threads = await threads(this.context);
+      this.#observers.push(this.context.threads);
+    }
     const session = new Session({ ...this.#options, device, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
     this.#updateSession((session, now) => session.connect(now));
@@ -227,6 +232,7 @@ export class Engine {
       me: this.#cache.me(items),
       presence: [...this.#hints.presence.values()],
       encryption: this.context.cipher.status,
+      threads: this.context.threads?.list,
     };
   }
 
@@ -319,7 +325,9 @@ export class Engine {
     if (action.do === 'welcome' || action.do === 'inbox') this.context.cipher.received?.(action.frame);
     switch (action.do) {
       case 'attempt':
-        this.#persist({ put: [['k/attempt', action.attempt]] });
+        this.#persist({
+          put: [['k/attempt', action.attempt], ...(this.context.threads?.attempted(action.attempt) ?? [])],
+        });
         return this.#mutations.send();
       case 'connection':
         return this.#connected(action.state, action.error, action.waitMs);
@@ -406,6 +414,7 @@ export class Engine {
       this.#persist({ put: [['k/skew', this.#expiry.skewMs]] });
     }
     this.#connection = { ...this.#connection, server: /** @type {any} */ (server) };
+    this.context.threads?.welcomed(server.features);
     this.#emitConnection();
     this.#channels.begin();
     this.#hints.begin();
@@ -460,12 +469,13 @@ export class Engine {
     this.#emitConnection();
   }
 
-  /** @param {Message[]} entries Either chat entries or channel notices. */
+  /** @param {Message[]} entries Either channel notices, or chat entries and thread notices. */
   async #applyEntries(entries) {
     if (entries[0].notice) {
       await this.#channels.applyNotices(entries);
       return void (await this.#delivery.emit(entries));
     }
+    await this.context.threads?.applyNotices(entries);
     const plain = await this.context.cipher.decrypt(entries);
     if (!this.#isClosed) await this.#storeEntries(plain, (stored) => this.#delivery.emit(stored));
   }
@@ -480,8 +490,8 @@ export class Engine {
   async #storeEntries(entries, emitMessages) {
     const own = entries.filter(({ sender }) => sender === this.#options.user);
     for (const entry of own) this.#mutations.arriving(entry);
-    for (const { chat, kind } of entries) if (kind !== 'text') this.#cache.revise(chat);
-    const { changed, stale, gaps } = await this.#messages.applyEntries(entries);
+    for (const { chat, kind } of entries) if (kind && kind !== 'text') this.#cache.revise(chat);
+    const { changed, stale, gaps } = await this.#messages.applyEntries(entries.filter(({ seq }) => seq));
     if (this.#isClosed) return;
     this.#confirmed.dropReported();
     for (const entry of own) this.#mutations.arrived(entry);
@@ -523,6 +533,7 @@ export class Engine {
     if (this.#isClosed) return;
     this.#cache.clear();
     this.#streams.clear();
+    this.context.threads?.resynced();
     this.#listing.restart({ chats, hasMore, nextPageToken });
     const cursor = { era, inboxSeq, stateSeq: 0 };
     this.#delivery.cursor = cursor;
@@ -660,13 +671,14 @@ export class Engine {
     const phase = this.#driver?.session.phase;
     const ms = phase === 'online' ? QUERY_TIMEOUT_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS;
     const fetch = () => this.query('history', fields, ms, skipsCold);
-    return this.context.pages?.whileReachable(fields.chat, fetch) ?? fetch();
+    return this.context.pages?.whileReachable(fields, fetch) ?? fetch();
   }
 
-  /** @param {string} chat @param {import('./index.js').HistoryOptions} options */
+  /** @param {string} chat @param {import('./internal.js').PageOptions} options */
   async history(chat, options) {
     await this.#channels.sync(chat);
-    const page = await this.#history.page(chat, options);
+    const timeline = options.main && !options.thread ? this.context.threads?.timeline : undefined;
+    const page = await (timeline ?? this.#history).page(chat, options);
     // A former member gets no entry when the chat is converted to encryption. query() records the summary's flag.
     const { role, encrypted, channel } = this.#cache.get(chat) ?? {};
     if (page.from === 'server' && role === 'none' && !encrypted && !channel)
@@ -675,6 +687,11 @@ export class Engine {
     this.#emitUpdates();
     const shown = { ...page, messages: this.#withOwn(await this.#streams.refresh(page.messages)) };
     return this.context.pages?.show(chat, options, shown) ?? shown;
+  }
+
+  /** @param {string} chat @param {number} seq */
+  threadRoot(chat, seq) {
+    return this.context.threads?.root(chat, seq);
   }
 
   /** @param {string} words @param {{chat?: string, limit?: number, before?: number}} [options] */

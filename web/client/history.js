@@ -20,7 +20,7 @@ const SEARCH_PAGE = 200; // messages per scanned page
 export class History {
   #context;
 
-  /** @param {import('./internal.js').Context} context */
+  /** @param {Pick<import('./internal.js').Context, 'cache' | 'messages' | 'fetchPage'>} context */
   constructor(context) {
     this.#context = context;
   }
@@ -77,7 +77,7 @@ export class History {
     try {
       for (let i = 0; !local.isComplete; i++) {
         const record = this.#context.cache.get(chat);
-        const edge = record?.head ? record.from : 0;
+        const edge = local.edge ?? (record?.head ? record.from : 0);
         if (after !== undefined || (before !== undefined && (!edge || before < edge)))
           return await this.#remote({ chat, before, after, limit });
         const skipsCold = local.messages.length > 0; // old messages must not hold up the recent ones

@@ -29,6 +29,7 @@ import type {
   Sent,
   Settings,
   Status,
+  ThreadState,
   TypingNow,
   UnreadTotals,
   UserPage,
@@ -73,7 +74,17 @@ export interface Options {
   name?: string;
   /** Enables end-to-end encrypted chats. Pass the result of `encryption()` from `@parley/client/encryption`. */
   encryption?: EncryptionProvider;
+  /**
+   * Keeps thread-only replies out of the timeline, and lists the followed threads. Pass the export of
+   * `@parley/client/threads`. Without it, every reply is in the timeline.
+   */
+  threads?: ThreadsProvider;
 }
+
+/** The export of `@parley/client/threads`, or a function that loads that module and passes its arguments on. */
+export type ThreadsProvider = (context: never) => Promise<unknown>;
+/** A thread that the user follows. `thread` is the `seq` of its root. */
+export type Thread = Required<ThreadState>;
 
 /**
  * A key-value store for JSON values. Keys are ASCII and sorted by character code. Calls never overlap. If a call fails
@@ -283,6 +294,8 @@ export interface NewMessage<M = Metadata> {
   replyToId?: string;
   /** The client sets this instead of a message ID that it lacks. Keep it if you send a rejected message again. */
   cursorEra?: string;
+  /** With `replyTo`: the reply stays in its thread. A server without threads causes `unsupported`. */
+  threadOnly?: boolean;
   /** The IDs of the mentioned members. */
   mentions?: string[];
   mentionAll?: boolean;
@@ -294,6 +307,15 @@ export interface NewMessage<M = Metadata> {
   silent?: boolean;
   /** The idempotency key: a message sent twice with the same ID is stored once. Generated if omitted. */
   clientMsgId?: string;
+}
+
+/** A reply in a thread. `replyTo` can name one of the thread's replies, to quote it. */
+export interface NewReply<M = Metadata> extends Omit<NewMessage<M>, 'to' | 'threadOnly'> {
+  chat: string;
+  /** The `seq` of the thread's root. */
+  thread: number;
+  /** Also shows the reply in the chat's timeline, where it counts as unread. */
+  alsoToChat?: boolean;
 }
 
 /**
@@ -517,6 +539,8 @@ export interface Events<M = Metadata> {
   changed: Message<M>;
   /** These chats are new or have changed. */
   chats: Chat<M>[];
+  /** The new value of `threads`, after it or `threadsAvailable` has changed. */
+  threads: Thread[];
   /**
    * The server could not resume from the local state, as on the first start. `chats` has been replaced; reload any open
    * conversation.
@@ -628,6 +652,16 @@ export declare class Client<M extends Metadata = Metadata> {
   readonly pending: Pending[];
   /** The last known presence of the users passed to `watch`. It may be stale for users who are no longer watched. */
   readonly presence: ReadonlyMap<string, PersonNow>;
+  /** True if the client has the option `threads`. */
+  readonly threadsEnabled: boolean;
+  /** True if the client has the option `threads`, and the server had threads at the last login. */
+  readonly threadsAvailable: boolean;
+  /** The threads that the user follows, by most recent reply. */
+  readonly threads: Thread[];
+  /** The number of followed threads with unread replies, and of the unread mentions in them. `unread` has neither. */
+  readonly threadUnread: { threads: number; mentions: number };
+  /** Returns the thread with this root, if the user follows it. */
+  thread(chat: string, thread: number): Thread | undefined;
   /** Returns the chat with this ID, if the device knows it. */
   chat(id: string): Chat<M> | undefined;
   /** Returns the direct chat with this user, if there is one. */
@@ -645,7 +679,10 @@ export declare class Client<M extends Metadata = Metadata> {
    * A request that was sent before a restart may take effect even if the result is true.
    */
   cancel(id: string): Promise<boolean>;
-  /** Returns a page of a chat's messages, by default the newest. Fetches only what is not on the device. */
+  /**
+   * Returns a page of a chat's messages, by default the newest. Fetches only what is not on the device. With the option
+   * `threads`, only the page of a `thread` has thread-only replies.
+   */
   history(chat: string, options?: HistoryOptions): Promise<History<M>>;
 
   /**
@@ -803,8 +840,16 @@ export declare class Client<M extends Metadata = Metadata> {
 
   /** Marks the chat as read up to `seq`, or completely if `seq` is omitted. An unknown chat is `not_found`. */
   read(chat: string, seq?: number): Promise<void>;
-  /** Marks all chats as read. */
+  /** Marks all chats and threads as read. */
   readAll(): Promise<void>;
+  /** Sends a reply that stays in its thread, unless `alsoToChat` is set. The user then follows the thread. */
+  replyInThread(message: NewReply<M>): Promise<Sent>;
+  /** Follows the thread with this root, or unfollows it if `on` is false. */
+  followThread(chat: string, thread: number, on?: boolean): Promise<void>;
+  /** Marks a followed thread as read up to `seq`, or completely if `seq` is omitted. `read` does not affect threads. */
+  readThread(chat: string, thread: number, seq?: number): Promise<void>;
+  /** Returns a thread's root from the device or the server, or undefined if the user cannot read it. */
+  threadRoot(chat: string, thread: number): Promise<Message<M> | undefined>;
   /** Marks a chat as unread on all of the user's devices, or removes the mark if `on` is false. */
   markUnread(chat: string, on?: boolean): Promise<void>;
   /**
@@ -818,7 +863,7 @@ export declare class Client<M extends Metadata = Metadata> {
   /** Replaces the user's private tags of a chat. A chat can have 10. */
   tagChat(chat: string, tags: string[]): Promise<void>;
   /** Asks the server for the unread counts of all chats together, including those that are not on this device. */
-  unreadTotals(): Promise<Required<UnreadTotals>>;
+  unreadTotals(): Promise<UnreadTotals & Required<Omit<UnreadTotals, 'threads' | 'threadMentions'>>>;
   /**
    * Asks the server for one page of matching chats. A page can be empty. While it has `next`, pass that as `before`.
    */

@@ -27,6 +27,7 @@ import type { Messages } from './messages.js';
 import type { Mutations } from './mutations.js';
 import type { Background } from './offline/background.js';
 import type { Session } from './session.js';
+import type { Threads } from './threads/threads.js';
 
 /** A JSON value that the client does not type further. */
 // biome-ignore lint/suspicious/noExplicitAny: its shape depends on the key or request type, and callers need no casts
@@ -110,7 +111,11 @@ export interface Rows {
 /** A stored message. It includes all changes up to the chat's entry `asOf`. */
 export interface StoredMessage extends Message {
   asOf?: number;
+  /** With threads: no entry after this seq, up to this entry, is in the chat's timeline. */
+  prior?: number;
 }
+/** `main` asks for the timeline. Each tab decides, because the leader tab may have other options. */
+export type PageOptions = import('./index.js').HistoryOptions & { main?: boolean };
 
 /** The stored state of a chat, from which the public `Chat` is built. */
 export interface ChatRecord {
@@ -195,6 +200,7 @@ export interface Snapshot {
   me: Me;
   presence: Events['presence'];
   encryption: Events['encryption'];
+  threads?: Events['threads'];
 }
 /** What one tab displays. */
 export interface Screen {
@@ -203,7 +209,9 @@ export interface Screen {
   watch: string[];
 }
 /** Events from the engine to the Clients. Here `reset` carries the new chat list. */
-export interface InnerEvents extends Omit<Events, 'reset'> {
+export interface InnerEvents extends Omit<Events, 'reset' | 'threads'> {
+  /** Undefined if the server has no threads. */
+  threads: Events['threads'] | undefined;
   erased: undefined;
   /** A mutation has begun to wait for a user's action. */
   held: ErrorData;
@@ -288,7 +296,9 @@ export interface Platform {
 export interface Context extends Services, Parts, Partial<OptionalParts> {}
 
 /** The engine's state and operations. */
-export interface Services extends EngineOptions {
+export interface Services extends Omit<EngineOptions, 'threads'> {
+  /** With the option `threads`, start() sets it before it connects. */
+  threads?: Threads;
   cache: ChatCache;
   messages: Messages;
   /** Has the server's time. */
@@ -331,12 +341,12 @@ export interface Services extends EngineOptions {
 /** What the parts may call on each other. These members are not yet set while their constructors run. */
 export interface Parts {
   calls: Pick<Calls, 'request' | 'forget'>;
-  channels: Pick<Channels, 'confirmed' | 'expire' | 'focusFields'>;
+  channels: Pick<Channels, 'confirmed' | 'expire' | 'focusFields' | 'sync'>;
   confirmed: Pick<Confirmed, 'drop' | 'items'>;
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again' | 'restOf'>;
   listing: Pick<Listing, 'complete'>;
-  mutations: Pick<Mutations, 'isConverting' | 'reset' | 'resume' | 'rulesChanged'>;
+  mutations: Pick<Mutations, 'isConverting' | 'items' | 'reset' | 'resume' | 'rulesChanged'>;
 }
 
 /** The parts that only the offline client has. The plain client must not import them. Each can be an `Observer`. */
@@ -438,6 +448,7 @@ export interface EngineOptions {
   /** True outside browsers, where no user sees the connection state. */
   isProgram?: boolean;
   encryption?: Provider;
+  threads?: (context: Context) => Promise<Threads>;
   /** Uploads a message's attachment again, for another chat. */
   copyFile: (from: MessageAt, file: Attachment, where: { chat?: string; to?: string }) => Promise<Attachment>;
 
@@ -463,6 +474,8 @@ export interface SessionOptions {
   attempt?: number;
   cursor?: Cursor | null;
   features?: string[];
+  /** If set, `hello` also declares the feature `threads`. */
+  threads?: unknown;
   /** Lengthens the backoff while the user is not active. */
   background?: Background;
 }

@@ -15,6 +15,7 @@ const EVENTS = new Set([
   'notice',
   'changed',
   'chats',
+  'threads',
   'reset',
   'gap',
   'pending',

@@ -106,6 +106,8 @@ class Changes {
 export class Messages {
   /** @type {(messages: Message[]) => void} Receives the unreadable messages that a history page has updated. */
   onDecrypted = () => {};
+  /** @type {typeof import('./threads/timeline.js').linkOf | undefined} */
+  linkOf;
   #rows;
   #cache;
   #me;
@@ -187,7 +189,8 @@ export class Messages {
       await this.#drop(chat.id, chat.from, changes);
     }
     const old = entry.seq <= before || chat.channel ? await changes.get(key) : undefined;
-    if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, asOf: entry.asOf ?? entry.seq });
+    const link = await this.linkOf?.(entry, (seq) => changes.get(rowOf(chat.id, seq)));
+    if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, ...link, asOf: entry.asOf ?? entry.seq });
     if (entry.quote) changes.put.set(quoteOf(chat.id, entry.quote.seq, entry.seq), entry.seq);
     if (chat.own.hidden?.includes(entry.seq)) await this.#hide(chat.id, entry.seq, changes);
     if (entry.erased) changes.erasures.set(`${chat.id} ${entry.sender}`, entry);
@@ -454,16 +457,17 @@ export class Messages {
    * Reads messages from the stored range of a chat (`from` to `head`), which has no gaps.
    * @param {string} id
    * @param {{before?: number, after?: number, limit: number}} where
-   * @returns {Promise<{messages: Message[], hasMore: boolean, isComplete: boolean}>} `isComplete` is true if asking
-   *   the server would add nothing to the result.
+   * @param {{from: number, head: number, atStart: boolean}} [chat] Another range.
+   * @param {typeof isDisplayed} [isInTimeline] Reads only the timeline.
+   * @returns {Promise<{messages: Message[], hasMore: boolean, isComplete: boolean, edge?: number}>} `isComplete` is true
+   *   if asking the server would add nothing to the result. `edge` is the start of another range.
    */
-  async read(id, { before, after, limit }) {
-    const chat = this.#cache.get(id);
+  async read(id, { before, after, limit }, chat = this.#cache.get(id), isInTimeline = undefined) {
     if (!chat || chat.head === 0) return { messages: [], hasMore: true, isComplete: false };
     const { from, head, atStart } = chat;
     if (after !== undefined) {
       if (after < from - 1) return { messages: [], hasMore: true, isComplete: false };
-      const messages = await this.#collect(id, after + 1, head, limit, 1);
+      const messages = await this.#collect(id, after + 1, head, limit, 1, isInTimeline);
       return {
         messages,
         hasMore: messages.length === limit && (messages.at(-1)?.seq ?? after) < head,
@@ -472,7 +476,7 @@ export class Messages {
     }
     if (before !== undefined && (before < from || before > head + 1))
       return { messages: [], hasMore: true, isComplete: false };
-    const messages = await this.#collect(id, from, (before ?? head + 1) - 1, limit, -1);
+    const messages = await this.#collect(id, from, (before ?? head + 1) - 1, limit, -1, isInTimeline);
     const hasMore = !atStart || (messages.length === limit && messages[0].seq > from);
     return { messages, hasMore, isComplete: messages.length === limit || atStart };
   }
@@ -484,17 +488,19 @@ export class Messages {
    * @param {number} high
    * @param {number} limit
    * @param {1 | -1} step 1 to start at `low`, -1 to start at `high`.
+   * @param {typeof isDisplayed} [isInTimeline]
    */
-  async #collect(id, low, high, limit, step) {
+  async #collect(id, low, high, limit, step, isInTimeline) {
     /** @type {StoredMessage[]} */
     let messages = [];
-    while (low <= high && messages.length < limit) {
-      const begin = step > 0 ? low : Math.max(low, high - limit + 1);
-      const end = step > 0 ? Math.min(high, low + limit - 1) : high;
-      const rows = (await this.#rows.range(rowOf(id, begin), rowOf(id, end + 1))).filter(isDisplayed);
+    for (let size = limit; low <= high && messages.length < limit; size *= 2) {
+      const begin = step > 0 ? low : Math.max(low, high - size + 1);
+      const end = step > 0 ? Math.min(high, low + size - 1) : high;
+      const all = await this.#rows.range(rowOf(id, begin), rowOf(id, end + 1));
+      const rows = all.filter(isInTimeline ?? isDisplayed);
       messages = step > 0 ? [...messages, ...rows].slice(0, limit) : [...rows, ...messages].slice(-limit);
       if (step > 0) low = end + 1;
-      else high = begin - 1;
+      else high = Math.min(begin - 1, (isInTimeline && all[0]?.prior) ?? begin);
     }
     return messages.map(toPublicMessage);
   }
@@ -565,8 +571,9 @@ async function affectedBy({ chat, kind, thread, refSeq }, changes) {
   if (kind === 'text') return thread ? [thread] : [];
   if (!refSeq) return [];
   if (kind !== 'edited' && kind !== 'deleted') return [refSeq];
+  const root = thread ? [thread] : [];
   const keyOf = (/** @type {number} */ reply) => quoteOf(chat, refSeq, reply);
-  return [refSeq, ...(await changes.range(keyOf(0), quoteOf(chat, refSeq + 1, 0), keyOf))];
+  return [refSeq, ...root, ...(await changes.range(keyOf(0), quoteOf(chat, refSeq + 1, 0), keyOf))];
 }
 
 /** @param {Search} texts @param {StoredMessage} message */

@@ -549,6 +549,7 @@ export class Mutations {
       confirmed.items.push({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#context.clock.wall());
+    this.#context.threads?.confirmed(item);
     // Until its state update arrives, a confirmed draft exists only in the chat's row. The next engine must find it.
     const rows = this.#endRows({ ...item, sent: /** @type {any} */ (answer) }, changes?.confirmed(item));
     persist({ put: [...rows, ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });

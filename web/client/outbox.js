@@ -16,6 +16,7 @@ const RETURNS_MAX = 2; // a follower that has failed this often waits for its tu
 /** @type {Record<string, string[]>} Last-write-wins request type -> the fields that identify the value. */
 const LAST_WRITE_WINS = {
   read: ['chat'],
+  'thread.read': ['chat', 'thread'],
   'chat.mute': ['chat'],
   'chat.notify': ['chat'],
   'chat.pin': ['chat'],
@@ -120,7 +121,7 @@ export class Outbox {
   put(item) {
     const value = valueKeyOf(item);
     const old = value ? this.items.filter((one) => !this.#inFlight.has(one) && valueKeyOf(one) === value) : [];
-    if (item.type === 'read') for (const one of old) this.#keepHigher(item, one);
+    if (item.fields.seq) for (const one of old) this.#keepHigher(item, one);
     this.items = [...this.items.filter((one) => !old.includes(one)), item];
     return old;
   }

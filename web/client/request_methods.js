@@ -13,6 +13,7 @@ const CARDS_PER_REQUEST = 200; // maximum number of users per `cards` request
 const DEVICE_CURSOR = 'device:'; // precedes a seq in the cursor of a search of an encrypted chat
 
 export class RequestMethods extends ChannelMethods {
+  threadsEnabled = false;
   #client;
 
   /** @param {import('./internal.js').ClientCalls} client */
@@ -250,7 +251,7 @@ export class RequestMethods extends ChannelMethods {
    * @returns {Promise<import('./index.js').History>}
    */
   history(chat, options = {}) {
-    return this.#client.call('history', chat, options);
+    return this.#client.call('history', chat, { ...options, main: this.threadsEnabled });
   }
   /** @param {string} words @param {{chat?: string, limit?: number}} [options] @returns {Promise<Message[]>} */
   search(words, options = {}) {
@@ -323,7 +324,7 @@ export class RequestMethods extends ChannelMethods {
   contacts(options = {}) {
     return this.#client.call('ask', 'contacts', options);
   }
-  /** @returns {Promise<Required<import('./protocol.js').UnreadTotals>>} */
+  /** @returns {ReturnType<import('./index.js').Client['unreadTotals']>} */
   async unreadTotals() {
     return { unread: 0, mentions: 0, chats: 0, approximate: false, ...(await this.#client.call('ask', 'unread', {})) };
   }

@@ -32,18 +32,19 @@ const SLOW_BYTES_PER_MS = 4; // the slowest uplink to allow for
 const DOWNLOAD_MS = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
 const FEW_CHATS = 4; // `heads` for more chats has a large response
 const INTERRUPTED = { type: 'error', name: 'unavailable', retry: 'same' }; // ends a follower when the connection is lost
-const SLOW_RESPONSE = /^(history|chats|search|members|refresh|keys\..*)$/; // `refresh` holds later requests
+const SLOW_RESPONSE = /^(history|chats|search|members|threads|refresh|keys\..*)$/; // `refresh` holds later requests
 
 /**
- * Returns true if an edge of release 0.1.0 would ignore a field of the request, and so lose the message's text. Such an
- * edge lacks the feature `streams`.
+ * Returns the feature that the server must have for the request. An older one would ignore a field, and so lose the
+ * message's text, or post a thread-only reply to the whole chat.
  * @param {Frame} frame
  */
-const needsNewEdge = ({ stream, metadataOnly }) => Boolean(stream || metadataOnly);
+const featureOf = ({ type, threadOnly, stream, metadataOnly }) =>
+  threadOnly || type.startsWith('thread') ? 'threads' : (stream || metadataOnly) && 'streams';
 
 /** @param {Request} request */
 const needsWelcome = ({ frame, bytes }) =>
-  bytes > EARLY_BYTES || needsNewEdge(frame) || frame.type === 'refresh' || Boolean(frame.predecessor);
+  bytes > EARLY_BYTES || featureOf(frame) || frame.type === 'refresh' || Boolean(frame.predecessor);
 
 /** @param {Request} request */
 const hasSlowResponse = ({ frame }) => SLOW_RESPONSE.test(frame.type) || frame.chats?.length > FEW_CHATS;
@@ -180,7 +181,8 @@ export class Requests {
         this.#refuse(request, `the request has ${request.bytes} bytes; the limit is ${this.frameBytes}`);
         continue;
       }
-      if (needsNewEdge(request.frame) && this.features?.includes('streams') === false) {
+      const feature = featureOf(request.frame);
+      if (feature && this.features?.includes(feature) === false) {
         this.#refuse(request, 'the server must be upgraded for this request', { name: 'unsupported', code: 303 });
         continue;
       }

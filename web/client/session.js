@@ -117,9 +117,10 @@ export class Session {
     attempt = 0,
     cursor = null,
     background,
+    threads,
     features = ['state', 'edits', 'requests', 'channels', 'streams', 'events', 'previews', 'backlog'],
   }) {
-    this.#features = features;
+    this.#features = threads ? [...features, 'threads'] : features;
     this.#user = user;
     this.#device = device;
     this.#name = name;

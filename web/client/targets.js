@@ -6,7 +6,7 @@
  * @typedef {import('./protocol.js').MessageAt} MessageAt
  */
 
-const WITH_SEQ = /^(message\.\w+|read|report|stream\.stop)$/;
+const WITH_SEQ = /^((message|thread)\.\w+|read|report|stream\.stop)$/;
 const WITH_REPLY = /^(send|draft)$/;
 
 /**
@@ -15,7 +15,7 @@ const WITH_REPLY = /^(send|draft)$/;
  * @returns {MessageAt[]}
  */
 export function targetsOf(type, fields, cache) {
-  const { seq, messageId, replyTo, replyToId, forward, cursorEra } = fields;
+  const { thread, seq = thread, messageId, replyTo, replyToId, forward, cursorEra } = fields;
   const chat = fields.chat ?? (replyTo && cache.directWith(fields.to));
   const all = WITH_SEQ.test(type)
     ? [{ chat, seq, messageId }]
@@ -38,7 +38,7 @@ export function identified(fields, targets, messages, cursorEra) {
     const messageId = messages.find((one) => one?.chat === target.chat && one?.seq === target.seq)?.messageId;
     if (!messageId) Object.assign(result, cursorEra && { cursorEra });
     else if (target === fields.forward) result.forward = { ...target, messageId };
-    else result[fields.seq ? 'messageId' : 'replyToId'] = messageId;
+    else result[fields.seq || fields.thread ? 'messageId' : 'replyToId'] = messageId;
   }
   return result;
 }

@@ -5,7 +5,7 @@ import { Conversation, pendingIn } from '../../../web/client/react/conversation.
 /** @typedef {import('../runner/match.mjs').Json} Json */
 
 const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search'];
-const LIFECYCLE = ['push_actions', 'push_secret', 'suspension', 'pending_list', 'offline_threads'];
+const LIFECYCLE = ['push_actions', 'push_secret', 'suspension', 'pending_list', 'offline_threads', 'threads'];
 const FILES = ['resume', 'file_cache', 'photos'];
 
 /** @param {Json} file */
@@ -20,7 +20,9 @@ export class App {
   #report;
   /** @type {Json[]} The chat list as a listener last saw it. */
   #chats = [];
-  /** @type {{chat: string, to?: string, conversation: Conversation, unsubscribe: () => void, typing: string[]} | undefined} */
+  /** @type {Json[]} */
+  #threads = [];
+  /** @type {{chat: string, to?: string, thread?: number, conversation: Conversation, unsubscribe: () => void, typing: string[]} | undefined} */
   #open;
   #search = new AbortController();
   /** @type {Json[]} */
@@ -34,6 +36,7 @@ export class App {
       if (chat === this.#open?.chat) this.#open.typing = users;
     });
     for (const event of ['chats', 'reset']) client.on(event, () => (this.#chats = client.chats));
+    client.on('threads', (threads) => (this.#threads = threads));
     client.on('chats', () => {
       const { chat, to } = this.#open ?? {};
       if (!chat && client.directWith(to)) this.#show({ to });
@@ -51,11 +54,11 @@ export class App {
   }
 
   get #changes() {
-    return this.#client.pending.filter(({ type }) => type !== 'send' && type !== 'read');
+    return this.#client.pending.filter(({ type }) => !['send', 'read', 'thread.read'].includes(type));
   }
 
   view() {
-    const { connection, pending, presence } = this.#client;
+    const { connection, pending, presence, threadsAvailable, threadUnread } = this.#client;
     const state = this.#open?.conversation.snapshot();
     const value = {
       capabilities: [...CAPABILITIES, ...LIFECYCLE, ...FILES],
@@ -66,6 +69,9 @@ export class App {
         ...chat,
         pending: pendingMessage?.fields,
       })),
+      threads: this.#threads,
+      threadsAvailable,
+      threadUnread,
       ...state,
       openPending: state && pendingIn(this.#client, pending, this.#open ?? {}, state).map(({ fields }) => fields),
       changes: this.#changes.map(({ type, error }) => ({ type, error: error?.name })),
@@ -115,6 +121,11 @@ export class App {
       delete: () => client.remove(chat, seq, options),
       react: () => client.react(chat, seq, args.reaction, !args.off),
       read: () => client.read(chat, seq),
+      read_all: () => client.readAll(),
+      reply_in_thread: () => client.replyInThread(args),
+      follow_thread: () => client.followThread(chat, args.thread, !args.off),
+      read_thread: () => client.readThread(chat, args.thread, seq),
+      thread_root: async () => ({ root: await client.threadRoot(chat, args.thread) }),
       history: () => client.history(chat, options),
       search: () => this.#runSearch(args),
       cancel_search: () => this.#search.abort(),
@@ -140,11 +151,11 @@ export class App {
   }
 
   /** @param {Json} target */
-  #show({ to, around, chat = this.#client.directWith(to)?.id }) {
+  #show({ to, around, thread, chat = this.#client.directWith(to)?.id }) {
     this.#open?.unsubscribe();
     if (this.#open?.chat) this.#client.open(this.#open.chat, false);
     if (chat) this.#client.open(chat);
-    const conversation = new Conversation(this.#client, chat, undefined, around);
-    this.#open = { chat, to, conversation, unsubscribe: conversation.subscribe(() => {}), typing: [] };
+    const conversation = new Conversation(this.#client, chat, undefined, around, thread);
+    this.#open = { chat, to, thread, conversation, unsubscribe: conversation.subscribe(() => {}), typing: [] };
   }
 }

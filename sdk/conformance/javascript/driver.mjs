@@ -2,6 +2,7 @@
 // usage: node driver.mjs [live URL USER TOKEN STORAGE_FILE | finish_logout URL USER STORAGE_FILE]
 import { createInterface } from 'node:readline';
 import { Client } from '../../../web/client/offline/node.js';
+import { threads } from '../../../web/client/threads/index.js';
 import { App } from './app.mjs';
 import { Simulation } from './simulation.mjs';
 
@@ -14,7 +15,7 @@ async function* commands() {
 
 const [mode, url, user, token, file] = process.argv.slice(2);
 if (mode === 'live') {
-  const client = new Client({ url, user, token: () => token, file });
+  const client = new Client({ url, user, token: () => token, file, ...(process.env.PARLEY_THREADS && { threads }) });
   const app = new App(client, (effect) => print([effect]));
   await app.started;
   for await (const command of commands()) app[command.do](command);

@@ -6,6 +6,7 @@ import { OfflineClient } from '../../../web/client/offline/client.js';
 import { SessionEnded } from '../../../web/client/offline/engine.js';
 import { MemoryRows } from '../../../web/client/storage/memory.js';
 import { OwnRows } from '../../../web/client/storage/own.js';
+import { threads } from '../../../web/client/threads/index.js';
 import { App } from './app.mjs';
 import { FakeHttp, filesIn } from './files.mjs';
 
@@ -52,7 +53,7 @@ export class Simulation {
   }
 
   /** @param {Json} command */
-  start({ user, now_ms, random, writes, needs = [], in_background, file_cache_bytes }) {
+  start({ user, now_ms, random, writes, needs = [], in_background, file_cache_bytes, threads: hasThreads }) {
     this.#timers.clear(); // the previous client is idle, so it never runs again
     this.#log.length = writes;
     this.#now = now_ms;
@@ -71,7 +72,7 @@ export class Simulation {
     };
     this.#http = new FakeHttp((effect) => this.#effects.push(effect));
     if (needs.includes('resume')) Object.assign(platform, { put: this.#http.put, fetch: this.#http.fetch });
-    const options = { url: 'ws://parley.invalid/v1/ws', user, token };
+    const options = { url: 'ws://parley.invalid/v1/ws', user, token, threads: hasThreads ? threads : undefined };
     const prefetchChats = needs.includes('prefetch') ? undefined : 0;
     const pendingInList = needs.includes('pending_list');
     const client =

@@ -10,15 +10,27 @@ export class Server {
   #summaries = new Map();
   /** @type {Map<string, Json>} By chat and seq. */
   #entries = new Map();
+  /** @type {Json[]} The followed threads. */
+  #threads = [];
+  #inboxSeq = 0;
 
-  /** @param {{forget?: string[], chats?: Json[], entries?: Json[]}} change */
-  update({ forget = [], chats = [], entries = [] }) {
+  /** @param {{forget?: string[], chats?: Json[], entries?: Json[], threads?: Json[]}} change */
+  update({ forget = [], chats = [], entries = [], threads = this.#threads }) {
+    this.#threads = threads;
     for (const chat of forget) {
       this.#summaries.delete(chat);
       for (const { seq } of this.log(chat)) this.#entries.delete(`${chat} ${seq}`);
     }
     for (const summary of chats) this.#summaries.set(summary.chat, summary);
     for (const entry of entries) this.#entries.set(`${entry.chat} ${entry.seq}`, entry);
+  }
+
+  /** Records the inbox's newest entry. @param {number} inboxSeq @param {Json} [state] If it is a thread notice. */
+  notify(inboxSeq, state) {
+    this.#inboxSeq = inboxSeq;
+    if (!state) return;
+    const others = this.#threads.filter(({ chat, thread }) => chat !== state.chat || thread !== state.thread);
+    this.#threads = state.following ? [state, ...others] : others;
   }
 
   /** @param {string} chat */
@@ -31,7 +43,7 @@ export class Server {
     const summaries = [...this.#summaries.values()].sort((a, b) => b.inbox_seq - a.inbox_seq);
     return summaries.map((summary) => {
       if (summary.unavailable) return summary;
-      const log = this.log(summary.chat);
+      const log = this.log(summary.chat).filter(({ thread_only }) => !thread_only);
       const unread = log.filter(({ kind, seq, deleted }) => kind === 'text' && !deleted && seq > summary.read_seq);
       return { last: log.findLast(isMessage), unread: unread.length, ...summary };
     });
@@ -72,6 +84,8 @@ export class Server {
         };
       case 'chat.get':
         return summary ? { type: 'chat', ...summary } : NOT_FOUND;
+      case 'threads':
+        return { type: 'threads', threads: this.#threads, inbox_seq: this.#inboxSeq };
       case 'history':
         return summary ? this.#page(request) : NOT_FOUND;
     }
@@ -83,13 +97,14 @@ export class Server {
   }
 
   /** @param {Json} request */
-  #page({ chat, before, after, around, from_start, limit, thread, messages_only }) {
+  #page({ chat, before, after, around, from_start, limit, thread, messages_only, main }) {
     const log = this.log(chat);
     const size = limit || 50;
     const end = around ? around + Math.ceil(size / 2) : before || Infinity;
     const found = log
       .filter((entry) => !thread || entry.seq === thread || entry.thread === thread)
-      .filter((entry) => !messages_only || isMessage(entry))
+      .filter((entry) => !(messages_only || main) || isMessage(entry))
+      .filter((entry) => !main || !entry.thread_only)
       .filter(({ seq }) => seq > (after ?? 0) && seq < end);
     return {
       type: 'page',

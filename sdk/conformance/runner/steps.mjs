@@ -23,8 +23,9 @@ const WELCOME = {
 
 /** Adds the fields that written scenarios omit. @param {Json} entry @returns {Json} */
 function completed(entry) {
-  const { seq, message_id, notice } = entry;
-  if (message_id || notice) return entry;
+  const { seq, message_id, notice, thread_state } = entry;
+  if (thread_state) return { chat: thread_state.chat, seq: 0, ts_ms: START_MS, ...entry };
+  if (message_id || notice || seq === 0) return entry;
   const ts_ms = START_MS - 1000000 + seq * 1000;
   return {
     chat: 'g:team',
@@ -69,8 +70,10 @@ export class Steps {
   }
 
   /** @param {Json} change */
-  server({ texts = 0, entries = [], ...change }) {
+  server({ texts = 0, replies = {}, entries = [], ...change }) {
     const generated = Array.from({ length: texts }, (_, i) => ({ seq: i + 1, body: `${i + 1}` }));
+    for (let seq = replies.from; seq <= replies.to; seq++)
+      generated.push({ seq, thread: replies.thread, thread_only: true, count: replies.thread });
     this.#world.server.update({ ...change, entries: [...generated, ...entries].map(completed) });
   }
 
@@ -91,6 +94,11 @@ export class Steps {
     assert.ok(attempt > this.#attempt, `attempt is ${attempt}, and was ${this.#attempt} before`);
     for (const feature of FEATURES) assert.ok(features.includes(feature), `hello lacks the feature ${feature}`);
     assert.ok(!features.includes('deflate'), 'hello asks for compression, but this transport delivers only text');
+    assert.equal(
+      features.includes('threads'),
+      world.settings.threads,
+      'hello must declare threads only with the option',
+    );
     this.#attempt = attempt;
     this.#helloId = this.#matched.frame.id;
     this.#device = this.#matched.frame.device;
@@ -106,6 +114,7 @@ export class Steps {
   resync(fields) {
     const frame = { type: 'resync', ...this.#cursor, chats: this.#world.server.chats, ...fields };
     this.#cursor = { era: frame.era, inbox_seq: frame.inbox_seq };
+    this.#world.server.notify(frame.inbox_seq);
     return this.receive([frame, { type: 'live', ...this.#cursor }]);
   }
 
@@ -126,8 +135,9 @@ export class Steps {
   deliver(entries) {
     const { server } = this.#world;
     const frames = entries.map(completed).map(({ inbox_seq = ++this.#cursor.inbox_seq, ...entry }) => {
-      const isNew = !entry.notice && !server.log(entry.chat).some(({ seq }) => seq === entry.seq);
+      const isNew = entry.seq > 0 && !server.log(entry.chat).some(({ seq }) => seq === entry.seq);
       if (isNew) server.update({ entries: [entry] });
+      server.notify(inbox_seq, entry.thread_state);
       return { type: 'message', era: this.#cursor.era, inbox_seq, ...entry };
     });
     return this.receive(frames);

@@ -31,6 +31,7 @@ export class World {
     token_fails: false,
     token_ends: false,
     token_user: USER,
+    threads: false,
     features: [],
     unanswered: [],
     canary: '',
@@ -81,6 +82,7 @@ export class World {
       encryption,
       required,
       store_key_locked,
+      threads: this.settings.threads,
     });
   }
 

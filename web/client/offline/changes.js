@@ -48,7 +48,7 @@ export class Changes {
 
   /** Returns the rows to write for a rejected item. @param {OutboxItem} item @returns {Put[]} */
   refused(item) {
-    if (item.type === 'send' || item.type === 'read') return [];
+    if (/^(send|read|thread\.read)$/.test(item.type)) return [];
     const kept = { ...item };
     this.rejected.push(kept);
     const dropped = this.remove(this.rejected.slice(0, -REJECTED_MAX));

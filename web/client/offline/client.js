@@ -50,9 +50,9 @@ const payload = is('an object', (value) => Boolean(value) && typeof value === 'o
 /** @param {Record<string, import('../arguments.js').Check>} fields @returns {import('../arguments.js').Check} */
 const optionsOf = (fields) => (value, name) => object(fields)(value ?? {}, name);
 
-/** @param {Record<string, unknown>} data @param {string} method */
-function requireSubject(data, method) {
-  const subject = subjectOf(data);
+/** @param {Record<string, unknown>} data @param {boolean} hasThreads @param {string} method */
+function requireSubject(data, hasThreads, method) {
+  const subject = subjectOf(data, hasThreads);
   if (!subject) throw invalid(`${method}: the payload has neither \`chat\` nor \`chat_id\``);
   return subject;
 }
@@ -159,21 +159,22 @@ export class OfflineClient extends BaseClient {
 
   /** @param {Record<string, unknown>} data @param {{timeoutMs?: number}} [options] */
   async resolvePush(data, { timeoutMs = HANDLER_MS } = {}) {
-    const subject = subjectOf(data);
+    const subject = subjectOf(data, this.threadsEnabled);
     return subject ? BaseClient.callEngine(this, 'resolvePush', subject, timeoutMs) : null;
   }
   /** @param {Record<string, unknown>} data */
   async fetchPush(data) {
-    const subject = subjectOf(data);
+    const subject = subjectOf(data, this.threadsEnabled);
     return subject ? BaseClient.callEngine(this, 'fetchPush', subject) : null;
   }
   /** @param {Record<string, unknown>} data @param {string} body @param {{clientMsgId?: string}} [options] */
   async reply(data, body, { clientMsgId } = {}) {
-    return BaseClient.callEngine(this, 'reply', requireSubject(data, 'reply'), body, clientMsgId || this.#newId());
+    const subject = requireSubject(data, this.threadsEnabled, 'reply');
+    return BaseClient.callEngine(this, 'reply', subject, body, clientMsgId || this.#newId());
   }
   /** @param {Record<string, unknown>} data @param {{receivedMs?: number}} [options] */
   async markRead(data, { receivedMs } = {}) {
-    const subject = requireSubject(data, 'markRead');
+    const subject = requireSubject(data, this.threadsEnabled, 'markRead');
     return BaseClient.callEngine(this, 'markRead', subject, receivedMs || Date.now(), this.#newId());
   }
 

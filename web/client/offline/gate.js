@@ -49,7 +49,7 @@ export class Gate {
     const preparing = item.type === 'device.push' ? registration.prepare(ready.fields) : cipher.prepare(ready, rewrite);
     const fields = await (preparing ?? ready.fields);
     if (item.fields.body !== body) throw WAITING;
-    if (!item.tried && item.type !== 'read') {
+    if (!item.tried && item.type !== 'read' && item.type !== 'thread.read') {
       item.tried = true;
       await rewrite(item.fields);
     }

@@ -3,7 +3,7 @@
  * @module @parley/client/offline
  */
 import { Client as PlainClient } from '../index.js';
-import type { Attachment, Message, Metadata, NewMessage, Options as PlainOptions, Sent } from '../index.js';
+import type { Attachment, Message, Metadata, NewMessage, NewReply, Options as PlainOptions, Sent } from '../index.js';
 import type { Summary } from '../protocol.js';
 
 export interface Options extends PlainOptions {
@@ -24,8 +24,13 @@ export type PushPayload = Readonly<Record<string, unknown>>;
 export interface PushTarget {
   chat: string;
   seq?: number;
+  /** With the option `threads`: the root's `seq`, if the message is a reply in a followed thread. */
+  thread?: number;
 }
-/** A notification's chat, and the unread messages among its newest 20, oldest first. */
+/**
+ * A notification's chat, and the unread messages among its newest 20, oldest first. With the option `threads`, they
+ * include the unread replies of up to 5 followed threads.
+ */
 export interface PushContent<M = Metadata> {
   chat: Omit<Summary<M>, 'last'>;
   messages: Message<M>[];
@@ -60,6 +65,8 @@ export declare class SessionEnded extends Error {}
  */
 export declare class Client<M extends Metadata = Metadata> extends PlainClient<M> {
   constructor(options: Options);
+  /** Like `send`, it accepts `files`. */
+  replyInThread(message: NewReply<M> & { files?: OutgoingFile[] }): Promise<Sent>;
   /**
    * Sends a message. Its `files`, of at most 32 MiB together, are stored with it, and uploaded when it is first in its
    * chat's queue. It fails with `transfer` if the file storage refuses one, and with `storage` if the copy is lost.

@@ -36,6 +36,7 @@ export class Methods {
       await logouts.begin({ url, user, ...login, ...this.#context.registration.removal });
       for (const event of /** @type {const} */ (['reset', 'chats', 'pending'])) emit(event, []);
       emit('me', newMe());
+      emit('threads', undefined);
     });
   }
 
@@ -64,14 +65,16 @@ export class Methods {
   /** @param {Subject} subject @param {string} body @param {string} id */
   reply(subject, body, id) {
     const { actions, clock } = this.#context;
-    return actions.add({ id, type: 'send', subject, fields: { body }, atMs: clock.wall() });
+    const inThread = subject.thread && { replyTo: subject.seq, threadOnly: true };
+    return actions.add({ id, type: 'send', subject, fields: { body, ...inThread }, atMs: clock.wall() });
   }
 
   /** @param {Subject} subject @param {number} atMs @param {string} id */
   async markRead(subject, atMs, id) {
     const { actions, era } = this.#context;
-    const fields = { seq: subject.seq, cursorEra: era() };
-    return (await actions.add({ id, type: 'read', subject, fields, atMs })) !== null;
+    const { thread, seq } = subject;
+    const fields = { ...(thread && { thread }), seq, cursorEra: era() };
+    return (await actions.add({ id, type: thread ? 'thread.read' : 'read', subject, fields, atMs })) !== null;
   }
 
   /** @param {string} id */

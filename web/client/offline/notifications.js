@@ -4,20 +4,32 @@ import { ParleyError } from '../errors.js';
 import { sha256 } from './sha256.js';
 
 /**
- * @typedef {{hash: string, chat: string, seq?: number}} Subject What a payload names. `hash` or `chat` can be empty.
+ * @typedef {{hash: string, chat: string, seq?: number, thread?: number}} Subject What a payload names. `hash` or `chat`
+ *   can be empty.
  * @typedef {import('../protocol.js').Message} Message
  * @typedef {import('../protocol.js').Summary} Summary
  */
 
 export const HANDLER_MS = 10000; // how long a push handler's call waits for the server
 const FETCH_MAX = 20;
+const FETCH_THREADS = 5;
 
-/** Returns undefined if the payload names no chat. @param {Record<string, unknown>} payload @returns {Subject | undefined} */
-export function subjectOf(payload) {
+/**
+ * Returns undefined if the payload names no chat.
+ * @param {Record<string, unknown>} payload @param {boolean} hasThreads
+ * @returns {Subject | undefined}
+ */
+export function subjectOf(payload, hasThreads) {
   const [hash, chat] = [payload.chat, payload.chat_id].map((value) => (typeof value === 'string' ? value : ''));
-  const seq = Number(payload.seq);
-  if (hash || chat) return { hash, chat, ...(Number.isSafeInteger(seq) && seq > 0 && { seq }) };
+  const [seq, thread] = [payload.seq, payload.thread]
+    .map(Number)
+    .map((n) => (Number.isSafeInteger(n) && n > 0 ? n : 0));
+  if (hash || chat) return { hash, chat, ...(seq && { seq }), ...(hasThreads && seq && thread ? { thread } : {}) };
 }
+
+/** An imported message has no `count`. @param {Message} message @param {number} position */
+const isUnread = ({ kind, seq, deleted, silent, count, threadOnly }, position) =>
+  kind === 'text' && seq > position && !deleted && !silent && (count || threadOnly);
 
 /**
  * Applies the unread rule of docs/reference/derived-state.md to a chat's newest messages.
@@ -26,10 +38,7 @@ export function subjectOf(payload) {
 function unreadIn({ last, ...chat }, { messages: newest = [], hasMore }, me) {
   const own = newest.filter((one) => (one.kind === 'text' && one.sender === me) || addsUser(one, me));
   const position = (chat.role ?? 'none') === 'none' ? Infinity : Math.max(chat.readSeq ?? 0, own.at(-1)?.seq ?? 0);
-  // An imported message has no `count`.
-  const messages = newest.filter(
-    ({ kind, seq, deleted, silent, count }) => kind === 'text' && seq > position && !deleted && !silent && count,
-  );
+  const messages = newest.filter((one) => isUnread(one, position));
   const isComplete = !hasMore || newest[0]?.seq <= position;
   return { chat: isComplete ? { ...chat, unread: messages.length } : chat, messages };
 }
@@ -64,7 +73,8 @@ export class Notifications {
   async resolve(subject, timeoutMs) {
     this.#context.liveness.check();
     const chat = subject.chat || this.find(subject) || (await this.#waitFor(subject, timeoutMs));
-    return chat ? { chat, ...(subject.seq && { seq: subject.seq }) } : null;
+    const { seq, thread } = subject;
+    return chat ? { chat, ...(seq && { seq }), ...(thread && { thread }) } : null;
   }
 
   /** @param {Subject} subject @param {number} timeoutMs @returns {Promise<string | undefined>} */
@@ -85,12 +95,27 @@ export class Notifications {
 
   /** @param {Subject} subject @returns {Promise<import('./index.js').PushContent | null>} */
   async fetch(subject) {
-    const { query, user, isCurrent } = this.#context;
+    const { query, user, isCurrent, threads } = this.#context;
     const { chat } = (await this.resolve(subject, HANDLER_MS)) ?? {};
     if (!chat && isCurrent()) return null;
     if (!chat) throw new ParleyError({ name: 'offline', message: `no response within ${HANDLER_MS} ms` });
     const summary = await query('chat.get', { chat }, HANDLER_MS); // tells whether the page is encrypted
-    return unreadIn(summary, await query('history', { chat, limit: FETCH_MAX, messagesOnly: true }, HANDLER_MS), user);
+    const fields = { chat, limit: FETCH_MAX, messagesOnly: true, ...(threads && { main: true }) };
+    const content = unreadIn(summary, await query('history', fields, HANDLER_MS), user);
+    if (!threads?.list) return content;
+    const bySeq = new Map([...content.messages, ...(await this.#unreadReplies(chat))].map((one) => [one.seq, one]));
+    return { ...content, messages: [...bySeq.values()].sort((a, b) => a.seq - b.seq) };
+  }
+
+  /** Most payloads do not name their thread. @param {string} chat @returns {Promise<Message[]>} */
+  async #unreadReplies(chat) {
+    const { ask, query } = this.#context;
+    const { threads = [] } = await ask('threads', { chat, unread: true, limit: FETCH_THREADS }, HANDLER_MS);
+    const repliesOf = async (/** @type {import('../protocol.js').ThreadState} */ { thread, readSeq = 0 }) => {
+      const { messages = [] } = await query('history', { chat, thread, limit: FETCH_MAX }, HANDLER_MS);
+      return messages.filter((/** @type {Message} */ one) => one.thread && isUnread(one, readSeq));
+    };
+    return (await Promise.all(threads.map(repliesOf))).flat();
   }
 
   update() {

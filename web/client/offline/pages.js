@@ -20,13 +20,17 @@ export class Pages {
 
   /**
    * @template T
-   * @param {string} chat @param {() => Promise<T>} fetch
+   * @param {Record<string, any>} request @param {() => Promise<T>} fetch
    * @returns {Promise<T>}
    */
-  whileReachable(chat, fetch) {
+  async whileReachable({ chat, thread }, fetch) {
+    const { cache, isOnline, messages } = this.#context;
+    // A thread can be stored without any page of its chat.
+    const isStored =
+      cache.get(chat)?.head || (thread && !isOnline() && (await messages.thread(chat, thread)).length > 0);
     return new Promise((done, fail) => {
       const giveUp = () => fail(new ParleyError({ name: 'offline', message: 'the client is not connected' }));
-      if (!this.#context.isOnline() && this.#context.cache.get(chat)?.head) return giveUp();
+      if (isStored && !isOnline()) return giveUp();
       this.#fetches.add(giveUp);
       fetch()
         .then(done, fail)

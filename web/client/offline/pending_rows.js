@@ -17,7 +17,9 @@ export const listedPartOf = (pending) =>
 
 /** @param {Chat} chat @param {Pending[]} items The chat's messages in the outbox. @returns {Chat} */
 function withPending(chat, items) {
-  const pendingMessage = items.filter(({ error, atMs }) => !error || atMs >= (chat.last?.tsMs ?? 0)).at(-1);
+  const pendingMessage = items
+    .filter(({ fields, error, atMs }) => !fields.threadOnly && (!error || atMs >= (chat.last?.tsMs ?? 0)))
+    .at(-1);
   return {
     ...chat,
     ...(pendingMessage && { pendingMessage }),

@@ -33,7 +33,8 @@ export class Prefetch {
     const next = () => this.#top().find((id) => this.#isNeeded(id));
     for (let id = next(); id; id = next()) {
       this.#fetched.add(id);
-      await this.#engine.call('history', [id, { limit: this.#size }]).catch(() => {}); // the next connection tries again
+      const options = { limit: this.#size, main: true };
+      await this.#engine.call('history', [id, options]).catch(() => {}); // the next connection tries again
     }
     this.#isRunning = false;
   }

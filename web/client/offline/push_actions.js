@@ -5,8 +5,8 @@ import { padded } from '../messages.js';
 import { HANDLER_MS } from './notifications.js';
 
 /**
- * @typedef {import('../internal.js').OutboxItem & {subject: import('./notifications.js').Subject}} Action A `send` or
- *   a `read`, without `chat`. A `read` without `seq` covers the messages up to `atMs`.
+ * @typedef {import('../internal.js').OutboxItem & {subject: import('./notifications.js').Subject}} Action A `send`, a
+ *   `read` or a `thread.read`, without `chat`. A `read` without `seq` covers the messages up to `atMs`.
  * @typedef {import('../internal.js').Put} Put
  */
 
@@ -226,7 +226,7 @@ export class PushActions {
   /** @param {string} id @param {string} body */
   edit(id, body) {
     const action = this.#waiting(id);
-    return action && this.#change(action, { fields: { body } });
+    return action && this.#change(action, { fields: { ...action.fields, body } });
   }
 
   close() {

@@ -1,10 +1,10 @@
-// An external store for React's useSyncExternalStore() that holds the messages of one chat. It loads pages of history
-// and updates them from the client's events.
+// An external store for React's useSyncExternalStore() that holds the messages of one chat, or the replies of one
+// thread. It loads pages of history and updates them from the client's events.
 import { isNoAccess, isOffline } from '../errors.js';
 
 /**
  * @typedef {import('../protocol.js').Message} Message
- * @typedef {Omit<import('./index.js').PagedMessages, 'pending' | 'loadOlder' | 'loadNewer'>} State
+ * @typedef {Omit<import('./index.js').PagedMessages, 'pending' | 'loadOlder' | 'loadNewer'> & {root?: Message}} State
  * @typedef {{message: Message, isNew: boolean}} Update
  * @typedef {{before?: number, after?: number, around?: number}} Position
  */
@@ -28,16 +28,21 @@ const fits = ({ isNew, message }, hasNewer) => !(isNew && hasNewer) || message.c
  * Returns the pending messages to show below a list.
  * @param {import('../index.js').Client} client
  * @param {import('../index.js').Pending[]} outbox
- * @param {{chat?: string | null, to?: string}} where
+ * @param {{chat?: string | null, to?: string, thread?: number | null}} where
  * @param {State} state
  */
-export function pendingIn(client, outbox, { chat, to }, { messages, hasNewer }) {
+export function pendingIn(client, outbox, { chat, to, thread }, { messages, hasNewer }) {
   if (hasNewer) return [];
   const own = new Set(messages.filter(({ sender }) => sender === client.user).map((one) => one.clientMsgId));
   const peer = to ?? (chat ? client.chat(chat)?.peer : undefined);
+  const belongs = (/** @type {import('../index.js').NewMessage} */ { replyTo, threadOnly }) =>
+    thread ? replyTo === thread || messages.some(({ seq }) => seq === replyTo) : !(threadOnly && client.threadsEnabled);
   return outbox.filter(
     ({ id, type, fields }) =>
-      type === 'send' && (fields.to ? fields.to === peer : chat && fields.chat === chat) && !own.has(id),
+      type === 'send' &&
+      (fields.to ? fields.to === peer : chat && fields.chat === chat) &&
+      !own.has(id) &&
+      belongs(fields),
   );
 }
 
@@ -45,6 +50,7 @@ export class Conversation {
   #client;
   #chat;
   #limit;
+  #thread;
   #around; // the seq at which to load the list again, until the list has reached the newest message
   /** @type {State} */
   #state;
@@ -60,8 +66,10 @@ export class Conversation {
    * @param {string | null | undefined} chat
    * @param {number} [limit]
    * @param {number} [around]
+   * @param {number} [thread] The seq of a root. The list then has that thread's replies.
    */
-  constructor(client, chat, limit, around) {
+  constructor(client, chat, limit, around, thread) {
+    this.#thread = thread;
     this.#around = around || undefined;
     this.#client = client;
     this.#chat = chat ?? '';
@@ -79,6 +87,10 @@ export class Conversation {
     this.#changed = changed;
     const removers = [
       client.on('message', (message) => this.#take({ message, isNew: true })),
+      client.on(
+        'message',
+        ({ chat, chatDeleted }) => void (this.#thread && chatDeleted && chat === this.#chat && this.#load()),
+      ),
       client.on('changed', (message) => this.#take({ message, isNew: false })),
       client.on('reset', () => void this.#load()),
       client.on('gap', ({ chat }) => void (chat === this.#chat && this.#load())),
@@ -130,10 +142,20 @@ export class Conversation {
     this.#changed();
   }
 
+  /** @param {Message} message */
+  #belongs({ seq, thread, threadOnly }) {
+    if (this.#thread) return seq === this.#thread || thread === this.#thread;
+    return !threadOnly || !this.#client.threadsEnabled;
+  }
+
   /** @param {Update} update */
   #take(update) {
-    if (update.message.chat !== this.#chat) return;
+    if (update.message.chat !== this.#chat || !this.#belongs(update.message)) return;
     this.#updates?.push(update);
+    if (update.message.seq === this.#thread) {
+      if (!update.isNew) this.#set({ root: update.message });
+      return;
+    }
     if (!fits(update, this.#state.hasNewer)) return;
     if (update.message.chatDeleted) this.#set({ hasNewer: false });
     const messages = applied(this.#state.messages, update);
@@ -154,11 +176,12 @@ export class Conversation {
     if (isFirst) this.#isCurrent = this.#client.connection.live;
     this.#loadedAccess = this.#access;
     this.#set({ loading: true, error: null });
-    const newest = this.#client.chat(this.#chat)?.last?.seq ?? 0;
+    const newest = this.#thread ? 0 : (this.#client.chat(this.#chat)?.last?.seq ?? 0);
     const result = await this.#page({ before, after, around }, newest).then(
       (page) => ({ page, error: null }),
       (error) => ({ page: null, error }),
     );
+    if (this.#thread && isFirst) await this.#loadRoot(this.#thread, result.page?.messages[0], updates);
     if (this.#updates !== updates) return;
     this.#updates = null;
     if (!result.page) {
@@ -173,16 +196,31 @@ export class Conversation {
     if (isFirst) this.#isIncomplete = Boolean(page.incomplete);
     if (page.incomplete) this.#isCurrent = false;
     const old = this.#state;
-    const messages = [...(after ? old.messages : []), ...page.messages, ...(before ? old.messages : [])];
+    const isListed = (/** @type {Message} */ { seq }) => seq !== this.#thread;
+    const messages = [
+      ...(after ? old.messages : []),
+      ...page.messages.filter(isListed),
+      ...(before ? old.messages : []),
+    ];
     const endsEarly = page.endsEarly ?? (messages.at(-1)?.seq ?? newest) < newest;
     const hasNewer = before ? old.hasNewer : endsEarly && Boolean(after ? page.hasMore : around);
     if (after && !hasNewer) this.#around = undefined;
     this.#set({
-      messages: updates.filter((update) => fits(update, hasNewer)).reduce(applied, messages),
+      messages: updates
+        .filter((update) => isListed(update.message) && fits(update, hasNewer))
+        .reduce(applied, messages),
       hasMore: after ? old.hasMore : page.hasMore,
       hasNewer,
       loading: false,
     });
+  }
+
+  /** @param {number} thread @param {Message | undefined} first Of the page. @param {Update[]} updates The load's. */
+  async #loadRoot(thread, first, updates) {
+    const root =
+      first?.seq === thread ? first : await this.#client.threadRoot(this.#chat, thread).catch(() => undefined);
+    const isChanged = updates.some(({ message, isNew }) => !isNew && message.seq === thread);
+    if (this.#updates === updates && !isChanged) this.#set({ root });
   }
 
   /**
@@ -192,18 +230,18 @@ export class Conversation {
    * @returns {Promise<import('../index.js').History & {endsEarly?: boolean}>}
    */
   async #page(position, newest) {
-    const limit = this.#limit;
+    const options = { limit: this.#limit, thread: this.#thread };
     try {
-      const page = await this.#client.history(this.#chat, { ...position, limit });
+      const page = await this.#client.history(this.#chat, { ...options, ...position });
       const last = page.messages.at(-1)?.seq ?? 0;
       if (last <= newest) return page;
       if (!position.around) return { ...page, endsEarly: page.hasMore };
-      const next = await this.#client.history(this.#chat, { after: last, limit: 1 });
+      const next = await this.#client.history(this.#chat, { ...options, after: last, limit: 1 });
       return { ...page, endsEarly: next.hasMore || next.messages.length > 0 };
     } catch (error) {
       if (!position.around || !isOffline(error)) throw error;
       this.#isCurrent = false;
-      return this.#client.history(this.#chat, { limit });
+      return this.#client.history(this.#chat, options);
     }
   }
 }

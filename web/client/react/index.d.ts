@@ -3,7 +3,7 @@
  * @module @parley/client/react
  */
 import type { ReactElement, ReactNode } from 'react';
-import type { Chat, Client, Connection, Message, Metadata, ParleyError, Pending, PersonNow } from '../index.js';
+import type { Chat, Client, Connection, Message, Metadata, ParleyError, Pending, PersonNow, Thread } from '../index.js';
 
 /** A chat ID. Hooks accept null and undefined, for the time when no chat is selected. */
 type ChatId = string | null | undefined;
@@ -53,6 +53,26 @@ export declare function useMessages<M extends Metadata = Metadata>(
   chat: ChatId | { to: string },
   options?: { limit?: number; around?: number },
 ): PagedMessages<M>;
+
+export interface ThreadMessages<M = Metadata> extends PagedMessages<M> {
+  /** The thread's first message, which is not in `messages`. It is absent if it is gone, or not on an offline device. */
+  root?: Message<M>;
+  /** The thread's counts, if the user follows it. */
+  followed?: Thread;
+}
+/** Like `useMessages`, for the replies to the root `thread`. It does not mark the thread as read. */
+export declare function useThread<M extends Metadata = Metadata>(
+  chat: ChatId,
+  thread: number | null | undefined,
+  options?: { limit?: number; around?: number },
+): ThreadMessages<M>;
+/** Returns the followed threads, the number of those with unread replies, and the unread mentions in them. */
+export declare function useThreads(): { available: boolean; threads: Thread[]; unread: number; mentions: number };
+/** Returns the root of a thread once it is loaded, for a row in a list of threads. */
+export declare function useThreadRoot<M extends Metadata = Metadata>(
+  chat: string,
+  thread: number,
+): Message<M> | undefined;
 
 /** Returns the other users who are typing. Call `setTyping(true)` on every keystroke. */
 export declare function useTyping(chat: ChatId): { users: string[]; setTyping(on?: boolean): void };

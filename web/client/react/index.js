@@ -3,15 +3,22 @@
 import { createContext, createElement, useCallback, useContext, useEffect, useMemo, useSyncExternalStore } from 'react';
 import { Conversation, pendingIn } from './conversation.js';
 import { openChat, typeIn } from '../open_chats.js';
-import { presenceStore, typingStore } from './subscriptions.js';
+import { presenceStore, rootStore, typingStore } from './subscriptions.js';
 
 /**
  * @typedef {import('../index.js').Client} Client
- * @typedef {Pick<Client, 'connection' | 'chats' | 'chat' | 'pending'>} ClientState
+ * @typedef {Pick<Client, 'connection' | 'chats' | 'chat' | 'pending' | 'threads' | 'threadsAvailable'>} ClientState
  */
 
 /** @type {ClientState} */
-const UNCONNECTED = { connection: { state: 'closed', live: false }, chats: [], chat: () => undefined, pending: [] };
+const UNCONNECTED = {
+  connection: { state: 'closed', live: false },
+  chats: [],
+  chat: () => undefined,
+  pending: [],
+  threads: [],
+  threadsAvailable: false,
+};
 const PAGE = 50;
 
 const Context = createContext(/** @type {Client | null} */ (null));
@@ -49,7 +56,7 @@ function useClientState(events, read) {
 }
 
 /** @type {Record<string, (keyof import('../index.js').Events)[]>} */
-const EVENTS = { connection: ['connection'], chats: ['chats', 'reset'], pending: ['pending'] };
+const EVENTS = { connection: ['connection'], chats: ['chats', 'reset'], pending: ['pending'], threads: ['threads'] };
 
 export const useConnection = () => useClientState(EVENTS.connection, (client) => client.connection);
 
@@ -91,6 +98,42 @@ export function useMessages(where, { limit, around } = {}) {
     const pending = pendingIn(client, outbox, { chat, to }, state);
     return { ...state, pending, loadOlder: conversation.loadOlder, loadNewer: conversation.loadNewer };
   }, [client, chat, to, conversation, state, outbox]);
+}
+
+/** @type {typeof import('./index.js').useThread<any>} */
+export function useThread(given, thread, { limit, around } = {}) {
+  const client = useClient();
+  const chat = thread ? given : undefined;
+  const conversation = useMemo(
+    () => new Conversation(client, chat, limit, around, thread ?? undefined),
+    [client, chat, limit, around, thread],
+  );
+  const state = useStore(conversation);
+  const outbox = useClientState(EVENTS.pending, ({ pending }) => pending);
+  const followed = useClientState(EVENTS.threads, ({ threads }) =>
+    threads.find((item) => item.chat === chat && item.thread === thread),
+  );
+  useOpen(chat, limit ?? PAGE);
+  return useMemo(() => {
+    const pending = pendingIn(client, outbox, { chat, thread }, state);
+    return { ...state, followed, pending, loadOlder: conversation.loadOlder, loadNewer: conversation.loadNewer };
+  }, [client, chat, thread, conversation, state, outbox, followed]);
+}
+
+/** @type {typeof import('./index.js').useThreads} */
+export function useThreads() {
+  const threads = useClientState(EVENTS.threads, (client) => client.threads);
+  const available = useClientState(EVENTS.threads, (client) => client.threadsAvailable);
+  return useMemo(() => {
+    const unread = threads.filter((item) => item.unread > 0).length;
+    return { available, threads, unread, mentions: threads.reduce((sum, item) => sum + item.mentions, 0) };
+  }, [available, threads]);
+}
+
+/** @type {typeof import('./index.js').useThreadRoot<any>} */
+export function useThreadRoot(chat, thread) {
+  const client = useClient();
+  return useStore(useMemo(() => rootStore(client, chat, thread), [client, chat, thread]));
 }
 
 /** @type {typeof import('./index.js').useTyping} */

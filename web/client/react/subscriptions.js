@@ -1,4 +1,4 @@
-// Typing indicators and presence as external stores for React.
+// Typing indicators, presence and the roots of threads as external stores for React.
 import { watchUsers } from '../watched_users.js';
 
 /** @typedef {import('../index.js').Client} Client */
@@ -52,6 +52,46 @@ export function presenceStore(client, users) {
       return () => {
         off();
         unwatch();
+      };
+    },
+  };
+}
+
+/**
+ * @param {Client} client @param {string} chat @param {number} thread
+ * @returns {Store<import('../index.js').Message | undefined>}
+ */
+export function rootStore(client, chat, thread) {
+  /** @type {import('../index.js').Message | undefined} */
+  let root;
+  let version = 0; // a later load or change discards the result of a running load
+  let isLoaded = false;
+  return {
+    initial: undefined,
+    snapshot: () => root,
+    subscribe(changed) {
+      const set = (/** @type {typeof root} */ message) => {
+        [root, isLoaded] = [message, true];
+        version++;
+        changed();
+      };
+      const load = () => {
+        const own = ++version;
+        isLoaded = false;
+        client.threadRoot(chat, thread).then(
+          (message) => own === version && set(message),
+          () => {}, // the next change of the connection tries again
+        );
+      };
+      const removers = [
+        client.on('changed', (message) => message.chat === chat && message.seq === thread && set(message)),
+        client.on('connection', () => isLoaded || load()),
+        client.on('gap', (gap) => gap.chat === chat && load()),
+        client.on('reset', load),
+      ];
+      load();
+      return () => {
+        for (const remove of removers) remove();
       };
     },
   };

@@ -1,0 +1,124 @@
+// The engine's part for the option `threads`.
+//
+// The row `k/threads` exists if the last `welcome` listed threads. It repeats `k/attempt` for as long as every session has
+// had them, so a difference shows that the option was off, or that an earlier release has used the storage.
+import { toPublicMessage } from '../chats.js';
+import { History } from '../history.js';
+import { withChanges } from '../optimistic.js';
+import { Followed } from './followed.js';
+import { linkOf, Timeline } from './timeline.js';
+
+const KEY = 'k/threads';
+
+export class Threads {
+  /** Pages the chats without their thread-only replies. */
+  timeline;
+  #context;
+  #followed;
+  #isAvailable = false;
+  #isUnbroken = false; // all stored messages come from sessions with threads
+  #attempt = 0;
+  /** @type {import('../index.js').Thread[] | undefined} */
+  #reported;
+
+  /** @param {import('../internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
+    this.#followed = new Followed(context);
+    context.messages.linkOf = linkOf;
+    this.timeline = new History({
+      cache: context.cache,
+      messages: /** @type {any} */ (new Timeline(context)),
+      // Release 1.1.0 ignores `main`.
+      fetchPage: (fields, skipsCold) => context.fetchPage({ ...fields, main: true, messagesOnly: true }, skipsCold),
+    });
+  }
+
+  async load() {
+    const [marked, attempt] = await this.#context.rows.get([KEY, 'k/attempt']);
+    this.#isAvailable = marked !== undefined;
+    this.#isUnbroken = this.#isAvailable && marked === attempt;
+    await this.#followed.load();
+  }
+
+  /** The followed threads, or nothing if the server has no threads. */
+  get list() {
+    return this.#isAvailable ? this.#followed.list : undefined;
+  }
+
+  /** Returns the rows to store with a `hello`. @param {number} attempt @returns {import('../internal.js').Put[]} */
+  attempted(attempt) {
+    this.#attempt = attempt;
+    return this.#isUnbroken ? [[KEY, attempt]] : [];
+  }
+
+  /** @param {string[]} [features] Those of `welcome`. */
+  async welcomed(features = []) {
+    const { persist, failed } = this.#context;
+    const wasAvailable = this.#isAvailable;
+    this.#isAvailable = features.includes('threads');
+    this.#isUnbroken &&= this.#isAvailable;
+    if (this.#isUnbroken || !(this.#isAvailable || wasAvailable)) return;
+    persist({ put: [[KEY, this.#isAvailable ? 0 : undefined]] });
+    this.#followed.outdate(this.#isAvailable);
+    if (this.#isAvailable) await this.#discardOldReplies().catch(failed);
+  }
+
+  // A session without threads receives thread-only replies as ordinary ones, and misses changes of the roots' summaries.
+  async #discardOldReplies() {
+    const { cache, rows, messages, channels, listing, resumeChat, persist, show } = this.#context;
+    const isAffected = (/** @type {import('../protocol.js').Message | null} */ one) => one?.thread || one?.replies;
+    for (const id of cache.ids) {
+      const stored = await messages.serialize(() => rows.range(`m/${id}/`, `m/${id}0`));
+      const { last = null, channel } = cache.get(id) ?? {};
+      if (!cache.get(id) || !(isAffected(last) || stored.some(isAffected))) continue;
+      const chat = cache.edit(id);
+      if (last?.thread && last.silent) Object.assign(chat, { last: null, outdated: true });
+      await resumeChat(chat);
+      if (channel) channels.expire(id);
+    }
+    show();
+    listing.complete();
+    this.#isUnbroken = this.#isAvailable;
+    await persist({ put: this.attempted(this.#attempt) });
+  }
+
+  /** @param {import('../protocol.js').Message[]} entries Inbox entries of any kind. */
+  async applyNotices(entries) {
+    if (entries.some(({ threadState }) => threadState)) await this.#followed.applyNotices(entries);
+  }
+
+  /** @param {import('../internal.js').OutboxItem} item */
+  confirmed(item) {
+    this.#followed.confirmed(item);
+  }
+
+  resynced() {
+    this.#followed.outdate(false);
+  }
+
+  /** @param {string} chat @param {number} seq */
+  async root(chat, seq) {
+    const { cache, channels, confirmed, mutations, find } = this.#context;
+    await channels.sync(chat);
+    const last = cache.get(chat)?.last;
+    const found = last?.seq === seq ? toPublicMessage(last) : await find(chat, seq);
+    return found && withChanges([found], [...confirmed.items, ...mutations.items])[0];
+  }
+
+  /** @param {import('../index.js').Connection} connection */
+  connected({ live }) {
+    this.#followed.setLive(live && this.#isAvailable);
+  }
+
+  update() {
+    const { list } = this;
+    if (list === this.#reported) return;
+    this.#reported = list;
+    this.#context.emit('threads', list);
+  }
+
+  close() {
+    this.#followed.setLive(false);
+  }
+}
