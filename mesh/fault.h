@@ -89,10 +89,11 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_CONTACTS "contacts"   /* invalid: the user has too many contacts */
 /* conflict: an encrypted chat cannot start again as a channel */
 #define FAULT_DETAIL_WAS_ENCRYPTED "was_encrypted"
-#define FAULT_DETAIL_DELETING "deleting" /* busy: the rows of the deleted chat are still being removed */
-#define FAULT_DETAIL_OLD_ID "old_id"     /* conflict: the client_msg_id was used before the chat was deleted */
-#define FAULT_DETAIL_LOCKED "locked"     /* denied: the backend has locked this action in the chat */
-#define FAULT_DETAIL_NO_BODY "no_body"   /* invalid: the edit would leave the message empty */
+#define FAULT_DETAIL_DELETING "deleting"       /* busy: the rows of the deleted chat are still being removed */
+#define FAULT_DETAIL_OLD_ID "old_id"           /* conflict: the client_msg_id was used before the chat was deleted */
+#define FAULT_DETAIL_LOCKED "locked"           /* denied: the backend has locked this action in the chat */
+#define FAULT_DETAIL_NO_BODY "no_body"         /* invalid: the edit would leave the message empty */
+#define FAULT_DETAIL_THREAD_ONLY "thread_only" /* invalid: the edit would add mention_all to a thread-only reply */
 /* invalid: a user to be added has already joined this chat too many times */
 #define FAULT_DETAIL_JOINS "joins"
 /* invalid: a group whose members see only the history since they joined (from_join) cannot become a channel */

@@ -135,16 +135,34 @@ static void set_text(json_t *object, const char *key, const char *text)
     }
 }
 
-/* Adds the members that identify the chat, and returns `object`. FCM accepts only strings as data. */
+/* FCM accepts only strings as data. */
+static void set_number(json_t *object, const char *key, uint64_t number, bool only_strings)
+{
+    json_object_set_new(object, key,
+                        only_strings ? json_sprintf("%" PRIu64, number) : json_integer((json_int_t)number));
+}
+
+/* Adds the number of unread threads unless it is 0, and returns `object`. */
+static json_t *with_threads(json_t *object, const push_payload *note, bool only_strings)
+{
+    if (note->threads > 0) {
+        set_number(object, "threads", note->threads, only_strings);
+    }
+    return object;
+}
+
+/* Adds the members that identify the chat and the thread, and returns `object`. */
 static json_t *with_chat(json_t *object, const push_payload *note, bool only_strings)
 {
     json_object_set_new(object, "chat", json_string(note->chat));
     if (note->chat_id[0] != '\0') {
         set_text(object, "chat_id", note->chat_id);
-        json_object_set_new(object, "seq",
-                            only_strings ? json_sprintf("%" PRIu64, note->seq) : json_integer((json_int_t)note->seq));
+        set_number(object, "seq", note->seq, only_strings);
     }
-    return object;
+    if (note->thread != 0) {
+        set_number(object, "thread", note->thread, only_strings);
+    }
+    return with_threads(object, note, only_strings);
 }
 
 static void set_android_style(json_t *object, const push_style *style)
@@ -190,19 +208,21 @@ static json_t *aps(const push_payload *note, json_t *shown)
 
 void push_json_apns(const push_payload *note, mesh_buf *out)
 {
-    print(note->silent
-              ? json_pack("{s:{s:i}, s:b, s:i}", "aps", "content-available", 1, "read", 1, "badge", (int)note->badge)
-              : with_chat(json_pack("{s:o}", "aps", aps(note, alert(note))), note, false),
+    print(note->silent ? with_threads(json_pack("{s:{s:i}, s:b, s:i}", "aps", "content-available", 1, "read", 1,
+                                                "badge", (int)note->badge),
+                                      note, false)
+                       : with_chat(json_pack("{s:o}", "aps", aps(note, alert(note))), note, false),
           out);
 }
 
 /* Builds a data-only FCM message, which the app receives in the background. */
 static json_t *silent_message(const push_payload *note, const char *ttl, const char *badge)
 {
-    return json_pack("{s:{s:s, s:s}, s:{s:s, s:s, s:s}, s:{s:{s:s, s:s, s:s}, s:{s:{s:i}}}}", "data", "read", "1",
-                     "badge", badge, "android", "priority", "normal", "ttl", ttl, "collapse_key", note->tag, "apns",
-                     "headers", "apns-push-type", "background", "apns-priority", "5", "apns-collapse-id", note->tag,
-                     "payload", "aps", "content-available", 1);
+    json_t *data = with_threads(json_pack("{s:s, s:s}", "read", "1", "badge", badge), note, true);
+    return json_pack("{s:o, s:{s:s, s:s, s:s}, s:{s:{s:s, s:s, s:s}, s:{s:{s:i}}}}", "data", data, "android",
+                     "priority", "normal", "ttl", ttl, "collapse_key", note->tag, "apns", "headers", "apns-push-type",
+                     "background", "apns-priority", "5", "apns-collapse-id", note->tag, "payload", "aps",
+                     "content-available", 1);
 }
 
 static json_t *message_with(const push_payload *note, const char *ttl, const char *badge)

@@ -25,12 +25,12 @@ void push_payload_hash(const char *device, const char *id, char out[PUSH_PAYLOAD
 
 /* Returns true if the notification may show a preview of the chat's newest message. The message must be plain text, not
  * encrypted or structured content. A muted chat gets no preview: only a mention of the user triggers its notification,
- * and the newest message may not be the one with the mention. */
+ * and the newest message may not be the one with the mention. A reply in a followed thread is the exception. */
 static bool shows(const Mesh__PushChat *chat, mesh_ms wall)
 {
     const Mesh__Entry *entry = chat->last;
-    return entry && chat->muted_until_ms <= (uint64_t)wall && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT &&
-           (entry->body.len > 0 || entry->n_attachments > 0) &&
+    return entry && (chat->muted_until_ms <= (uint64_t)wall || chat->thread != 0) &&
+           entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && (entry->body.len > 0 || entry->n_attachments > 0) &&
            (entry->content_type[0] == '\0' || mesh_media_type_is(entry->content_type, "text/plain")) &&
            (entry->body.len == 0 || mesh_utf8_valid(entry->body.data, entry->body.len, NULL));
 }
@@ -79,6 +79,7 @@ static void identify_chat(const Mesh__PushJob *job, const Mesh__PushChat *chat, 
     if (job->chat_ids && chat->last) {
         mesh_utf8_format(note->chat_id, sizeof note->chat_id, "%s", mesh_qid_bare(chat->chat));
         note->seq = chat->last->seq;
+        note->thread = chat->thread;
     }
 }
 
@@ -95,7 +96,9 @@ static void count_text(const Mesh__PushJob *job, const push_count *count, push_p
 void push_payload_build(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
                         const push_styles *styles, bool previews, mesh_ms ttl, mesh_ms wall, push_payload *note)
 {
-    *note = (push_payload){ .badge = job->badge, .ttl = mesh_later(count->newest + ttl - wall, 0) };
+    *note = (push_payload){ .badge = job->badge,
+                            .threads = job->threads,
+                            .ttl = mesh_later(count->newest + ttl - wall, 0) };
     push_payload_hash(device->device, mesh_qid_bare(job->user), note->tag);
     if (job->clear) {
         note->silent = true;

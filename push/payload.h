@@ -31,12 +31,14 @@ typedef struct push_payload {
     char chat[PUSH_PAYLOAD_HASH + 1];
     char chat_id[MESH_ID_MAX + 1]; /* empty unless the tenant sends chat IDs */
     uint64_t seq;                  /* the newest message of chat_id */
+    uint64_t thread;               /* the followed thread to which that message belongs, or 0 */
     push_style style;
     bool per_chat;    /* the notification covers only `chat` */
     bool silent;      /* shows nothing; tells the app that the messages were read */
     bool data_only;   /* FCM: the Android app displays the notification, not the system */
     bool over_budget; /* omits FCM's collapse key and the Web Push topic */
     uint32_t badge;   /* total unread count */
+    uint32_t threads; /* followed threads with unread replies */
     mesh_ms ttl;      /* how long the push service may keep the notification */
 } push_payload;
 

@@ -5,10 +5,11 @@
 
 #define MINUTE 60000
 
-/* Returns how many messages of a chat trigger a notification: all of them, or only mentions while the chat is muted. */
+/* Returns how many messages of a chat trigger a notification: all of them, or while the chat is muted only mentions
+ * and replies in followed threads. */
 static uint32_t notifiable_messages(const Mesh__PushChat *chat, mesh_ms wall)
 {
-    return chat->muted_until_ms > (uint64_t)wall ? chat->mentions : chat->messages;
+    return chat->muted_until_ms > (uint64_t)wall ? chat->mentions + chat->replies : chat->messages;
 }
 
 static mesh_ms sent_at(const Mesh__PushJob *job, const Mesh__PushChat *chat)

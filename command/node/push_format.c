@@ -29,6 +29,7 @@ const char *cmd_push_format_reason(const char *why)
         { "not_in_inbox", "the message is not in this user's inbox" },
         { "too_old", "the message is too old: it is no longer in this user's inbox" },
         { "no_message", "no notification applies: the entry is the user's own, is silent or is not a message" },
+        { "thread_only", "the reply stays in its thread, so it notifies only followers who have not seen it" },
         { "deleted", "the message was deleted before the notification was due" },
         { "request", "the chat is a message request that the user has not accepted, so it sends no notifications" },
         { "read", "the user read the message before the notification was due" },

@@ -125,7 +125,7 @@ static Client__OpenReport *report_of(mesh_arena *arena, const Mesh__ReportItem *
     report->chat = edge_client_event_bare(item->entry->chat);
     report->seq = item->entry->seq;
     report->message = mesh_arena_alloc(arena, sizeof *report->message);
-    edge_client_event_message(arena, item->entry, EDGE_FORM_FULL, report->message);
+    edge_client_event_message(arena, item->entry, EDGE_FORM_THREADS, report->message);
     report->n_reporters = item->n_complaints;
     report->reporters = mesh_arena_alloc(arena, item->n_complaints * sizeof *report->reporters + 1);
     for (size_t i = 0; i < item->n_complaints; i++) {
@@ -139,7 +139,8 @@ static Client__OpenReport *report_of(mesh_arena *arena, const Mesh__ReportItem *
         reporter->versions = mesh_arena_alloc(arena, reporter->n_versions * sizeof *reporter->versions + 1);
         for (size_t j = 0; j < reporter->n_versions; j++) {
             reporter->versions[j] = mesh_arena_alloc(arena, sizeof **reporter->versions);
-            edge_client_event_message(arena, item->complaints[i]->versions[j], EDGE_FORM_FULL, reporter->versions[j]);
+            edge_client_event_message(arena, item->complaints[i]->versions[j], EDGE_FORM_THREADS,
+                                      reporter->versions[j]);
         }
     }
     return report;

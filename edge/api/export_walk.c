@@ -119,6 +119,8 @@ static void take_state(mesh_arena *arena, const Mesh__StatePage *page, edge_expo
     state->state_seq = page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
     part->state = state;
     part->ban = edge_user_ban_event(arena, page->ban);
+    part->n_threads = page->n_threads;
+    part->threads = edge_client_event_threads(arena, page->threads, page->n_threads);
     if (page->profile != NULL) {
         part->profile = mesh_arena_alloc(arena, sizeof *part->profile);
         *part->profile = edge_client_event_card(page->profile);
@@ -152,7 +154,7 @@ static void take_history(mesh_arena *arena, const char *user, const Mesh__Page *
         if (edge_export_entry(mesh_qid_bare(user), entry)) {
             Client__Message *message = mesh_arena_alloc(arena, sizeof *message);
             entry->chat = page->chat;
-            edge_client_event_message(arena, entry, EDGE_FORM_FULL, message);
+            edge_client_event_message(arena, entry, EDGE_FORM_THREADS, message);
             part->messages[part->n_messages++] = message;
         }
     }

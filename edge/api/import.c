@@ -26,6 +26,7 @@ static Client__Send send_of(const Client__OldMessage *old)
     send.n_attachments = old->n_attachments;
     send.attachments = old->attachments;
     send.reply_to = old->reply_to;
+    send.thread_only = old->thread_only;
     send.ts_ms = old->ts_ms;
     send.n_mentions = old->n_mentions;
     send.mentions = old->mentions;
@@ -140,6 +141,9 @@ void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
         }
         if ((to->n_mentions > 0 || to->mention_all || to->edited_ms != 0 || to->system) &&
             !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_1, "mentions, edited_ms, system")) {
+            return;
+        }
+        if (to->thread_only && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_2, "thread_only")) {
             return;
         }
     }

@@ -89,6 +89,13 @@ typedef enum edge_request_flag {
       "Get a signed URL for uploading a file, which a message can then attach.")                                       \
     X(DOWNLOAD, download, edge_handle_media_download, READ, READ, 0, "link", "chat seq ref",                           \
       "Get a signed URL for downloading an attachment.")                                                               \
+    /* ---- Threads ---- */                                                                                            \
+    X(THREADS, threads, edge_handle_threads, READ, READ, 0, "threads", "",                                             \
+      "List the threads that the user follows, with their unread counts, the latest reply first.")                     \
+    X(THREAD_FOLLOW, thread_follow, edge_handle_thread_follow, OWN, WRITE, 0, "done", "chat thread",                   \
+      "Follow a thread, or unfollow it.")                                                                              \
+    X(THREAD_READ, thread_read, edge_handle_thread_read, OWN, WRITE, 0, "done", "chat thread seq",                     \
+      "Mark the replies of a thread up to `seq` as read.")                                                             \
     /* ---- Chats ---- */                                                                                              \
     X(CHATS, chats, edge_handle_chats, READ, READ, 0, "chats", "",                                                     \
       "List the user's chats, ordered by their latest message, newest first.")                                         \

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/common/features.h"
 #include "edge/common/metrics.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
@@ -167,25 +168,23 @@ static bool needs_recheck(const edge_channel *channel, const Mesh__ChannelPage *
 
 /* ---- posts ---- */
 
-static void add_messages(mesh_arena *arena, edge_channel *channel, const Mesh__ChannelPage *page, Client__Posts *posts)
+/* Adds the entries after the seq `after`, in the form `form`. */
+static void add_messages(mesh_arena *arena, const Mesh__ChannelPage *page, uint64_t after, edge_form form,
+                         Client__Posts *posts)
 {
+    posts->n_messages = 0;
     posts->messages = mesh_arena_alloc(arena, (page->n_entries + 1) * sizeof *posts->messages);
     for (size_t i = 0; i < page->n_entries; i++) {
         const Mesh__Entry *entry = page->entries[i];
-        if (entry->seq <= channel->seq) {
+        if (entry->seq <= after) {
             continue;
         }
         /* A "delete for me" entry, written while the chat was still a group, concerns only one user. Send it in the
          * plain form, which omits the details. */
         bool is_private = entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && entry->n_users > 0;
         Client__Message *message = posts->messages[posts->n_messages++] = mesh_arena_alloc(arena, sizeof *message);
-        edge_client_event_message(arena, entry, is_private ? EDGE_FORM_PLAIN : EDGE_FORM_FULL, message);
-        channel->seq = entry->seq;
-    }
-    if (posts->n_messages == 0) {
-        /* The store returned no new entries. If entries up to page->last_seq still existed, it would have returned
-         * them, so retention has deleted any that this edge has not sent. Skip past them. */
-        channel->seq = page->last_seq;
+        edge_client_event_message(arena, entry, is_private ? EDGE_FORM_PLAIN : form, message);
+        after = entry->seq;
     }
 }
 
@@ -245,13 +244,19 @@ static void send_posts(const mesh_turn *turn, edge_core *core, edge_channel *cha
 {
     const uint64_t before = channel->seq;
     shared_event event = event_new(channel);
-    add_messages(turn->arena, channel, page, &event.posts);
+    add_messages(turn->arena, page, before, EDGE_FORM_THREADS, &event.posts);
+    /* If the store returned no new entries, retention has deleted any up to page->last_seq that this edge has not sent.
+     * Skip past them. */
+    size_t n = event.posts.n_messages;
+    channel->seq = n > 0 ? event.posts.messages[n - 1]->seq : page->last_seq;
     add_counts(turn->arena, core, channel, page, &event.posts);
     event.posts.last_seq = channel->seq;
     if (channel->seq == before && event.posts.member_count == 0 && event.posts.viewer_count == 0 &&
         event.posts.n_reactions == 0) {
         return;
     }
+    shared_event without_threads = { .posts = event.posts };
+    add_messages(turn->arena, page, before, EDGE_FORM_FULL, &without_threads.posts);
     for (edge_viewer *viewer = TAILQ_FIRST(&channel->viewers[EDGE_VIEWER_ACTIVE]), *next; viewer != NULL;
          viewer = next) {
         next = TAILQ_NEXT(viewer, link);
@@ -263,10 +268,12 @@ static void send_posts(const mesh_turn *turn, edge_core *core, edge_channel *cha
             mesh_stats_add(core->stats, EDGE_METRIC_CHANNEL_SKIPPED, 1);
         } else {
             mesh_stats_add(core->stats, EDGE_METRIC_CHANNEL_POSTS, event.posts.n_messages);
-            event_send(turn, core, &event, viewer->session);
+            bool has_threads = (viewer->session->features & EDGE_FEATURE_THREADS) != 0;
+            event_send(turn, core, has_threads ? &event : &without_threads, viewer->session);
         }
     }
     event_fini(&event);
+    event_fini(&without_threads);
 }
 
 /* Activates the new viewers that have passed the permission check. Sends each one the seq after which it will receive

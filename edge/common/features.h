@@ -19,7 +19,8 @@ typedef enum edge_feature {                         /* bits of edge_session.feat
                             EDGE_FEATURE_BACKLOG = 128, /* "backlog": a larger window while catching up */
                             EDGE_FEATURE_DEFLATE = 256, /* "deflate": compressed messages and long polls */
                             EDGE_FEATURE_NAMED = 512, /* the client listed at least one feature, even an unknown one */
-                            EDGE_FEATURES_ALL = 1023
+                            EDGE_FEATURE_THREADS = 1024, /* "threads": thread-only replies, notices; implies "edits" */
+                            EDGE_FEATURES_ALL = 2047
 } edge_feature;
 
 unsigned edge_features_read(const Client__Hello *hello);

@@ -147,8 +147,9 @@ void edge_core_destroy(edge_core **core_p)
     mesh_table_destroy(&core->callers);
     edge_load_shed_destroy(&core->load_shed);
     mesh_table_destroy(&core->sessions);
-    edge_codec_push_fini(&core->push[EDGE_FORM_PLAIN]);
-    edge_codec_push_fini(&core->push[EDGE_FORM_FULL]);
+    for (edge_form form = EDGE_FORM_PLAIN; form < EDGE_FORMS; form++) {
+        edge_codec_push_fini(&core->push[form]);
+    }
     free(core->up);
     mesh_arena_destroy(&core->arena);
     mesh_stats_destroy(&core->stats);

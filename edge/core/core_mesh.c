@@ -129,6 +129,7 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     case MESH__MSG__BODY_ERASE_TOLD:
     case MESH__MSG__BODY_USER_CHAT_PAGE:
     case MESH__MSG__BODY_UNREAD_TOTALS:
+    case MESH__MSG__BODY_THREAD_LIST:
     case MESH__MSG__BODY_DIRECTORY_SCAN:
     case MESH__MSG__BODY_PRESENCE_QUERY:
     case MESH__MSG__BODY_KEYS_MEMBERS:

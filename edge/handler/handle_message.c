@@ -59,6 +59,9 @@ static const char *validate_send(const edge_ctx *ctx, const Client__Send *send)
         (send->n_mentions > 0 || send->mention_all || send->stream || send->ts_ms != 0 || send->epoch != 0)) {
         return "silent: cannot be combined with mentions, stream, ts_ms or epoch";
     }
+    if (send->thread_only && (send->reply_to == 0 || send->mention_all)) {
+        return "thread_only: requires reply_to, and cannot be combined with mention_all";
+    }
     if (send->ts_ms != 0 && send->forward != NULL) {
         return "ts_ms: an imported message cannot have forward";
     }
@@ -120,6 +123,7 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
         to->past_ms = send->ts_ms;
         to->system = send->system;
         to->silent = send->silent;
+        to->thread_only = send->thread_only;
         to->stream = send->stream;
         to->n_attachments = send->n_attachments;
         to->attachments = attachments(ctx->turn->arena, send);
@@ -159,6 +163,9 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
     }
     if (send->ts_ms != 0 && (send->n_mentions > 0 || send->mention_all) &&
         !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_1, "mentions")) {
+        return;
+    }
+    if (send->thread_only && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_2, "thread_only")) {
         return;
     }
     to.predecessor = send->predecessor;
@@ -217,6 +224,8 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
     } else if ((history->before != 0) + (history->after != 0) + (history->around != 0) + (history->from_start != 0) >
                1) {
         error = "before, after, around, from_start: at most one may be set";
+    } else if (history->main && history->thread != 0) {
+        error = "main, thread: at most one may be set";
     } else if (history->limit > EDGE_PAGE_MAX) {
         error = edge_field_check_number(ctx, "limit", history->limit, EDGE_PAGE_MAX);
     }
@@ -233,7 +242,8 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
     to.from_start = history->from_start;
     to.limit = history->limit == 0 ? EDGE_PAGE_DEFAULT : history->limit;
     to.thread = history->thread;
-    to.messages_only = history->messages_only;
+    to.messages_only = history->messages_only || history->main;
+    to.main = history->main;
     to.known_pieces = history->known_pieces;
     to.known_bytes = history->known_bytes;
     MESH_MSG(msg, HISTORY, history, &to);

@@ -62,7 +62,7 @@ void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, 
         return;
     }
     Client__Message forms[EDGE_FORMS];
-    edge_form last = edge_client_event_has_forms(live->entry) ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
+    edge_form last = edge_client_event_last_form(live->entry);
     for (edge_form form = EDGE_FORM_PLAIN; form <= last; form++) {
         edge_client_event_inbox_message(turn->arena, live->entry, form, &forms[form]);
         forms[form].era = live->era;

@@ -89,6 +89,8 @@ static bool on_totals(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice
     totals.unread = from->unread;
     totals.mentions = from->mentions;
     totals.chats = from->chats;
+    totals.threads = from->threads;
+    totals.thread_mentions = from->thread_mentions;
     totals.approximate = from->approximate;
     unsigned step;
     memcpy(&step, saved.data, sizeof step);

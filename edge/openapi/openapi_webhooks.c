@@ -8,7 +8,9 @@
  * are already at the top level of the payload, and counts that can be derived from other events. */
 static bool is_event_field(const char *name)
 {
-    static const char *const others[] = { "chat", "kind", "chat_kind", "inbox_seq", "era", "replies" };
+    static const char *const others[] = { "chat",        "kind",    "chat_kind",       "inbox_seq",
+                                          "era",         "replies", "deleted_replies", "last_reply_ms",
+                                          "thread_state" };
     size_t i = 0;
     while (i < sizeof others / sizeof *others && strcmp(others[i], name) != 0) {
         i++;

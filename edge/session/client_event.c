@@ -61,7 +61,7 @@ static char *text(mesh_arena *arena, ProtobufCBinaryData from)
 
 /* ---- the feature `edits` ---- */
 
-bool edge_client_event_has_forms(const Mesh__Entry *entry)
+static bool has_full_form(const Mesh__Entry *entry)
 {
     return entry->kind >= MESH__ENTRY_KIND__ENTRY_EDITED || entry->quote != NULL || entry->thread != 0 ||
            entry->n_mentions > 0 || entry->mention_all || entry->forwarded != NULL || entry->edited_ms != 0 ||
@@ -70,13 +70,27 @@ bool edge_client_event_has_forms(const Mesh__Entry *entry)
            entry->channel_notice != NULL;
 }
 
+static bool has_threads_form(const Mesh__Entry *entry)
+{
+    return entry->thread_only || entry->thread_state != NULL || entry->replies > 0 ||
+           (entry->thread != 0 && entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED);
+}
+
+edge_form edge_client_event_last_form(const Mesh__Entry *entry)
+{
+    return has_threads_form(entry) ? EDGE_FORM_THREADS : has_full_form(entry) ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
+}
+
 edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry)
 {
+    if ((s->features & EDGE_FEATURE_THREADS) != 0 && has_threads_form(entry)) {
+        return EDGE_FORM_THREADS;
+    }
     if (entry->channel_notice != NULL) {
         return (s->features & EDGE_FEATURE_CHANNELS) != 0 ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
     }
     bool hides = entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && entry->n_users > 0;
-    bool knows = (s->features & EDGE_FEATURE_EDITS) != 0 && edge_client_event_has_forms(entry);
+    bool knows = (s->features & EDGE_FEATURE_EDITS) != 0 && has_full_form(entry);
     return knows && (!hides || strcmp(entry->users[0], s->user) == 0) ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
 }
 
@@ -157,7 +171,7 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->n_user_names = entry->n_user_names;
     out->user_names = entry->user_names;
     out->quote = entry->quote != NULL ? quote(arena, entry->quote) : NULL;
-    out->thread = entry->thread;
+    out->thread = entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT ? entry->thread : 0;
     out->n_mentions = entry->n_mentions;
     out->mentions = bare_ids(arena, entry->mentions, entry->n_mentions);
     out->mention_all = entry->mention_all;
@@ -281,6 +295,48 @@ size_t edge_client_event_keep_listed(const edge_session *s, Mesh__Summary *const
     return kept;
 }
 
+/* ---- the feature `threads` ---- */
+
+static Client__ThreadState *thread_state(mesh_arena *arena, const char *chat, const Mesh__ThreadState *from)
+{
+    Client__ThreadState *to = mesh_arena_alloc(arena, sizeof *to);
+    client__thread_state__init(to);
+    to->chat = edge_client_event_bare(chat);
+    to->thread = from->thread;
+    to->following = from->following;
+    to->last_seq = from->last_seq;
+    to->last_ms = from->last_ms;
+    to->read_seq = from->read_seq;
+    to->unread = from->unread;
+    to->mentions = from->mentions;
+    return to;
+}
+
+Client__ThreadState **edge_client_event_threads(mesh_arena *arena, Mesh__ThreadState *const *from, size_t n)
+{
+    Client__ThreadState **to = copy_array(arena, n);
+    for (size_t i = 0; i < n; i++) {
+        to[i] = thread_state(arena, from[i]->chat, from[i]);
+    }
+    return to;
+}
+
+static void put_threads(const Mesh__Entry *entry, edge_form form, Client__Message *out)
+{
+    bool thread_only = entry->thread_only && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
+    if (form == EDGE_FORM_THREADS) {
+        out->thread = entry->thread;
+        out->thread_only = thread_only;
+        out->deleted_replies = entry->deleted_replies;
+        out->last_reply_ms = entry->last_reply_ms;
+    } else if (thread_only) {
+        /* Earlier clients take the `count` of the user's own message as read, and a `count` of 0 as an import. With 1,
+         * neither the badge nor the order of chats changes. */
+        out->silent = true;
+        out->count = entry->count > 0 ? 1 : 0;
+    }
+}
+
 /* ---- messages ---- */
 
 void edge_client_event_inbox_message(mesh_arena *arena, const Mesh__Entry *from, edge_form form, Client__Message *out)
@@ -300,11 +356,15 @@ void edge_client_event_inbox_message(mesh_arena *arena, const Mesh__Entry *from,
 
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_form form, Client__Message *out)
 {
-    if (from->channel_notice != NULL) {
+    if (from->channel_notice != NULL || from->thread_state != NULL) {
         client__message__init(out);
         out->chat = edge_client_event_bare(from->chat);
         out->ts_ms = from->ts_ms;
-        out->notice = form == EDGE_FORM_FULL ? notice(arena, from->channel_notice) : NULL;
+        if (from->thread_state != NULL) {
+            out->thread_state = form == EDGE_FORM_THREADS ? thread_state(arena, from->chat, from->thread_state) : NULL;
+        } else if (form != EDGE_FORM_PLAIN) {
+            out->notice = notice(arena, from->channel_notice);
+        }
         return;
     }
     if (form == EDGE_FORM_PLAIN && from->kind >= MESH__ENTRY_KIND__ENTRY_EDITED) {
@@ -349,9 +409,10 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->chat_deleted = entry->chat_deleted;
     out->chat_encrypted = mesh_content_announces_encryption(entry);
     out->chat_kind = (Client__ChatKind)entry->chat_kind;
-    if (form == EDGE_FORM_FULL) {
+    if (form != EDGE_FORM_PLAIN) {
         put_more(arena, entry, out);
     }
+    put_threads(entry, form, out);
 }
 
 static Client__Picture *picture(mesh_arena *arena, const Mesh__Picture *from)
@@ -364,11 +425,15 @@ static Client__Picture *picture(mesh_arena *arena, const Mesh__Picture *from)
 }
 
 /* The SDK of release 0.1.0 takes a metadata change for the chat's last message, and rejects a summary with an earlier
- * one as outdated. */
+ * one as outdated. The SDKs up to release 1.1.0 do the same with a thread-only reply. */
 static const Mesh__Entry *last_for(const edge_session *s, const Mesh__Summary *chat)
 {
     bool expects_change = (s->features & (EDGE_FEATURE_EDITS | EDGE_FEATURE_PREVIEWS)) == EDGE_FEATURE_EDITS;
-    return expects_change && chat->metadata_entry != NULL ? chat->metadata_entry : chat->last;
+    bool expects_reply = (s->features & EDGE_FEATURE_THREADS) == 0 && chat->last_reply != NULL;
+    const Mesh__Entry *last = expects_reply ? chat->last_reply : chat->last;
+    return expects_change && chat->metadata_entry != NULL && chat->metadata_entry->seq > last->seq
+               ? chat->metadata_entry
+               : last;
 }
 
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
@@ -388,6 +453,7 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
         if (from->last != NULL) {
             chat->last = mesh_arena_alloc(arena, sizeof *chat->last);
             edge_client_event_message_for(arena, s, last_for(s, from), chat->last);
+            chat->last->count = from->last->count; /* the total from which clients subtract `unread` */
         }
         chat->unread = from->unread;
         chat->encrypted = from->encrypted;

@@ -8,14 +8,17 @@
 #include "mesh/fault.h"
 #include "mesh/wire.h"
 
-/* A chat entry is sent to clients in one of two forms. Sessions with the feature "edits" get the full form. Other
+/* A chat entry is sent to clients in one of three forms. Sessions with the feature "edits" get the full form. Other
  * sessions get the plain form. In the plain form, a message has its current content but no quote, reactions, mentions
  * or similar fields. An entry that records a change, such as an edit or a deletion, becomes an empty placeholder.
  *
+ * Sessions with the feature "threads" get the full form with the fields of threads. In the other two forms, a
+ * thread-only reply looks like a silent message, and a thread notice is empty.
+ *
  * When a member deletes a message only for themselves, the deletion must stay private. All other members therefore get
  * the empty placeholder, even if they have the feature. */
-bool edge_client_event_has_forms(const Mesh__Entry *entry); /* false if the full and plain forms are identical */
 edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry);
+edge_form edge_client_event_last_form(const Mesh__Entry *entry); /* the later forms are identical to this one */
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 /* The same for an entry that the inbox delivers. A client that cannot apply edits receives a streamed message with the
  * entry that ends the stream. */
@@ -39,6 +42,7 @@ bool edge_client_event_is_listed(const edge_session *s, const Mesh__Summary *cha
 size_t edge_client_event_keep_listed(const edge_session *s, Mesh__Summary *const *chats, Client__Summary **summaries,
                                      size_t n);
 Client__Reaction **edge_client_event_reactions(mesh_arena *arena, Mesh__Reaction *const *from, size_t n);
+Client__ThreadState **edge_client_event_threads(mesh_arena *arena, Mesh__ThreadState *const *from, size_t n);
 Client__Contact *edge_client_event_contact(mesh_arena *arena, const Mesh__Contact *from);
 /* Converts the changes to a user's state in `items`, and adds them to `out`. Includes only changes whose state_seq is
  * above `after`. The caller must have initialized `out`. */

@@ -76,7 +76,7 @@ typedef enum edge_ready { EDGE_IDLE, EDGE_READY, EDGE_TAKEN, EDGE_DELAYED } edge
 
 /* Whether a session gets a chat entry with or without the fields of the feature "edits"; see
  * edge/session/client_event.h. */
-typedef enum edge_form { EDGE_FORM_PLAIN, EDGE_FORM_FULL, EDGE_FORMS } edge_form;
+typedef enum edge_form { EDGE_FORM_PLAIN, EDGE_FORM_FULL, EDGE_FORM_THREADS, EDGE_FORMS } edge_form;
 
 typedef struct edge_session edge_session;
 

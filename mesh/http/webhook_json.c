@@ -243,6 +243,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
         put_about(event, job, entry->ref_seq);
     }
     put_number(event, "thread", entry->thread);
+    put_true(event, "thread_only", entry->thread_only && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT);
     put_users(event, "mentions", entry->mentions, entry->n_mentions);
     put_true(event, "mention_all", entry->mention_all);
     put_string(event, "reaction", entry->reaction);
@@ -372,6 +373,7 @@ static json_t *moderation_of_send(const Mesh__Send *send)
     put_metadata(payload, send->metadata);
     put_attachments(payload, send->attachments, send->n_attachments);
     put_number(payload, "reply_to", send->reply_to);
+    put_true(payload, "thread_only", send->thread_only);
     put_stream(payload, send->stream ? MESH__STREAM_STATE__STREAM_OPEN : MESH__STREAM_STATE__STREAM_NONE);
     put_users(payload, "mentions", send->mentions, send->n_mentions);
     put_true(payload, "mention_all", send->mention_all);

@@ -69,6 +69,12 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
         if (s->last) {
             mesh_chat_list_cut(s->last);
         }
+        if (s->last_reply) {
+            mesh_chat_list_cut(s->last_reply);
+        }
+        if (mesh_wire_size(s) > SUMMARY_BYTES || mesh_wire_elements(s) - s->n_pinned > SUMMARY_ELEMENTS) {
+            s->last_reply = NULL;
+        }
         /* The chat's metadata does not count toward SUMMARY_BYTES. That allowance fits only in a list of up to 100
          * chats, which is the most that a client can request. */
         size_t metadata =

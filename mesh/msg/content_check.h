@@ -69,11 +69,11 @@ typedef enum mesh_lock {
 /* Returns true if the entry is the first of a chat that has started again after its deletion. */
 bool mesh_content_recreates(const Mesh__Entry *entry);
 
-/* Returns true for a message that can be unread and cause notifications: one that is neither imported nor silent. Its
- * `count` is unique among such messages of the chat. */
+/* Returns true for a message that can be unread and cause notifications: one that is not imported, silent or
+ * thread-only. Its `count` is unique among such messages of the chat. */
 static inline bool mesh_content_is_counted(const Mesh__Entry *entry)
 {
-    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count > 0 && !entry->silent;
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count > 0 && !entry->silent && !entry->thread_only;
 }
 
 /* Returns true if metadata is empty, or is at most `max` bytes in braces with no C0 control characters.
@@ -97,6 +97,9 @@ void mesh_content_repair(Mesh__Entry *entry, mesh_arena *arena);
 #define MESH_DISAPPEAR_S_MAX (28 * 86400)
 bool mesh_content_timer_valid(uint32_t disappear_s); /* 0, which sets no timer, is valid */
 
+/* The threads that one user can follow. Danger: this value affects how log entries are applied. */
+#define MESH_THREADS_MAX 500
+
 /* End-to-end encryption. Danger: these values affect how log entries are applied. */
 #define MESH_CONTENT_ENCRYPTED "application/vnd.parley.encrypted"
 #define MESH_ENCRYPTED_GROUP_MAX 200
@@ -107,7 +110,8 @@ bool mesh_content_announces_encryption(const Mesh__Entry *entry);
 
 static inline bool mesh_content_is_imported(const Mesh__Entry *entry)
 {
-    return entry->imported || (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count == 0 && !entry->silent);
+    return entry->imported ||
+           (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count == 0 && !entry->silent && !entry->thread_only);
 }
 
 #endif

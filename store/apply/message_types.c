@@ -41,6 +41,7 @@
 #include "store/apply/read/read_push.h"
 #include "store/apply/read/read_tenant.h"
 #include "store/apply/slot_cleanup.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_device.h"
 #include "store/apply/user/apply_inbox.h"
@@ -124,8 +125,20 @@ static uint32_t inbox_ack_level(const Mesh__Msg *msg)
     return msg->inbox_ack->marks || msg->inbox_ack->seen ? STORE_GROUP_LEVEL_CONVERSATION : 0;
 }
 
+static bool concerns_threads(const Mesh__Entry *entry)
+{
+    size_t i = 0;
+    while (i < entry->n_marks && entry->marks[i]->thread_state == NULL && entry->marks[i]->thread_request == NULL) {
+        i++;
+    }
+    return i < entry->n_marks || entry->thread_only;
+}
+
 static uint32_t append_level(const Mesh__Msg *msg)
 {
+    if (msg->append->entry != NULL && concerns_threads(msg->append->entry)) {
+        return STORE_GROUP_LEVEL_V1_2;
+    }
     for (size_t i = 0; i < msg->append->n_users; i++) {
         if (msg->append->users[i]->update_only) {
             return STORE_GROUP_LEVEL_REFERENCES;
@@ -148,16 +161,22 @@ static bool needs_v1_1(const Mesh__Send *send)
 
 static uint32_t send_many_level(const Mesh__Msg *msg)
 {
+    uint32_t level = 0;
     for (size_t i = 0; i < msg->send_many->n_sends; i++) {
-        if (needs_v1_1(msg->send_many->sends[i]) || msg->send_many->sends[i]->system) {
-            return STORE_GROUP_LEVEL_V1_1;
+        const Mesh__Send *send = msg->send_many->sends[i];
+        if (send->thread_only) {
+            return STORE_GROUP_LEVEL_V1_2;
         }
+        level = needs_v1_1(send) || send->system ? STORE_GROUP_LEVEL_V1_1 : level;
     }
-    return 0;
+    return level;
 }
 
 static uint32_t send_level(const Mesh__Msg *msg)
 {
+    if (msg->send->thread_only) {
+        return STORE_GROUP_LEVEL_V1_2;
+    }
     if (needs_v1_1(msg->send)) {
         return STORE_GROUP_LEVEL_V1_1;
     }
@@ -295,6 +314,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_CHAT_NOTIFY] = {
         .kind = STORE_KIND_WRITE, .apply = store_notices_apply_chat_notify, .keyed = true,
         .validate = store_validate_chat_notify, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
+    [MESH__MSG__BODY_THREAD_REQUEST] = {
+        .kind = STORE_KIND_WRITE, .apply = store_followers_apply, .keyed = true,
+        .validate = store_validate_thread_request, .level = STORE_GROUP_LEVEL_V1_2, .uses_outbox = always },
     [MESH__MSG__BODY_REPORT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report, .keyed = true, .validate = store_validate_report,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = report_level },
@@ -434,6 +456,8 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_STATE_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_state, .validate = store_validate_state_read,
         .from_operator = true },
+    [MESH__MSG__BODY_THREADS] = {
+        .kind = STORE_KIND_READ, .read = store_read_threads, .validate = store_validate_threads },
     [MESH__MSG__BODY_UNREAD_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_unread, .validate = store_validate_unread_ask },
     [MESH__MSG__BODY_DIRECTORY_SCAN] = {

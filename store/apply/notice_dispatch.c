@@ -16,6 +16,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/encryption/keyring.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -33,6 +34,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
         store_ban_notice_apply(fsm, marks);
     } else if (marks->authored) {
         store_import_author_apply_notice(fsm, marks);
+    } else if (marks->thread_request != NULL) {
+        store_followers_apply_notice(fsm, marks);
     } else if (marks->claim != NULL) {
         store_push_apply_claim(fsm, marks);
     } else if (marks->peers != NULL) {
@@ -54,15 +57,16 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
  * - a notice that continues a long task, because the next step must wait for a later Raft log entry. The tasks are
  *   scanning a user's chats, erasing a user, and deleting a chat or encryption keys.
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
- * - a notice about a channel, or about being blocked or unblocked, because it must pass through the user's router */
+ * - a notice about a channel, a thread, or being blocked or unblocked, because it must pass through the user's router
+ */
 static void apply_local(store_fsm *fsm)
 {
     size_t kept = 0;
     for (size_t i = 0; i < fsm->entry.n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
         if (marks->sweep == NULL && marks->erasing == NULL && marks->purge_step == 0 && marks->person[0] == '\0' &&
-            marks->channel_notice == NULL && marks->keys_drop.len == 0 && store_fsm_owns_id(fsm, marks->to) &&
-            !store_blocks_leave_is_early(fsm, marks)) {
+            marks->channel_notice == NULL && marks->thread_state == NULL && marks->keys_drop.len == 0 &&
+            store_fsm_owns_id(fsm, marks->to) && !store_blocks_leave_is_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);
         } else {
             fsm->notices[kept++] = marks;

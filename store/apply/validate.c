@@ -62,7 +62,8 @@ static bool check_send(const char *key, const Mesh__Send *m)
     return mentions(m->mentions, m->n_mentions, m->user) && check_forwarded(m->forwarded, m->user) &&
            user_and_chat(key, m->user, m->chat) && peer && request_id(m->client_msg_id) &&
            short_string(m->content_type, TYPE_MAX_BYTES) && short_string(m->user_name, NAME_MAX_BYTES) &&
-           (m->predecessor[0] == '\0' || request_id(m->predecessor)) && attachments(m->attachments, m->n_attachments);
+           (m->predecessor[0] == '\0' || request_id(m->predecessor)) && attachments(m->attachments, m->n_attachments) &&
+           (!m->thread_only || (m->reply_to != 0 && !m->mention_all));
 }
 
 /* A send_many request imports a batch of messages into a chat that must already exist. No message may set `peer`,
@@ -183,6 +184,13 @@ static bool check_channel_notice(const Mesh__Marks *m, const char *to)
            m->channel_notice->roster_version > 0 && short_string(m->channel_notice->name, NAME_MAX_BYTES);
 }
 
+static bool check_thread_request(const Mesh__Marks *m, const char *to)
+{
+    return user_and_chat(to, m->user, m->to) && m->thread_request->thread != 0 &&
+           m->thread_request->op != MESH__THREAD_OP__THREAD_FOLLOW && m->thread_state == NULL &&
+           m->channel_notice == NULL && m->purge_step == 0 && m->keys_drop.len == 0;
+}
+
 /* Validates an update between shards (a notice) that is addressed to `to`. A notice to a chat must name the user who
  * sent it. A notice to a user must name a chat or another user, unless it only starts the next batch of a scan over the
  * user's chats (`sweep`). */
@@ -191,6 +199,12 @@ static bool check_notice(const Mesh__Marks *m, const char *to)
     /* `chat` and `person` can become part of a row key, so check their length even for notice types that do not
      * normally use them. */
     if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX)) {
+        return false;
+    }
+    if (m->thread_request != NULL) {
+        return check_thread_request(m, to);
+    }
+    if (m->thread_state != NULL && (strcmp(m->to, to) != 0 || !user_and_chat(m->chat, to, m->chat))) {
         return false;
     }
     if (m->channel_notice != NULL) {
@@ -336,6 +350,19 @@ bool store_validate_chat_notify(const Mesh__Msg *msg)
 {
     const Mesh__ChatNotify *m = msg->chat_notify;
     return user_and_chat(msg->key, m->user, m->chat) && (uint32_t)m->notify <= MESH__NOTIFY__NOTIFY_MENTIONS;
+}
+
+bool store_validate_thread_request(const Mesh__Msg *msg)
+{
+    const Mesh__ThreadRequest *m = msg->thread_request;
+    return user_and_chat(msg->key, m->user, m->chat) && m->thread != 0;
+}
+
+bool store_validate_threads(const Mesh__Msg *msg)
+{
+    const Mesh__Threads *m = msg->threads;
+    return mesh_qid_valid(m->user) && strcmp(msg->key, m->user) == 0 &&
+           (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
 }
 
 bool store_validate_channel_pass(const Mesh__Msg *msg)

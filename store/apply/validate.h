@@ -60,6 +60,8 @@ store_field_validator store_validate_push_results;
 store_field_validator store_validate_push_set;
 store_field_validator store_validate_read;
 store_field_validator store_validate_chat_notify;
+store_field_validator store_validate_thread_request;
+store_field_validator store_validate_threads;
 store_field_validator store_validate_channel_pass;
 store_field_validator store_validate_report;
 store_field_validator store_validate_report_done;

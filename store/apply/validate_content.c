@@ -19,7 +19,7 @@ static bool is_moderated(const Mesh__Send *m)
 static bool is_plain(const Mesh__Send *m)
 {
     return m->reply_to == 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && m->past_ms == 0 &&
-           m->metadata[0] == '\0' && !m->stream && !m->silent && !is_moderated(m);
+           m->metadata[0] == '\0' && !m->stream && !m->silent && !m->thread_only && !is_moderated(m);
 }
 
 static bool is_imported(const Mesh__Send *m)

@@ -381,6 +381,40 @@ void store_key_replies(store_key *key, mesh_slot slot, const char *chat, uint64_
     numbered(key, STORE_TABLE_REPLY, slot, chat, thread);
 }
 
+void store_key_followers(store_key *key, mesh_slot slot, const char *chat, uint64_t thread)
+{
+    numbered(key, STORE_TABLE_FOLLOWERS, slot, chat, thread);
+}
+
+void store_key_thread_member(store_key *key, mesh_slot slot, const char *chat, const char *user)
+{
+    pair(key, STORE_TABLE_THREAD_MEMBER, slot, chat, user);
+}
+
+void store_key_followed(store_key *key, mesh_slot slot, const char *user, const char *chat, uint64_t thread)
+{
+    store_key_followed_in(key, slot, user, chat);
+    put_number(key, thread);
+}
+
+void store_key_followed_in(store_key *key, mesh_slot slot, const char *user, const char *chat)
+{
+    prefix(key, STORE_TABLE_FOLLOWED, slot, user);
+    if (chat[0] != '\0') {
+        put_id_end(key, chat);
+    }
+}
+
+void store_key_thread_floor(store_key *key, mesh_slot slot, const char *user, const char *chat)
+{
+    pair(key, STORE_TABLE_THREAD_FLOOR, slot, user, chat);
+}
+
+void store_key_thread_count(store_key *key, mesh_slot slot, const char *user)
+{
+    one(key, STORE_TABLE_THREAD_COUNT, slot, user);
+}
+
 void store_key_target(store_key *key, mesh_slot slot, const char *user, const char *device)
 {
     pair(key, STORE_TABLE_TARGET, slot, user, device);

@@ -96,6 +96,14 @@ void store_key_own_note(store_key *key, mesh_slot slot, const char *chat, uint64
 void store_key_own_notes(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_reply(store_key *key, mesh_slot slot, const char *chat, uint64_t thread, uint64_t seq);
 void store_key_replies(store_key *key, mesh_slot slot, const char *chat, uint64_t thread);
+/* Keys for following threads (store/apply/thread/). */
+void store_key_followers(store_key *key, mesh_slot slot, const char *chat, uint64_t thread);
+void store_key_thread_member(store_key *key, mesh_slot slot, const char *chat, const char *user);
+void store_key_followed(store_key *key, mesh_slot slot, const char *user, const char *chat, uint64_t thread);
+/* Builds the prefix of the user's followed threads in one chat, or in all chats if `chat` is empty. */
+void store_key_followed_in(store_key *key, mesh_slot slot, const char *user, const char *chat);
+void store_key_thread_floor(store_key *key, mesh_slot slot, const char *user, const char *chat);
+void store_key_thread_count(store_key *key, mesh_slot slot, const char *user);
 void store_key_target(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_token(store_key *key, mesh_slot slot, const char *token);
 void store_key_push_result(store_key *key, mesh_slot slot, const char *user, uint64_t number);

@@ -27,10 +27,15 @@
 /* clang-format off */
 #define STORE_TABLES(X)                                         \
     /* name           letter slot     text     chat filtered */ \
+    X(FOLLOWERS,      '1',   MOVES,   NO_TEXT, 16,  false)      \
+    X(THREAD_MEMBER,  '2',   MOVES,   NO_TEXT, 1,   false)      \
+    X(FOLLOWED,       '3',   MOVES,   NO_TEXT, 0,   false)      \
+    X(THREAD_FLOOR,   '4',   MOVES,   NO_TEXT, 0,   false)      \
+    X(THREAD_COUNT,   '5',   MOVES,   NO_TEXT, 0,   false)      \
     X(DUE,            'A',   MOVES,   NO_TEXT, 0,   false)      \
-    X(BAN,            'B',   MOVES,   NO_TEXT, 9,   false)      \
-    X(COLD_BLOCK,     'C',   MOVES,   TEXT,    12,  false)      \
-    X(COLD_IDS,       'D',   MOVES,   NO_TEXT, 13,  false)      \
+    X(BAN,            'B',   MOVES,   NO_TEXT, 10,  false)      \
+    X(COLD_BLOCK,     'C',   MOVES,   TEXT,    13,  false)      \
+    X(COLD_IDS,       'D',   MOVES,   NO_TEXT, 14,  false)      \
     X(ERASE_NAME,     'E',   STAYS,   NO_TEXT, 0,   false)      \
     X(COLD_JOB,       'F',   MOVES,   NO_TEXT, 0,   false)      \
     X(WEBHOOKS,       'G',   STAYS,   NO_TEXT, 0,   false)      \
@@ -42,22 +47,22 @@
     X(LARGE_AVATAR,   'M',   MOVES,   TEXT,    0,   false)      \
     X(PASS,           'N',   MOVES,   NO_TEXT, 0,   false)      \
     X(OWNER,          'O',   STAYS,   NO_TEXT, 0,   false)      \
-    X(COOLDOWN,       'P',   MOVES,   NO_TEXT, 10,  false)      \
+    X(COOLDOWN,       'P',   MOVES,   NO_TEXT, 11,  false)      \
     X(COLD_DAMAGE,    'Q',   MOVES,   NO_TEXT, 0,   false)      \
-    X(REMOVAL,        'R',   MOVES,   NO_TEXT, 8,   false)      \
-    X(SUBSCRIBER,     'S',   MOVES,   TEXT,    1,   false)      \
+    X(REMOVAL,        'R',   MOVES,   NO_TEXT, 9,   false)      \
+    X(SUBSCRIBER,     'S',   MOVES,   TEXT,    2,   false)      \
     X(TOTALS,         'T',   MOVES,   NO_TEXT, 0,   false)      \
-    X(DELETED,        'U',   MOVES,   NO_TEXT, 11,  false)      \
+    X(DELETED,        'U',   MOVES,   NO_TEXT, 12,  false)      \
     X(SWEEP,          'V',   STAYS,   NO_TEXT, 0,   false)      \
-    X(WAITING,        'W',   MOVES,   NO_TEXT, 7,   false)      \
+    X(WAITING,        'W',   MOVES,   NO_TEXT, 8,   false)      \
     X(COPY,           'X',   STAYS,   COPIED,  0,   true)       \
     X(COPY_LONG,      'Y',   STAYS,   COPIED,  0,   false)      \
     X(COLD_SWEEP,     'Z',   MOVES,   NO_TEXT, 0,   false)      \
-    X(SEARCH_FILTER,  '_',   MOVES,   TEXT,    14,  false)      \
+    X(SEARCH_FILTER,  '_',   MOVES,   TEXT,    15,  false)      \
     X(TOKEN,          'a',   MOVES,   NO_TEXT, 0,   false)      \
     X(BLOCKER,        'b',   MOVES,   NO_TEXT, 0,   false)      \
     X(CHAT,           'c',   MOVES,   TEXT,    0,   false)      \
-    X(DEDUPE,         'd',   MOVES,   NO_TEXT, 3,   true)       \
+    X(DEDUPE,         'd',   MOVES,   NO_TEXT, 4,   true)       \
     X(SHARD,          'e',   STAYS,   NO_TEXT, 0,   false)      \
     X(FENCE,          'f',   STAYS,   NO_TEXT, 0,   false)      \
     X(RING,           'g',   STAYS,   NO_TEXT, 0,   false)      \
@@ -66,14 +71,14 @@
     X(PUSH_RESULT,    'j',   MOVES,   NO_TEXT, 0,   false)      \
     X(STATE,          'k',   MOVES,   TEXT,    0,   false)      \
     X(CHANGE,         'l',   MOVES,   NO_TEXT, 0,   false)      \
-    X(ENTRY,          'm',   MOVES,   TEXT,    2,   false)      \
-    X(NOTE,           'n',   MOVES,   TEXT,    4,   false)      \
+    X(ENTRY,          'm',   MOVES,   TEXT,    3,   false)      \
+    X(NOTE,           'n',   MOVES,   TEXT,    5,   false)      \
     X(OUTBOX,         'o',   STAYS,   TEXT,    0,   false)      \
     X(MEMBER,         'p',   MOVES,   TEXT,    0,   false)      \
     X(REPORT,         'q',   MOVES,   TEXT,    0,   false)      \
-    X(OWN_NOTE,       'r',   MOVES,   TEXT,    5,   false)      \
+    X(OWN_NOTE,       'r',   MOVES,   TEXT,    6,   false)      \
     X(SLOT,           's',   STAYS,   NO_TEXT, 0,   false)      \
-    X(REPLY,          't',   MOVES,   NO_TEXT, 6,   false)      \
+    X(REPLY,          't',   MOVES,   NO_TEXT, 7,   false)      \
     X(USER_CHAT,      'u',   MOVES,   NO_TEXT, 0,   false)      \
     X(DEVICE,         'v',   MOVES,   NO_TEXT, 0,   false)      \
     X(MOVED_DELIVERY, 'w',   MOVES,   NO_TEXT, 0,   false)      \

@@ -22,6 +22,7 @@
 #include "store/kv/scan.h"
 #include "store/recovery/restore_channels.h"
 #include "store/recovery/restore_copies.h"
+#include "store/recovery/restore_threads.h"
 
 #define REDELIVERIES_PER_ROW 1024 /* items in one outbox row */
 #define KEY_HEAD STORE_KEY_SLOT   /* bytes of a key before its first id */
@@ -506,25 +507,31 @@ static void add_end(repairer *m, uint64_t end)
     m->n_ends++;
 }
 
-/* Queues an outbox item that reports the member's read position from the chat's shard to the user's shard, as a `read`
- * request does. */
-static void queue_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member, bool authored)
+static void queue_marks(void *ctx, Mesh__Marks *marks)
 {
-    Mesh__Marks marks = MESH__MARKS__INIT;
-    Mesh__Marks *list[1] = { &marks };
+    repairer *m = ctx;
     Mesh__Entry envelope = MESH__ENTRY__INIT;
-    envelope.chat = marks.to = (char *)(uintptr_t)user;
+    envelope.chat = marks->to;
     envelope.n_marks = 1;
-    envelope.marks = list;
-    marks.chat = (char *)(uintptr_t)chat;
-    marks.read_seq = member->read_seq;
-    marks.read_count = member->read_count;
-    marks.authored = authored; /* restores the row of an imported author instead of the read position */
+    envelope.marks = &marks;
     mesh_buf_clear(&m->value);
     mesh_wire_pack(&envelope, &m->value);
     Store__OutboxItem *item = add_item(m);
     item->marks.len = m->value.size;
     item->marks.data = memcpy(mesh_arena_alloc(m->redelivery_arena, m->value.size), m->value.data, m->value.size);
+}
+
+/* Queues an outbox item that reports the member's read position from the chat's shard to the user's shard, as a `read`
+ * request does. */
+static void queue_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member, bool authored)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)user;
+    marks.chat = (char *)(uintptr_t)chat;
+    marks.read_seq = member->read_seq;
+    marks.read_count = member->read_count;
+    marks.authored = authored; /* restores the row of an imported author instead of the read position */
+    queue_marks(m, &marks);
 }
 
 /* Advances the read position in the chat's member row to `seq`, the position in the user's state feed. Does nothing if
@@ -614,6 +621,7 @@ static mesh_err repair_shard(repairer *m)
     err = err == MESH_OK ? each_row(m, STORE_TABLE_MEMBER, &store__member_row__descriptor, on_member) : err;
     if (err == MESH_OK) {
         end_chat(m);
+        err = restore_threads_repair(m->ring, m->shards, m->at, queue_marks, m);
         flush_redeliveries(m);
     }
     return err;

@@ -45,6 +45,10 @@ export interface UnreadTotals {
   chats?: number;
   /** the totals may differ from the chat list; see the guide to chat lists */
   approximate?: boolean;
+  /** followed threads with unread replies */
+  threads?: number;
+  /** unread mentions in followed threads */
+  threadMentions?: number;
 }
 
 export type ChatKind =
@@ -291,6 +295,11 @@ export interface ChatRules {
    * group that has the history rule from_join and at most 200 members.
    */
   encrypted?: Switch;
+  /**
+   * The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
+   * channel mentions only the staff. Once it is set, the post also mentions the subscribers.
+   */
+  mentionAll?: Role;
 }
 
 /**
@@ -342,6 +351,35 @@ export interface ChatLocks {
   deleting?: boolean;
   /** leaving the chat, or declining it as a message request */
   leaving?: boolean;
+}
+
+/** The user's state for one thread. It is always sent complete, so replace the stored value. */
+export interface ThreadState {
+  chat: string;
+  /** seq of the thread's first message */
+  thread: number;
+  /** if absent, the user no longer follows the thread, and the other fields are absent too */
+  following?: boolean;
+  /** position of the last reply, or of the first message if there is no reply yet */
+  lastSeq?: number;
+  /** time of the message last_seq */
+  lastMs?: number;
+  /** position up to which the user has read the thread */
+  readSeq?: number;
+  /** number of unread replies, at most 100 */
+  unread?: number;
+  /** number of unread replies that mention the user */
+  mentions?: number;
+}
+
+/** Response to `threads`. */
+export interface ThreadList {
+  /** the followed threads */
+  threads?: ThreadState[];
+  /** pass it as `before`; absent on the last page */
+  next?: string;
+  /** the page reflects exactly the thread notices up to this inbox entry */
+  inboxSeq?: number;
 }
 
 /**
@@ -724,6 +762,14 @@ export interface Message<M = Metadata> {
   silent?: boolean;
   /** sender_name is from `as_name`, and applies only to this message */
   senderAlias?: boolean;
+  /** a reply that belongs in its thread, not in the timeline; it repeats the previous `count` */
+  threadOnly?: boolean;
+  /** how many of `replies` were deleted for everyone */
+  deletedReplies?: number;
+  /** time of the last of `replies`; 0 if unknown */
+  lastReplyMs?: number;
+  /** a thread notice, which is an inbox entry but not a chat entry, so its seq is 0 */
+  threadState?: ThreadState;
   /** The message is end-to-end encrypted. */
   encrypted?: boolean;
   /** Its key is not proven to come from one of the sender's devices. */
@@ -1306,6 +1352,8 @@ export interface Exported<M = Metadata> {
   ban?: TenantBan;
   /** the user's profile and metadata, on a page that has `state` */
   profile?: CardShown<M>;
+  /** the threads that the user follows, on a page that has `state` */
+  threads?: ThreadState[];
 }
 
 export interface Imported {

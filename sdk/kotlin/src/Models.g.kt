@@ -272,6 +272,21 @@ class UnreadTotals(json: Json) : Model(json) {
         mentions: Long? = null,
         chats: Long? = null,
         approximate: Boolean? = null,
+        threads: Long? = null,
+        threadMentions: Long? = null,
+    ) : this(jsonOf(
+        Field("unread", unread),
+        Field("mentions", mentions),
+        Field("chats", chats),
+        Field("approximate", approximate),
+        Field("threads", threads),
+        Field("thread_mentions", threadMentions),
+    ))
+    constructor(
+        unread: Long? = null,
+        mentions: Long? = null,
+        chats: Long? = null,
+        approximate: Boolean? = null,
     ) : this(jsonOf(
         Field("unread", unread),
         Field("mentions", mentions),
@@ -286,6 +301,10 @@ class UnreadTotals(json: Json) : Model(json) {
     val chats: Long get() = json.long("chats")
     /** the totals may differ from the chat list; see the guide to chat lists */
     val approximate: Boolean get() = json.bool("approximate")
+    /** followed threads with unread replies */
+    val threads: Long get() = json.long("threads")
+    /** unread mentions in followed threads */
+    val threadMentions: Long get() = json.long("thread_mentions")
 }
 
 /** A device to add or update. A new device replaces the one that was added under the same `hello.device`. */
@@ -789,6 +808,47 @@ class ChatRules(json: Json) : Model(json) {
         disappearS: Long? = null,
         noDisappear: Boolean? = null,
         encrypted: Toggle? = null,
+        mentionAll: Role? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("add", add),
+        Field("rename", rename),
+        Field("pin", pin),
+        Field("post", post),
+        Field("locks", locks),
+        Field("keep_days", keepDays),
+        Field("join", join),
+        Field("read", read),
+        Field("grow", grow),
+        Field("slow_s", slowS),
+        Field("no_slow", noSlow),
+        Field("notify", notify),
+        Field("list_subscribers", listSubscribers),
+        Field("disappear_s", disappearS),
+        Field("no_disappear", noDisappear),
+        Field("encrypted", encrypted),
+        Field("mention_all", mentionAll),
+    ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        add: Role? = null,
+        rename: Role? = null,
+        pin: Role? = null,
+        post: Role? = null,
+        locks: ChatLocks? = null,
+        keepDays: Long? = null,
+        join: Access? = null,
+        read: Access? = null,
+        grow: Toggle? = null,
+        slowS: Long? = null,
+        noSlow: Boolean? = null,
+        notify: Notify? = null,
+        listSubscribers: Toggle? = null,
+        disappearS: Long? = null,
+        noDisappear: Boolean? = null,
+        encrypted: Toggle? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
@@ -856,6 +916,11 @@ class ChatRules(json: Json) : Model(json) {
      * group that has the history rule from_join and at most 200 members.
      */
     val encrypted: Toggle get() = json.choice("encrypted", Toggle.entries)
+    /**
+     * The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in
+     * a channel mentions only the staff. Once it is set, the post also mentions the subscribers.
+     */
+    val mentionAll: Role get() = json.choice("mention_all", Role.entries)
 }
 
 /** The state of a stream after a request. A piece that arrives after the end is not stored. */
@@ -951,6 +1016,63 @@ class ChatLocks(json: Json) : Model(json) {
     val deleting: Boolean get() = json.bool("deleting")
     /** leaving the chat, or declining it as a message request */
     val leaving: Boolean get() = json.bool("leaving")
+}
+
+/** The user's state for one thread. It is always sent complete, so replace the stored value. */
+class ThreadState(json: Json) : Model(json) {
+    constructor(
+        chat: String? = null,
+        thread: Long? = null,
+        following: Boolean? = null,
+        lastSeq: Long? = null,
+        lastMs: Long? = null,
+        readSeq: Long? = null,
+        unread: Long? = null,
+        mentions: Long? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("thread", thread),
+        Field("following", following),
+        Field("last_seq", lastSeq),
+        Field("last_ms", lastMs),
+        Field("read_seq", readSeq),
+        Field("unread", unread),
+        Field("mentions", mentions),
+    ))
+    val chat: String get() = json.string("chat")
+    /** seq of the thread's first message */
+    val thread: Long get() = json.long("thread")
+    /** if absent, the user no longer follows the thread, and the other fields are absent too */
+    val following: Boolean get() = json.bool("following")
+    /** position of the last reply, or of the first message if there is no reply yet */
+    val lastSeq: Long get() = json.long("last_seq")
+    /** time of the message last_seq */
+    val lastMs: Long get() = json.long("last_ms")
+    /** position up to which the user has read the thread */
+    val readSeq: Long get() = json.long("read_seq")
+    /** number of unread replies, at most 100 */
+    val unread: Long get() = json.long("unread")
+    /** number of unread replies that mention the user */
+    val mentions: Long get() = json.long("mentions")
+}
+
+/** Response to `threads`. */
+class ThreadList(json: Json) : Model(json) {
+    constructor(
+        threads: List<ThreadState>? = null,
+        next: String? = null,
+        inboxSeq: Long? = null,
+    ) : this(jsonOf(
+        Field("threads", threads),
+        Field("next", next),
+        Field("inbox_seq", inboxSeq),
+    ))
+    /** the followed threads */
+    val threads: List<ThreadState> get() = json.list<Json>("threads").map { ThreadState(it) }
+    /** pass it as `before`; absent on the last page */
+    val next: String get() = json.string("next")
+    /** the page reflects exactly the thread notices up to this inbox entry */
+    val inboxSeq: Long get() = json.long("inbox_seq")
 }
 
 class Shown(json: Json) : Model(json) {
@@ -1420,6 +1542,10 @@ class Message(json: Json) : Model(json) {
         chatEncrypted: Boolean? = null,
         silent: Boolean? = null,
         senderAlias: Boolean? = null,
+        threadOnly: Boolean? = null,
+        deletedReplies: Long? = null,
+        lastReplyMs: Long? = null,
+        threadState: ThreadState? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("seq", seq),
@@ -1472,6 +1598,10 @@ class Message(json: Json) : Model(json) {
         Field("chat_encrypted", chatEncrypted),
         Field("silent", silent),
         Field("sender_alias", senderAlias),
+        Field("thread_only", threadOnly),
+        Field("deleted_replies", deletedReplies),
+        Field("last_reply_ms", lastReplyMs),
+        Field("thread_state", threadState),
     ))
     constructor(
         chat: String? = null,
@@ -1573,6 +1703,111 @@ class Message(json: Json) : Model(json) {
         Field("apps", apps),
         Field("chat_deleted", chatDeleted),
         Field("chat_encrypted", chatEncrypted),
+    ))
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        messageId: String? = null,
+        tsMs: Long? = null,
+        kind: EntryKind? = null,
+        sender: String? = null,
+        senderName: String? = null,
+        clientMsgId: String? = null,
+        contentType: String? = null,
+        body: String? = null,
+        attachments: List<Attachment>? = null,
+        count: Long? = null,
+        users: List<String>? = null,
+        name: String? = null,
+        chatKind: ChatKind? = null,
+        inboxSeq: Long? = null,
+        era: String? = null,
+        refSeq: Long? = null,
+        quote: Quote? = null,
+        thread: Long? = null,
+        mentions: List<String>? = null,
+        mentionAll: Boolean? = null,
+        forwarded: Forwarded? = null,
+        reaction: String? = null,
+        off: Boolean? = null,
+        editedMs: Long? = null,
+        deleted: Boolean? = null,
+        hidden: Boolean? = null,
+        expiresMs: Long? = null,
+        disappeared: Boolean? = null,
+        stream: StreamState? = null,
+        pieces: Long? = null,
+        endsStream: Boolean? = null,
+        reactions: List<Reaction>? = null,
+        replies: Long? = null,
+        role: Role? = null,
+        rules: ChatRules? = null,
+        previousRules: ChatRules? = null,
+        userNames: List<String>? = null,
+        erased: Boolean? = null,
+        notice: ChannelNotice? = null,
+        channel: Boolean? = null,
+        metadata: Json? = null,
+        metadataOnly: Boolean? = null,
+        system: Boolean? = null,
+        byAdmin: Boolean? = null,
+        apps: List<String>? = null,
+        chatDeleted: Boolean? = null,
+        chatEncrypted: Boolean? = null,
+        silent: Boolean? = null,
+        senderAlias: Boolean? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("message_id", messageId),
+        Field("ts_ms", tsMs),
+        Field("kind", kind),
+        Field("sender", sender),
+        Field("sender_name", senderName),
+        Field("client_msg_id", clientMsgId),
+        Field("content_type", contentType),
+        Field("body", body),
+        Field("attachments", attachments),
+        Field("count", count),
+        Field("users", users),
+        Field("name", name),
+        Field("chat_kind", chatKind),
+        Field("inbox_seq", inboxSeq),
+        Field("era", era),
+        Field("ref_seq", refSeq),
+        Field("quote", quote),
+        Field("thread", thread),
+        Field("mentions", mentions),
+        Field("mention_all", mentionAll),
+        Field("forwarded", forwarded),
+        Field("reaction", reaction),
+        Field("off", off),
+        Field("edited_ms", editedMs),
+        Field("deleted", deleted),
+        Field("hidden", hidden),
+        Field("expires_ms", expiresMs),
+        Field("disappeared", disappeared),
+        Field("stream", stream),
+        Field("pieces", pieces),
+        Field("ends_stream", endsStream),
+        Field("reactions", reactions),
+        Field("replies", replies),
+        Field("role", role),
+        Field("rules", rules),
+        Field("previous_rules", previousRules),
+        Field("user_names", userNames),
+        Field("erased", erased),
+        Field("notice", notice),
+        Field("channel", channel),
+        Field("metadata", metadata),
+        Field("metadata_only", metadataOnly),
+        Field("system", system),
+        Field("by_admin", byAdmin),
+        Field("apps", apps),
+        Field("chat_deleted", chatDeleted),
+        Field("chat_encrypted", chatEncrypted),
+        Field("silent", silent),
+        Field("sender_alias", senderAlias),
     ))
     val chat: String get() = json.string("chat")
     /** position in the chat: 1, 2, 3 and so on, without gaps */
@@ -1698,6 +1933,14 @@ class Message(json: Json) : Model(json) {
     val silent: Boolean get() = json.bool("silent")
     /** sender_name is from `as_name`, and applies only to this message */
     val senderAlias: Boolean get() = json.bool("sender_alias")
+    /** a reply that belongs in its thread, not in the timeline; it repeats the previous `count` */
+    val threadOnly: Boolean get() = json.bool("thread_only")
+    /** how many of `replies` were deleted for everyone */
+    val deletedReplies: Long get() = json.long("deleted_replies")
+    /** time of the last of `replies`; 0 if unknown */
+    val lastReplyMs: Long get() = json.long("last_reply_ms")
+    /** a thread notice, which is an inbox entry but not a chat entry, so its seq is 0 */
+    val threadState: ThreadState? get() = json.childOrNull("thread_state")?.let { ThreadState(it) }
 }
 
 /** Response to `history`. */
@@ -2953,6 +3196,23 @@ class Exported(json: Json) : Model(json) {
         next: String? = null,
         ban: TenantBan? = null,
         profile: CardShown? = null,
+        threads: List<ThreadState>? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("state", state),
+        Field("messages", messages),
+        Field("next", next),
+        Field("ban", ban),
+        Field("profile", profile),
+        Field("threads", threads),
+    ))
+    constructor(
+        user: String? = null,
+        state: StateChanges? = null,
+        messages: List<Message>? = null,
+        next: String? = null,
+        ban: TenantBan? = null,
+        profile: CardShown? = null,
     ) : this(jsonOf(
         Field("user", user),
         Field("state", state),
@@ -2971,6 +3231,8 @@ class Exported(json: Json) : Model(json) {
     val ban: TenantBan? get() = json.childOrNull("ban")?.let { TenantBan(it) }
     /** the user's profile and metadata, on a page that has `state` */
     val profile: CardShown? get() = json.childOrNull("profile")?.let { CardShown(it) }
+    /** the threads that the user follows, on a page that has `state` */
+    val threads: List<ThreadState> get() = json.list<Json>("threads").map { ThreadState(it) }
 }
 
 /**
@@ -2978,6 +3240,58 @@ class Exported(json: Json) : Model(json) {
  * import stops there and the earlier messages stay stored.
  */
 class OldMessage(json: Json) : Model(json) {
+    constructor(
+        `as`: String? = null,
+        asName: String? = null,
+        clientMsgId: String? = null,
+        tsMs: Long? = null,
+        contentType: String? = null,
+        body: String? = null,
+        attachments: List<Attachment>? = null,
+        replyTo: Long? = null,
+        metadata: Json? = null,
+        mentions: List<String>? = null,
+        mentionAll: Boolean? = null,
+        editedMs: Long? = null,
+        system: Boolean? = null,
+        threadOnly: Boolean? = null,
+    ) : this(jsonOf(
+        Field("as", `as`),
+        Field("as_name", asName),
+        Field("client_msg_id", clientMsgId),
+        Field("ts_ms", tsMs),
+        Field("content_type", contentType),
+        Field("body", body),
+        Field("attachments", attachments),
+        Field("reply_to", replyTo),
+        Field("metadata", metadata),
+        Field("mentions", mentions),
+        Field("mention_all", mentionAll),
+        Field("edited_ms", editedMs),
+        Field("system", system),
+        Field("thread_only", threadOnly),
+    ))
+    constructor(
+        `as`: String? = null,
+        asName: String? = null,
+        clientMsgId: String? = null,
+        tsMs: Long? = null,
+        contentType: String? = null,
+        body: String? = null,
+        attachments: List<Attachment>? = null,
+        replyTo: Long? = null,
+        metadata: Json? = null,
+    ) : this(jsonOf(
+        Field("as", `as`),
+        Field("as_name", asName),
+        Field("client_msg_id", clientMsgId),
+        Field("ts_ms", tsMs),
+        Field("content_type", contentType),
+        Field("body", body),
+        Field("attachments", attachments),
+        Field("reply_to", replyTo),
+        Field("metadata", metadata),
+    ))
     constructor(
         `as`: String? = null,
         asName: String? = null,
@@ -3007,27 +3321,6 @@ class OldMessage(json: Json) : Model(json) {
         Field("edited_ms", editedMs),
         Field("system", system),
     ))
-    constructor(
-        `as`: String? = null,
-        asName: String? = null,
-        clientMsgId: String? = null,
-        tsMs: Long? = null,
-        contentType: String? = null,
-        body: String? = null,
-        attachments: List<Attachment>? = null,
-        replyTo: Long? = null,
-        metadata: Json? = null,
-    ) : this(jsonOf(
-        Field("as", `as`),
-        Field("as_name", asName),
-        Field("client_msg_id", clientMsgId),
-        Field("ts_ms", tsMs),
-        Field("content_type", contentType),
-        Field("body", body),
-        Field("attachments", attachments),
-        Field("reply_to", replyTo),
-        Field("metadata", metadata),
-    ))
     /** user ID of the author */
     val `as`: String get() = json.string("as")
     /** the author's display name, at most 64 characters */
@@ -3053,6 +3346,8 @@ class OldMessage(json: Json) : Model(json) {
     val editedMs: Long get() = json.long("edited_ms")
     /** a system message; needs the `admin` permission */
     val system: Boolean get() = json.bool("system")
+    /** keeps the reply in its thread; requires reply_to, and excludes mention_all */
+    val threadOnly: Boolean get() = json.bool("thread_only")
 }
 
 class Imported(json: Json) : Model(json) {
@@ -3384,6 +3679,7 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
         predecessor: String? = null,
         replyToId: String? = null,
         cursorEra: String? = null,
+        threadOnly: Boolean? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("to", to),
@@ -3404,6 +3700,7 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
         Field("predecessor", predecessor),
         Field("reply_to_id", replyToId),
         Field("cursor_era", cursorEra),
+        Field("thread_only", threadOnly),
     ))
     constructor(
         chat: String? = null,
@@ -3519,6 +3816,11 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
     /** message_id of the message reply_to; `not_found` if it has another ID */
     val replyToId: String get() = json.decimal("reply_to_id")
     val cursorEra: String get() = json.decimal("cursor_era")
+    /**
+     * Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and
+     * excludes mention_all. Set it only if `welcome` lists the feature "threads".
+     */
+    val threadOnly: Boolean get() = json.bool("thread_only")
 }
 
 /** Acknowledges that the device has stored all inbox entries up to inbox_seq. */
@@ -3584,6 +3886,7 @@ class HistoryRequest(json: Json) : Request<MessagePage>("history", json) {
         knownPieces: Long? = null,
         knownBytes: Long? = null,
         messageId: String? = null,
+        main: Boolean? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("before", before),
@@ -3596,6 +3899,7 @@ class HistoryRequest(json: Json) : Request<MessagePage>("history", json) {
         Field("known_pieces", knownPieces),
         Field("known_bytes", knownBytes),
         Field("message_id", messageId),
+        Field("main", main),
     ))
     constructor(
         chat: String? = null,
@@ -3671,6 +3975,8 @@ class HistoryRequest(json: Json) : Request<MessagePage>("history", json) {
     val knownBytes: Long get() = json.long("known_bytes")
     /** ID of the message `thread`, or else `around`; `not_found` if it has another ID */
     val messageId: String get() = json.decimal("message_id")
+    /** like messages_only, and also omits thread-only replies; excludes `thread` */
+    val main: Boolean get() = json.bool("main")
 }
 
 /**
@@ -4601,6 +4907,47 @@ class ChatRulesRequest(json: Json) : Request<Sent>("chat.rules", json) {
         disappearS: Long? = null,
         noDisappear: Boolean? = null,
         encrypted: Toggle? = null,
+        mentionAll: Role? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("add", add),
+        Field("rename", rename),
+        Field("pin", pin),
+        Field("post", post),
+        Field("locks", locks),
+        Field("keep_days", keepDays),
+        Field("join", join),
+        Field("read", read),
+        Field("grow", grow),
+        Field("slow_s", slowS),
+        Field("no_slow", noSlow),
+        Field("notify", notify),
+        Field("list_subscribers", listSubscribers),
+        Field("disappear_s", disappearS),
+        Field("no_disappear", noDisappear),
+        Field("encrypted", encrypted),
+        Field("mention_all", mentionAll),
+    ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        add: Role? = null,
+        rename: Role? = null,
+        pin: Role? = null,
+        post: Role? = null,
+        locks: ChatLocks? = null,
+        keepDays: Long? = null,
+        join: Access? = null,
+        read: Access? = null,
+        grow: Toggle? = null,
+        slowS: Long? = null,
+        noSlow: Boolean? = null,
+        notify: Notify? = null,
+        listSubscribers: Toggle? = null,
+        disappearS: Long? = null,
+        noDisappear: Boolean? = null,
+        encrypted: Toggle? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
@@ -4670,6 +5017,11 @@ class ChatRulesRequest(json: Json) : Request<Sent>("chat.rules", json) {
      * group that has the history rule from_join and at most 200 members.
      */
     val encrypted: Toggle get() = json.choice("encrypted", Toggle.entries)
+    /**
+     * The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in
+     * a channel mentions only the staff. Once it is set, the post also mentions the subscribers.
+     */
+    val mentionAll: Role get() = json.choice("mention_all", Role.entries)
 }
 
 /**
@@ -4801,6 +5153,81 @@ class StreamStopRequest(json: Json) : Request<StreamStatus>("stream.stop", json)
     val seq: Long get() = json.long("seq")
     val messageId: String get() = json.decimal("message_id")
     val cursorEra: String get() = json.decimal("cursor_era")
+}
+
+/** Follows a thread, or unfollows it. */
+class ThreadFollowRequest(json: Json) : Request<Done>("thread.follow", json) {
+    constructor(
+        chat: String? = null,
+        thread: Long? = null,
+        off: Boolean? = null,
+        messageId: String? = null,
+        cursorEra: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("thread", thread),
+        Field("off", off),
+        Field("message_id", messageId),
+        Field("cursor_era", cursorEra),
+    ))
+    override fun readResponse(frame: Json) = Done(frame)
+    val chat: String get() = json.string("chat")
+    /** seq of the thread's first message */
+    val thread: Long get() = json.long("thread")
+    /** unfollows the thread */
+    val off: Boolean get() = json.bool("off")
+    /** ID of the message `thread`; `not_found` if it has another ID */
+    val messageId: String get() = json.decimal("message_id")
+    val cursorEra: String get() = json.decimal("cursor_era")
+}
+
+/** Marks a thread as read up to seq. A seq below the current position has no effect. */
+class ThreadReadRequest(json: Json) : Request<Done>("thread.read", json) {
+    constructor(
+        chat: String? = null,
+        thread: Long? = null,
+        seq: Long? = null,
+        messageId: String? = null,
+        cursorEra: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("thread", thread),
+        Field("seq", seq),
+        Field("message_id", messageId),
+        Field("cursor_era", cursorEra),
+    ))
+    override fun readResponse(frame: Json) = Done(frame)
+    val chat: String get() = json.string("chat")
+    /** seq of the thread's first message */
+    val thread: Long get() = json.long("thread")
+    /** position of the last reply that was read */
+    val seq: Long get() = json.long("seq")
+    val messageId: String get() = json.decimal("message_id")
+    val cursorEra: String get() = json.decimal("cursor_era")
+}
+
+/** Lists the threads that the user follows, the one with the latest reply first. */
+class ThreadsRequest(json: Json) : Request<ThreadList>("threads", json) {
+    constructor(
+        unread: Boolean? = null,
+        chat: String? = null,
+        before: String? = null,
+        limit: Long? = null,
+    ) : this(jsonOf(
+        Field("unread", unread),
+        Field("chat", chat),
+        Field("before", before),
+        Field("limit", limit),
+    ))
+    override fun readResponse(frame: Json) = ThreadList(frame)
+    /** only threads with unread replies */
+    val unread: Boolean get() = json.bool("unread")
+    /** only the threads of this chat */
+    val chat: String get() = json.string("chat")
+    /** `next` of the previous page */
+    val before: String get() = json.string("before")
+    /** 1..500, default 50; a user follows at most 500 threads */
+    val limit: Long get() = json.long("limit")
 }
 
 /** Blocks a user. */

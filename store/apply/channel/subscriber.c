@@ -123,7 +123,9 @@ void store_subscriber_on_post(store_fsm *fsm, const store_chat *chat, const Mesh
     }
     store_names_record_subscriber(fsm, row, entry->sender_name);
     row->posted_ms = entry->ts_ms;
-    row->read_seq = entry->seq;
-    row->read_count = entry->count;
+    if (!entry->thread_only) {
+        row->read_seq = entry->seq;
+        row->read_count = entry->count;
+    }
     store_subscriber_save(fsm, chat, entry->sender, row);
 }

@@ -46,7 +46,7 @@ size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat
                              size_t limit);
 
 /* Call after appending a message. If its sender is a subscriber, records the sender's name and the time, and marks the
- * channel as read. */
+ * channel as read unless the message is thread-only. */
 void store_subscriber_on_post(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
 /* Returns the user's member record if the user may read the chat's last entry, and otherwise NULL. Use it for a deleted

@@ -29,6 +29,7 @@
 #include "store/apply/common/search_index.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/chat_quota.h"
 #include "store/apply/user/hidden_messages.h"
 #include "store/apply/user/inbox_legacy.h"
@@ -71,6 +72,11 @@ static bool leaves_empty(const change *c)
            c->message != NULL && c->message->n_attachments == 0;
 }
 
+static bool mentions_all_in_thread(const change *c)
+{
+    return c->request->mention_all && c->message != NULL && c->message->thread_only;
+}
+
 /* A forwarded message cannot be edited, because it is attributed to another user. An imported system message is the
  * backend's text, even if it names an author. */
 static mesh_fault check_edit(const store_fsm *fsm, const change *c)
@@ -81,7 +87,7 @@ static mesh_fault check_edit(const store_fsm *fsm, const change *c)
         (c->request->mention_all && !store_permissions_may_mention_all(c->chat, c->by))) {
         return FAULT_DENIED;
     }
-    return leaves_empty(c) ? FAULT_INVALID : FAULT_NONE;
+    return leaves_empty(c) || mentions_all_in_thread(c) ? FAULT_INVALID : FAULT_NONE;
 }
 
 static mesh_fault check(const store_fsm *fsm, const change *c)
@@ -108,6 +114,7 @@ static void rewrite_message(store_fsm *fsm, change *c)
     const Mesh__Entry now = store_entry_resolve_changed(c->entry);
     fsm->entry.needs_purge = true;
     store_notices_changing(fsm, c->chat, c->message, c->entry);
+    store_followers_on_change(fsm, c->chat, c->message, c->entry);
     store_entry_resolve_update_copy(fsm->arena, c->message, &now);
     store_entry_save(fsm, c->chat, c->message);
     if (c->entry->kind != MESH__ENTRY_KIND__ENTRY_EDITED || !c->request->metadata_only) {
@@ -188,6 +195,10 @@ static mesh_fault erase(store_fsm *fsm, change *c)
     if (c->message->noted) {
         store_cleanup_schedule(fsm, c->chat);
     }
+    if (c->message->thread != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2) {
+        c->entry->thread = c->message->thread;
+        store_reactions_reply_deleted(fsm, c->chat, c->message->thread);
+    }
     bool hidden = store_reactions_clear(fsm, (store_message_ref){ c->chat, c->message });
     store_deleted_index_add(fsm, c->chat, c->entry, hidden);
     rewrite_message(fsm, c);
@@ -219,6 +230,7 @@ static mesh_fault hide(store_fsm *fsm, change *c)
     c->changed = c->changed && store_member_present(c->by);
     if (fault == FAULT_NONE && c->changed) {
         store_deleted_index_add(fsm, c->chat, c->entry, false);
+        store_followers_on_change(fsm, c->chat, c->message, c->entry);
     }
     return fault;
 }
@@ -373,6 +385,7 @@ static mesh_fault change_message(store_fsm *fsm, change *c)
         return deletes ? FAULT_NONE : FAULT_NOT_FOUND;
     }
     mesh_fault fault = check(fsm, c);
+    fault = fault == FAULT_NONE && store_followers_is_busy(fsm, c->message) ? FAULT_BUSY : fault;
     if (fault == FAULT_NONE && c->by_author) {
         const Mesh__Change *full = complete_edit(fsm, c);
         fault = store_import_author_check(fsm, c->chat, full->user, full->mentions, full->n_mentions);
@@ -422,12 +435,16 @@ static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
 {
     static char late[] = FAULT_DETAIL_LATE, reactions[] = FAULT_DETAIL_REACTIONS, pins[] = FAULT_DETAIL_PINS;
     static char streaming[] = FAULT_DETAIL_STREAMING, no_body[] = FAULT_DETAIL_NO_BODY;
+    static char thread_only[] = FAULT_DETAIL_THREAD_ONLY;
     if (fault == FAULT_DENIED && c->request->op == MESH__CHANGE_OP__CHANGE_EDIT && c->message != NULL &&
         mesh_stream_entry_is_open(c->message)) {
         return streaming;
     }
     if (fault == FAULT_INVALID && leaves_empty(c)) {
         return no_body;
+    }
+    if (fault == FAULT_INVALID && mentions_all_in_thread(c)) {
+        return thread_only;
     }
     if (fault == FAULT_INVALID && c->entry->kind == MESH__ENTRY_KIND__ENTRY_REACTED) {
         return reactions;

@@ -21,6 +21,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/chat_quota.h"
 
 static char empty[] = "";
@@ -301,6 +302,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
             owner_leaves = owner_leaves || member->role == MESH__ROLE__ROLE_OWNER;
             store_chat_part(e->chat, member, entry->seq);
             store_roster_log_removal(fsm, e->chat, member->user);
+            store_followers_on_leave(fsm, e->chat, member->user);
         }
         store_chat_save_member(e->chat, member, fsm->rows);
     }

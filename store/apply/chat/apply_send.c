@@ -27,6 +27,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/chat_quota.h"
 
 #define ORDER_CHECK_ROWS 32 /* maximum entries that is_out_of_order searches for the previous message */
@@ -201,6 +202,7 @@ static Mesh__Entry *new_message(store_fsm *fsm, const store_chat *chat, const Me
     /* An imported message normally has 0 in `count`, the running total of regular messages, so it counts as read and
      * causes no notification. A recreated chat continues the old total, and there `silent` has that effect. */
     entry->silent = send->silent || (past && chat->head_count > 0);
+    entry->thread_only = send->thread_only;
     return entry;
 }
 
@@ -251,7 +253,7 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
                                                   : store_chat_ensure_member(chat, send->user);
         fault = by != NULL ? store_reply_prepare(fsm, chat, by, send, entry) : FAULT_UNAVAILABLE;
     }
-    if (fault == FAULT_NONE && chat->channel && store_notice_budget_spent(fsm)) {
+    if (fault == FAULT_NONE && (chat->channel ? store_notice_budget_spent(fsm) : store_followers_is_busy(fsm, entry))) {
         fault = FAULT_BUSY;
     }
     if (fault == FAULT_NONE && author != NULL) {

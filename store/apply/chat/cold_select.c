@@ -47,22 +47,24 @@ static void keep(seq_list *list, uint64_t seq)
     }
 }
 
-/* Keeps an entry and the message that it quotes or edits. Returns its Entry.plain. */
-static uint64_t keep_resolved(store_fsm *fsm, const store_chat *chat, seq_list *list, uint64_t seq)
+/* Keeps an entry and the message that it quotes or edits. Returns NULL if there is no such entry. */
+static const Mesh__Entry *keep_resolved(store_fsm *fsm, const store_chat *chat, seq_list *list, uint64_t seq)
 {
     const Mesh__Entry *entry = seq != 0 ? load(fsm, chat, seq) : NULL;
     if (entry == NULL) {
-        return 0;
+        return NULL;
     }
     keep(list, seq);
     keep(list, entry->kind != MESH__ENTRY_KIND__ENTRY_DELETED ? store_copy_merge_target_seq(entry) : 0);
-    return entry->plain;
+    return entry;
 }
 
 static void keep_last(store_fsm *fsm, const store_chat *chat, seq_list *list, uint64_t seq)
 {
-    uint64_t preview = keep_resolved(fsm, chat, list, seq);
-    (void)keep_resolved(fsm, chat, list, preview);
+    const Mesh__Entry *last = keep_resolved(fsm, chat, list, seq);
+    uint64_t plain = last != NULL ? last->plain : 0, timeline = last != NULL ? last->timeline_seq : 0;
+    (void)keep_resolved(fsm, chat, list, plain);
+    (void)keep_resolved(fsm, chat, list, timeline);
 }
 
 static void keep_reported_quotes(store_fsm *fsm, const store_chat *chat, seq_list *list)
@@ -88,7 +90,7 @@ store_cold_kept store_cold_select_kept(store_fsm *fsm, mesh_arena *arena, const 
 {
     seq_list list = { 0 };
     keep(&list, chat->deleted_seq + 1);
-    keep(&list, chat->metadata_seq > chat->preview_seq ? chat->metadata_seq : 0);
+    keep(&list, chat->metadata_seq > chat->timeline_seq ? chat->metadata_seq : 0);
     keep(&list, chat->picture_seq);
     for (size_t i = 0; i < chat->n_pinned; i++) {
         keep(&list, chat->pinned[i]);

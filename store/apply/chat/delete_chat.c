@@ -10,6 +10,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/erase_names.h"
 
 #define ROW_WORK 10 /* units of work per deleted row; STORE_NOTICE_WORK limits the total per log entry */
@@ -42,7 +43,8 @@ static store_key prefix_of(const store_chat *chat, char table)
  * written by the current log entry. */
 static void queue_first_step(store_fsm *fsm, const store_chat *chat)
 {
-    store_key first = prefix_of(chat, store_tables_list(STORE_TABLES_CHAT_DELETED).letters[0]);
+    bool has_threads = fsm->level >= STORE_GROUP_LEVEL_V1_2;
+    store_key first = prefix_of(chat, has_threads ? STORE_TABLE_THREAD_MEMBER : STORE_TABLE_SUBSCRIBER);
     queue_step(fsm, chat, store_key_slice(&first));
 }
 
@@ -215,6 +217,13 @@ static void notify_banned(const step *s, mesh_slice user)
     store_notice_enqueue(s->fsm, &marks);
 }
 
+static void notify_follower(const step *s, mesh_slice user)
+{
+    char *id = mesh_arena_alloc(s->fsm->arena, user.size + 1);
+    memcpy(id, user.data, user.size);
+    store_followers_on_leave(s->fsm, s->chat, id);
+}
+
 /* Deletes the rows of one table, starting at the key `from`. Returns true if it reached the end of the table. Otherwise
  * queues the next step. */
 static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
@@ -228,6 +237,9 @@ static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
         store_key_from(&key, scan.key);
         if (key.data[0] == STORE_TABLE_ENTRY && store_key_number(store_key_slice(&key)) == s->chat->head_seq) {
             continue;
+        }
+        if (key.data[0] == STORE_TABLE_THREAD_MEMBER) {
+            notify_follower(s, store_key_rest(store_key_slice(&key), prefix));
         }
         if (key.data[0] == STORE_TABLE_SUBSCRIBER) {
             notify_subscriber(s, store_key_rest(store_key_slice(&key), prefix));

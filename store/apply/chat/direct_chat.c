@@ -10,6 +10,7 @@
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/chat_quota.h"
 
 static bool is_odd(uint32_t number)
@@ -84,6 +85,7 @@ static void update_membership(store_fsm *fsm, store_chat *chat, store_member *me
     bool present = store_member_present(member);
     if (present && !wants) {
         go_away(chat, member);
+        store_followers_on_leave(fsm, chat, member->user);
     } else if (!present && wants) {
         come_back(fsm, chat, member);
     }

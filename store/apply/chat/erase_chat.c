@@ -17,6 +17,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/search_index.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/erase.h"
 
 typedef struct store_erase_job {
@@ -110,6 +111,12 @@ static bool has_content(const Mesh__Entry *entry)
     return (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || store_group_avatar_is_entry(entry)) && !entry->deleted;
 }
 
+/* The deletion of a reply can notify all followers of its thread, which may use up this log entry's notices. */
+static void count_deletion(const store_fsm *fsm, const Mesh__Entry *message, budget *left)
+{
+    left->texts = message != NULL && store_followers_is_busy(fsm, message) ? 0 : left->texts - 1;
+}
+
 static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq, budget *left)
 {
     Mesh__Entry *entry;
@@ -127,7 +134,7 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
         left->copies =
             err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, true, entry)) : 0;
-        left->texts--;
+        count_deletion(fsm, err == MESH_OK ? entry : NULL, left);
     } else if (clean(entry, user)) {
         store_entry_save(fsm, chat, entry);
     }
@@ -238,7 +245,7 @@ static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *
     if (has_content(entry) && strcmp(entry->sender, marks->user) == 0) {
         char *by = mesh_arena_strdup(fsm->arena, marks->erasing->by);
         left->copies = subtract(left->copies, store_apply_change_erase(fsm, chat, by, false, entry));
-        left->texts--;
+        count_deletion(fsm, entry, left);
     }
 }
 

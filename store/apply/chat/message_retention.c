@@ -18,6 +18,7 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/common/search_index.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/thread/followers.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_retention.h"
 
@@ -147,6 +148,7 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     store_entry_save(fsm, chat, entry);
     chat->expired_count = entry->count;
     chat->preview_seq = chat->head_seq;
+    chat->timeline_seq = chat->head_seq;
 }
 
 /* Requests the recall of the chat's oldest cold blocks, as far as they start with an expired entry. Returns the first
@@ -181,7 +183,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
     store_key_entry(&first, chat->slot, chat->id, chat->expired_seq + 1);
     store_scan scan = store_scan_numbered(fsm->kv, &first);
     while (store_scan_next(&scan) && rows < STORE_MESSAGE_RETENTION_ROWS && bytes < STORE_MESSAGE_RETENTION_BYTES &&
-           noted < STORE_MESSAGE_RETENTION_REACTIONS) {
+           noted < STORE_MESSAGE_RETENTION_REACTIONS && !store_notice_budget_spent(fsm)) {
         uint64_t seq = store_key_number(scan.key);
         mesh_arena_reset(fsm->row_arena);
         Mesh__Entry *entry = store_scan_unpack(&scan, &mesh__entry__descriptor, fsm->row_arena);
@@ -194,6 +196,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
             break;
         }
         changed = true;
+        store_followers_on_expiry(fsm, chat, entry);
         stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, scan.value.size);
         /* In a channel, limit the number of per-user reaction rows deleted here. A cleanup pass
          * (store/apply/channel/cleanup.h) deletes the rest. */

@@ -208,15 +208,28 @@ mesh_fault store_reactions_hide(store_fsm *fsm, store_message_ref at, const char
     return FAULT_NONE;
 }
 
-mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref at)
+void store_reactions_reply(store_fsm *fsm, store_message_ref at, uint64_t ts_ms)
 {
     Store__NoteRow note;
     if (load_note(fsm, fsm->arena, at.chat->slot, at.chat->id, at.message->seq, &note) != MESH_OK) {
-        return broken(fsm);
+        (void)broken(fsm);
+        return;
     }
     note.replies++;
+    note.last_reply_ms = fsm->level >= STORE_GROUP_LEVEL_V1_2 ? ts_ms : 0;
     save_note(fsm, at, &note);
-    return FAULT_NONE;
+}
+
+/* The thread's first message may be cold, but its row here is always local. */
+void store_reactions_reply_deleted(store_fsm *fsm, const store_chat *chat, uint64_t thread)
+{
+    store_key key;
+    store_key_note(&key, chat->slot, chat->id, thread);
+    Store__NoteRow *note = store_row_load(fsm, &key, &store__note_row__descriptor, fsm->arena);
+    if (note != NULL && note->deleted_replies < note->replies) {
+        note->deleted_replies++;
+        store_rows_pack(fsm->rows, &key, note, STORE_ROW_ENTRY);
+    }
 }
 
 /* If this member's row hides the message, removes the reactions from the row and returns true. */
@@ -298,6 +311,8 @@ mesh_err store_reactions_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot,
         return err;
     }
     message->replies = note.replies;
+    message->deleted_replies = note.deleted_replies;
+    message->last_reply_ms = note.last_reply_ms;
     if (own.hidden) {
         Mesh__Entry gone = *message;
         gone.deleted = true;

@@ -28,7 +28,9 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const c
 /* Deletes the message for this user only. */
 mesh_fault store_reactions_hide(store_fsm *fsm, store_message_ref note, const char *user, bool *changed);
 /* Increments the reply count of the thread that starts at this message. */
-mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref note);
+void store_reactions_reply(store_fsm *fsm, store_message_ref at, uint64_t ts_ms); /* counts a new reply */
+/* Counts the deletion of a reply in the thread that starts at the seq `thread`. */
+void store_reactions_reply_deleted(store_fsm *fsm, const store_chat *chat, uint64_t thread);
 /* Deletes the reactions of a message that was deleted for everyone. Returns true if a member had deleted the message
  * with `for_me`. */
 bool store_reactions_clear(store_fsm *fsm, store_message_ref note);

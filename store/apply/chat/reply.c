@@ -13,6 +13,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/thread/followers.h"
 
 static mesh_fault read_visible(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
                                Mesh__Entry **entry_p)
@@ -130,11 +131,12 @@ void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, entry->thread, STORE_ON_COLD_FAIL, &first);
     if (err == MESH_OK) {
-        (void)store_reactions_reply(fsm, (store_message_ref){ chat, first }); /* a failure is recorded in fsm->error */
+        store_reactions_reply(fsm, (store_message_ref){ chat, first }, entry->ts_ms);
         store_cold_select_touch(fsm, chat, first);
     } else if (err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
+    store_followers_on_reply(fsm, chat, entry, err == MESH_OK ? first->sender : "");
     bool recent = err == MESH_OK && store_cold_select_is_recent(fsm, store_retention_rules_stored_ms(first));
     if (!recent && entry->quote->seq != entry->thread) {
         touch_quoted(fsm, chat, entry->quote->seq);

@@ -21,6 +21,7 @@
 #include "store/apply/common/search_index.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/thread/followers.h"
 
 /* The state of a request while it is being applied. */
 typedef struct stream {
@@ -68,7 +69,8 @@ static Mesh__Entry *append_edit(store_fsm *fsm, store_chat *chat, const Mesh__En
     edit->ends_stream = !repeats;
     edit->repeats_end = repeats;
     edit->ref_seq = message->seq;
-    edit->ref_count = message->count;
+    edit->thread_only = edit->ref_imported = message->thread_only;
+    edit->ref_count = message->thread_only ? 0 : message->count;
     edit->content_type = message->content_type;
     edit->by_admin = message->by_admin;
     edit->sender_alias = message->sender_alias && strcmp(edit->sender_name, message->sender_name) == 0;
@@ -99,13 +101,15 @@ static Mesh__Entry *end(store_fsm *fsm, store_chat *chat, Mesh__Entry *message, 
     store_entry_resolve_pending(fsm, chat, message);
 
     Mesh__Entry *edit = append_edit(fsm, chat, message, false);
+    store_followers_on_change(fsm, chat, message, edit);
     /* Clients of release 1.0.0 take metadata only from an ordinary edit. */
     return patched ? append_edit(fsm, chat, message, true) : edit;
 }
 
 bool store_stream_can_end(const store_fsm *fsm, const Mesh__Entry *message)
 {
-    return !message->patched || fsm->entry.n_pending < fsm->at + STORE_ENTRY_EXTRA_ITEMS;
+    return (!message->patched || fsm->entry.n_pending < fsm->at + STORE_ENTRY_EXTRA_ITEMS) &&
+           !store_followers_is_busy(fsm, message);
 }
 
 void store_stream_check_timeout(store_fsm *fsm, store_chat *chat, Mesh__Entry *message)
@@ -335,6 +339,9 @@ static mesh_fault perform(store_fsm *fsm, stream *s)
         return store_stream_can_end(fsm, s->message) ? append(fsm, s) : FAULT_BUSY;
     }
     bool moderated = s->request->index != 0 || s->request->verdict == MESH__PIECE_VERDICT__PIECE_UNCHECKED;
+    if (store_followers_is_busy(fsm, s->message)) {
+        return FAULT_BUSY; /* before a verdict, which may delete the message */
+    }
     mesh_fault fault = moderated && fsm->level >= STORE_GROUP_LEVEL_V1_1 ? apply_final_verdict(fsm, s) : FAULT_NONE;
     fault = fault == FAULT_NONE ? patch(fsm, s) : fault;
     fault = fault == FAULT_NONE && !store_stream_can_end(fsm, s->message) ? FAULT_BUSY : fault;

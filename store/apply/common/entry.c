@@ -338,6 +338,20 @@ uint64_t store_entry_next_id(store_fsm *fsm)
     return fsm->last_id;
 }
 
+/* Records in the entry what lets readers skip it (store/apply/read/message_finder.h). */
+static void link_entry(store_chat *chat, Mesh__Entry *entry)
+{
+    if (!store_chat_previews(entry)) {
+        entry->plain = chat->preview_seq;
+        entry->timeline_seq = chat->timeline_seq != chat->preview_seq ? chat->timeline_seq : 0;
+    } else if (entry->thread_only) {
+        entry->timeline_seq = chat->timeline_seq;
+        chat->preview_seq = entry->seq;
+    } else {
+        chat->preview_seq = chat->timeline_seq = entry->seq;
+    }
+}
+
 void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     entry->seq = ++chat->head_seq;
@@ -345,15 +359,12 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     bool past = entry->ts_ms != 0;
     entry->imported = past && fsm->message.imports;
     entry->ts_ms = past ? entry->ts_ms : fsm->stamp;
-    entry->count = chat->head_count + (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !past && !entry->silent ? 1 : 0);
+    bool in_room = entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->thread_only;
+    entry->count = chat->head_count + (in_room && !past && !entry->silent ? 1 : 0);
     chat->head_count = entry->count;
     chat->head_id = entry->id;
     chat->head_ts = entry->ts_ms;
-    if (!store_chat_previews(entry)) {
-        entry->plain = chat->preview_seq;
-    } else {
-        chat->preview_seq = entry->seq;
-    }
+    link_entry(chat, entry);
     entry->channel = chat->channel &&
                      (entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
                       entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES);
@@ -365,7 +376,7 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     entry->shared = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && chat->n_members >= STORE_COPY_USERS;
     store_entry_save(fsm, chat, entry);
     store_search_index_appended(fsm, chat);
-    if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
+    if (in_room) {
         chat->last_seq = entry->seq;
         chat->last_by = store_chat_member(chat, entry->sender);
     }

@@ -179,7 +179,8 @@ void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t 
     store_entry_resolve_withhold(arena, entry, end);
     store_entry_resolve_hide_edit_time(entry, end);
     entry->n_reactions = 0;
-    entry->replies = 0;
+    entry->replies = entry->deleted_replies = 0;
+    entry->last_reply_ms = 0;
     entry->n_user_names = 0;
 }
 

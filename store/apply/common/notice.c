@@ -53,6 +53,14 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
         copy->channel_notice->name = mesh_arena_strdup(fsm->arena, marks->channel_notice->name);
         copy->channel_notice->adder_chat = mesh_arena_strdup(fsm->arena, marks->channel_notice->adder_chat);
     }
+    if (marks->thread_state != NULL) {
+        copy->thread_state = mesh_arena_alloc(fsm->arena, sizeof *copy->thread_state);
+        *copy->thread_state = *marks->thread_state;
+    }
+    if (marks->thread_request != NULL) {
+        copy->thread_request = mesh_arena_alloc(fsm->arena, sizeof *copy->thread_request);
+        *copy->thread_request = *marks->thread_request;
+    }
     fsm->notices[fsm->entry.n_notices++] = copy;
     fsm->entry.notice_bytes += mesh_wire_size(copy);
     store_fsm_expect_work(fsm, STORE_WORK_NOTICE);

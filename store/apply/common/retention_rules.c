@@ -85,6 +85,9 @@ void store_retention_rules_tombstone(Mesh__Entry *row)
     row->forwarded = NULL;
     row->rules = row->previous_rules = NULL;
     row->channel_notice = NULL;
+    row->thread_state = NULL;
+    row->thread_only = false;
+    row->timeline_seq = 0;
     row->role = MESH__ROLE__ROLE_NONE;
     row->chat_deleted = row->mention_all = row->off = row->noted = row->body_elsewhere = row->reference = row->counted =
         row->erased = row->disappeared = row->ends_stream = row->metadata_only = false;

@@ -186,7 +186,7 @@ static bool is_new_message(const Mesh__Entry *entry)
 uint64_t store_webhook_queue_awaited(const store_fsm *fsm, const Mesh__Entry *entry)
 {
     if (fsm->level >= STORE_GROUP_LEVEL_V1_1 && (entry->ends_stream || mesh_stream_entry_is_start(entry))) {
-        return entry->ends_stream && !entry->deleted ? entry->ref_seq : 0;
+        return entry->ends_stream && !entry->deleted && !entry->thread_only ? entry->ref_seq : 0;
     }
     return is_new_message(entry) ? entry->seq : 0;
 }
@@ -214,7 +214,7 @@ static void watch_delivery(store_fsm *fsm, const store_chat *chat, const Mesh__E
 
 bool store_webhook_queue_is_receipt(const Mesh__Entry *entry)
 {
-    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->system && !entry->silent;
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->system && !entry->silent && !entry->thread_only;
 }
 
 /* A user who writes has caught up, even without a device, so the next message may cause `undelivered` again. */

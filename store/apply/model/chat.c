@@ -167,6 +167,11 @@ bool store_chat_previews(const Mesh__Entry *entry)
     return entry->kind < MESH__ENTRY_KIND__ENTRY_EDITED && !entry->metadata_only;
 }
 
+uint64_t store_chat_timeline_seq(const Mesh__Entry *entry, uint64_t seq)
+{
+    return entry->timeline_seq != 0 ? entry->timeline_seq : store_chat_previews(entry) ? seq : entry->plain;
+}
+
 void store_chat_rename(store_chat *chat, const char *name)
 {
     free(chat->name);
@@ -340,6 +345,7 @@ static mesh_err load_head(store_chats *chats, store_chat *chat, const char **sen
         chat->head_id = entry->id;
         chat->head_ts = entry->ts_ms;
         chat->preview_seq = store_chat_previews(entry) ? chat->head_seq : entry->plain;
+        chat->timeline_seq = store_chat_timeline_seq(entry, chat->head_seq);
         *sender_p = entry->sender;
     }
     return store_scan_close(&scan, MESH_OK);

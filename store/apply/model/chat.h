@@ -84,7 +84,8 @@ typedef struct store_chat {
     uint32_t app_count;    /* number of current members that represent an API key; 0 in a direct chat */
     uint64_t created_ms;
     uint64_t head_seq, head_count, head_id, head_ts; /* fields of the last entry; 0 if there is none */
-    uint64_t preview_seq; /* last entry that is not an edit, reaction or other change; previewed in the chat list */
+    uint64_t preview_seq;                            /* last entry that is not an edit, reaction or other change */
+    uint64_t timeline_seq; /* the same, but not a thread-only reply either; previewed in the chat list */
     /* The role required for each action. ROLE_NONE selects the default (store/apply/model/permissions.h). */
     Mesh__Role required_role[STORE_ACTIONS];
     size_t n_pinned;
@@ -172,6 +173,9 @@ void store_chat_reset(store_chat *chat, Mesh__HistoryRule history, const char *n
                       uint64_t created_ms);
 /* Returns true if the chat list may preview the entry. The other entries record a change, and have Entry.plain. */
 bool store_chat_previews(const Mesh__Entry *entry);
+/* Returns the seq of the last entry, up to this stored one, that is neither a change nor a thread-only reply. `seq` is
+ * the entry's own. */
+uint64_t store_chat_timeline_seq(const Mesh__Entry *entry, uint64_t seq);
 
 void store_chat_rename(store_chat *chat, const char *name);
 /* Copies `text`. An empty text removes the metadata. */

@@ -5,9 +5,9 @@
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
 
-void store_message_finder_init(store_message_finder *finder, store_fsm *fsm, const store_chat *chat)
+void store_message_finder_init(store_message_finder *finder, store_fsm *fsm, const store_chat *chat, bool timeline)
 {
-    *finder = (store_message_finder){ fsm, chat, store_entry_cursor_open(fsm, chat), MESH_OK };
+    *finder = (store_message_finder){ fsm, chat, timeline, store_entry_cursor_open(fsm, chat), MESH_OK };
 }
 
 void store_message_finder_fini(store_message_finder *finder)
@@ -33,6 +33,9 @@ uint64_t store_message_finder_upto(store_message_finder *finder, uint64_t seq)
         finder->error = MESH_CORRUPT;
         return 0;
     }
+    if (finder->timeline && row->timeline_seq != 0) {
+        return mesh_min(row->timeline_seq, at - 1);
+    }
     /* If the row at seq `at` is a message, it is the result. Otherwise the row's `plain` field gives the seq of the
      * previous message. The cap ensures that a search moves backward even if that field is damaged. */
     return store_chat_previews(row) ? at : mesh_min(row->plain, at - 1);
@@ -40,7 +43,7 @@ uint64_t store_message_finder_upto(store_message_finder *finder, uint64_t seq)
 
 uint64_t store_message_finder_from(store_message_finder *finder, uint64_t seq)
 {
-    uint64_t last = finder->chat->preview_seq;
+    uint64_t last = finder->timeline ? finder->chat->timeline_seq : finder->chat->preview_seq;
     if (seq > last) {
         return 0;
     }

@@ -7,6 +7,9 @@
  * probe checks whether its previous message is at or after the starting seq. No index is needed, and every stored chat
  * can be searched.
  *
+ * For the history option `main`, a thread-only reply is no message either. Entry.timeline_seq then takes the place of
+ * Entry.plain.
+ *
  * An entry in an uncached cold block counts as a message, so the caller fetches the block when it gets there. */
 #ifndef STORE_MESSAGE_FINDER_H
 #define STORE_MESSAGE_FINDER_H
@@ -16,12 +19,13 @@
 typedef struct store_message_finder {
     store_fsm *fsm;
     const store_chat *chat;
+    bool timeline; /* also skips thread-only replies */
     store_entry_cursor cursor;
     mesh_err error; /* MESH_CORRUPT after an unreadable row; searches then return 0 */
 } store_message_finder;
 
 /* Each search with this finder resets fsm->row_arena. */
-void store_message_finder_init(store_message_finder *finder, store_fsm *fsm, const store_chat *chat);
+void store_message_finder_init(store_message_finder *finder, store_fsm *fsm, const store_chat *chat, bool timeline);
 void store_message_finder_fini(store_message_finder *finder);
 
 /* Returns the seq of the last message at or before seq, or 0 if there is none. Reads only one row, because an edit,

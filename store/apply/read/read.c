@@ -59,31 +59,40 @@ static void summary_avatar(store_fsm *fsm, mesh_arena *arena, Mesh__Summary *sum
     }
 }
 
-/* Finds the entry that the chat list previews for this member: the last entry other than an edit, reaction or
- * similar change. If that entry has expired, the preview shows a deleted message. */
+/* Turns a stored entry into the form that this member sees. */
+static mesh_err present(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const store_member *member,
+                        Mesh__Entry *entry)
+{
+    mesh_err err = store_reactions_fill(fsm, arena, chat->slot, member->user, entry);
+    if (err == MESH_OK && !store_member_present(member)) {
+        store_entry_resolve_former(arena, entry, store_member_end(member, chat->head_seq));
+    } else if (err == MESH_OK) {
+        store_names_fill_sender(arena, chat, entry);
+    }
+    return err;
+}
+
+/* Finds the entry that the chat list previews for this member: the last entry other than a thread-only reply, an
+ * edit, a reaction or a similar change. If that entry has expired, the preview shows a deleted message. Sets *reply_p
+ * to the seq of the last thread-only reply after it, or 0. */
 static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const store_member *member,
-                           Mesh__Entry **last_p)
+                           Mesh__Entry **last_p, uint64_t *reply_p)
 {
     uint64_t end = store_member_end(member, chat->head_seq);
     mesh_err err = store_entry_read(fsm, arena, chat->slot, chat->id, end, STORE_ON_COLD_FAIL, last_p);
-    if (err == MESH_OK && (*last_p)->plain != 0 && (*last_p)->plain <= chat->expired_seq) {
+    uint64_t shown = err == MESH_OK ? store_chat_timeline_seq(*last_p, end) : 0;
+    *reply_p = err != MESH_OK || (*last_p)->timeline_seq == 0 ? 0 : (*last_p)->plain != 0 ? (*last_p)->plain : end;
+    if (shown != 0 && shown != end && shown <= chat->expired_seq) {
         store_retention_rules_tombstone(*last_p);
-    } else if (err == MESH_OK && (*last_p)->plain != 0) {
-        end = (*last_p)->plain;
+        (*last_p)->seq = *reply_p == end ? shown : end; /* the reply itself is not deleted */
+    } else if (shown != 0 && shown != end) {
+        end = shown;
         err = store_entry_read(fsm, arena, chat->slot, chat->id, end, STORE_ON_COLD_FAIL, last_p);
     }
     if (err == MESH_NOT_FOUND) {
         store_entry_log_missing(fsm, chat->id, end);
     }
-    if (err == MESH_OK) {
-        err = store_reactions_fill(fsm, arena, chat->slot, member->user, *last_p);
-    }
-    if (err == MESH_OK && !store_member_present(member)) {
-        store_entry_resolve_former(arena, *last_p, store_member_end(member, chat->head_seq));
-    } else if (err == MESH_OK) {
-        store_names_fill_sender(arena, chat, *last_p);
-    }
-    return err;
+    return err == MESH_OK ? present(fsm, arena, chat, member, *last_p) : err;
 }
 
 static mesh_err put_metadata_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Summary *summary)
@@ -115,6 +124,26 @@ static mesh_err keep_preview(store_fsm *fsm, mesh_arena *arena, Mesh__Entry **la
     return *last_p != NULL ? MESH_OK : MESH_CORRUPT;
 }
 
+/* Adds the thread-only reply `seq`, which clients without the feature "threads" expect as `last`. */
+static mesh_err put_last_reply(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const store_member *member,
+                               uint64_t seq, bool full, Mesh__Summary *summary)
+{
+    Mesh__Entry *reply;
+    if (seq <= mesh_max(summary->last->seq, chat->expired_seq)) {
+        return MESH_OK;
+    }
+    mesh_arena_reset(fsm->row_arena);
+    mesh_arena *uncut = full ? fsm->row_arena : arena;
+    mesh_err err = store_entry_read(fsm, uncut, chat->slot, chat->id, seq, STORE_ON_COLD_FAIL, &reply);
+    err = err == MESH_OK ? present(fsm, uncut, chat, member, reply) : err;
+    err = err == MESH_OK && full ? keep_preview(fsm, arena, &reply) : err;
+    if (err == MESH_OK) {
+        mesh_content_repair(reply, arena);
+        summary->last_reply = reply;
+    }
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
 /* Builds one item of a user's chat list. If the list is `full`, the item keeps only the start of the last message, so
  * that long messages share one buffer. Errors: MESH_NOT_FOUND if the last entry is missing; MESH_CORRUPT. */
 static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const store_member *member,
@@ -129,7 +158,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
         summary_avatar(fsm, arena, summary);
     }
     mesh_arena_reset(fsm->row_arena);
-    mesh_err err = last_entry(fsm, full ? fsm->row_arena : arena, chat, member, &summary->last);
+    uint64_t reply_seq;
+    mesh_err err = last_entry(fsm, full ? fsm->row_arena : arena, chat, member, &summary->last, &reply_seq);
     if (err != MESH_OK) {
         return err;
     }
@@ -141,7 +171,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     /* Nothing is unread if the user has left the chat, or wrote the chat's last message. Check this here, because
      * ask->own_count comes from the user's shard, which learns of either event later. */
     bool cleared = !store_member_present(member) || store_unread_is_cleared_by(summary->last, member->user);
-    if (full && keep_preview(fsm, arena, &summary->last) != MESH_OK) {
+    if ((full && keep_preview(fsm, arena, &summary->last) != MESH_OK) ||
+        put_last_reply(fsm, arena, chat, member, reply_seq, full, summary) != MESH_OK) {
         return MESH_CORRUPT;
     }
     mesh_content_repair(summary->last, arena);
@@ -245,6 +276,7 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
         }
         list->chats[list->n_chats++] = summary;
         bytes += summary->last->body.len + strlen(summary->last->metadata);
+        bytes += summary->last_reply != NULL ? mesh_wire_size(summary->last_reply) : 0;
     }
     if (fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);

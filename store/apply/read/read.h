@@ -9,6 +9,7 @@ store_fsm_reader store_read_history;
 store_fsm_reader store_read_chat_event;
 store_fsm_reader store_read_user_chats;
 store_fsm_reader store_read_unread;
+store_fsm_reader store_read_threads;
 store_fsm_reader store_read_directory;
 store_fsm_reader store_read_key_members;
 store_fsm_reader store_read_presence_query;

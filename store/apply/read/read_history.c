@@ -354,7 +354,7 @@ static mesh_err fill_page(view *v, const Mesh__History *history, Mesh__Page *pag
 static mesh_err fill_messages(view v, const Mesh__History *history, Mesh__Page *page)
 {
     store_message_finder finder;
-    store_message_finder_init(&finder, v.fsm, v.chat);
+    store_message_finder_init(&finder, v.fsm, v.chat, history->main);
     v.messages = &finder;
     mesh_err err = fill_page(&v, history, page);
     store_message_finder_fini(&finder);

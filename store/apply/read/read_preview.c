@@ -27,6 +27,9 @@ static uint64_t seq_of(const Mesh__Entry *entry)
     if (notice != NULL) {
         return notice->mention_seq != 0 ? notice->mention_seq : notice->last_seq;
     }
+    if (entry->thread_state != NULL) {
+        return entry->thread_state->alert_seq;
+    }
     return entry->ends_stream ? entry->ref_seq : entry->seq;
 }
 
@@ -79,7 +82,7 @@ static const Mesh__Entry *newest_post(store_fsm *fsm, mesh_arena *arena, const s
 {
     for (uint64_t back = 0; back < mesh_min(upto, SEARCH_ENTRIES); back++) {
         const Mesh__Entry *entry = read_entry(fsm, arena, chat, on_cold, upto - back);
-        if (entry != NULL && entry->silent) {
+        if (entry != NULL && (entry->silent || entry->thread_only)) {
             continue;
         }
         if (entry == NULL || mesh_stream_entry_completes(entry)) {

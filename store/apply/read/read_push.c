@@ -13,13 +13,18 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/read/read_preview.h"
+#include "store/apply/thread/followed.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"
 
 typedef struct unseen_message { /* a message from another user that the user has not seen on any device */
     size_t chat;
-    uint64_t inbox_seq, seq, count, ts_ms;
+    uint64_t inbox_seq, seq;
+    Mesh__Entry *row; /* the message's inbox row, or else a notice of it */
+    uint64_t thread;  /* the followed thread in which it is unread, or 0 */
+    bool mentions;    /* it mentions the user in that thread */
+    bool gone;        /* it is a reply that was deleted after its notice */
 } unseen_message;
 
 typedef struct unseen_chat { /* a chat with unseen messages */
@@ -39,6 +44,7 @@ typedef struct builder {
     uint64_t now_ms;
     store_preview preview;
     size_t n_unseen, n_chats;
+    bool has_replies; /* an element of `unseen` has `thread` set */
     /* The number of long messages that is_gone has read for this job. At most STORE_PUSH_REFERENCED. */
     size_t named;
     unseen_message *unseen;
@@ -131,6 +137,45 @@ static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
     return err;
 }
 
+/* A reply can have two inbox rows: its own, and a thread notice. Returns NULL if neither has been counted. */
+static unseen_message *find_unseen(builder *m, size_t chat, uint64_t seq)
+{
+    for (size_t i = m->n_unseen; seq != 0 && i-- > 0;) {
+        if (m->unseen[i].seq == seq && m->unseen[i].chat == chat) {
+            return &m->unseen[i];
+        }
+    }
+    return NULL;
+}
+
+static unseen_message *add_unseen(builder *m, size_t chat, mesh_slice key, uint64_t seq, Mesh__Entry *row)
+{
+    m->unseen[m->n_unseen] =
+        (unseen_message){ .chat = chat, .inbox_seq = store_key_number(key), .seq = seq, .row = row };
+    return &m->unseen[m->n_unseen++];
+}
+
+/* Counts a thread notice that announces a new reply, unless the user has read that reply since. */
+static mesh_err add_reply(builder *m, mesh_slice key, Mesh__Entry *row)
+{
+    const Mesh__ThreadState *notice = row->thread_state;
+    size_t chat;
+    const Mesh__ThreadState *now =
+        notice->alert_id != 0 ? store_followed_get(m->fsm, m->arena, m->user, row->chat, notice->thread) : NULL;
+    if (now == NULL || now->unread == 0 || now->read_seq >= notice->alert_seq) {
+        return m->fsm->error;
+    }
+    mesh_err err = chat_of(m, row, &chat);
+    if (err == MESH_OK && !m->chats[chat].silent) {
+        unseen_message *reply = find_unseen(m, chat, notice->alert_seq);
+        reply = reply != NULL ? reply : add_unseen(m, chat, key, notice->alert_seq, row);
+        reply->thread = notice->thread;
+        reply->mentions = notice->alert_mentions && now->mentions > 0;
+        m->has_replies = true;
+    }
+    return err;
+}
+
 /* Counts an inbox row that announces a channel post as one unseen message. Unlike add_row, this does not check whether
  * the post was deleted. The row has no text, so the notification cannot show deleted content. */
 static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
@@ -141,11 +186,9 @@ static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
         return MESH_OK;
     }
     mesh_err err = chat_of(m, row, &chat);
-    if (err == MESH_OK && !m->chats[chat].silent && notice->count > m->chats[chat].read_count) {
-        Mesh__PushChat *of = m->chats[chat].chat;
-        of->last = of->last == NULL ? row : of->last;
-        m->unseen[m->n_unseen++] =
-            (unseen_message){ chat, store_key_number(key), notice->mention_seq, notice->count, row->ts_ms };
+    if (err == MESH_OK && !m->chats[chat].silent && notice->count > m->chats[chat].read_count &&
+        (!m->has_replies || find_unseen(m, chat, notice->mention_seq) == NULL)) {
+        (void)add_unseen(m, chat, key, notice->mention_seq, row);
     }
     return err;
 }
@@ -167,20 +210,25 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
     if (entry->channel_notice != NULL) {
         return add_notice(m, key, entry);
     }
+    if (entry->thread_state != NULL) {
+        return add_reply(m, key, entry);
+    }
     if (!mesh_stream_entry_completes(entry) || entry->deleted || strcmp(entry->sender, m->user->id) == 0) {
         return MESH_OK;
     }
     uint64_t count = entry->ends_stream ? entry->ref_count : mesh_content_is_counted(entry) ? entry->count : 0;
     mesh_err err = chat_of(m, entry, &chat);
+    unseen_message *reply = m->has_replies ? find_unseen(m, chat, message_seq(entry)) : NULL;
+    if (err == MESH_OK && reply != NULL) {
+        reply->row = entry;
+        return is_gone(m, entry, &reply->gone);
+    }
     if (err != MESH_OK || m->chats[chat].silent || count <= m->chats[chat].read_count) {
         return err;
     }
     err = is_gone(m, entry, &gone);
     if (err == MESH_OK && !gone) {
-        Mesh__PushChat *of = m->chats[chat].chat;
-        of->last = of->last == NULL ? entry : of->last; /* rows are read newest first */
-        m->unseen[m->n_unseen++] =
-            (unseen_message){ chat, store_key_number(key), message_seq(entry), count, entry->ts_ms };
+        (void)add_unseen(m, chat, key, message_seq(entry), entry);
     }
     return err;
 }
@@ -237,15 +285,24 @@ static void count_messages(builder *m, sums *all)
     for (size_t i = 0; i < m->n_unseen; i++) {
         const unseen_message *g = &m->unseen[i];
         unseen_chat *w = &m->chats[g->chat];
-        bool mention = is_mention(w, g->seq);
+        if (g->gone) {
+            continue;
+        }
+        bool mention = g->mentions || is_mention(w, g->seq);
         w->chat->messages++;
         w->chat->mentions += mention ? 1 : 0;
+        w->chat->replies += g->thread != 0 && !mention ? 1 : 0;
+        /* Rows are read newest first. In a muted chat, a reply replaces later messages that notify no one. */
+        if (w->chat->last == NULL || (g->thread != 0 && w->newest == 0)) {
+            w->chat->last = g->row;
+            w->chat->thread = g->thread;
+        }
         /* A message that arrived while the chat was muted triggers no notification, even after the mute ends. */
-        if (mention || w->chat->muted_until_ms <= g->ts_ms) {
+        if (mention || g->thread != 0 || w->chat->muted_until_ms <= g->row->ts_ms) {
             w->newest = mesh_max(w->newest, g->inbox_seq);
             all->newest = mesh_max(all->newest, g->inbox_seq);
             all->oldest = g->inbox_seq;
-            all->oldest_ms = g->ts_ms;
+            all->oldest_ms = g->row->ts_ms;
         }
     }
 }
@@ -356,6 +413,17 @@ static mesh_err count_badge(const builder *m, uint32_t *badge, bool *loud)
     return store_scan_close(&scan, err);
 }
 
+/* Counts the threads with unread replies. Sets *loud only for a reply that no active device has received, because a
+ * client without the feature "threads" never reads a thread. */
+static mesh_err count_threads(const builder *m, uint32_t *threads, bool *loud)
+{
+    store_followed_totals totals;
+    mesh_err err = store_followed_sum(m->fsm, m->arena, m->user->id, &totals);
+    *threads = totals.threads;
+    *loud = *loud || totals.alert_inbox_seq > store_push_seen_upto(m->user);
+    return err;
+}
+
 /* Returns true if the device shows a notification and may be sent a push that clears it. */
 static bool may_clear(const builder *m, const store_push *push)
 {
@@ -462,6 +530,7 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
     job->oldest_ms = all.oldest_ms;
     err = load_preferences(&m, job);
     err = err == MESH_OK ? count_badge(&m, &job->badge, &loud) : err;
+    err = err == MESH_OK ? count_threads(&m, &job->threads, &loud) : err;
     if (err == MESH_OK && clears && !loud) {
         err = put_shown(&m, job);
     }

@@ -140,6 +140,9 @@ static const char *why_silent(query *q, const Store__UserChatRow *row, const Mes
     if (row->request % 2 == 1) {
         return "request";
     }
+    if (entry->thread_only) {
+        return "thread_only";
+    }
     if (state != NULL && mesh_min(state->read_count, store_unread_position(row, state)) >= entry->count) {
         return "read";
     }

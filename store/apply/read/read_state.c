@@ -8,6 +8,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/read/read.h"
+#include "store/apply/thread/followed.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/large_avatar.h"
 #include "store/apply/user/user_ban.h"
@@ -28,10 +29,14 @@ void store_read_state(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     }
     page->era = store_fsm_era(fsm, user->slot);
     bool goes_on = ask->era == page->era && ask->after <= page->head;
-    if (store_state_feed_page(fsm, arena, user, goes_on ? ask->after : 0, page) != MESH_OK) {
+    store_followed_list followed = { 0 };
+    if (store_state_feed_page(fsm, arena, user, goes_on ? ask->after : 0, page) != MESH_OK ||
+        (ask->for_export && !page->has_more && store_followed_load(fsm, arena, ask->user, "", &followed) != MESH_OK)) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
+    page->threads = followed.threads;
+    page->n_threads = followed.n;
     answer->body_case = MESH__MSG__BODY_STATE_PAGE;
     answer->state_page = page;
 }

@@ -4,6 +4,7 @@
 #include "mesh/msg/chat_list.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/thread/followed.h"
 #include "store/apply/user/totals.h"
 
 /* Maximum chats to read when a user has no stored unread totals. From STORE_GROUP_LEVEL_OPERATIONS on, users with many
@@ -85,7 +86,9 @@ void store_read_unread(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     totals->to_verify = mesh_arena_alloc(arena, MESH_CHAT_LIST_MAX * sizeof *totals->to_verify);
     request r = { .fsm = fsm, .arena = arena, .user = msg->unread_ask->user, .totals = totals };
     bool done = false;
-    if (store_totals_get(fsm, arena, fsm->slot, r.user, &r.sums) != MESH_OK ||
+    store_followed_totals followed;
+    if (store_followed_sum(fsm, arena, r.user, &followed) != MESH_OK ||
+        store_totals_get(fsm, arena, fsm->slot, r.user, &r.sums) != MESH_OK ||
         (r.sums.loaded ? sum_stored : sum_all)(&r, &done) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
@@ -93,6 +96,8 @@ void store_read_unread(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     totals->unread = r.sums.unread;
     totals->mentions = r.sums.mentions;
     totals->chats = r.sums.chats;
+    totals->threads = followed.threads;
+    totals->thread_mentions = followed.mentions;
     totals->approximate = totals->approximate || !done;
     answer->body_case = MESH__MSG__BODY_UNREAD_TOTALS;
     answer->unread_totals = totals;

@@ -14,6 +14,7 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/thread/followed.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/early_state.h"
 #include "store/apply/user/import_order.h"
@@ -266,14 +267,14 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
          * this entry. The total from that notice must not be lowered. */
         position.count = entry->seq <= position.news_seq ? mesh_max(position.count, entry->count) : entry->count;
     }
-    if (user->n_push_devices > 0 && mesh_stream_entry_completes(entry) && !entry->silent &&
+    if (user->n_push_devices > 0 && mesh_stream_entry_completes(entry) && !entry->silent && !entry->thread_only &&
         strcmp(entry->sender, user->id) != 0) {
         store_push_schedule(fsm, user);
     }
     position.last_seq = entry->seq;
     store_receipts_user_apply_role(fsm, user, entry->chat, &position);
     position.inbox_seq = ++user->head;
-    if (strcmp(entry->sender, user->id) == 0 &&
+    if (strcmp(entry->sender, user->id) == 0 && !entry->thread_only &&
         (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || fsm->level < STORE_GROUP_LEVEL_REFERENCES)) {
         position.own_count = entry->count;
     }
@@ -382,11 +383,33 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
     return user->head;
 }
 
+void store_inbox_append_notice(store_fsm *fsm, store_user *user, const Mesh__Entry *row)
+{
+    if (!user->is_placeholder) {
+        store_key key;
+        store_key_inbox(&key, user->slot, user->id, ++user->head);
+        store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
+        trim_after_append(fsm, user);
+    }
+}
+
+/* Returns the inbox's latest sequence number. */
+static uint64_t append_thread_notice(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    store_user *user;
+    if (store_users_get(fsm->users, marks->to, &user) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return 0;
+    }
+    store_followed_apply_notice(fsm, user, marks);
+    return user->head;
+}
+
 /* Applies an `append` request that carries notices (updates such as read receipts), one per recipient. append->entry is
  * only a container for them and must not reach any session. Success is therefore reported as APPEND_DUP, for which the
  * router forwards nothing.
  *
- * A notice about a change in a channel can add an inbox row. The result for such a notice contains the inbox's latest
+ * A notice about a channel or a thread can add an inbox row. The result for such a notice contains the inbox's latest
  * sequence number, so that the router makes the user's sessions read the new row. Only the user's current router can do
  * that, so such a notice is rejected if it comes from an outdated router. Other notices are accepted from any
  * router. */
@@ -396,14 +419,19 @@ static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t e
         const Mesh__Marks *marks = append->entry->marks[i];
         mesh_slot slot = mesh_id_slot(fsm->hash_key, marks->to);
         Mesh__AppendResult *result = appended->results[i];
-        bool fenced = marks->channel_notice != NULL && fsm->fences[slot] > epoch;
+        bool for_inbox = marks->channel_notice != NULL || marks->thread_state != NULL;
+        bool fenced = for_inbox && fsm->fences[slot] > epoch;
         bool takes = store_fsm_owns(fsm, slot) && !fenced && !store_notice_budget_spent(fsm) &&
                      !store_blocks_leave_is_early(fsm, marks);
         result->era = fsm->eras[slot];
         result->state = takes ? MESH__APPEND_STATE__APPEND_DUP : MESH__APPEND_STATE__APPEND_REFUSED;
         if (takes && marks->channel_notice != NULL) {
             result->inbox_seq = append_channel_notice(fsm, marks);
-        } else if (takes) {
+        }
+        if (takes && marks->thread_state != NULL) {
+            result->inbox_seq = append_thread_notice(fsm, marks);
+        }
+        if (takes && !for_inbox) {
             fsm->apply_notice(fsm, marks);
         }
     }

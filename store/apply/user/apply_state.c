@@ -7,6 +7,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/thread/followed.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/early_state.h"
 #include "store/apply/user/presence.h"
@@ -148,6 +149,7 @@ static mesh_fault apply_set(store_fsm *fsm, store_user *user, const Mesh__StateS
     case MESH__STATE_OP__STATE_SETTINGS:
         return set->settings != NULL ? set_settings(fsm, user, set->settings) : FAULT_INVALID;
     case MESH__STATE_OP__STATE_READ_ALL:
+        store_followed_read_all(fsm, user);
         read_all(fsm, user);
         return FAULT_NONE;
     case MESH__STATE_OP__STATE_BLOCK:

@@ -10,6 +10,7 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
+#include "store/apply/thread/followed.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/blocks.h"
@@ -216,6 +217,7 @@ static void begin(store_fsm *fsm, store_user *user)
     store_blocks_rename_user(fsm, user, "");
     store_account_erase(fsm, user);
     store_user_ban_erase(fsm, user);
+    store_followed_erase(fsm, user);
     run_batch(fsm, user);
 }
 

@@ -23,8 +23,9 @@ static Mesh__Entry reference_to(store_fsm *fsm, const Mesh__Entry *entry)
     row.sender = entry->sender;
     row.count = entry->count;
     row.ref_seq = store_copy_merge_target_seq(entry);
-    row.stream = entry->stream; /* these four decide about push notifications */
+    row.stream = entry->stream; /* these five decide about push notifications */
     row.silent = entry->silent;
+    row.thread_only = entry->thread_only;
     row.ends_stream = entry->ends_stream;
     row.ref_count = entry->ends_stream ? entry->ref_count : 0;
     row.reference = true;

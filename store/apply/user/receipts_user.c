@@ -406,7 +406,8 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
 {
     bool own = strcmp(entry->sender, user->id) == 0;
     bool mentioned = !own && mention_in(entry, user->id) != NO_MENTION;
-    bool comes_back = position->archived && !own && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->silent;
+    bool comes_back = position->archived && !own && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->silent &&
+                      !entry->thread_only;
     if (position->last_seq == 0) {
         notify_hidden_receipts(fsm, user, entry->chat);
     }

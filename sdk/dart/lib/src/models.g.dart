@@ -271,8 +271,15 @@ final class MessageAt extends Model {
 }
 
 final class UnreadTotals extends Model {
-  UnreadTotals({int? unread, int? mentions, int? chats, bool? approximate})
-    : super(writeFields({'unread': unread, 'mentions': mentions, 'chats': chats, 'approximate': approximate}));
+  UnreadTotals({int? unread, int? mentions, int? chats, bool? approximate, int? threads, int? threadMentions})
+    : super(writeFields({
+      'unread': unread,
+      'mentions': mentions,
+      'chats': chats,
+      'approximate': approximate,
+      'threads': threads,
+      'thread_mentions': threadMentions,
+  }));
   const UnreadTotals.fromJson(super.json);
   /// unread messages
   int get unread => json['unread'] as int? ?? 0;
@@ -282,6 +289,10 @@ final class UnreadTotals extends Model {
   int get chats => json['chats'] as int? ?? 0;
   /// the totals may differ from the chat list; see the guide to chat lists
   bool get approximate => json['approximate'] as bool? ?? false;
+  /// followed threads with unread replies
+  int get threads => json['threads'] as int? ?? 0;
+  /// unread mentions in followed threads
+  int get threadMentions => json['thread_mentions'] as int? ?? 0;
 }
 
 /// A device to add or update. A new device replaces the one that was added under the same `hello.device`.
@@ -647,6 +658,7 @@ final class ChatRules extends Model {
       int? disappearS,
       bool? noDisappear,
       Toggle? encrypted,
+      Role? mentionAll,
   })
     : super(writeFields({
       'chat': chat,
@@ -667,6 +679,7 @@ final class ChatRules extends Model {
       'disappear_s': disappearS,
       'no_disappear': noDisappear,
       'encrypted': encrypted,
+      'mention_all': mentionAll,
   }));
   const ChatRules.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -706,6 +719,9 @@ final class ChatRules extends Model {
   /// `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
   /// group that has the history rule from_join and at most 200 members.
   Toggle get encrypted => readEnum(json['encrypted'], Toggle.values);
+  /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
+  /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
+  Role get mentionAll => readEnum(json['mention_all'], Role.values);
 }
 
 /// The state of a stream after a request. A piece that arrives after the end is not stored.
@@ -760,6 +776,59 @@ final class ChatLocks extends Model {
   bool get deleting => json['deleting'] as bool? ?? false;
   /// leaving the chat, or declining it as a message request
   bool get leaving => json['leaving'] as bool? ?? false;
+}
+
+/// The user's state for one thread. It is always sent complete, so replace the stored value.
+final class ThreadState extends Model {
+  ThreadState({
+      String? chat,
+      int? thread,
+      bool? following,
+      int? lastSeq,
+      int? lastMs,
+      int? readSeq,
+      int? unread,
+      int? mentions,
+  })
+    : super(writeFields({
+      'chat': chat,
+      'thread': thread,
+      'following': following,
+      'last_seq': lastSeq,
+      'last_ms': lastMs,
+      'read_seq': readSeq,
+      'unread': unread,
+      'mentions': mentions,
+  }));
+  const ThreadState.fromJson(super.json);
+  String get chat => json['chat'] as String? ?? '';
+  /// seq of the thread's first message
+  int get thread => json['thread'] as int? ?? 0;
+  /// if absent, the user no longer follows the thread, and the other fields are absent too
+  bool get following => json['following'] as bool? ?? false;
+  /// position of the last reply, or of the first message if there is no reply yet
+  int get lastSeq => json['last_seq'] as int? ?? 0;
+  /// time of the message last_seq
+  int get lastMs => json['last_ms'] as int? ?? 0;
+  /// position up to which the user has read the thread
+  int get readSeq => json['read_seq'] as int? ?? 0;
+  /// number of unread replies, at most 100
+  int get unread => json['unread'] as int? ?? 0;
+  /// number of unread replies that mention the user
+  int get mentions => json['mentions'] as int? ?? 0;
+}
+
+/// Response to `threads`.
+final class ThreadList extends Model {
+  ThreadList({List<ThreadState>? threads, String? next, int? inboxSeq})
+    : super(writeFields({'threads': threads, 'next': next, 'inbox_seq': inboxSeq}));
+  const ThreadList.fromJson(super.json);
+  /// the followed threads
+  List<ThreadState> get threads => readModels(json['threads'], ThreadState.fromJson);
+  /// pass it as `before`; absent on the last page
+  String get next => json['next'] as String? ?? '';
+  /// the page reflects exactly the thread notices up to this inbox entry
+  int get inboxSeq => json['inbox_seq'] as int? ?? 0;
 }
 
 final class Shown extends Model {
@@ -1124,6 +1193,10 @@ final class Message extends Model {
       bool? chatEncrypted,
       bool? silent,
       bool? senderAlias,
+      bool? threadOnly,
+      int? deletedReplies,
+      int? lastReplyMs,
+      ThreadState? threadState,
   })
     : super(writeFields({
       'chat': chat,
@@ -1177,6 +1250,10 @@ final class Message extends Model {
       'chat_encrypted': chatEncrypted,
       'silent': silent,
       'sender_alias': senderAlias,
+      'thread_only': threadOnly,
+      'deleted_replies': deletedReplies,
+      'last_reply_ms': lastReplyMs,
+      'thread_state': threadState,
   }));
   const Message.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1286,6 +1363,14 @@ final class Message extends Model {
   bool get silent => json['silent'] as bool? ?? false;
   /// sender_name is from `as_name`, and applies only to this message
   bool get senderAlias => json['sender_alias'] as bool? ?? false;
+  /// a reply that belongs in its thread, not in the timeline; it repeats the previous `count`
+  bool get threadOnly => json['thread_only'] as bool? ?? false;
+  /// how many of `replies` were deleted for everyone
+  int get deletedReplies => json['deleted_replies'] as int? ?? 0;
+  /// time of the last of `replies`; 0 if unknown
+  int get lastReplyMs => json['last_reply_ms'] as int? ?? 0;
+  /// a thread notice, which is an inbox entry but not a chat entry, so its seq is 0
+  ThreadState? get threadState => readModel(json['thread_state'], ThreadState.fromJson);
 }
 
 /// Response to `history`.
@@ -2185,6 +2270,7 @@ final class Exported extends Model {
       String? next,
       TenantBan? ban,
       CardShown? profile,
+      List<ThreadState>? threads,
   })
     : super(writeFields({
       'user': user,
@@ -2193,6 +2279,7 @@ final class Exported extends Model {
       'next': next,
       'ban': ban,
       'profile': profile,
+      'threads': threads,
   }));
   const Exported.fromJson(super.json);
   String get user => json['user'] as String? ?? '';
@@ -2205,6 +2292,8 @@ final class Exported extends Model {
   TenantBan? get ban => readModel(json['ban'], TenantBan.fromJson);
   /// the user's profile and metadata, on a page that has `state`
   CardShown? get profile => readModel(json['profile'], CardShown.fromJson);
+  /// the threads that the user follows, on a page that has `state`
+  List<ThreadState> get threads => readModels(json['threads'], ThreadState.fromJson);
 }
 
 /// A message to import from another system. Messages are stored in order. If a message is rejected, the import
@@ -2224,6 +2313,7 @@ final class OldMessage extends Model {
       bool? mentionAll,
       int? editedMs,
       bool? system,
+      bool? threadOnly,
   })
     : super(writeFields({
       'as': as,
@@ -2239,6 +2329,7 @@ final class OldMessage extends Model {
       'mention_all': mentionAll,
       'edited_ms': editedMs,
       'system': system,
+      'thread_only': threadOnly,
   }));
   const OldMessage.fromJson(super.json);
   /// user ID of the author
@@ -2266,6 +2357,8 @@ final class OldMessage extends Model {
   int get editedMs => json['edited_ms'] as int? ?? 0;
   /// a system message; needs the `admin` permission
   bool get system => json['system'] as bool? ?? false;
+  /// keeps the reply in its thread; requires reply_to, and excludes mention_all
+  bool get threadOnly => json['thread_only'] as bool? ?? false;
 }
 
 final class Imported extends Model {
@@ -2541,6 +2634,7 @@ final class SendRequest extends Request<Sent> {
       String? predecessor,
       String? replyToId,
       String? cursorEra,
+      bool? threadOnly,
   })
     : super(writeFields({
       'chat': chat,
@@ -2562,6 +2656,7 @@ final class SendRequest extends Request<Sent> {
       'predecessor': predecessor,
       'reply_to_id': replyToId,
       'cursor_era': cursorEra,
+      'thread_only': threadOnly,
   }));
   const SendRequest.fromJson(super.json);
   @override String get type => 'send';
@@ -2605,6 +2700,9 @@ final class SendRequest extends Request<Sent> {
   /// message_id of the message reply_to; `not_found` if it has another ID
   String get replyToId => json['reply_to_id'] as String? ?? '0';
   String get cursorEra => json['cursor_era'] as String? ?? '0';
+  /// Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and excludes
+  /// mention_all. Set it only if `welcome` lists the feature "threads".
+  bool get threadOnly => json['thread_only'] as bool? ?? false;
 }
 
 /// Acknowledges that the device has stored all inbox entries up to inbox_seq.
@@ -2649,6 +2747,7 @@ final class HistoryRequest extends Request<MessagePage> {
       int? knownPieces,
       int? knownBytes,
       String? messageId,
+      bool? main,
   })
     : super(writeFields({
       'chat': chat,
@@ -2662,6 +2761,7 @@ final class HistoryRequest extends Request<MessagePage> {
       'known_pieces': knownPieces,
       'known_bytes': knownBytes,
       'message_id': messageId,
+      'main': main,
   }));
   const HistoryRequest.fromJson(super.json);
   @override String get type => 'history';
@@ -2690,6 +2790,8 @@ final class HistoryRequest extends Request<MessagePage> {
   int get knownBytes => json['known_bytes'] as int? ?? 0;
   /// ID of the message `thread`, or else `around`; `not_found` if it has another ID
   String get messageId => json['message_id'] as String? ?? '0';
+  /// like messages_only, and also omits thread-only replies; excludes `thread`
+  bool get main => json['main'] as bool? ?? false;
 }
 
 /// Finds messages by their text and the names of their attachments. One request scans a limited number of
@@ -3335,6 +3437,7 @@ final class ChatRulesRequest extends Request<Sent> {
       int? disappearS,
       bool? noDisappear,
       Toggle? encrypted,
+      Role? mentionAll,
   })
     : super(writeFields({
       'chat': chat,
@@ -3355,6 +3458,7 @@ final class ChatRulesRequest extends Request<Sent> {
       'disappear_s': disappearS,
       'no_disappear': noDisappear,
       'encrypted': encrypted,
+      'mention_all': mentionAll,
   }));
   const ChatRulesRequest.fromJson(super.json);
   @override String get type => 'chat.rules';
@@ -3397,6 +3501,9 @@ final class ChatRulesRequest extends Request<Sent> {
   /// `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
   /// group that has the history rule from_join and at most 200 members.
   Toggle get encrypted => readEnum(json['encrypted'], Toggle.values);
+  /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
+  /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
+  Role get mentionAll => readEnum(json['mention_all'], Role.values);
 }
 
 /// Adds a piece of text to the user's own streamed message. Wait for the response, `stream`, before sending the
@@ -3461,6 +3568,68 @@ final class StreamStopRequest extends Request<StreamStatus> {
   int get seq => json['seq'] as int? ?? 0;
   String get messageId => json['message_id'] as String? ?? '0';
   String get cursorEra => json['cursor_era'] as String? ?? '0';
+}
+
+/// Follows a thread, or unfollows it.
+final class ThreadFollowRequest extends Request<Done> {
+  ThreadFollowRequest({String? chat, int? thread, bool? off, String? messageId, String? cursorEra})
+    : super(writeFields({
+      'chat': chat,
+      'thread': thread,
+      'off': off,
+      'message_id': messageId,
+      'cursor_era': cursorEra,
+  }));
+  const ThreadFollowRequest.fromJson(super.json);
+  @override String get type => 'thread.follow';
+  @override Done readResponse(Json frame) => Done.fromJson(frame);
+  String get chat => json['chat'] as String? ?? '';
+  /// seq of the thread's first message
+  int get thread => json['thread'] as int? ?? 0;
+  /// unfollows the thread
+  bool get off => json['off'] as bool? ?? false;
+  /// ID of the message `thread`; `not_found` if it has another ID
+  String get messageId => json['message_id'] as String? ?? '0';
+  String get cursorEra => json['cursor_era'] as String? ?? '0';
+}
+
+/// Marks a thread as read up to seq. A seq below the current position has no effect.
+final class ThreadReadRequest extends Request<Done> {
+  ThreadReadRequest({String? chat, int? thread, int? seq, String? messageId, String? cursorEra})
+    : super(writeFields({
+      'chat': chat,
+      'thread': thread,
+      'seq': seq,
+      'message_id': messageId,
+      'cursor_era': cursorEra,
+  }));
+  const ThreadReadRequest.fromJson(super.json);
+  @override String get type => 'thread.read';
+  @override Done readResponse(Json frame) => Done.fromJson(frame);
+  String get chat => json['chat'] as String? ?? '';
+  /// seq of the thread's first message
+  int get thread => json['thread'] as int? ?? 0;
+  /// position of the last reply that was read
+  int get seq => json['seq'] as int? ?? 0;
+  String get messageId => json['message_id'] as String? ?? '0';
+  String get cursorEra => json['cursor_era'] as String? ?? '0';
+}
+
+/// Lists the threads that the user follows, the one with the latest reply first.
+final class ThreadsRequest extends Request<ThreadList> {
+  ThreadsRequest({bool? unread, String? chat, String? before, int? limit})
+    : super(writeFields({'unread': unread, 'chat': chat, 'before': before, 'limit': limit}));
+  const ThreadsRequest.fromJson(super.json);
+  @override String get type => 'threads';
+  @override ThreadList readResponse(Json frame) => ThreadList.fromJson(frame);
+  /// only threads with unread replies
+  bool get unread => json['unread'] as bool? ?? false;
+  /// only the threads of this chat
+  String get chat => json['chat'] as String? ?? '';
+  /// `next` of the previous page
+  String get before => json['before'] as String? ?? '';
+  /// 1..500, default 50; a user follows at most 500 threads
+  int get limit => json['limit'] as int? ?? 0;
 }
 
 /// Blocks a user.

@@ -583,6 +583,8 @@ class ChatRules(TypedDict, total=False):
     """`on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a group that has the history rule from_join and at most 200 members."""
     locks: ChatLocks
     """Backend only: replaces the chat's locks; {} removes all of them."""
+    mention_all: Literal["none", "owner", "admin", "member"]
+    """The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a channel mentions only the staff. Once it is set, the post also mentions the subscribers."""
 
 
 class ChannelNotice(TypedDict, total=False):
@@ -603,6 +605,26 @@ class ChannelNotice(TypedDict, total=False):
     """For the reason `mention`: seq of the post."""
     chat_deleted: bool
     """For the reason `roster`: the channel was deleted, so discard its posts."""
+
+
+class ThreadState(TypedDict, total=False):
+    """The user's state for one thread. It is always sent complete, so replace the stored value."""
+    chat: Required[str]
+    """ID of the chat."""
+    thread: Required[int]
+    """seq of the thread's first message."""
+    following: bool
+    """If absent, the user no longer follows the thread, and the other fields are absent too."""
+    last_seq: int
+    """Position of the last reply, or of the first message if there is no reply yet."""
+    last_ms: int
+    """Time of the message last_seq."""
+    read_seq: int
+    """Position up to which the user has read the thread."""
+    unread: int
+    """Number of unread replies, at most 100."""
+    mentions: int
+    """Number of unread replies that mention the user."""
 
 
 class Message(TypedDict, total=False):
@@ -709,6 +731,14 @@ class Message(TypedDict, total=False):
     """The message is never unread and repeats the previous `count`, so do not notify the user."""
     sender_alias: bool
     """sender_name is from `as_name`, and applies only to this message."""
+    thread_only: bool
+    """A reply that belongs in its thread, not in the timeline; it repeats the previous `count`."""
+    deleted_replies: int
+    """How many of `replies` were deleted for everyone."""
+    last_reply_ms: int
+    """Time of the last of `replies`; 0 if unknown."""
+    thread_state: ThreadState
+    """A thread notice, which is an inbox entry but not a chat entry, so its seq is 0."""
 
 
 class Picture(TypedDict, total=False):
@@ -810,6 +840,8 @@ class OldMessage(_OldMessage, total=False):
     """Time of the last edit; 0 if the message was never edited."""
     system: bool
     """A system message; needs the `admin` permission."""
+    thread_only: bool
+    """Keeps the reply in its thread; requires reply_to, and excludes mention_all."""
 
 
 class ChatImportArguments(TypedDict, total=False):
@@ -1101,6 +1133,8 @@ class ChatRulesArguments(TypedDict, total=False):
     """`on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a group that has the history rule from_join and at most 200 members."""
     locks: ChatLocks | None
     """Backend only: replaces the chat's locks; {} removes all of them."""
+    mention_all: Literal["none", "owner", "admin", "member"] | None
+    """The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a channel mentions only the staff. Once it is set, the post also mentions the subscribers."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -1397,6 +1431,8 @@ class HistoryArguments(TypedDict, total=False):
     """The length of the text of known_pieces, in UTF-8 bytes."""
     message_id: str | None
     """ID of the message `thread`, or else `around`; `not_found` if it has another ID."""
+    main: bool | None
+    """Like messages_only, and also omits thread-only replies; excludes `thread`."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -2189,6 +2225,8 @@ class SendArguments(TypedDict, total=False):
     """message_id of the message reply_to; `not_found` if it has another ID."""
     cursor_era: str | None
     """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
+    thread_only: bool | None
+    """Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and excludes mention_all. Set it only if `welcome` lists the feature \"threads\"."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -2321,6 +2359,74 @@ class StreamStopArguments(TypedDict, total=False):
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
 
+class ThreadFollowArguments(TypedDict, total=False):
+    """The fields of `thread.follow`."""
+    chat: Required[str]
+    """ID of the chat."""
+    thread: Required[int]
+    """seq of the thread's first message."""
+    off: bool | None
+    """Unfollows the thread."""
+    message_id: str | None
+    """ID of the message `thread`; `not_found` if it has another ID."""
+    cursor_era: str | None
+    """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class ThreadReadArguments(TypedDict, total=False):
+    """The fields of `thread.read`."""
+    chat: Required[str]
+    """ID of the chat."""
+    thread: Required[int]
+    """seq of the thread's first message."""
+    seq: Required[int]
+    """Position of the last reply that was read."""
+    message_id: str | None
+    """ID of the message `seq`; `not_found` if it has another ID, as it can after a restore from backup."""
+    cursor_era: str | None
+    """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class ThreadsArguments(TypedDict, total=False):
+    """The fields of `threads`."""
+    unread: bool | None
+    """Only threads with unread replies."""
+    chat: str | None
+    """Only the threads of this chat."""
+    before: str | None
+    """`next` of the previous page."""
+    limit: int | None
+    """1..500, default 50; a user follows at most 500 threads."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class ThreadList(TypedDict, total=False):
+    """Response to `threads`."""
+    threads: list[ThreadState]
+    """The followed threads."""
+    next: str
+    """Pass it as `before`; absent on the last page."""
+    inbox_seq: int
+    """The page reflects exactly the thread notices up to this inbox entry."""
+
+
 class TypingArguments(TypedDict, total=False):
     """The fields of `typing`."""
     chat: Required[str]
@@ -2354,6 +2460,10 @@ class UnreadTotals(TypedDict, total=False):
     """Chats with unread messages."""
     approximate: bool
     """The totals may differ from the chat list; see the guide to chat lists."""
+    threads: int
+    """Followed threads with unread replies."""
+    thread_mentions: int
+    """Unread mentions in followed threads."""
 
 
 class UploadArguments(TypedDict, total=False):
@@ -2590,6 +2700,8 @@ class Exported(TypedDict, total=False):
     """The user's current ban from the tenant, on a page that has `state`."""
     profile: CardShown
     """The user's profile and metadata, on a page that has `state`."""
+    threads: list[ThreadState]
+    """The threads that the user follows, on a page that has `state`."""
 
 
 class UserListArguments(TypedDict, total=False):
@@ -2774,6 +2886,8 @@ class StreamArguments(TypedDict, total=False):
     """message_id of the message reply_to; `not_found` if it has another ID."""
     cursor_era: str | None
     """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
+    thread_only: bool | None
+    """Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and excludes mention_all. Set it only if `welcome` lists the feature \"threads\"."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -2919,6 +3033,8 @@ class WebhookEvent(TypedDict, total=False):
     """The message is never unread and repeats the previous `count`, so do not notify the user."""
     sender_alias: bool
     """sender_name is from `as_name`, and applies only to this message."""
+    thread_only: bool
+    """A reply that belongs in its thread, not in the timeline; it repeats the previous `count`."""
 
 
 class WebhookBefore(TypedDict, total=False):
@@ -3029,6 +3145,8 @@ class WebhookBefore(TypedDict, total=False):
     """The message is never unread and repeats the previous `count`, so do not notify the user."""
     sender_alias: bool
     """sender_name is from `as_name`, and applies only to this message."""
+    thread_only: bool
+    """A reply that belongs in its thread, not in the timeline; it repeats the previous `count`."""
 
 
 class Webhook(TypedDict, total=False):

@@ -184,7 +184,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Set the permissions of each role in a group, the retention period, and the timer of disappearing messages. */
   'chat.rules': {
-    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; listSubscribers?: "none" | "on" | "off"; disappearS?: number; noDisappear?: boolean; encrypted?: "none" | "on" | "off"; locks?: ChatLocksFields; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; listSubscribers?: "none" | "on" | "off"; disappearS?: number; noDisappear?: boolean; encrypted?: "none" | "on" | "off"; locks?: ChatLocksFields; mentionAll?: "none" | "owner" | "admin" | "member"; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Replace the user's private tags of a chat, by which `chats` can filter. */
@@ -249,7 +249,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** List the messages of a chat, paginated: the newest, or those before, after or around a message. */
   'history': {
-    request: { chat: string; before?: number; after?: number; around?: number; limit?: number; fromStart?: boolean; thread?: number; messagesOnly?: boolean; knownPieces?: number; knownBytes?: number; messageId?: string; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; before?: number; after?: number; around?: number; limit?: number; fromStart?: boolean; thread?: number; messagesOnly?: boolean; knownPieces?: number; knownBytes?: number; messageId?: string; main?: boolean; as?: string; asName?: string; strict?: boolean };
     response: protocol.Page<M> & IgnoredData & { id?: number; type: "page" };
   };
   /** Store encrypted message keys in the user's key backup. */
@@ -364,7 +364,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
-    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: M; epoch?: string; stream?: boolean; silent?: boolean; predecessor?: string; replyToId?: string; cursorEra?: string; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
+    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: M; epoch?: string; stream?: boolean; silent?: boolean; predecessor?: string; replyToId?: string; cursorEra?: string; threadOnly?: boolean; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Replace the user's settings. */
@@ -391,6 +391,21 @@ export interface Requests<M = protocol.Metadata> {
   'stream.stop': {
     request: { chat: string; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; strict?: boolean };
     response: StreamStatusData & IgnoredData & { id?: number; type: "stream" };
+  };
+  /** Follow a thread, or unfollow it. */
+  'thread.follow': {
+    request: { chat: string; thread: number; off?: boolean; messageId?: string; cursorEra?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { id?: number; type: "done" };
+  };
+  /** Mark the replies of a thread up to `seq` as read. */
+  'thread.read': {
+    request: { chat: string; thread: number; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { id?: number; type: "done" };
+  };
+  /** List the threads that the user follows, with their unread counts, the latest reply first. */
+  'threads': {
+    request: { unread?: boolean; chat?: string; before?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: ThreadListData & IgnoredData & { id?: number; type: "threads" };
   };
   /** Start or stop the user's typing indicator in a chat. */
   'typing': {
@@ -465,8 +480,8 @@ export interface Requests<M = protocol.Metadata> {
 }
 
 export interface Webhooks<M = protocol.Metadata> {
-  events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; metadata?: M; era?: string; truncated?: boolean; channel?: boolean; members?: Array<protocol.Member<M>>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left" | "stream"; kind?: string; user?: string; reason?: string; text?: string; textFrom?: number; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: M; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean; chatEncrypted?: boolean; stream?: "none" | "open" | "finished" | "stopped" | "interrupted"; pieces?: number; endsStream?: boolean; metadataOnly?: boolean; hidden?: boolean; previousRules?: protocol.ChatRules; silent?: boolean; senderAlias?: boolean }> };
-  before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status" | "event"; text?: string; data?: string; bodyFrom?: number; to?: string; encrypted?: boolean; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: M; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean; chatEncrypted?: boolean; stream?: "none" | "open" | "finished" | "stopped" | "interrupted"; pieces?: number; endsStream?: boolean; metadataOnly?: boolean; hidden?: boolean; previousRules?: protocol.ChatRules; silent?: boolean; senderAlias?: boolean } };
+  events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; metadata?: M; era?: string; truncated?: boolean; channel?: boolean; members?: Array<protocol.Member<M>>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left" | "stream"; kind?: string; user?: string; reason?: string; text?: string; textFrom?: number; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: M; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean; chatEncrypted?: boolean; stream?: "none" | "open" | "finished" | "stopped" | "interrupted"; pieces?: number; endsStream?: boolean; metadataOnly?: boolean; hidden?: boolean; previousRules?: protocol.ChatRules; silent?: boolean; senderAlias?: boolean; threadOnly?: boolean }> };
+  before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status" | "event"; text?: string; data?: string; bodyFrom?: number; to?: string; encrypted?: boolean; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: ForwardedData; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: ChannelNoticeData; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: M; chatDeleted?: boolean; expiresMs?: number; disappeared?: boolean; chatEncrypted?: boolean; stream?: "none" | "open" | "finished" | "stopped" | "interrupted"; pieces?: number; endsStream?: boolean; metadataOnly?: boolean; hidden?: boolean; previousRules?: protocol.ChatRules; silent?: boolean; senderAlias?: boolean; threadOnly?: boolean } };
 }
 
 export type EventVariant = { type: "message"; kind: string; sender: string; messageId: string; tsMs: number } | { type: "read"; user: string } | { type: "reported"; user: string } | { type: "undelivered"; user: string } | { type: "joined"; user: string } | { type: "left"; user: string } | { type: "stream"; user: string };
@@ -492,7 +507,7 @@ type DoneData = { neverCame?: boolean };
 type EdgeData = { url: string; region?: string };
 type EdgesData = { edges?: Array<EdgeData> };
 type ErasedData = { user?: string; beganMs?: number; chats?: number; left?: number; done?: boolean };
-type ExportedData<M> = { user: string; state?: protocol.StateChanges; messages?: Array<protocol.Message<M>>; next?: string; ban?: TenantBanData; profile?: protocol.CardShown<M> };
+type ExportedData<M> = { user: string; state?: protocol.StateChanges; messages?: Array<protocol.Message<M>>; next?: string; ban?: TenantBanData; profile?: protocol.CardShown<M>; threads?: Array<ThreadStateData> };
 type ForwardedData = { sender?: string; senderName?: string; tsMs?: number; senderAlias?: boolean };
 type IgnoredData = { ignoredFields?: Array<string>; ignoredMore?: number };
 type ImportedData = { chat: string; messages?: Array<protocol.Sent>; warning?: string };
@@ -507,7 +522,7 @@ type KnownKeysFields = { user?: string; version?: string };
 type ListedChatData<M> = { chat: string; kind?: "group" | "direct"; channel?: boolean; name?: string; memberCount?: number; creator?: string; createdMs?: number; metadata?: M };
 type MailboxMessageData = { sender: string; chat?: string; body: string };
 type MessageAtFields = { chat: string; seq: number; messageId?: string };
-type OldMessageFields<M> = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: M; mentions?: Array<string>; mentionAll?: boolean; editedMs?: number; system?: boolean };
+type OldMessageFields<M> = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: M; mentions?: Array<string>; mentionAll?: boolean; editedMs?: number; system?: boolean; threadOnly?: boolean };
 type OpenReportData<M> = { chat: string; seq: number; message: protocol.Message<M>; reporters: Array<ReporterData<M>> };
 type PongData = { inboxHead?: number; serverTimeMs: number };
 type PresenceData = { users?: Array<protocol.PersonNow> };
@@ -522,5 +537,7 @@ type ShownFields = { to?: "known" | "contacts" | "nobody"; except?: Array<string
 type StreamStatusData = { state?: "none" | "open" | "finished" | "stopped" | "interrupted"; pieces?: number; patchIgnored?: boolean };
 type TenantBanData = { user: string; untilMs?: number; reason?: string; tsMs: number };
 type TenantBanListData = { bans?: Array<TenantBanData>; next?: string };
-type UnreadTotalsData = { unread?: number; mentions?: number; chats?: number; approximate?: boolean };
+type ThreadListData = { threads?: Array<ThreadStateData>; next?: string; inboxSeq?: number };
+type ThreadStateData = { chat: string; thread: number; following?: boolean; lastSeq?: number; lastMs?: number; readSeq?: number; unread?: number; mentions?: number };
+type UnreadTotalsData = { unread?: number; mentions?: number; chats?: number; approximate?: boolean; threads?: number; threadMentions?: number };
 type UserPageData<M> = { users?: Array<protocol.CardShown<M>>; next?: string };

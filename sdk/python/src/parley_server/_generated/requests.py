@@ -374,6 +374,22 @@ class Requests(ABC):
         """Stop a streamed message as a reader, and keep its text so far. An API key needs the `send` permission."""
         return cast(types.StreamStatus, self.request("stream.stop", **known("stream.stop", types.StreamStopArguments, fields)))
 
+    def thread_follow(self, **fields: Unpack[types.ThreadFollowArguments]) -> types.Done:
+        """Follow a thread, or unfollow it. An API key needs the `manage` permission."""
+        return cast(types.Done, self.request("thread.follow", **known("thread.follow", types.ThreadFollowArguments, fields)))
+
+    def thread_read(self, **fields: Unpack[types.ThreadReadArguments]) -> types.Done:
+        """Mark the replies of a thread up to `seq` as read. An API key needs the `manage` permission."""
+        return cast(types.Done, self.request("thread.read", **known("thread.read", types.ThreadReadArguments, fields)))
+
+    def threads(self, **fields: Unpack[types.ThreadsArguments]) -> types.ThreadList:
+        """List the threads that the user follows, with their unread counts, the latest reply first. An API key needs the `read` permission."""
+        return cast(types.ThreadList, self.request("threads", **known("threads", types.ThreadsArguments, fields)))
+
+    def iter_threads(self, **fields: Unpack[types.ThreadsArguments]) -> Iterator[types.ThreadState]:
+        """Iterates over the items of all pages of `threads`."""
+        return self.items("threads", **known("threads", types.ThreadsArguments, fields))
+
     def typing(self, **fields: Unpack[types.TypingArguments]) -> types.Done:
         """Start or stop the user's typing indicator in a chat. An API key needs the `send` permission."""
         return cast(types.Done, self.request("typing", **known("typing", types.TypingArguments, fields)))
@@ -410,7 +426,7 @@ class Requests(ABC):
         """Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`. An API key needs the `export` permission."""
         return cast(types.Exported, self.request("user.export", **known("user.export", types.UserExportArguments, fields)))
 
-    def iter_user_export(self, **fields: Unpack[types.UserExportArguments]) -> Iterator[types.Message]:
+    def iter_user_export(self, **fields: Unpack[types.UserExportArguments]) -> Iterator[types.ThreadState]:
         """Iterates over the items of all pages of `user.export`."""
         return self.items("user.export", **known("user.export", types.UserExportArguments, fields))
 
@@ -814,6 +830,22 @@ class AsyncRequests(ABC):
         """Stop a streamed message as a reader, and keep its text so far. An API key needs the `send` permission."""
         return cast(types.StreamStatus, await self.request("stream.stop", **known("stream.stop", types.StreamStopArguments, fields)))
 
+    async def thread_follow(self, **fields: Unpack[types.ThreadFollowArguments]) -> types.Done:
+        """Follow a thread, or unfollow it. An API key needs the `manage` permission."""
+        return cast(types.Done, await self.request("thread.follow", **known("thread.follow", types.ThreadFollowArguments, fields)))
+
+    async def thread_read(self, **fields: Unpack[types.ThreadReadArguments]) -> types.Done:
+        """Mark the replies of a thread up to `seq` as read. An API key needs the `manage` permission."""
+        return cast(types.Done, await self.request("thread.read", **known("thread.read", types.ThreadReadArguments, fields)))
+
+    async def threads(self, **fields: Unpack[types.ThreadsArguments]) -> types.ThreadList:
+        """List the threads that the user follows, with their unread counts, the latest reply first. An API key needs the `read` permission."""
+        return cast(types.ThreadList, await self.request("threads", **known("threads", types.ThreadsArguments, fields)))
+
+    def iter_threads(self, **fields: Unpack[types.ThreadsArguments]) -> AsyncIterator[types.ThreadState]:
+        """Iterates over the items of all pages of `threads`."""
+        return self.items("threads", **known("threads", types.ThreadsArguments, fields))
+
     async def typing(self, **fields: Unpack[types.TypingArguments]) -> types.Done:
         """Start or stop the user's typing indicator in a chat. An API key needs the `send` permission."""
         return cast(types.Done, await self.request("typing", **known("typing", types.TypingArguments, fields)))
@@ -850,7 +882,7 @@ class AsyncRequests(ABC):
         """Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`. An API key needs the `export` permission."""
         return cast(types.Exported, await self.request("user.export", **known("user.export", types.UserExportArguments, fields)))
 
-    def iter_user_export(self, **fields: Unpack[types.UserExportArguments]) -> AsyncIterator[types.Message]:
+    def iter_user_export(self, **fields: Unpack[types.UserExportArguments]) -> AsyncIterator[types.ThreadState]:
         """Iterates over the items of all pages of `user.export`."""
         return self.items("user.export", **known("user.export", types.UserExportArguments, fields))
 

@@ -269,12 +269,21 @@ public struct MessageAt: ParleyModel {
 public struct UnreadTotals: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(unread: Int? = nil, mentions: Int? = nil, chats: Int? = nil, approximate: Bool? = nil) {
+  public init(
+    unread: Int? = nil,
+    mentions: Int? = nil,
+    chats: Int? = nil,
+    approximate: Bool? = nil,
+    threads: Int? = nil,
+    threadMentions: Int? = nil
+  ) {
     json = JSONObject()
     json.set("unread", unread)
     json.set("mentions", mentions)
     json.set("chats", chats)
     json.set("approximate", approximate)
+    json.set("threads", threads)
+    json.set("thread_mentions", threadMentions)
   }
   /// unread messages
   public var unread: Int { json.get("unread", or: 0) }
@@ -284,6 +293,10 @@ public struct UnreadTotals: ParleyModel {
   public var chats: Int { json.get("chats", or: 0) }
   /// the totals may differ from the chat list; see the guide to chat lists
   public var approximate: Bool { json.get("approximate", or: false) }
+  /// followed threads with unread replies
+  public var threads: Int { json.get("threads", or: 0) }
+  /// unread mentions in followed threads
+  public var threadMentions: Int { json.get("thread_mentions", or: 0) }
 }
 
 /// A device to add or update. A new device replaces the one that was added under the same `hello.device`.
@@ -766,7 +779,8 @@ public struct ChatRules: ParleyModel {
     listSubscribers: RuleSwitch? = nil,
     disappearS: Int? = nil,
     noDisappear: Bool? = nil,
-    encrypted: RuleSwitch? = nil
+    encrypted: RuleSwitch? = nil,
+    mentionAll: Role? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -787,6 +801,7 @@ public struct ChatRules: ParleyModel {
     json.set("disappear_s", disappearS)
     json.set("no_disappear", noDisappear)
     json.set("encrypted", encrypted)
+    json.set("mention_all", mentionAll)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -825,6 +840,9 @@ public struct ChatRules: ParleyModel {
   /// `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
   /// group that has the history rule from_join and at most 200 members.
   public var encrypted: RuleSwitch { json.get("encrypted", or: .fallback) }
+  /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
+  /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
+  public var mentionAll: Role { json.get("mention_all", or: .fallback) }
 }
 
 /// The state of a stream after a request. A piece that arrives after the end is not stored.
@@ -898,6 +916,65 @@ public struct ChatLocks: ParleyModel {
   public var deleting: Bool { json.get("deleting", or: false) }
   /// leaving the chat, or declining it as a message request
   public var leaving: Bool { json.get("leaving", or: false) }
+}
+
+/// The user's state for one thread. It is always sent complete, so replace the stored value.
+public struct ThreadState: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(
+    chat: String? = nil,
+    thread: Int? = nil,
+    following: Bool? = nil,
+    lastSeq: Int? = nil,
+    lastMs: Int? = nil,
+    readSeq: Int? = nil,
+    unread: Int? = nil,
+    mentions: Int? = nil
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("thread", thread)
+    json.set("following", following)
+    json.set("last_seq", lastSeq)
+    json.set("last_ms", lastMs)
+    json.set("read_seq", readSeq)
+    json.set("unread", unread)
+    json.set("mentions", mentions)
+  }
+  public var chat: String { json.get("chat", or: "") }
+  /// seq of the thread's first message
+  public var thread: Int { json.get("thread", or: 0) }
+  /// if absent, the user no longer follows the thread, and the other fields are absent too
+  public var following: Bool { json.get("following", or: false) }
+  /// position of the last reply, or of the first message if there is no reply yet
+  public var lastSeq: Int { json.get("last_seq", or: 0) }
+  /// time of the message last_seq
+  public var lastMs: Int { json.get("last_ms", or: 0) }
+  /// position up to which the user has read the thread
+  public var readSeq: Int { json.get("read_seq", or: 0) }
+  /// number of unread replies, at most 100
+  public var unread: Int { json.get("unread", or: 0) }
+  /// number of unread replies that mention the user
+  public var mentions: Int { json.get("mentions", or: 0) }
+}
+
+/// Response to `threads`.
+public struct ThreadList: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(threads: [ThreadState]? = nil, next: String? = nil, inboxSeq: Int? = nil) {
+    json = JSONObject()
+    json.set("threads", threads)
+    json.set("next", next)
+    json.set("inbox_seq", inboxSeq)
+  }
+  /// the followed threads
+  public var threads: [ThreadState] { json.get("threads", or: []) }
+  /// pass it as `before`; absent on the last page
+  public var next: String { json.get("next", or: "") }
+  /// the page reflects exactly the thread notices up to this inbox entry
+  public var inboxSeq: Int { json.get("inbox_seq", or: 0) }
 }
 
 public struct Shown: ParleyModel {
@@ -1305,7 +1382,11 @@ public struct Message: ParleyModel {
     chatDeleted: Bool? = nil,
     chatEncrypted: Bool? = nil,
     silent: Bool? = nil,
-    senderAlias: Bool? = nil
+    senderAlias: Bool? = nil,
+    threadOnly: Bool? = nil,
+    deletedReplies: Int? = nil,
+    lastReplyMs: Int? = nil,
+    threadState: ThreadState? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -1359,6 +1440,10 @@ public struct Message: ParleyModel {
     json.set("chat_encrypted", chatEncrypted)
     json.set("silent", silent)
     json.set("sender_alias", senderAlias)
+    json.set("thread_only", threadOnly)
+    json.set("deleted_replies", deletedReplies)
+    json.set("last_reply_ms", lastReplyMs)
+    json.set("thread_state", threadState)
   }
   public var chat: String { json.get("chat", or: "") }
   /// position in the chat: 1, 2, 3 and so on, without gaps
@@ -1467,6 +1552,14 @@ public struct Message: ParleyModel {
   public var silent: Bool { json.get("silent", or: false) }
   /// sender_name is from `as_name`, and applies only to this message
   public var senderAlias: Bool { json.get("sender_alias", or: false) }
+  /// a reply that belongs in its thread, not in the timeline; it repeats the previous `count`
+  public var threadOnly: Bool { json.get("thread_only", or: false) }
+  /// how many of `replies` were deleted for everyone
+  public var deletedReplies: Int { json.get("deleted_replies", or: 0) }
+  /// time of the last of `replies`; 0 if unknown
+  public var lastReplyMs: Int { json.get("last_reply_ms", or: 0) }
+  /// a thread notice, which is an inbox entry but not a chat entry, so its seq is 0
+  public var threadState: ThreadState? { json.get("thread_state") }
 }
 
 /// Response to `history`.
@@ -2540,7 +2633,8 @@ public struct Exported: ParleyModel {
     messages: [Message]? = nil,
     next: String? = nil,
     ban: TenantBan? = nil,
-    profile: CardShown? = nil
+    profile: CardShown? = nil,
+    threads: [ThreadState]? = nil
   ) {
     json = JSONObject()
     json.set("user", user)
@@ -2549,6 +2643,7 @@ public struct Exported: ParleyModel {
     json.set("next", next)
     json.set("ban", ban)
     json.set("profile", profile)
+    json.set("threads", threads)
   }
   public var user: String { json.get("user", or: "") }
   /// a part of the user's state
@@ -2560,6 +2655,8 @@ public struct Exported: ParleyModel {
   public var ban: TenantBan? { json.get("ban") }
   /// the user's profile and metadata, on a page that has `state`
   public var profile: CardShown? { json.get("profile") }
+  /// the threads that the user follows, on a page that has `state`
+  public var threads: [ThreadState] { json.get("threads", or: []) }
 }
 
 /// A message to import from another system. Messages are stored in order. If a message is rejected, the import
@@ -2580,7 +2677,8 @@ public struct OldMessage: ParleyModel {
     mentions: [String]? = nil,
     mentionAll: Bool? = nil,
     editedMs: Int? = nil,
-    system: Bool? = nil
+    system: Bool? = nil,
+    threadOnly: Bool? = nil
   ) {
     json = JSONObject()
     json.set("as", `as`)
@@ -2596,6 +2694,7 @@ public struct OldMessage: ParleyModel {
     json.set("mention_all", mentionAll)
     json.set("edited_ms", editedMs)
     json.set("system", system)
+    json.set("thread_only", threadOnly)
   }
   /// user ID of the author
   public var `as`: String { json.get("as", or: "") }
@@ -2622,6 +2721,8 @@ public struct OldMessage: ParleyModel {
   public var editedMs: Int { json.get("edited_ms", or: 0) }
   /// a system message; needs the `admin` permission
   public var system: Bool { json.get("system", or: false) }
+  /// keeps the reply in its thread; requires reply_to, and excludes mention_all
+  public var threadOnly: Bool { json.get("thread_only", or: false) }
 }
 
 public struct Imported: ParleyModel {
@@ -2948,7 +3049,8 @@ public struct SendRequest: ParleyRequest {
     silent: Bool? = nil,
     predecessor: String? = nil,
     replyToId: String? = nil,
-    cursorEra: String? = nil
+    cursorEra: String? = nil,
+    threadOnly: Bool? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -2970,6 +3072,7 @@ public struct SendRequest: ParleyRequest {
     json.set("predecessor", predecessor)
     json.set("reply_to_id", replyToId)
     json.set("cursor_era", cursorEra)
+    json.set("thread_only", threadOnly)
   }
   /// ID of the chat; set exactly one of chat and to
   public var chat: String { json.get("chat", or: "") }
@@ -3009,6 +3112,9 @@ public struct SendRequest: ParleyRequest {
   /// message_id of the message reply_to; `not_found` if it has another ID
   public var replyToId: String { json.get("reply_to_id", or: "0") }
   public var cursorEra: String { json.get("cursor_era", or: "0") }
+  /// Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and excludes
+  /// mention_all. Set it only if `welcome` lists the feature "threads".
+  public var threadOnly: Bool { json.get("thread_only", or: false) }
 }
 
 /// Acknowledges that the device has stored all inbox entries up to inbox_seq.
@@ -3072,7 +3178,8 @@ public struct HistoryRequest: ParleyRequest {
     messagesOnly: Bool? = nil,
     knownPieces: Int? = nil,
     knownBytes: Int? = nil,
-    messageId: String? = nil
+    messageId: String? = nil,
+    main: Bool? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -3086,6 +3193,7 @@ public struct HistoryRequest: ParleyRequest {
     json.set("known_pieces", knownPieces)
     json.set("known_bytes", knownBytes)
     json.set("message_id", messageId)
+    json.set("main", main)
   }
   public var chat: String { json.get("chat", or: "") }
   /// returns the messages that precede this seq. before, after and around are message seqs. Set at most one; with
@@ -3111,6 +3219,8 @@ public struct HistoryRequest: ParleyRequest {
   public var knownBytes: Int { json.get("known_bytes", or: 0) }
   /// ID of the message `thread`, or else `around`; `not_found` if it has another ID
   public var messageId: String { json.get("message_id", or: "0") }
+  /// like messages_only, and also omits thread-only replies; excludes `thread`
+  public var main: Bool { json.get("main", or: false) }
 }
 
 /// Finds messages by their text and the names of their attachments. One request scans a limited number of
@@ -3874,7 +3984,8 @@ public struct ChatRulesRequest: ParleyRequest {
     listSubscribers: RuleSwitch? = nil,
     disappearS: Int? = nil,
     noDisappear: Bool? = nil,
-    encrypted: RuleSwitch? = nil
+    encrypted: RuleSwitch? = nil,
+    mentionAll: Role? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -3895,6 +4006,7 @@ public struct ChatRulesRequest: ParleyRequest {
     json.set("disappear_s", disappearS)
     json.set("no_disappear", noDisappear)
     json.set("encrypted", encrypted)
+    json.set("mention_all", mentionAll)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -3933,6 +4045,9 @@ public struct ChatRulesRequest: ParleyRequest {
   /// `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
   /// group that has the history rule from_join and at most 200 members.
   public var encrypted: RuleSwitch { json.get("encrypted", or: .fallback) }
+  /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
+  /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
+  public var mentionAll: Role { json.get("mention_all", or: .fallback) }
 }
 
 /// Adds a piece of text to the user's own streamed message. Wait for the response, `stream`, before sending the
@@ -4018,6 +4133,88 @@ public struct StreamStopRequest: ParleyRequest {
   public var seq: Int { json.get("seq", or: 0) }
   public var messageId: String { json.get("message_id", or: "0") }
   public var cursorEra: String { json.get("cursor_era", or: "0") }
+}
+
+/// Follows a thread, or unfollows it.
+public struct ThreadFollowRequest: ParleyRequest {
+  public typealias Response = Done
+  public var type: String { "thread.follow" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(
+    chat: String? = nil,
+    thread: Int? = nil,
+    off: Bool? = nil,
+    messageId: String? = nil,
+    cursorEra: String? = nil
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("thread", thread)
+    json.set("off", off)
+    json.set("message_id", messageId)
+    json.set("cursor_era", cursorEra)
+  }
+  public var chat: String { json.get("chat", or: "") }
+  /// seq of the thread's first message
+  public var thread: Int { json.get("thread", or: 0) }
+  /// unfollows the thread
+  public var off: Bool { json.get("off", or: false) }
+  /// ID of the message `thread`; `not_found` if it has another ID
+  public var messageId: String { json.get("message_id", or: "0") }
+  public var cursorEra: String { json.get("cursor_era", or: "0") }
+}
+
+/// Marks a thread as read up to seq. A seq below the current position has no effect.
+public struct ThreadReadRequest: ParleyRequest {
+  public typealias Response = Done
+  public var type: String { "thread.read" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(
+    chat: String? = nil,
+    thread: Int? = nil,
+    seq: Int? = nil,
+    messageId: String? = nil,
+    cursorEra: String? = nil
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("thread", thread)
+    json.set("seq", seq)
+    json.set("message_id", messageId)
+    json.set("cursor_era", cursorEra)
+  }
+  public var chat: String { json.get("chat", or: "") }
+  /// seq of the thread's first message
+  public var thread: Int { json.get("thread", or: 0) }
+  /// position of the last reply that was read
+  public var seq: Int { json.get("seq", or: 0) }
+  public var messageId: String { json.get("message_id", or: "0") }
+  public var cursorEra: String { json.get("cursor_era", or: "0") }
+}
+
+/// Lists the threads that the user follows, the one with the latest reply first.
+public struct ThreadsRequest: ParleyRequest {
+  public typealias Response = ThreadList
+  public var type: String { "threads" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(unread: Bool? = nil, chat: String? = nil, before: String? = nil, limit: Int? = nil) {
+    json = JSONObject()
+    json.set("unread", unread)
+    json.set("chat", chat)
+    json.set("before", before)
+    json.set("limit", limit)
+  }
+  /// only threads with unread replies
+  public var unread: Bool { json.get("unread", or: false) }
+  /// only the threads of this chat
+  public var chat: String { json.get("chat", or: "") }
+  /// `next` of the previous page
+  public var before: String { json.get("before", or: "") }
+  /// 1..500, default 50; a user follows at most 500 threads
+  public var limit: Int { json.get("limit", or: 0) }
 }
 
 /// Blocks a user.

@@ -1,0 +1,532 @@
+/* Maintains the followers of a chat's threads, and sends them thread notices. */
+#include "store/apply/thread/followers.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "mesh/version.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/reply.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
+
+#define NO_PLACE SIZE_MAX
+
+typedef struct reply_set { /* bit i stands for the reply at place i of the ring buffer */
+    uint8_t bits[(STORE_FOLLOWERS_REPLIES + 7) / 8];
+} reply_set;
+
+typedef struct follower {
+    const char *user;
+    uint64_t active, read_seq;
+    reply_set unread, mentions;
+    bool changed; /* the follower is owed a notice */
+} follower;
+
+/* A thread while one event is applied to it. */
+typedef struct thread {
+    store_fsm *fsm;
+    const store_chat *chat;
+    uint64_t root;
+    bool tracked;
+    uint64_t version; /* of this event; 0 until it needs one */
+    Store__FollowersRow row;
+    uint64_t seqs[STORE_FOLLOWERS_REPLIES];
+    size_t n;
+    follower followers[STORE_FOLLOWERS_MAX];
+} thread;
+
+/* ---- sets of replies ---- */
+
+static bool set_has(const reply_set *set, size_t place)
+{
+    return place != NO_PLACE && (set->bits[place / 8] >> place % 8 & 1) != 0;
+}
+
+static void set_put(reply_set *set, size_t place, bool on)
+{
+    uint8_t bit = (uint8_t)(1u << place % 8);
+    set->bits[place / 8] = (uint8_t)(on ? set->bits[place / 8] | bit : set->bits[place / 8] & ~bit);
+}
+
+static uint32_t set_size(const reply_set *set)
+{
+    uint32_t n = 0;
+    for (size_t i = 0; i < sizeof set->bits; i++) {
+        n += (uint32_t)__builtin_popcount(set->bits[i]);
+    }
+    return n;
+}
+
+static reply_set set_from(ProtobufCBinaryData bytes)
+{
+    reply_set set = { { 0 } };
+    for (size_t i = 0; i < bytes.len && i < sizeof set.bits; i++) {
+        set.bits[i] = bytes.data[i];
+    }
+    return set;
+}
+
+static ProtobufCBinaryData set_bytes(reply_set *set)
+{
+    size_t n = sizeof set->bits;
+    while (n > 0 && set->bits[n - 1] == 0) {
+        n--;
+    }
+    return (ProtobufCBinaryData){ n, set->bits };
+}
+
+static size_t place_of(const thread *t, uint64_t seq)
+{
+    for (size_t i = 0; i < t->row.n_seqs; i++) {
+        if (t->seqs[i] == seq) {
+            return i;
+        }
+    }
+    return NO_PLACE;
+}
+
+/* ---- notices ---- */
+
+static uint64_t version_of(thread *t)
+{
+    t->version = t->version != 0 ? t->version : store_entry_next_id(t->fsm);
+    return t->version;
+}
+
+static void send_notice(store_fsm *fsm, const char *chat, const char *user, Mesh__ThreadState *state)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)user;
+    marks.chat = (char *)(uintptr_t)chat;
+    marks.thread_state = state;
+    store_notice_enqueue(fsm, &marks);
+}
+
+static void send_state(thread *t, const follower *f)
+{
+    Mesh__ThreadState state = MESH__THREAD_STATE__INIT;
+    state.thread = t->root;
+    state.version = version_of(t);
+    state.following = true;
+    state.last_seq = t->row.last_seq;
+    state.last_ms = t->row.last_ms;
+    state.read_seq = f->read_seq;
+    state.unread = set_size(&f->unread);
+    state.mentions = set_size(&f->mentions);
+    size_t alert = place_of(t, t->row.alert_seq);
+    if (set_has(&f->unread, alert)) {
+        state.alert_id = t->row.alert_id;
+        state.alert_seq = t->row.alert_seq;
+        state.alert_mentions = set_has(&f->mentions, alert);
+    }
+    send_notice(t->fsm, t->chat->id, f->user, &state);
+}
+
+/* Tells a user who does not follow the thread that this is so, in case the user's shard disagrees. */
+static void send_not_following(store_fsm *fsm, const Mesh__ThreadRequest *request)
+{
+    Mesh__ThreadState state = MESH__THREAD_STATE__INIT;
+    state.thread = request->thread;
+    state.version = store_entry_next_id(fsm);
+    state.restates = true;
+    send_notice(fsm, request->chat, request->user, &state);
+}
+
+/* ---- followers ---- */
+
+static const Store__ThreadMemberRow *membership(const thread *t, const char *user, store_key *key)
+{
+    store_key_thread_member(key, t->chat->slot, t->chat->id, user);
+    return store_row_load(t->fsm, key, &store__thread_member_row__descriptor, t->fsm->arena);
+}
+
+/* Leaving a chat does not visit its threads, so a thread can list a follower from a membership that has ended. */
+static bool has_left(const thread *t, const follower *f)
+{
+    store_key key;
+    const Store__ThreadMemberRow *row = membership(t, f->user, &key);
+    return row == NULL || f->active < row->since;
+}
+
+static void remove_follower(thread *t, follower *f)
+{
+    *f = t->followers[--t->n];
+}
+
+static void unfollow(thread *t, follower *f)
+{
+    if (!has_left(t, f)) {
+        Mesh__ThreadState state = MESH__THREAD_STATE__INIT;
+        state.thread = t->root;
+        state.version = version_of(t);
+        send_notice(t->fsm, t->chat->id, f->user, &state);
+    }
+    remove_follower(t, f);
+}
+
+/* Returns NULL if the user does not follow the thread. The result is valid until a follower is removed. */
+static follower *find(thread *t, const char *user)
+{
+    follower *f = t->followers;
+    while (f < t->followers + t->n && strcmp(f->user, user) != 0) {
+        f++;
+    }
+    if (f == t->followers + t->n) {
+        return NULL;
+    }
+    if (has_left(t, f)) {
+        remove_follower(t, f);
+        return NULL;
+    }
+    return f;
+}
+
+static void make_room(thread *t)
+{
+    for (size_t i = t->n; i-- > 0;) {
+        if (has_left(t, &t->followers[i])) {
+            remove_follower(t, &t->followers[i]);
+        }
+    }
+    if (t->n < STORE_FOLLOWERS_MAX) {
+        return;
+    }
+    follower *idlest = t->followers;
+    for (size_t i = 1; i < t->n; i++) {
+        idlest = t->followers[i].active < idlest->active ? &t->followers[i] : idlest;
+    }
+    unfollow(t, idlest);
+}
+
+static bool is_present(const thread *t, const char *user)
+{
+    const store_member *member = store_subscriber_lookup(t->fsm, t->fsm->arena, t->chat, user);
+    return member != NULL && store_member_present(member);
+}
+
+/* A new follower has read everything so far. Has no effect on a user who is not in the chat. */
+static void follow(thread *t, const char *user)
+{
+    follower *f = find(t, user);
+    if (f != NULL) {
+        f->active = version_of(t);
+        return;
+    }
+    if (!is_present(t, user)) {
+        return;
+    }
+    store_key key;
+    if (membership(t, user, &key) == NULL) {
+        Store__ThreadMemberRow row = STORE__THREAD_MEMBER_ROW__INIT;
+        row.since = version_of(t);
+        store_rows_pack(t->fsm->rows, &key, &row, STORE_ROW_ENTRY);
+    }
+    if (t->n == STORE_FOLLOWERS_MAX) {
+        make_room(t);
+    }
+    t->followers[t->n++] =
+        (follower){ .user = user, .active = version_of(t), .read_seq = t->row.last_seq, .changed = true };
+}
+
+static void mark_read(follower *f, size_t place)
+{
+    f->changed = f->changed || set_has(&f->unread, place);
+    set_put(&f->unread, place, false);
+    set_put(&f->mentions, place, false);
+}
+
+static void read_up_to(thread *t, follower *f, uint64_t seq)
+{
+    seq = mesh_min(seq, t->row.last_seq);
+    f->changed = f->changed || seq > f->read_seq;
+    f->read_seq = mesh_max(f->read_seq, seq);
+    f->active = version_of(t);
+    for (size_t i = 0; i < t->row.n_seqs; i++) {
+        if (t->seqs[i] <= seq) {
+            mark_read(f, i);
+        }
+    }
+}
+
+/* ---- the row ---- */
+
+/* Returns true if the thread is tracked. Otherwise *t is an empty thread. */
+static bool load(thread *t, store_fsm *fsm, const store_chat *chat, uint64_t root)
+{
+    store_key key;
+    store_key_followers(&key, chat->slot, chat->id, root);
+    const Store__FollowersRow *row = fsm->level >= STORE_GROUP_LEVEL_V1_2 && !chat->deleted
+                                         ? store_row_load(fsm, &key, &store__followers_row__descriptor, fsm->arena)
+                                         : NULL;
+    if (row != NULL &&
+        (row->n_followers > STORE_FOLLOWERS_MAX || row->n_seqs != mesh_min(row->replies, STORE_FOLLOWERS_REPLIES))) {
+        fsm->error = MESH_CORRUPT;
+        row = NULL;
+    }
+    t->fsm = fsm;
+    t->chat = chat;
+    t->root = root;
+    t->tracked = row != NULL;
+    t->version = 0;
+    t->row = row != NULL ? *row : (Store__FollowersRow)STORE__FOLLOWERS_ROW__INIT;
+    for (size_t i = 0; i < t->row.n_seqs; i++) {
+        t->seqs[i] = t->row.seqs[i];
+    }
+    for (t->n = 0; t->n < t->row.n_followers; t->n++) {
+        const Store__Follower *f = t->row.followers[t->n];
+        t->followers[t->n] =
+            (follower){ f->user, f->active, f->read_seq, set_from(f->unread), set_from(f->mentions), false };
+    }
+    return t->tracked;
+}
+
+/* Sends a notice to each follower whose state has changed, and writes the row. */
+static void save(thread *t)
+{
+    for (size_t i = t->n; i-- > 0;) {
+        follower *f = &t->followers[i];
+        if (f->changed && has_left(t, f)) {
+            remove_follower(t, f);
+        } else if (f->changed) {
+            send_state(t, f);
+        }
+    }
+    Store__Follower stored[STORE_FOLLOWERS_MAX], *list[STORE_FOLLOWERS_MAX];
+    for (size_t i = 0; i < t->n; i++) {
+        follower *f = &t->followers[i];
+        store__follower__init(list[i] = &stored[i]);
+        stored[i].user = (char *)(uintptr_t)f->user;
+        stored[i].active = f->active;
+        stored[i].read_seq = f->read_seq;
+        stored[i].unread = set_bytes(&f->unread);
+        stored[i].mentions = set_bytes(&f->mentions);
+    }
+    Store__FollowersRow row = t->row;
+    row.seqs = t->seqs;
+    row.followers = list;
+    row.n_followers = t->n;
+    store_key key;
+    store_key_followers(&key, t->chat->slot, t->chat->id, t->root);
+    store_rows_pack(t->fsm->rows, &key, &row, STORE_ROW_ENTRY);
+}
+
+/* ---- replies and their changes ---- */
+
+bool store_followers_is_busy(const store_fsm *fsm, const Mesh__Entry *message)
+{
+    return message->thread != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2 && store_notice_budget_spent(fsm);
+}
+
+static bool mentions(const Mesh__Entry *entry, const char *user)
+{
+    size_t i = 0;
+    while (i < entry->n_mentions && strcmp(entry->mentions[i], user) != 0) {
+        i++;
+    }
+    return i < entry->n_mentions;
+}
+
+static void follow_participants(thread *t, const Mesh__Entry *reply, const char *root_author)
+{
+    if (t->row.replies == 0 && t->chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
+        for (size_t i = 0; i < t->chat->n_members; i++) {
+            follow(t, t->chat->members[i]->user);
+        }
+    } else if (t->row.replies == 0 && root_author[0] != '\0') {
+        follow(t, root_author);
+    }
+    follow(t, reply->sender);
+    for (size_t i = 0; i < reply->n_mentions; i++) {
+        follow(t, reply->mentions[i]);
+    }
+}
+
+void store_followers_on_reply(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *reply, const char *root_author)
+{
+    thread t;
+    if (reply->silent || mesh_content_is_imported(reply) ||
+        (!load(&t, fsm, chat, reply->thread) && !reply->thread_only)) {
+        return;
+    }
+    t.row.last_seq = t.tracked ? t.row.last_seq : t.root;
+    follow_participants(&t, reply, root_author);
+    size_t place = t.row.replies++ % STORE_FOLLOWERS_REPLIES;
+    t.row.n_seqs = mesh_min(t.row.replies, STORE_FOLLOWERS_REPLIES);
+    t.row.last_seq = t.seqs[place] = reply->seq;
+    t.row.last_ms = reply->ts_ms;
+    if (reply->stream == MESH__STREAM_STATE__STREAM_NONE) {
+        t.row.alert_id = version_of(&t);
+        t.row.alert_seq = reply->seq;
+    }
+    for (follower *f = t.followers; f < t.followers + t.n; f++) {
+        set_put(&f->unread, place, true);
+        set_put(&f->mentions, place, mentions(reply, f->user));
+        f->changed = true;
+        if (strcmp(f->user, reply->sender) == 0) {
+            read_up_to(&t, f, reply->seq);
+        }
+    }
+    save(&t);
+}
+
+static void apply_change(follower *f, size_t place, const Mesh__Entry *change)
+{
+    if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED) {
+        if (change->n_users == 0 || strcmp(change->users[0], f->user) == 0) {
+            mark_read(f, place);
+        }
+        return;
+    }
+    bool mentioned = mentions(change, f->user);
+    f->changed = change->ends_stream || mentioned != set_has(&f->mentions, place);
+    set_put(&f->mentions, place, mentioned);
+}
+
+void store_followers_on_change(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *message,
+                               const Mesh__Entry *change)
+{
+    thread t;
+    size_t place = message->thread != 0 && load(&t, fsm, chat, message->thread) ? place_of(&t, message->seq) : NO_PLACE;
+    if (place == NO_PLACE) {
+        return;
+    }
+    if (change->ends_stream) {
+        t.row.alert_id = version_of(&t);
+        t.row.alert_seq = message->seq;
+    }
+    for (follower *f = t.followers; f < t.followers + t.n; f++) {
+        if (set_has(&f->unread, place)) {
+            apply_change(f, place, change);
+        }
+    }
+    save(&t);
+}
+
+void store_followers_on_expiry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+{
+    thread t;
+    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT ||
+        !load(&t, fsm, chat, entry->thread != 0 ? entry->thread : entry->seq)) {
+        return;
+    }
+    size_t place = place_of(&t, entry->seq);
+    if (entry->seq >= t.row.last_seq) {
+        store_key key;
+        while (t.n > 0) {
+            unfollow(&t, &t.followers[t.n - 1]);
+        }
+        store_key_followers(&key, chat->slot, chat->id, t.root);
+        store_rows_remove(fsm->rows, &key);
+    } else if (place != NO_PLACE) {
+        for (size_t i = 0; i < t.n; i++) {
+            mark_read(&t.followers[i], place);
+        }
+        save(&t);
+    }
+}
+
+void store_followers_on_leave(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    store_key key;
+    store_key_thread_member(&key, chat->slot, chat->id, user);
+    if (fsm->level < STORE_GROUP_LEVEL_V1_2 ||
+        store_row_load(fsm, &key, &store__thread_member_row__descriptor, fsm->arena) == NULL) {
+        return;
+    }
+    store_rows_remove(fsm->rows, &key);
+    Mesh__ThreadState *all = mesh_arena_alloc(fsm->arena, sizeof *all);
+    mesh__thread_state__init(all);
+    all->version = store_entry_next_id(fsm);
+    /* Two notices for each of 1,000 removed subscribers might not fit in one outbox row, so they share one. */
+    Mesh__Marks *last = fsm->entry.n_notices > 0 ? fsm->notices[fsm->entry.n_notices - 1] : NULL;
+    if (last != NULL && last->channel_notice != NULL && strcmp(last->to, user) == 0 &&
+        strcmp(last->chat, chat->id) == 0) {
+        last->thread_state = all;
+    } else {
+        send_notice(fsm, chat->id, user, all);
+    }
+}
+
+/* ---- requests ---- */
+
+/* Checks that the user may follow the thread. If it is not tracked yet, starts it at its first message. */
+static mesh_fault open_thread(thread *t, const char *user)
+{
+    const store_member *by = store_subscriber_lookup(t->fsm, t->fsm->arena, t->chat, user);
+    if (by == NULL || !store_member_present(by)) {
+        return by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED;
+    }
+    if (t->tracked && (store_chat_is_open(t->chat) || store_member_entitled(by, t->row.last_seq))) {
+        return FAULT_NONE;
+    }
+    Mesh__Entry *root;
+    mesh_fault fault = store_reply_entry(t->fsm, t->chat, by, t->root, &root);
+    if (fault != FAULT_NONE) {
+        return fault;
+    }
+    if (root->kind != MESH__ENTRY_KIND__ENTRY_TEXT || root->thread != 0 || root->seq != t->root) {
+        return FAULT_NOT_FOUND;
+    }
+    if (!t->tracked) {
+        t->row.last_seq = root->seq;
+        t->row.last_ms = root->ts_ms;
+    }
+    return FAULT_NONE;
+}
+
+/* A request is answered with a notice even if it changes nothing. That corrects a user's shard that disagrees, as it
+ * may after a restore or a salvage. Only a shard that has already dropped the thread needs no confirmation. */
+static mesh_fault apply_request(store_fsm *fsm, const Mesh__ThreadRequest *request)
+{
+    thread t;
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, request->chat, &chat);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        fsm->error = MESH_CORRUPT;
+        return FAULT_UNAVAILABLE;
+    }
+    bool tracked = err == MESH_OK && load(&t, fsm, chat, request->thread);
+    if (request->op == MESH__THREAD_OP__THREAD_FOLLOW) {
+        mesh_fault fault = err == MESH_OK ? open_thread(&t, request->user) : FAULT_NOT_FOUND;
+        if (fault != FAULT_NONE) {
+            return fault;
+        }
+        follow(&t, request->user);
+        tracked = true;
+    }
+    follower *f = tracked ? find(&t, request->user) : NULL;
+    if (f == NULL && request->version == 0) {
+        send_not_following(fsm, request);
+    } else if (f != NULL && request->op == MESH__THREAD_OP__THREAD_UNFOLLOW &&
+               (request->version == 0 || f->active <= request->version)) {
+        unfollow(&t, f);
+    } else if (f != NULL) {
+        f->changed = true;
+        if (request->op == MESH__THREAD_OP__THREAD_READ) {
+            read_up_to(&t, f, request->seq);
+        }
+    }
+    if (tracked && (f != NULL || t.n < t.row.n_followers)) {
+        save(&t);
+    }
+    return FAULT_NONE;
+}
+
+void store_followers_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    mesh_fault fault = store_notice_budget_spent(fsm) ? FAULT_BUSY : apply_request(fsm, msg->thread_request);
+    if (fault == FAULT_NONE) {
+        store_entry_respond_done(fsm->arena, answer);
+    } else {
+        store_entry_respond_fault(fsm->arena, answer, fault);
+    }
+}
+
+void store_followers_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    Mesh__ThreadRequest request = *marks->thread_request;
+    request.user = marks->user;
+    request.chat = marks->to;
+    (void)apply_request(fsm, &request); /* only THREAD_FOLLOW can be refused, and no notice has it */
+}
