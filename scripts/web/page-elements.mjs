@@ -38,12 +38,12 @@ const { outputFiles, metafile } = await bundle([...SHARED, TEXTS, ARABIC, ICONS]
   write: false,
   metafile: true,
 });
-const code = outputFiles.map(({ text }) => text).join('\n');
-const words = wordsOf(code);
+const words = wordsOf(outputFiles.map(({ text }) => text).join('\n'));
 const eager = eagerModules(metafile, ENTRY);
 
 const isEager = ({ path }) => Object.keys(metafile.outputs[relative(out, path)].inputs).some((file) => eager.has(file));
-const eagerWords = wordsOf(outputFiles.map((file) => (isEager(file) ? file.text : '')).join('\n'));
+const eagerCode = outputFiles.map((file) => (isEager(file) ? file.text : '')).join('\n');
+const eagerWords = wordsOf(eagerCode);
 const helpers = read(TEXTS).match(/(?<=^(?:const|function) )\w+/gm) ?? [];
 const canMove = (text) => typeof text !== 'object' && !helpers.some((name) => wordsOf(String(text)).has(name));
 /** Only lazy parts show these texts. The first load has placeholders, so that a page can already translate them. */
@@ -80,24 +80,36 @@ function textsOf(file) {
     $addTexts($current, { ${entries} });`;
 }
 
-/** Returns the table of the icons that the code names. They all have the same `<svg>` tag, which is stored once. */
-async function usedIcons() {
-  const tags = new Set();
-  const used = Object.entries(await tableOf(ICONS))
-    .filter(([name]) => code.includes(`"${name}"`) || code.includes(`icon-${name}`))
-    .map(([name, svg]) => {
-      const compact = svg
-        .replace(/class="[^"]*"/, '')
-        .replace(/\s+/g, ' ')
-        .replace(/ (?=<|\/?>|$)/g, '');
-      const [, tag, shapes] = /^(<svg[^>]*>)(.*)<\/svg>$/.exec(compact);
-      tags.add(tag);
-      return [name, shapes];
-    });
-  if (tags.size !== 1) throw new Error(`the icons have different <svg> tags: ${[...tags]}`);
-  return `const icons = ${JSON.stringify(Object.fromEntries(used))};
+// All icons have the same `<svg>` tag, which is stored once.
+const tags = new Set();
+const icons = Object.entries(await tableOf(ICONS)).map(([name, svg]) => {
+  const compact = svg
+    .replace(/class="[^"]*"/, '')
+    .replace(/\s+/g, ' ')
+    .replace(/ (?=<|\/?>|$)/g, '');
+  const [, tag, shapes] = /^(<svg[^>]*>)(.*)<\/svg>$/.exec(compact);
+  tags.add(tag);
+  return [name, shapes];
+});
+if (tags.size !== 1) throw new Error(`the icons have different <svg> tags: ${[...tags]}`);
+const namedIcons = (/** @type {string} */ text) =>
+  icons.filter(([name]) => [`"${name}"`, `'${name}'`, `icon-${name}`].some((form) => text.includes(form)));
+const eagerIcons = namedIcons(eagerCode);
+
+/** Returns the table of the icons that the first load names. */
+const usedIcons = () => `export function $withTags(icons) {
     for (const name in icons) icons[name] = ${JSON.stringify([...tags][0])} + icons[name] + '</svg>';
-    export default icons;`;
+    return icons;
+  }
+  export default $withTags(${JSON.stringify(Object.fromEntries(eagerIcons))});`;
+
+/** Returns the code that supplies the other icons of a lazy file. @param {string} file */
+function iconsOf(file) {
+  const own = file.startsWith('app/') ? namedIcons(read(file)).filter((icon) => !eagerIcons.includes(icon)) : [];
+  if (own.length === 0) return '';
+  return `import { $withTags } from ${pathOf(ICONS)};
+    import { addStyles as $addStyles, iconRules as $iconRules } from ${pathOf('app/elements/styles.js')};
+    $addStyles($iconRules($withTags(${JSON.stringify(Object.fromEntries(own))})));`;
 }
 
 /** @param {string} file */
@@ -110,7 +122,7 @@ function sourceOf(file) {
     .replace(/^ +/gm, '');
   // esbuild writes a chunk for each set of parts that share code. If every lazy part imports the entry point, the first
   // load is a single chunk, which compresses better.
-  return eager.has(file) ? source : `import ${pathOf(ENTRY)};${textsOf(file)}\n${source}`;
+  return eager.has(file) ? source : `import ${pathOf(ENTRY)};${textsOf(file)}${iconsOf(file)}\n${source}`;
 }
 
 const setup = (build) => {

@@ -3,13 +3,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { build } from 'esbuild';
 
-async function optionalPartsOf(entry) {
+async function optionalPartsOf(entry, folder = 'offline') {
   const options = { bundle: true, write: false, metafile: true, platform: 'node', format: 'esm' };
   const { metafile } = await build({ entryPoints: [`web/client/${entry}`], ...options });
-  return Object.keys(metafile.inputs).filter((path) => path.startsWith('web/client/offline/'));
+  return Object.keys(metafile.inputs).filter((path) => path.startsWith(`web/client/${folder}/`));
 }
 
 test('only the offline client imports the optional parts of the engine', async () => {
   for (const entry of ['index.js', 'node.js']) assert.deepEqual(await optionalPartsOf(entry), []);
   assert.ok((await optionalPartsOf('offline/index.js')).includes('web/client/offline/gate.js'));
+});
+
+test('no client imports the code of the option `threads`', async () => {
+  for (const entry of ['index.js', 'offline/index.js']) assert.deepEqual(await optionalPartsOf(entry, 'threads'), []);
 });

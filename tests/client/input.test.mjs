@@ -1,7 +1,8 @@
 // Unit tests for the validation of arguments (arguments.js) and for shortening text (text.js).
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ACCOUNTS, ASYNCHRONOUS, SYNCHRONOUS } from '../../web/client/arguments.js';
+import { ACCOUNTS } from '../../web/client/accounts.js';
+import { ASYNCHRONOUS, SYNCHRONOUS } from '../../web/client/arguments.js';
 import { BaseClient } from '../../web/client/client.js';
 import { RequestMethods } from '../../web/client/request_methods.js';
 import { Accounts, Client, marks } from '../../web/client/node.js';
@@ -20,7 +21,7 @@ test('every public method that has parameters validates them', () => {
       .join(' ');
   // These methods need no argument check in arguments.js. Each one either has no parameters, returns undefined for an
   // unknown ID, or is validated in listeners.js.
-  const others = 'chat directWith connect live close erase on off once';
+  const others = 'chat directWith connect live close erase on off once thread';
   assert.equal(unchecked(BaseClient, { ...SYNCHRONOUS, ...ASYNCHRONOUS }), others);
   assert.equal(unchecked(RequestMethods, { ...SYNCHRONOUS, ...ASYNCHRONOUS }), 'readAll');
   assert.equal(unchecked(Accounts, ACCOUNTS), 'about');

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Search, marks } from '../../web/client/search.js';
+import { marks } from '../../web/client/marks.js';
+import { Search } from '../../web/client/search.js';
 import { randomFrom } from './lib/world.mjs';
 
 function searchIn(...bodies) {

@@ -125,6 +125,8 @@ async function converse({ page, problems, left, right }) {
   await say(right, 'Hi **there**');
   await message(left, 'Hi').locator('strong').waitFor();
   await choose(left, 'Hi there', 'More reactions');
+  const mask = await left.locator('.icon-paw-print').evaluate((icon) => getComputedStyle(icon).maskImage);
+  assert.match(mask, /svg/, 'a lazy part brings its icons');
   await left.locator('#emoji-search').fill('pizza');
   await left.locator('.emoji-grid').getByText('🍕').click();
   await right.locator('.reaction', { hasText: '🍕' }).waitFor();

@@ -12,7 +12,7 @@ import { t } from './texts.js';
 
 const OFFERED_S = [0, 5, 30, 300, 3600, 86400, 7 * 86400, 28 * 86400];
 
-const labelOf = (seconds = 0) => (seconds ? formatDuration(seconds) : t.off);
+export const labelOf = (seconds = 0) => (seconds ? formatDuration(seconds) : t.off);
 
 /** @param {Chat} chat */
 export const canSetTimer = (chat) =>
@@ -28,17 +28,6 @@ export function openTimerMenu(model, { id, rules: { disappearS: now = 0 } }, at)
       run: () => model.client.setRules(id, { disappearS }).catch((error) => showError(model, error)),
     }));
   openMenu(model, { at, title: t.timerTitle }, items);
-}
-
-/** Renders the timer section of the group panel. @param {Model} model @param {Chat} chat */
-export function timerSection(model, chat) {
-  const label = labelOf(chat.rules.disappearS);
-  const open = (/** @type {Event} */ e) => openTimerMenu(model, chat, /** @type {Element} */ (e.currentTarget));
-  return html`<section aria-labelledby="timer-title"><h3 id="timer-title">${t.disappearing}</h3><div class="row">${
-    canSetTimer(chat)
-      ? html`<button id="timer" class="plain" type="button" aria-haspopup="menu" @click=${open}>${label}</button>`
-      : html`<span class="state">${label}</span>`
-  }</div></section>`;
 }
 
 /** Renders the reminder above the composer. @param {Chat} chat */

@@ -2,7 +2,7 @@
 // shared with new tabs. A tab that is logged in as a different user keeps its own login.
 import { encryption } from '../client/encryption/index.js';
 import { newId } from '../client/id.js';
-import { Client } from '../client/index.js';
+import { Client } from '../client/browser.js';
 import { request } from './accounts.js';
 import { countSends } from './media/files.js';
 import { model } from './model.js';

@@ -1,5 +1,4 @@
 // The message retention setting of a chat. In a group only the owner can change it; in a direct chat either user can.
-import { html, nothing } from './lit.js';
 import { openMenu } from './popup.js';
 import { showError } from './text.js';
 import { t } from './texts.js';
@@ -15,7 +14,7 @@ export const canSetRetention = ({ kind, role, request }) =>
   !request && (kind === 'direct' ? role !== 'none' : role === 'owner');
 
 /** @param {Model} model @param {Chat} chat */
-function daysOf(model, { id, rules }) {
+export function daysOf(model, { id, rules }) {
   const waits = model.client.pending.findLast(
     ({ type, fields }) => type === 'chat.rules' && fields.chat === id && fields.keepDays,
   );
@@ -39,20 +38,4 @@ export function openRetentionMenu(model, chat, at) {
     { at, title: t.keepTitle },
     all.map((days) => ({ label: t.keptFor(days), isOn: days === now, run: set(days) })),
   );
-}
-
-/**
- * Renders the retention section of the group panel.
- * @param {Model} model
- * @param {Chat} chat
- */
-export function retentionSection(model, chat) {
-  const words = t.keptFor(daysOf(model, chat));
-  const open = (/** @type {Event} */ e) => openRetentionMenu(model, chat, /** @type {Element} */ (e.currentTarget));
-  return html`<section aria-labelledby="keep-title"><h3 id="keep-title">${t.keepMessages}</h3><div class="row">${
-    canSetRetention(chat)
-      ? html`<button id="keep" class="plain" type="button" aria-haspopup="menu" @click=${open}>${words}</button>`
-      : html`<span class="state">${words}</span>`
-  }</div>
-    ${canSetRetention(chat) ? html`<p class="note">${t.shorterLater}</p>` : nothing}</section>`;
 }

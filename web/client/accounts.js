@@ -1,7 +1,7 @@
 // Sign-up, login and password management for servers with built-in accounts (docs/guides/accounts.md). Each call is a
 // separate HTTP request, so no connection is needed.
 import { addressOf, httpUrlOf } from './address.js';
-import { ACCOUNTS, checkArguments } from './arguments.js';
+import { checkArguments, flag, id, object, options, text, user } from './arguments.js';
 import { decode, encode } from './codec.js';
 import { ParleyError } from './errors.js';
 import { newId } from './id.js';
@@ -120,5 +120,20 @@ export class Accounts {
     }
   }
 }
+
+const login = object({ user, password: text, name: text, tenant: text });
+
+/** @type {import('./arguments.js').Signatures} */
+export const ACCOUNTS = {
+  signUp: { who: login },
+  logIn: { who: login },
+  enter: { code: id },
+  setPassword: {
+    token: id,
+    change: object({ user, password: text, newPassword: text, tenant: text }, { some: ['user'] }),
+  },
+  logOut: { token: id, options: options({ everywhere: flag }) },
+  remove: { token: id, password: text },
+};
 
 checkArguments(Accounts, ACCOUNTS, 'reject');

@@ -48,7 +48,7 @@ const any = (value) => value;
 export const text = is('a string', (value) => typeof value === 'string');
 export const id = is('a non-empty string', (value) => typeof value === 'string' && value !== '');
 /** @type {Check} */
-const user = (value, name) => (Number.isSafeInteger(value) ? String(value) : id(value, name));
+export const user = (value, name) => (Number.isSafeInteger(value) ? String(value) : id(value, name));
 const seq = integer(1);
 export const count = integer(0); // 0 means absent
 const pageSize = integer(1, 200);
@@ -91,7 +91,7 @@ export const object =
     return result;
   };
 /** @type {typeof object} */
-const options = (fields, rules) => optional(object(fields, rules));
+export const options = (fields, rules) => optional(object(fields, rules));
 
 const CHAT_OR_USER = { some: ['chat', 'to'], exclusive: ['chat', 'to'] };
 const MENTIONS = { mentions: list(user), mentionAll: flag };
@@ -155,7 +155,6 @@ const device = object({
   auth: text,
   key: text,
 });
-const login = object({ user, password: text, name: text, tenant: text });
 
 /** @typedef {Record<string, Record<string, Check>>} Signatures Method -> parameter -> check. */
 
@@ -274,19 +273,6 @@ export const ASYNCHRONOUS = {
   cards: { users: list(user) },
   pushes: { message: optional(record) },
   request: { type: id, fields: optional(record) },
-};
-
-/** @type {Signatures} The methods of Accounts. */
-export const ACCOUNTS = {
-  signUp: { who: login },
-  logIn: { who: login },
-  enter: { code: id },
-  setPassword: {
-    token: id,
-    change: object({ user, password: text, newPassword: text, tenant: text }, { some: ['user'] }),
-  },
-  logOut: { token: id, options: options({ everywhere: flag }) },
-  remove: { token: id, password: text },
 };
 
 /** @type {Signatures} The methods of `client.encryption`. */

@@ -13,7 +13,7 @@ import { openSocket } from './transport/websocket.js';
 
 export { Accounts } from './accounts.js';
 export { ParleyError } from './errors.js';
-export { marks } from './search.js';
+export { marks } from './marks.js';
 
 /** @param {string} file @param {string} user */
 async function openFile(file, user) {

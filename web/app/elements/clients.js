@@ -1,6 +1,6 @@
 // The clients of elements that are given a URL and a token. Elements with the same login share one client.
 import { addressOf } from '../../client/address.js';
-import { Client } from '../../client/index.js';
+import { Client } from '../../client/browser.js';
 import { tenantOf, userOf } from '../token.js';
 import { clientDefaults } from './defaults.js';
 

@@ -2,5 +2,6 @@
 import '../text/extras.js';
 
 export { encryption } from '../../client/encryption/index.js';
-export { Client, ParleyError } from '../../client/index.js';
+export { Client } from '../../client/browser.js';
+export { ParleyError } from '../../client/errors.js';
 export * from './index.js';

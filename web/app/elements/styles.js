@@ -2,11 +2,17 @@
 import icons from '../../lib/icons.js';
 import css from '../../lib/styles.js';
 
-/** A variable and a class for each icon. */
-const iconRules = Object.entries(icons).map(
-  ([name, svg]) => `:root, .embedded { --icon-${name}: url("data:image/svg+xml,${encodeURIComponent(svg.trim())}"); }
+/** Returns a variable and a class for each icon. @param {Record<string, string>} table */
+export const iconRules = (table) =>
+  Object.entries(table)
+    .map(
+      ([
+        name,
+        svg,
+      ]) => `:root, .embedded { --icon-${name}: url("data:image/svg+xml,${encodeURIComponent(svg.trim())}"); }
     .icon-${name} { --icon: var(--icon-${name}); }`,
-);
+    )
+    .join('');
 
 /** @type {CSSStyleSheet | undefined} */
 let sheet;
@@ -14,7 +20,7 @@ let sheet;
 export function styles() {
   if (!sheet) {
     sheet = new CSSStyleSheet();
-    sheet.replaceSync(iconRules.join('') + css);
+    sheet.replaceSync(iconRules(icons) + css);
   }
   return sheet;
 }

@@ -1,5 +1,5 @@
 // The search panel: shows the chats and messages that match a query, in all chats or in the open one.
-import { marks } from '../../client/index.js';
+import { marks } from '../../client/marks.js';
 import { truncate } from '../../client/text.js';
 import { icon } from '../icons.js';
 import { guard, html, live, nothing, repeat } from '../lit.js';

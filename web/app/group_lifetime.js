@@ -1,0 +1,35 @@
+// The sections of the group panel on how long messages last. Like the panel, they load on demand.
+import { canSetTimer, labelOf, openTimerMenu } from './disappearing.js';
+import { html, nothing } from './lit.js';
+import { canSetRetention, daysOf, openRetentionMenu } from './retention.js';
+import { t } from './texts.js';
+
+/** @typedef {import('./view_model.js').Model} Model */
+/** @typedef {import('../client/index.js').Chat} Chat */
+
+/**
+ * Renders the retention section of the group panel.
+ * @param {Model} model
+ * @param {Chat} chat
+ */
+export function retentionSection(model, chat) {
+  const words = t.keptFor(daysOf(model, chat));
+  const open = (/** @type {Event} */ e) => openRetentionMenu(model, chat, /** @type {Element} */ (e.currentTarget));
+  return html`<section aria-labelledby="keep-title"><h3 id="keep-title">${t.keepMessages}</h3><div class="row">${
+    canSetRetention(chat)
+      ? html`<button id="keep" class="plain" type="button" aria-haspopup="menu" @click=${open}>${words}</button>`
+      : html`<span class="state">${words}</span>`
+  }</div>
+    ${canSetRetention(chat) ? html`<p class="note">${t.shorterLater}</p>` : nothing}</section>`;
+}
+
+/** Renders the timer section of the group panel. @param {Model} model @param {Chat} chat */
+export function timerSection(model, chat) {
+  const label = labelOf(chat.rules.disappearS);
+  const open = (/** @type {Event} */ e) => openTimerMenu(model, chat, /** @type {Element} */ (e.currentTarget));
+  return html`<section aria-labelledby="timer-title"><h3 id="timer-title">${t.disappearing}</h3><div class="row">${
+    canSetTimer(chat)
+      ? html`<button id="timer" class="plain" type="button" aria-haspopup="menu" @click=${open}>${label}</button>`
+      : html`<span class="state">${label}</span>`
+  }</div></section>`;
+}
