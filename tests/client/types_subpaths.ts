@@ -2,7 +2,8 @@
 import { type CryptoModule, nativeEncryption } from '../../web/client/react-native/encryption.js';
 import { Client as NativeClient, sqliteStorage } from '../../web/client/react-native/index.js';
 import type { Backend as Implementation } from '../../web/client/server/backend.js';
-import { useMessages, usePresence } from '../../web/client/react/index.js';
+import { useMessages, usePresence, useThread } from '../../web/client/react/index.js';
+import { threads } from '../../web/client/threads/index.js';
 import {
   type Backend,
   type ItemOf,
@@ -83,4 +84,13 @@ export function useNativeEncryption(options: ConstructorParameters<typeof Native
     ...options,
     encryption: nativeEncryption({ module, path: 'keys', storeKey: async () => '' }),
   });
+}
+
+export function useThreadsOption(options: ConstructorParameters<typeof NativeClient>[0]) {
+  const client = new NativeClient({ ...options, threads });
+  client.replyInThread({ chat: 'c', thread: 2, files: [{ bytes: new Uint8Array(1) }], alsoToChat: true });
+  // @ts-expect-error a reply needs its thread
+  client.replyInThread({ chat: 'c', body: 'hi' });
+  const lazy = new NativeClient({ ...options, threads: async (context) => threads(context) });
+  return lazy.threads[0].unread + (useThread('c', null).root?.deletedReplies ?? 0);
 }
