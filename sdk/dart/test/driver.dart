@@ -26,6 +26,7 @@ Future<void> run(List<String> arguments, [CryptoLibrary? library]) async {
       storage: SqliteStorage(path),
       encryption: encryption,
       directory: directory,
+      threads: (Platform.environment['PARLEY_THREADS'] ?? '') != '',
     );
     final app = App(client, (effect) => print(jsonEncode([effect])))
       ..handler = ParleyBackground(directory, () => token, previews: previews);
@@ -55,6 +56,7 @@ Future<void> simulate(Stream<Json> commands) async {
           resumes: needs.contains('resume'),
           fileCacheBytes: command['file_cache_bytes'] as int? ?? 256 << 20,
           pendingInList: needs.contains('pending_list'),
+          threads: command['threads'] == true,
           encryption: needs.contains('encryption') && command['encryption'] != false
               ? world.crypto.optionsFor(command)
               : null,
@@ -116,6 +118,9 @@ class App {
         for (final one in all) {'type': one.type, 'error': ?one.error?.name},
       ];
     });
+    client.threadsAvailable.listen((isAvailable) => view['threads_available'] = isAvailable);
+    client.threads.listen((all) => view['threads'] = all);
+    client.threadUnread.listen((sum) => view['thread_unread'] = {'threads': sum.threads, 'mentions': sum.mentions});
     client.presence.listen((all) {
       view['online'] = [
         for (final one in all.values)
@@ -141,6 +146,7 @@ class App {
       'suspension',
       'pending_list',
       'offline_threads',
+      'threads',
       'resume',
       'file_cache',
       'photos',
@@ -163,7 +169,7 @@ class App {
 
   Future<Object?> call(String method, Json args) async {
     T? given<T>(String key) => args[key] as T?;
-    final Message(:chat, :seq, :body, :reaction, :off, :mentions, :clientMsgId) = Message.fromJson(args);
+    final Message(:chat, :seq, :thread, :body, :reaction, :off, :mentions, :clientMsgId) = Message.fromJson(args);
     switch (method) {
       case 'send':
         return client.send(
@@ -195,6 +201,17 @@ class App {
         await client.react(chat, seq, reaction, off: off);
       case 'read':
         await client.read(chat, seq);
+      case 'read_all':
+        await client.enqueue(ReadAllRequest());
+      case 'reply_in_thread':
+        final screen = client.openThread(chat, thread)..close();
+        return screen.send(body: body, alsoToChat: given('also_to_chat') ?? false);
+      case 'follow_thread':
+        await client.followThread(chat, thread, off: off);
+      case 'read_thread':
+        await client.readThread(chat, thread, given('seq'));
+      case 'thread_root':
+        return {'root': ?await client.threadRoot(chat, thread)};
       case 'pin':
         await client.pin(chat, seq, off: off);
       case 'pin_chat':
@@ -265,7 +282,7 @@ class App {
         return {'chat': ?content?.chat, 'messages': ?content?.messages};
       default:
         final target = await client.resolvePush(payload);
-        return {'chat': ?target?.chat, 'seq': ?target?.seq};
+        return {'chat': ?target?.chat, 'seq': ?target?.seq, 'thread': ?client.threadOfPush(payload)};
     }
   }
 
@@ -301,6 +318,11 @@ class App {
     view.addAll({'messages': <Message>[], 'typing': <String>[]});
     conversation = switch (args) {
       {'to': final String user} => client.openDirect(user),
+      {'chat': final String chat, 'thread': final int thread} => client.openThread(
+        chat,
+        thread,
+        around: args['around'] as int?,
+      ),
       {'chat': final String chat} when chat.isNotEmpty => client.open(chat, around: args['around'] as int?),
       _ => null,
     };
@@ -330,6 +352,7 @@ Json describePending(PendingMessage message) => {
 
 Json describeConversation(ConversationView view) => {
   'messages': view.messages,
+  'root': view.root ?? const <String, Object?>{},
   'typing': view.typing,
   'has_more': view.hasMore,
   'has_newer': view.hasNewer,
@@ -344,6 +367,7 @@ Json describeChat(Chat chat) => {
   'channel': chat.channel,
   'encrypted': chat.encrypted,
   'member_count': chat.memberCount,
+  'rules': ?chat.rules,
   'unread': chat.unread,
   'mentions': chat.mentions,
   'read_seq': chat.readSeq,

@@ -15,9 +15,11 @@ import 'models.g.dart';
 import 'spool.dart';
 
 const _fetchMax = 20;
+const _fetchThreads = 5;
 const _leftForClient = ClientException(ErrorKind.unavailable, 'the client must encrypt this reply');
 
-/// A notification's chat, without `last`, and its newest unread messages in ascending order.
+/// A notification's chat, without `last`, and its newest unread messages in ascending order. With the client's option
+/// `threads`, they include the unread replies of up to 5 followed threads.
 typedef PushContent = ({ChatSummary chat, List<Message> messages});
 
 /// Acts on push notifications from any isolate or process. It uses neither a session nor the client's storage.
@@ -37,25 +39,29 @@ final class ParleyBackground {
 
   /// Loads what a notification is about, given FCM's `data` or APNs' `userInfo`. Returns null if it names no chat.
   Future<PushContent?> fetch(Map<Object?, Object?> payload) => _use((api) async {
-    final subject = PushSubject(payload);
+    final subject = PushSubject(payload, hasThreads: false);
     final chat = await _find(api, subject, subject.chat);
     if (chat == null) return null;
-    final page = await api.request(HistoryRequest(chat: chat.chat, limit: _fetchMax, messagesOnly: true));
-    readList<Json>(page.json['messages']).forEach(removeForgedFields);
+    final page = await api.page(HistoryRequest(chat: chat.chat, limit: _fetchMax, messagesOnly: true, main: true));
     final unread = unreadIn(chat, page, api.account.user);
+    final replies = api.account.hasThreads ? await _unreadReplies(api, chat.chat) : const <Message>[];
+    final found = {
+      for (final one in [...unread.messages, ...replies]) one.seq: one,
+    }.values.toList()..sort((a, b) => a.seq - b.seq);
     final isEncrypted = chat.encrypted || api.account.encrypted.contains(chat.chat);
     final messages = isEncrypted && _previews != null
-        ? await previewsOf(_previews, chat.chat, unread.messages, api.send)
-        : unread.messages.map((one) => one.withoutCiphertext(isEncrypted)).toList();
+        ? await previewsOf(_previews, chat.chat, found, api.send)
+        : found.map((one) => one.withoutCiphertext(isEncrypted)).toList();
     return (chat: unread.chat, messages: messages);
   });
 
   /// Like [reply], for the chat of a notification. It also works offline, where that chat cannot be found yet.
   ///
   /// A rejected reply throws, and the client also shows it in `pending`. Calls with one [clientMsgId] are one message.
+  /// With the client's option `threads`, the answer to a reply in a followed thread stays in that thread.
   Future<Sent?> replyToPush(Map<Object?, Object?> payload, String body, {String? clientMsgId}) => _use((api) {
     final id = clientMsgId == null || clientMsgId.isEmpty ? newId() : clientMsgId;
-    final action = PushAction.reply(_subjectOf(payload), body, id, _clock.wallMs);
+    final action = PushAction.reply(_subjectOf(api, payload), body, id, _clock.wallMs);
     return _deliver(action, keepsRejected: true, (file) async {
       final isKnown = api.account.encrypted.any((chat) => api.names(action.subject, chat));
       if (isKnown || api.account.requiresEncryption) throw api.noPlaintext;
@@ -65,9 +71,10 @@ final class ParleyBackground {
   });
 
   /// Like [markRead], for the chat of a notification. Unless the payload has a `seq`, it covers the messages up to
-  /// [receivedMs], which is a Unix time on the device's clock and by default the current one.
+  /// [receivedMs], which is a Unix time on the device's clock and by default the current one. With the client's
+  /// option `threads`, a notification about a reply in a followed thread marks only that thread.
   Future<bool> markPushRead(Map<Object?, Object?> payload, {int? receivedMs}) => _use((api) async {
-    final action = PushAction.read(_subjectOf(payload), receivedMs ?? _clock.wallMs);
+    final action = PushAction.read(_subjectOf(api, payload), receivedMs ?? _clock.wallMs);
     final isDone = await _deliver(action, (_) async {
       final (chat, skewMs) = ((await _chatOf(api, action)).chat, api.account.skewMs);
       var next = action.requestIn(chat) ?? action.searchRead(chat, skewMs);
@@ -108,6 +115,23 @@ final class ParleyBackground {
     } finally {
       http.close(force: true);
     }
+  }
+
+  /// Most payloads do not name their thread.
+  Future<List<Message>> _unreadReplies(_Api api, String chat) async {
+    final ThreadList list;
+    try {
+      list = await api.request(ThreadsRequest(chat: chat, unread: true, limit: _fetchThreads));
+    } on ServerException catch (error) {
+      if (_isTemporary(error)) rethrow;
+      return const []; // the server has no threads
+    }
+    Future<Iterable<Message>> repliesOf(ThreadState item) async {
+      final page = await api.page(HistoryRequest(chat: chat, thread: item.thread, limit: _fetchMax));
+      return page.messages.where((one) => one.thread > 0 && isUnread(one, item.readSeq));
+    }
+
+    return [for (final replies in await Future.wait(list.threads.map(repliesOf))) ...replies];
   }
 
   Future<ChatSummary> _chatOf(_Api api, PushAction action) async {
@@ -166,8 +190,8 @@ final class ParleyBackground {
   }
 }
 
-PushSubject _subjectOf(Map<Object?, Object?> payload) {
-  final subject = PushSubject(payload);
+PushSubject _subjectOf(_Api api, Map<Object?, Object?> payload) {
+  final subject = PushSubject(payload, hasThreads: api.account.hasThreads);
   return subject.isEmpty ? throw const ClientException(ErrorKind.invalid, 'the payload names no chat') : subject;
 }
 
@@ -182,6 +206,12 @@ final class _Api extends HttpApi {
 
   /// The reason for a reply to an encrypted chat. Only the client can encrypt, because it has the key file.
   ParleyException get noPlaintext => account.encrypts ? _leftForClient : cannotEncrypt;
+
+  Future<MessagePage> page(HistoryRequest history) async {
+    final page = await request(history);
+    readList<Json>(page.json['messages']).forEach(removeForgedFields);
+    return page;
+  }
 
   bool names(PushSubject subject, String chat) => subject.names(chat, (id) => pushHash(account.device, id));
 }

@@ -49,7 +49,9 @@ final class ChatListing {
 
   ({Object source, Chat row, int place}) _build(Object key, List<(int, PendingMessage)> messages) {
     final base = key is String ? _engine.chats[key]! : _engine.cache.viewOfNewChat(messages.first.$2.request.to);
-    final current = messages.where((it) => it.$2.error == null || it.$2.createdMs >= (base.last?.tsMs ?? 0));
+    final current = messages
+        .where((it) => !it.$2.request.threadOnly)
+        .where((it) => it.$2.error == null || it.$2.createdMs >= (base.last?.tsMs ?? 0));
     final (place, pending) = current.lastOrNull ?? (-1, null);
     final failed = messages.any((it) => it.$2.error != null);
     final progress = (pending?.error, pending?.delay, pending?.sent);

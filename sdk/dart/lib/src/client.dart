@@ -20,6 +20,7 @@ import 'engine/outbox_item.dart';
 import 'engine/push_action.dart';
 import 'engine/registration.dart';
 import 'engine/requests.dart';
+import 'engine/thread_window.dart';
 import 'engine/timeline.dart';
 import 'engine/upload.dart';
 import 'engine/window.dart';
@@ -46,6 +47,7 @@ part 'files.dart';
 part 'push.dart';
 part 'search.dart';
 part 'stream_writer.dart';
+part 'threads.dart';
 
 /// One user's connection, cache and outbox on this device. Its futures fail with a [ParleyException].
 final class ParleyClient {
@@ -80,6 +82,7 @@ final class ParleyClient {
   /// [fileTransport] runs the HTTP requests of `send` and `download`. An [uploader] replaces it for uploads.
   /// With [pendingInList], [chats] shows the unsent messages, and has rows with an empty ID for new direct chats.
   /// With [encryption], the client reads and writes end-to-end encrypted chats.
+  /// With [threads], a chat omits its thread-only replies, which [Threads.openThread] shows.
   static Future<ParleyClient> start({
     required String url,
     required String user,
@@ -98,6 +101,7 @@ final class ParleyClient {
     int fileCacheBytes = 256 << 20,
     bool pendingInList = false,
     EncryptionOptions? encryption,
+    bool threads = false,
   }) async {
     final base = _baseUrl(url);
     if (min(cacheLimits.chats, cacheLimits.messages) < 1) throw ArgumentError('cacheLimits must be at least 1');
@@ -112,6 +116,7 @@ final class ParleyClient {
       resumesUploads: uploader == null,
       encrypts: encryption != null,
       requiresEncryption: encryption?.isRequired ?? false,
+      hasThreads: threads,
     )..wallMs = clock.wallMs;
     final rows = Rows(storage);
     try {
@@ -168,6 +173,9 @@ final class ParleyClient {
   late final _changes = Computed(() => _engine.outbox.changes);
   late final _presence = Computed(() => _engine.hints.presence);
   late final _settings = Computed(() => _engine.cache.settings);
+  late final _threads = Computed(() => _engine.threads.list);
+  late final _threadsAvailable = Computed(() => _engine.threads.isAvailable);
+  late final _threadUnread = Computed(() => _engine.threads.unread);
 
   /// The user's keys and devices.
   late final encryption = ClientEncryption._(this);
@@ -268,6 +276,7 @@ final class ParleyClient {
       _engine.outbox.clear();
       _engine.pushActions.clear();
       _engine.cache.clear();
+      _engine.threads.clear();
       _publish(_engine.context.take().changed);
       final removal = _keyring?.logOut(url);
       result = await _logouts.finish(rows.save).whenComplete(() => removal);
@@ -347,11 +356,13 @@ final class ParleyClient {
   ///
   /// The outbox copies [files], uploads them, and appends them to [attachments]. If the copy fails, only the future
   /// reports it. A storage other than [SqliteStorage] needs the `directory` of [start] for the copies.
+  /// With [threadOnly], a reply stays in the thread of [replyTo].
   Future<Sent> send({
     String? chat,
     String? to,
     String? body,
     int? replyTo,
+    bool threadOnly = false,
     List<String>? mentions,
     List<Attachment>? attachments,
     Json? metadata,
@@ -365,6 +376,7 @@ final class ParleyClient {
       to: to,
       body: body,
       replyTo: replyTo,
+      threadOnly: threadOnly ? true : null,
       mentions: mentions,
       attachments: attachments,
       metadata: metadata,
@@ -443,13 +455,16 @@ final class ParleyClient {
     String? chat,
     String? to,
     int? replyTo,
+    bool threadOnly = false,
   }) async {
     Sent sent;
     try {
-      sent = await request(SendRequest(chat: chat, to: to, replyTo: replyTo, stream: true));
+      sent = await request(
+        SendRequest(chat: chat, to: to, replyTo: replyTo, threadOnly: threadOnly ? true : null, stream: true),
+      );
     } on ServerException catch (error) {
       if (error.kind != ErrorKind.unsupported && server!.features.contains('streams')) rethrow;
-      sent = await send(chat: chat, to: to, replyTo: replyTo, body: await text.join());
+      sent = await send(chat: chat, to: to, replyTo: replyTo, threadOnly: threadOnly, body: await text.join());
       return (sent: sent, state: StreamState.finished);
     }
     return (sent: sent, state: await _StreamWriter(this, sent).write(text));
@@ -466,12 +481,12 @@ final class ParleyClient {
 
   Future<Json> _request(Request<Object?> request, int timeoutMs, [Origin origin = Origin.plain]) =>
       _shell.call((reply) {
-        final frame = _engine.outbox.frameOf(request);
+        final (frame, calledMs) = (_engine.outbox.frameOf(request), _engine.context.serverMs);
         if (origin == Origin.plain && _engine.overtakesConversion(frame)) return reply.fail(plaintextRefused);
         if (isRegistration(frame)) _engine.registration.uncover();
         void done(Json response) {
           if (isRegistration(frame)) _engine.registration.uncover(); // again, in case it has followed a queued one
-          _engine.confirmed(frame, response);
+          _engine.confirmed(frame, response, calledMs);
           reply.done(response);
         }
 
@@ -498,7 +513,14 @@ final class ParleyClient {
     }
     _pending.publishIfNew((_engine.outbox.version, _engine.pushActions.version));
     _changes.publishIfNew(_engine.outbox.version);
-    for (final stream in <Computed<Object>>[_connection, _presence, _settings]) {
+    for (final stream in <Computed<Object>>[
+      _connection,
+      _presence,
+      _settings,
+      _threadsAvailable,
+      _threads,
+      _threadUnread,
+    ]) {
       stream.publishIfNew(stream.value);
     }
   }
@@ -512,6 +534,9 @@ final class ParleyClient {
       _changes,
       _presence,
       _settings,
+      _threadsAvailable,
+      _threads,
+      _threadUnread,
       encryption._disabled,
       ..._conversations.map((one) => one._view),
     ]) {

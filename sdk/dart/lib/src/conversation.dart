@@ -7,13 +7,14 @@ final class ConversationView {
       _cached = [...?of._timeline?.all.map(engine.outbox.overlay(id).message)],
       messages = of._messages.map(engine.outbox.overlay(id).message).toList(),
       hasMore = of._hasOlder,
-      hasNewer = of._shownWindow != null,
+      root = of._root == null ? null : engine.outbox.overlay(id).message(of._root!),
+      hasNewer = of._hasNewer,
       loading = of._isLoading,
-      pending = of._shownWindow == null ? of._client.pending.value.where(of._owns).toList() : [],
+      pending = of._hasNewer ? [] : of._client.pending.value.where(of._owns).toList(),
       typing = engine.hints.typing[id] ?? const [],
       readBy = engine.hints.readBy[id],
       viewerCount = engine.hints.viewers[id] ?? 0,
-      error = engine.history.errors[id];
+      error = of._error;
 
   final List<Message> _cached;
 
@@ -22,6 +23,9 @@ final class ConversationView {
 
   /// The loaded messages, oldest first and without gaps. Offline, a chat without any shows its last message.
   final List<Message> messages;
+
+  /// The first message of an open thread, which is not in [messages]. Null if it is gone, or not available offline.
+  final Message? root;
 
   /// Older messages may exist.
   final bool hasMore;
@@ -97,18 +101,23 @@ final class Conversation {
   Window? get _shownWindow => _timeline != null && _window?.isIn(_timeline!) == true ? _window : null;
   bool get _awaitsChat => _peer != null && chat.isEmpty;
   bool get _isLoading => !_awaitsChat && _engine.history.isLoading(chat, _window);
+  bool get _hasNewer => _shownWindow != null;
+  ParleyException? get _error => _engine.history.errors[chat];
+  Message? get _root => null;
   bool get _hasOlder => _shownWindow == null ? _timeline?.hasOlder ?? !_awaitsChat : _window!.from > 1;
 
   Iterable<Message> get _messages {
     if (_shownWindow case Window(:final from, :final to)) {
-      return _timeline!.all.where((message) => message.seq >= from && message.seq <= to);
+      return _timeline!.shown.where((message) => message.seq >= from && message.seq <= to);
     }
     final range = _timeline?.range ?? const [];
     final last = _engine.cache[chat]?.last;
     return range.isEmpty && _wasOffline && last != null && !last.stale ? [last] : range;
   }
 
-  bool _owns(PendingMessage message) => message.chat == chat || message.request.to == _peer;
+  bool _owns(PendingMessage message) =>
+      (message.chat == chat || message.request.to == _peer) &&
+      !(message.request.threadOnly && _engine.context.hasThreads);
 
   void _focus() => _client._shell.run(() => _engine.hints.open.add(chat));
 

@@ -11,6 +11,10 @@ extension Push on ParleyClient {
 
   Future<void> unregisterPush() => enqueue(DevicePushRequest());
 
+  /// With the option `threads`, returns the seq of the root if a notification is about a reply in a followed thread.
+  int? threadOfPush(Map<Object?, Object?> payload) =>
+      PushSubject(payload, hasThreads: _engine.context.hasThreads).thread;
+
   /// Finds the chat of a notification, given FCM's `data` or APNs' `userInfo`. Returns null if there is none.
   ///
   /// A hashed chat ID that is not in the cache belongs to a new chat. This waits up to [timeout] for it to arrive.
@@ -20,7 +24,7 @@ extension Push on ParleyClient {
   }) async {
     _shell.run(_engine.session.hurry); // a push shows that the network is back
     _keeper?.poll();
-    final subject = PushSubject(payload);
+    final subject = PushSubject(payload, hasThreads: false);
     final PushSubject(:hash, :seq) = subject;
     if (subject.chat case final chat?) return (chat: chat, seq: seq);
     if (hash == null) return null;

@@ -19,6 +19,7 @@ typedef SpoolAccount = ({
   Set<String> encrypted,
   bool encrypts,
   bool requiresEncryption,
+  bool hasThreads,
 });
 
 /// `content` is a [Request] or a [PushAction].
@@ -44,12 +45,13 @@ final class Spool {
       encrypted: readList<String>(row['encrypted']).toSet(),
       encrypts: row['encrypts'] == true,
       requiresEncryption: row['required'] == true,
+      hasThreads: row['threads'] == true,
     ),
     _ => null,
   };
 
   void writeAccount(SpoolAccount account) {
-    final (:url, :user, :device, :skewMs, :encrypted, :encrypts, :requiresEncryption) = account;
+    final (:url, :user, :device, :skewMs, :encrypted, :encrypts, :requiresEncryption, :hasThreads) = account;
     _folder.createSync(recursive: true);
     _write(_account, {
       'url': '$url',
@@ -59,6 +61,7 @@ final class Spool {
       'encrypted': encrypted.toList(),
       'encrypts': encrypts,
       'required': requiresEncryption,
+      'threads': hasThreads,
     });
   }
 

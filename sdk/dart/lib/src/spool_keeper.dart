@@ -78,6 +78,7 @@ final class SpoolKeeper {
       encrypted: encrypted,
       encrypts: context.encrypts,
       requiresEncryption: context.requiresEncryption,
+      hasThreads: context.hasThreads,
     );
     spool.writeAccount(account);
     _account = account;

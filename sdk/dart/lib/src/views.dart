@@ -21,6 +21,9 @@ typedef Connection = ({ConnectionStatus status, bool live, ParleyException? erro
 /// `messages` is in ascending order. `cached` is true if the page comes from the device.
 typedef History = ({List<Message> messages, bool hasMore, bool cached});
 
+/// The number of followed threads with unread replies, and of the unread replies that mention the user.
+typedef ThreadUnread = ({int threads, int mentions});
+
 const encryptedContentType = 'application/vnd.parley.encrypted';
 
 extension EncryptedMessage on Message {

@@ -126,7 +126,8 @@ final class Cache {
   /// Discards everything that names [user], in the next step. An erasure causes many entries at once.
   void erase(String user) => _erased.add(user);
 
-  void step(Iterable<String> open, {required bool isActive}) {
+  /// [rootsIn] returns the old messages of a chat that are worth keeping.
+  void step(Iterable<String> open, Iterable<int> Function(String chat) rootsIn, {required bool isActive}) {
     for (final user in _erased) {
       for (final chat in all) {
         final isNamed = [?chat.last, ...chat.timeline.all].any((message) => message.names(user));
@@ -135,7 +136,7 @@ final class Cache {
     }
     _erased.clear();
     _expire(isActive ? _expiryCheckMs : _hiddenCheckMs);
-    _evict(open);
+    _evict(open, rootsIn);
   }
 
   Set<ChatRecord> _indexed(Subset subset) => (this.._index())._subsets[subset.index];
@@ -183,7 +184,7 @@ final class Cache {
     if (_deadline != never) _alarm.setWithin(min(checkMs, _deadline - _context.serverMs));
   }
 
-  void _evict(Iterable<String> open) {
+  void _evict(Iterable<String> open, Iterable<int> Function(String chat) rootsIn) {
     bool isIdle(ChatRecord chat) => chat.timeline.journals.isEmpty && !open.contains(chat.id);
     final filled = _indexed(Subset.filled);
     final limit = _limits.chats + open.toSet().where((id) => filled.contains(this[id])).length;
@@ -199,7 +200,7 @@ final class Cache {
       lowest!.timeline.restart();
     }
     for (final chat in where(Subset.oversized).where(isIdle)) {
-      chat.timeline.trim(_limits.messages);
+      chat.timeline.trim(_limits.messages, rootsIn(chat.id));
     }
   }
 }

@@ -89,7 +89,7 @@ final class ChatRecord {
   bool get followsInbox => !summary.channel && role != Role.none;
 
   /// The chat is known only from entries, and earlier ones may have made it encrypted.
-  bool get lacksStart => summary.json['inbox_seq'] == null && timeline.hasOlder;
+  bool get lacksStart => summary.json['inbox_seq'] == null && timeline.lacksStart;
 
   bool has(int seq) => seq <= max(applied, timeline.head > 0 ? timeline.head : last?.seq ?? 0);
 
@@ -217,7 +217,8 @@ final class ChatRecord {
     applied = max(applied, entry.seq);
     _count = max(_count, entry.count);
     final joins = entry.adds(me) || entry.kind == EntryKind.created;
-    if (joins || (entry.kind == EntryKind.text && entry.sender == me)) _seen = max(_seen, entry.count);
+    final reads = entry.kind == EntryKind.text && entry.sender == me && !entry.threadOnly;
+    if (joins || reads) _seen = max(_seen, entry.count);
     _setLast(entry.canBeLast && entry.seq >= (last?.seq ?? 0) ? timeline[entry.seq] : last?.apply(entry, me));
     if (_isRare(entry) || (last?.stale == true && !outdated)) outdate();
     _save();

@@ -98,6 +98,7 @@ final class Context {
     required this.resumesUploads,
     this.encrypts = false,
     this.requiresEncryption = false,
+    this.hasThreads = false,
   });
 
   final String user;
@@ -109,6 +110,9 @@ final class Context {
 
   /// The client has the option `encryption`, and that option's `isRequired`.
   final bool encrypts, requiresEncryption;
+
+  /// The client has the option `threads`.
+  final bool hasThreads;
 
   /// Monotonic time in milliseconds, for timers.
   int now = 0;

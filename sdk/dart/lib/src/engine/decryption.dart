@@ -106,7 +106,8 @@ final class Decryption {
   }
 
   List<_Entry> _entriesIn(Json frame, Object? requestedChat) => [
-    if (frame['type'] == 'message') (json: frame, chat: frame['chat']),
+    // A notice has no seq, and no content.
+    if (frame['type'] == 'message' && (frame['seq'] ?? 0) != 0) (json: frame, chat: frame['chat']),
     for (final one in _objectsIn(frame['messages'])) (json: one, chat: requestedChat ?? frame['chat'] ?? one['chat']),
     for (final summary in _summariesIn(frame))
       if (summary['last'] case final Json last) (json: last, chat: summary['chat']),

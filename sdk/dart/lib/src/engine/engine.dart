@@ -12,6 +12,7 @@ import 'context.dart';
 import 'decryption.dart';
 import 'entries.dart';
 import 'file_cache.dart';
+import 'followed_threads.dart';
 import 'hints.dart';
 import 'history.dart';
 import 'library_requests.dart';
@@ -62,9 +63,14 @@ final class Engine implements Gate {
     files = FileCache(context, cache, fileCacheBytes, (id) => outbox.fileIds.contains(id), rows);
     outbox = Outbox(context, session, this, cache, history, files, registration, confirmed, rows);
     pushActions = PushActions(context, session, cache, outbox, rows);
+    threads = FollowedThreads(context, session, cache, outbox, rows);
     chats = ChatRows(context, cache, outbox);
-    _prefetch = Prefetch(cache, history, prefetchChats, limits);
-    cache.step(const [], isActive: false); // messages may have disappeared while the app was not running
+    _prefetch = Prefetch(context, cache, history, prefetchChats, limits);
+    cache.step(
+      const [],
+      threads.rootsIn,
+      isActive: false,
+    ); // messages may have disappeared while the app was not running
     files.trim();
   }
 
@@ -78,6 +84,7 @@ final class Engine implements Gate {
   late final Registration registration;
   late final Outbox outbox;
   late final PushActions pushActions;
+  late final FollowedThreads threads;
   late final ChatRows chats;
   late final LibraryRequests libraryRequests;
   late final Decryption _decryption;
@@ -94,7 +101,8 @@ final class Engine implements Gate {
     context.fireAlarms();
     registration.attempted(session.attempt);
     _decryption.step();
-    cache.step(hints.open, isActive: session.isActive);
+    threads.step();
+    cache.step(hints.open, threads.rootsIn, isActive: session.isActive);
     hints.step();
     _streams.step();
     pushActions.step(isListComplete: _list.isComplete);
@@ -150,7 +158,8 @@ final class Engine implements Gate {
       context.encrypts ? context.act(CallLibrary(name, args)) : null;
 
   /// Applies the effects of a successful request that no inbox entry reports, or none in time.
-  void confirmed(Json request, Json response) {
+  void confirmed(Json request, Json response, int calledMs) {
+    threads.confirmed(request, calledMs);
     final id = response['chat'] ?? request['chat'];
     final type = request['type'];
     if (type == 'draft') cache.encrypted.setDraft('$id', null);
@@ -177,14 +186,18 @@ final class Engine implements Gate {
     switch (frame['type']) {
       case 'welcome':
         registration.welcomed(Welcome.fromJson(frame));
+        threads.welcomed(Welcome.fromJson(frame));
         channels.refresh();
         _tellLibrary('connected', {'server_time_ms': context.serverMs});
       case 'live':
         outbox.resume();
       case 'resync':
         cache.clear();
+        threads.clear();
         _list.restart(ChatList.fromJson(frame));
         outbox.resynced();
+      case 'message' when (frame['seq'] ?? 0) == 0 && frame['notice'] == null:
+        threads.applyNotice(Message.fromJson(frame));
       case 'message':
         _applyEntry(Message.fromJson(frame).patch({'type': null, 'era': null, 'inbox_seq': null}));
       case 'state':

@@ -31,7 +31,8 @@ extension Entries on Message {
   bool get stale => json['stale'] == true;
 
   bool get isDisplayed => !_changes.contains(kind);
-  bool get canBeLast => isDisplayed && kind != EntryKind.role && kind != EntryKind.rules && !metadataOnly;
+  bool get canBeLast =>
+      isDisplayed && kind != EntryKind.role && kind != EntryKind.rules && !metadataOnly && !threadOnly;
   bool adds(String user) => kind == EntryKind.added && users.contains(user);
   bool hasOwnReaction(String reaction) => reactions.any((one) => one.mine && _same(one, reaction));
   bool names(String user) => [sender, quote?.sender, ...users, ...mentions].contains(user);
@@ -84,7 +85,9 @@ extension Entries on Message {
     if (asOf >= entry.seq) return this;
     final Message result;
     if (entry.kind == EntryKind.text) {
-      result = entry.thread == seq ? patch({'replies': replies + 1}) : this;
+      result = entry.thread == seq ? patch({'replies': replies + 1, 'last_reply_ms': entry.tsMs}) : this;
+    } else if (entry.kind == EntryKind.deleted && entry.thread == seq) {
+      result = patch({'deleted_replies': deletedReplies + 1});
     } else if (entry.refSeq == seq) {
       result = _changed(entry, me);
     } else {

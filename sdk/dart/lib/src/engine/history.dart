@@ -11,6 +11,7 @@ import 'context.dart';
 import 'entries.dart';
 import 'requests.dart';
 import 'session.dart';
+import 'thread_window.dart';
 import 'window.dart';
 
 const pageSize = 50;
@@ -30,6 +31,7 @@ final class HistoryLoader {
   final _repairing = <ChatRecord>{};
   final _loaded = <String>{}; // the open chats whose newest page has arrived
   final windows = <Window>{};
+  final threads = <ThreadWindow>{};
 
   /// Why an open chat could not be loaded.
   final errors = <String, ParleyException>{};
@@ -45,7 +47,7 @@ final class HistoryLoader {
 
   /// Fetches a page from the server. With [replaces], it replaces a timeline that is behind.
   void collect(HistoryRequest request, Reply<History> reply, {bool replaces = false}) =>
-      _collect(request, request.limit, const [], reply, replaces);
+      _collect(_withoutReplies(request), request.limit, const [], reply, replaces);
 
   /// Whether the first page of an open chat is missing, and can be expected.
   bool isLoading(String chat, Window? window) {
@@ -62,7 +64,7 @@ final class HistoryLoader {
   void find(String chat, int seq, Reply<Message?> reply) {
     if (_cache[chat]?.current(seq) case final message?) return reply.done(message);
     void done(History page) => reply.done(page.messages.where((one) => one.seq == seq).firstOrNull);
-    collect(HistoryRequest(chat: chat, around: seq, limit: 1), (done: done, fail: reply.fail));
+    _collect(HistoryRequest(chat: chat, around: seq, limit: 1), 1, const [], (done: done, fail: reply.fail));
   }
 
   /// Replaces the cached copies of a page's messages.
@@ -71,6 +73,9 @@ final class HistoryLoader {
   /// Loads an open chat again if that has failed.
   void retry(String chat) {
     if (errors.containsKey(chat)) _filled.remove(chat);
+    for (final window in threads.where((window) => window.chat == chat && window.error != null)) {
+      window.filled = null;
+    }
   }
 
   void step(Iterable<String> open) {
@@ -83,12 +88,21 @@ final class HistoryLoader {
     }
     if (!_session.live || _pause.isSet) return;
     windows.forEach(_fillWindow);
+    threads.forEach(_fillThread);
     open.map(_cache.record).forEach(_fill);
     _cache.where(Subset.stale).forEach(_repair);
   }
 
+  /// With the option `threads`, a page of a chat omits thread-only replies. Release 1.1.0 ignores `main`.
+  HistoryRequest _withoutReplies(HistoryRequest request) => _context.hasThreads && request.thread == 0
+      ? HistoryRequest.fromJson({...request.json, 'main': true, 'messages_only': true})
+      : request;
+
+  /// What is on screen is loaded again when this changes.
+  Object _circumstancesOf(ChatRecord chat) => (chat, chat.timeline.generation, chat.role, _session.socket);
+
   void _fill(ChatRecord chat) {
-    final circumstances = (chat, chat.timeline.generation, chat.role, _session.socket);
+    final circumstances = _circumstancesOf(chat);
     if (_filled[chat.id] == circumstances) return;
     _filled[chat.id] = circumstances;
     _loaded.remove(chat.id);
@@ -114,10 +128,37 @@ final class HistoryLoader {
       _context.changed(window.chat);
     }
 
-    _fetch(HistoryRequest(chat: window.chat, around: window.around, limit: pageSize), (
+    _fetch(_withoutReplies(HistoryRequest(chat: window.chat, around: window.around, limit: pageSize)), (
       done: end,
       fail: (_) => end(null),
     ));
+  }
+
+  void _fillThread(ThreadWindow window) {
+    final ThreadWindow(:chat, :thread, :around) = window;
+    final circumstances = _circumstancesOf(_cache.record(chat));
+    if (window.isFetching || window.filled == circumstances) return;
+    window
+      ..filled = circumstances
+      ..isFetching = true;
+    void end([ParleyException? error]) {
+      window
+        ..isFetching = false
+        ..error = error;
+      _context.changed(chat);
+      if (error == null || !_isTemporary(error)) return;
+      window.filled = null;
+      _pause.set(_retryMs);
+    }
+
+    void done(MessagePage page) {
+      final record = _cache.record(chat);
+      window.start(record.timeline, page);
+      if (page.hasMore && record.timeline[thread] == null) reload(chat, thread, () {});
+      end();
+    }
+
+    refetch(HistoryRequest(chat: chat, thread: thread, around: around, limit: pageSize), (done: done, fail: end));
   }
 
   void _repair(ChatRecord chat) {
@@ -165,7 +206,7 @@ final class HistoryLoader {
         after: forward ? entries.last.seq : null,
         limit: pageMax,
       );
-      _collect(next, limit, found, reply);
+      _collect(_withoutReplies(next), limit, found, reply);
     }
 
     _fetch(request, (done: received, fail: reply.fail), _session.online ? queryTimeoutMs : _connectingMs, replaces);
@@ -192,6 +233,10 @@ final class HistoryLoader {
       timeline.merge(page, journal);
       if (_isPlain(request)) timeline.extend(page, request.before);
       for (final window in windows.where((window) => request.thread == 0 && window.isIn(timeline))) {
+        window.extend(request, page);
+        _context.changed(chat.id);
+      }
+      for (final window in threads.where((window) => window.thread == request.thread && window.isIn(timeline))) {
         window.extend(request, page);
         _context.changed(chat.id);
       }

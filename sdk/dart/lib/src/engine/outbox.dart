@@ -57,7 +57,7 @@ final class Outbox {
   final HistoryLoader _history;
   final FileCache _files;
   final Registration _registration;
-  final void Function(Json request, Json response) _onConfirmed;
+  final void Function(Json request, Json response, int calledMs) _onConfirmed;
   final _items = <Item>[];
   final _uploads = <Item, Upload>{};
   final _sealings = <Item, Sealing>{};
@@ -69,7 +69,8 @@ final class Outbox {
   int version = 0;
 
   Requests get _requests => _session.requests;
-  bool get isIdle => !_items.any((item) => item.isOpen);
+  Iterable<Item> get open => _items.where((item) => item.isOpen);
+  bool get isIdle => open.isEmpty;
   bool get isFull => _items.length >= outboxMax;
   Set<String> get fileIds => {for (final item in _items) ...item.files.expand((file) => file.ids)};
 
@@ -237,9 +238,9 @@ final class Outbox {
     final followers = _items.where((item) => item.follows && item.isOpen).toList();
     final pipelined = followers.map(_laneOf).toSet();
     final taken = <Object>{};
-    for (final item in _items.where((item) => item.isOpen).toList()) {
+    for (final item in open.toList()) {
       final lane = _laneOf(item);
-      if (!taken.add((lane, item.seq, item.type == 'send')) || taken.contains(lane)) continue;
+      if (!taken.add((lane, item.seq, item.isAmongMessages)) || taken.contains(lane)) continue;
       // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
       if (item.call?.delay?.chatLimit.isEmpty ?? true) taken.add(lane);
       if (!item.started && !pipelined.contains(lane)) _advance(item);
@@ -329,11 +330,11 @@ final class Outbox {
     ));
   }
 
-  Object _laneOf(Item item) => (item.id == null, _chatOf(item) ?? item.frame['to']);
+  Object _laneOf(Item item) => (item.id == null && !item.isAmongMessages, _chatOf(item) ?? item.frame['to']);
 
   void _sendFollowers(int room) {
     final last = <Object, Item>{};
-    for (final item in _items.where((item) => item.isOpen)) {
+    for (final item in open) {
       final lane = _laneOf(item);
       final previous = last[lane];
       last[lane] = item;
@@ -391,7 +392,8 @@ final class Outbox {
       item.sent?.json['chat'] as String? ?? item.frame['chat'] as String? ?? _cache.target(item.frame)?.id;
 
   bool _supersedes(Item item, Item old) =>
-      const {'read', 'draft', 'device.push'}.contains(item.type) &&
+      const {'read', 'thread.read', 'draft', 'device.push'}.contains(item.type) &&
+      old.frame['thread'] == item.frame['thread'] &&
       (old.type, old.frame['chat'], old.isRevocable) == (item.type, item.frame['chat'], true) &&
       old.seq <= item.seq;
 
@@ -474,7 +476,7 @@ final class Outbox {
     } else {
       _remove(item);
     }
-    _onConfirmed(item.frame, response);
+    _onConfirmed(item.frame, response, item.createdMs);
     for (final reply in item.replies) {
       reply.done(response);
     }
@@ -483,7 +485,7 @@ final class Outbox {
   void _reject(Item item, ParleyException error) {
     item.error = error;
     _stop(item);
-    item.type == 'read' ? _remove(item) : _save(item, item);
+    item.isRead ? _remove(item) : _save(item, item);
     _fail(item, error);
     final rejected = _items.where((other) => other != item && other.isChange && other.error != null);
     if (item.isChange && rejected.length >= _rejectedMax) _remove(rejected.first);

@@ -67,7 +67,11 @@ final class Item {
   int get seq => frame['seq'] as int? ?? 0;
   bool get isOpen => sent == null && error == null;
   bool get editsText => type == 'message.edit' && frame['body'] != null && frame['metadata_only'] != true;
-  bool get isChange => type != 'send' && type != 'read';
+  bool get isRead => type == 'read' || type == 'thread.read';
+  bool get isChange => type != 'send' && !isRead;
+
+  /// A reply follows its thread, so even slow mode must not reorder it with a request to follow or unfollow.
+  bool get isAmongMessages => type == 'send' || type == 'thread.follow';
 
   /// The server has not executed the request, and is not about to.
   bool get isRevocable => sent == null && (error != null || !(inDoubt || shared));

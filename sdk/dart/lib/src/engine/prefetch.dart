@@ -4,14 +4,16 @@ import '../models.g.dart';
 import '../views.dart';
 import 'cache.dart';
 import 'chat_record.dart';
+import 'context.dart';
 import 'history.dart';
 
 /// Loads the newest page of the first chats of the list, one at a time, so that they are readable offline.
 final class Prefetch {
-  Prefetch(this._cache, this._history, int chats, CacheLimits limits)
+  Prefetch(this._context, this._cache, this._history, int chats, CacheLimits limits)
     : _chats = min(chats, limits.chats),
       _size = min(pageSize, limits.messages);
 
+  final Context _context;
   final Cache _cache;
   final HistoryLoader _history;
   final int _chats, _size;
@@ -38,7 +40,9 @@ final class Prefetch {
   bool _isBehind(ChatRecord chat) => chat.readsLog && chat.timeline.head < (chat.last?.seq ?? 0);
 
   bool _needsPage(ChatRecord chat) {
-    final isShort = chat.timeline.hasOlder && chat.timeline.head - chat.timeline.from + 1 < _size;
+    final timeline = chat.timeline;
+    int length() => _context.hasThreads ? timeline.range.take(_size).length : timeline.head - timeline.from + 1;
+    final isShort = timeline.hasOlder && length() < _size;
     return (isShort || _isBehind(chat)) && !chat.outdated && chat.role != Role.none;
   }
 }

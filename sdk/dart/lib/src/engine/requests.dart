@@ -18,7 +18,7 @@ const _earlyBytes = 16384; // an edge rejects much larger frames until it has ve
 const _slowBytesPerMs = 4; // the slowest uplink to allow for
 const _downloadMs = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
 const _fewChats = 4; // `heads` for more chats has a large response
-const _slowResponse = {'history', 'chats', 'search', 'members', 'refresh'}; // `refresh` holds later requests
+const _slowResponse = {'history', 'chats', 'search', 'members', 'threads', 'refresh'}; // `refresh` holds later ones
 const _notExecuted = {'out_of_order', 'busy', 'rate_limited', 'disk_full'};
 
 /// Decides before each attempt whether a frame may leave the device.
@@ -68,6 +68,9 @@ final class Call {
 
   /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
   bool get _follows => _frame['predecessor'] != null;
+
+  /// An older server would ignore `thread_only`, and post the reply to the whole chat.
+  bool get _needsThreads => _frame['thread_only'] == true || '${_frame['type']}'.startsWith('thread');
   bool get _isSlow => _slowResponse.contains(_frame['type']) || (_frame['chats'] as List? ?? []).length > _fewChats;
 }
 
@@ -83,6 +86,7 @@ final class Requests {
   final _calls = <int, Call>{};
   Limits? _limits; // null while offline
   bool _isEarly = false; // between `hello` and `welcome`
+  bool _lacksThreads = false; // according to this session's `welcome`
   int _lastId = 0;
   int _pausedUntil = 0;
   double _refilledAt = 0; // when the server's token bucket is full again
@@ -118,8 +122,9 @@ final class Requests {
     _isEarly = true;
   }
 
-  void start(Limits limits) {
-    _limits = limits;
+  void start(Welcome welcome) {
+    _limits = welcome.limits ?? Limits();
+    _lacksThreads = !welcome.features.contains('threads');
     _isEarly = false;
   }
 
@@ -134,6 +139,7 @@ final class Requests {
 
   void stop() {
     _limits = null;
+    _lacksThreads = false;
     _pausedUntil = 0;
     _calls.removeWhere((_, call) => call._frame['type'] == 'refresh'); // the next `hello` has the newest token
     for (final call in _calls.values.toList()) {
@@ -193,7 +199,7 @@ final class Requests {
     for (final call in _calls.values) {
       if (call._nextAt <= _context.now) {
         if (free == 0 || (call._origin == Origin.plain && _gate.mustWait(call._frame))) continue;
-        if (_isEarly && (call._bytes > _earlyBytes || call._follows)) return;
+        if (_isEarly && (call._bytes > _earlyBytes || call._follows || call._needsThreads)) return;
         if (!_admit(call, limits)) return; // later requests wait too, to preserve the order
         free--;
         call.tries++;
@@ -227,6 +233,9 @@ final class Requests {
     if (call._inFlight && call._nextAt > _context.now) return null;
     if (_limits?.frameBytes case final limit? when limit > 0 && call._bytes > limit) {
       return ClientException(ErrorKind.tooBig, 'the request has ${call._bytes} bytes; the limit is $limit');
+    }
+    if (_lacksThreads && call._needsThreads) {
+      return const ClientException(ErrorKind.unsupported, 'the server must be upgraded to support threads');
     }
     return call._origin == Origin.plain ? _gate.refusal(call._frame) : null;
   }

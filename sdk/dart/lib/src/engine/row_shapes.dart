@@ -47,7 +47,13 @@ Object? _fields(List<String> key, Object? row) => switch (key) {
     (it) => [int.parse(number), it.subject, it.id, it.body, it.atMs, it.error?.name, it.error?.message],
   ),
   ['outbox', final number] => _item(Item(int.parse(number), row as Json, 0)),
-  ['range', _] => _numbers(row as Json, const ['from', 'head', 'deadline']),
+  ['range', _] => _numbers(row as Json, const ['from', 'main_from', 'head', 'deadline']),
+  ['threads'] => _numbers(row as Json, const ['attempt', 'since']),
+  ['thread', _, _] => _read(
+    row as Json,
+    ThreadState.fromJson,
+    (it) => [it.chat, it.thread, it.following, it.lastSeq, it.lastMs, it.readSeq, it.unread, it.mentions],
+  ),
   ['message', _, _] => _read(row, Message.fromJson, (it) => [it.json['seq'] as int, _message(it)]),
   ['chat', _] => [
     _numbers(row as Json, const ['applied', 'count', 'seen', 'read_seq']),
@@ -67,6 +73,7 @@ Object _removal(Json row) => [row['secret'] as String?, row['tenant'] as String?
 
 Object _item(Item it) => [
   [it.type, it.id, it.seq, it.weight, it.frame['chat'] as String?, it.frame['to'] as String?],
+  [it.frame['thread'] as int?, it.frame['off'] as bool?, it.frame['thread_only'] as bool?],
   [it.sent?.chat, it.sent?.seq, it.error?.name, it.error?.message],
   if (it.type == 'send' || it.type.startsWith('message.')) _content(Message.fromJson(it.frame)),
   for (final file in it.files) _attachment(file.attachment),
@@ -82,6 +89,7 @@ Object _content(Message it) => [
 Object _message(Message it) => [
   [it.chat, it.seq, BigInt.parse(it.messageId), it.tsMs, it.sender, it.senderName, it.clientMsgId, it.count, it.asOf],
   [it.users, it.name, it.thread, it.replies, it.editedMs, it.deleted, it.hidden, it.expiresMs, it.pieces, _content(it)],
+  [it.threadOnly, it.deletedReplies, it.lastReplyMs],
   if (it.quote case final quote?) [quote.seq, quote.sender, quote.senderName, quote.body, quote.deleted],
   for (final one in it.reactions) [one.reaction, one.count, one.mine],
 ];

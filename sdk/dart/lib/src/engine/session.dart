@@ -184,7 +184,7 @@ final class Session {
       token: _token,
       device: device,
       cursor: _inbox.cursor,
-      features: [..._features, if (inflates) 'deflate'],
+      features: [..._features, if (_context.hasThreads) 'threads', if (inflates) 'deflate'],
       client: 'parley-dart',
       attempt: _attempt,
       state: _activity,
@@ -288,7 +288,7 @@ final class Session {
     if (frame.serverTimeMs > 0) _context.save('skew', _context.skewMs = frame.serverTimeMs - _context.wallMs);
     _planRefresh();
     send(StateRequest(state: _activity)); // the activity in `hello` does not suppress push notifications
-    requests.start(frame.limits ?? Limits());
+    requests.start(frame);
     onEvent(frame.json);
   }
 

@@ -10,9 +10,13 @@ import 'row_shapes.dart';
 
 /// The cached messages of one chat. All of them reflect the entries up to [head], and none is missing from [from] to
 /// [head]. Messages outside that range come from threads and other pages that the user viewed.
+///
+/// With the option `threads`, pages omit thread-only replies, so they extend only a second range, from [shownFrom]. A
+/// client without the option ignores that range, and therefore fetches the replies that it lacks.
 final class Timeline {
   Timeline(this._context, this._chat, this._redact, Json row)
     : from = row['from'] as int? ?? 1,
+      shownFrom = (_context.hasThreads ? row['main_from'] as int? : null) ?? row['from'] as int? ?? 1,
       head = row['head'] as int? ?? 0,
       deadline = row['deadline'] as int? ?? (row.isEmpty ? never : 0);
 
@@ -30,6 +34,9 @@ final class Timeline {
   /// 1 if there are no older messages.
   int from;
 
+  /// No message that the chat's screen shows is missing from here to [head]. It is at most [from].
+  int shownFrom;
+
   /// 0 if nothing is cached.
   int head;
 
@@ -42,14 +49,25 @@ final class Timeline {
   /// For each page in flight, the entries that have arrived since it was requested.
   final journals = <List<Message>>{};
 
-  Json toJson() => {'from': from, 'head': head, 'deadline': deadline};
+  Json toJson() => {'from': from, if (shownFrom < from) 'main_from': shownFrom, 'head': head, 'deadline': deadline};
 
   Message? operator [](int seq) => _messages[seq];
   Iterable<Message> get all => _messages.values;
-  Iterable<Message> get range => all.where((message) => covers(message.seq));
-  bool get hasOlder => head == 0 || from > 1;
+  Iterable<Message> get shown => _context.hasThreads ? all.where((message) => !message.threadOnly) : all;
+  Iterable<Message> get range => shown.where((message) => covers(message.seq));
+  bool get hasOlder => head == 0 || shownFrom > 1;
+  bool get lacksStart => head == 0 || from > 1;
   int get length => undecoded.length + _decoded.length;
-  bool covers(int seq) => seq >= from && seq <= head;
+  bool covers(int seq) => seq >= shownFrom && seq <= head;
+
+  /// Whether the cache has the root of a thread and all of its replies.
+  bool hasAllOf(int thread) {
+    final root = this[thread];
+    if (root == null) return false;
+    final end = max(head, root.asOf);
+    return (from <= thread && thread <= head) ||
+        all.where((one) => one.thread == thread && one.seq <= end).length == root.replies;
+  }
 
   Map<int, Message> get _messages {
     if (undecoded.isNotEmpty) _decode();
@@ -85,8 +103,9 @@ final class Timeline {
   }
 
   void append(Message entry) {
-    if (head == 0) _setRange(entry.seq, entry.seq);
-    _setRange(from, max(head, entry.seq));
+    if (head == 0) _startRange(entry.seq, entry.seq);
+    head = max(head, entry.seq);
+    _saveRange();
     for (final journal in journals) {
       journal.add(entry);
     }
@@ -96,7 +115,7 @@ final class Timeline {
 
   /// Stores a page's messages, after applying the entries that overtook the page.
   void merge(MessagePage page, List<Message> journal) {
-    if (head == 0) _setRange(page.lastSeq + 1, page.lastSeq);
+    if (head == 0) _startRange(page.lastSeq + 1, page.lastSeq);
     for (final message in page.messages.where((one) => one.isDisplayed)) {
       final copy = journal.fold(message.patch({'as_of': page.lastSeq}), (m, entry) => m.apply(entry, _context.user));
       if (!_isOlder(copy, this[copy.seq])) put(copy);
@@ -106,11 +125,15 @@ final class Timeline {
 
   /// Extends the range by a merged page that has all entries before [before], or the newest ones if that is 0.
   void extend(MessagePage page, int before) {
-    if ((before > 0 ? before : page.lastSeq + 1) < from) return;
-    extendTo(page.hasMore ? page.messages.firstOrNull?.seq ?? from : 1);
+    if ((before > 0 ? before : page.lastSeq + 1) < shownFrom) return;
+    extendTo(page.hasMore ? page.messages.firstOrNull?.seq ?? shownFrom : 1);
   }
 
-  void extendTo(int seq) => _setRange(min(from, seq), head);
+  void extendTo(int seq) {
+    shownFrom = min(shownFrom, seq);
+    if (!_context.hasThreads) from = shownFrom;
+    _saveRange();
+  }
 
   /// Discards all messages, and continues after the entry [after].
   void restart([int after = 0]) {
@@ -120,16 +143,29 @@ final class Timeline {
     }
     undecoded.clear();
     _dropBefore(never);
-    _setRange(after + 1, after);
+    _startRange(after + 1, after);
   }
 
-  /// Keeps only the newest [count] messages.
-  void trim(int count) {
+  /// Keeps only [count] messages: the newest ones, and the first of [roots], which may take a quarter of the room.
+  void trim(int count, Iterable<int> roots) {
+    if (_context.hasThreads) _trimReplies(count);
     if (_messages.length <= count) return;
-    final first = _messages.keys.elementAt(_messages.length - count);
-    if (first > head) return restart();
-    _dropBefore(first);
-    _setRange(max(from, first), head);
+    final kept = roots.where(_messages.containsKey).take(count ~/ 4).toSet();
+    final others = _messages.keys.where((seq) => !kept.contains(seq)).toList();
+    final excess = _messages.length - count;
+    if (others[excess] > head) return restart();
+    others.take(excess).forEach(_drop);
+    _cutRange(others[excess]);
+  }
+
+  /// Thread-only replies go first until they fill only half of the room, so that they cannot displace the others.
+  void _trimReplies(int count) {
+    final replies = all.where((message) => message.threadOnly).toList();
+    for (final reply in replies.take(max(0, min(_messages.length - count, replies.length - count ~/ 2)))) {
+      _drop(reply.seq);
+      from = max(from, min(head, reply.seq) + 1);
+      _saveRange();
+    }
   }
 
   /// Returns as much of the requested page as the cache has.
@@ -137,13 +173,14 @@ final class Timeline {
     final HistoryRequest(:before, :after, :around, :thread, :limit) = request;
     final source = thread > 0 ? all.where((one) => one.seq == thread || one.thread == thread) : range;
     final found = source.where((one) => one.seq > after && (before == 0 || one.seq < before)).toList();
+    final first = thread == 0 ? shownFrom : (_context.hasThreads && hasAllOf(thread) ? 1 : from);
     if (after > 0 || request.fromStart) {
-      if (after + 1 < from) return (messages: const [], hasMore: true, cached: true);
+      if (after + 1 < first) return (messages: const [], hasMore: true, cached: true);
       return (messages: found.take(limit).toList(), hasMore: found.length > limit, cached: true);
     }
     final end = around > 0 ? found.where((one) => one.seq <= around).length + limit ~/ 2 : found.length;
     final start = max(0, min(end, found.length) - limit);
-    return (messages: found.take(end).skip(start).toList(), hasMore: start > 0 || hasOlder, cached: true);
+    return (messages: found.take(end).skip(start).toList(), hasMore: start > 0 || head == 0 || first > 1, cached: true);
   }
 
   /// A damaged row ends the range, so that it is fetched again like any older message.
@@ -155,7 +192,7 @@ final class Timeline {
       } else {
         _context.save(key, null);
         _context.act(Log('message_damaged', key));
-        _setRange(max(from, min(head, int.tryParse(key.split('/').last) ?? head) + 1), head);
+        _cutRange(min(head, int.tryParse(key.split('/').last) ?? head) + 1);
       }
     }
     undecoded.clear();
@@ -164,23 +201,33 @@ final class Timeline {
 
   void _setDeadline(int ms) {
     deadline = ms;
-    _setRange(from, head);
+    _saveRange();
   }
 
-  void _setRange(int first, int last) {
-    from = first;
+  void _startRange(int first, int last) {
+    from = shownFrom = first;
     head = last;
+    _saveRange();
+  }
+
+  void _cutRange(int first) {
+    from = max(from, first);
+    shownFrom = max(shownFrom, first);
+    _saveRange();
+  }
+
+  void _saveRange() {
     _context.save('range/$_chat', head == 0 ? null : this);
     _context.changed(_chat);
   }
 
-  void _dropBefore(int end) {
-    for (final seq in _messages.keys.takeWhile((seq) => seq < end).toList()) {
-      _messages.remove(seq);
-      stale.remove(seq);
-      _context.save('message/$_chat/$seq', null);
-      _context.changed(_chat);
-    }
+  void _dropBefore(int end) => _messages.keys.takeWhile((seq) => seq < end).toList().forEach(_drop);
+
+  void _drop(int seq) {
+    _messages.remove(seq);
+    stale.remove(seq);
+    _context.save('message/$_chat/$seq', null);
+    _context.changed(_chat);
   }
 }
 

@@ -32,7 +32,7 @@ final class Window {
   }
 
   void joinIfAdjacent(Timeline timeline) {
-    if (isIn(timeline) && to + 1 >= timeline.from) {
+    if (isIn(timeline) && to + 1 >= timeline.shownFrom) {
       timeline.extendTo(from);
       hasEnded = true;
     }

@@ -1,0 +1,125 @@
+part of 'client.dart';
+
+/// Threads whose replies stay out of their chat. They need the option `threads` of [ParleyClient.start].
+extension Threads on ParleyClient {
+  /// The option is on, and the server has threads. Offer thread controls only then. It is also known offline.
+  ValueStream<bool> get threadsAvailable => _threadsAvailable;
+
+  /// The threads that the user follows, the one with the latest reply first.
+  ValueStream<List<ThreadState>> get threads => _threads;
+
+  /// The totals of [threads]. The chats' unread counts exclude them.
+  ValueStream<ThreadUnread> get threadUnread => _threadUnread;
+
+  /// Null unless the user follows the thread.
+  ThreadState? thread(String chat, int thread) => _engine.threads[(chat, thread)];
+
+  /// Shows the thread that starts with the message [thread], by default its newest replies. Close the result.
+  ThreadConversation openThread(String chat, int thread, {int? around}) {
+    if (thread < 1) throw ArgumentError.value(thread, 'thread', 'must be the seq of a message');
+    return ThreadConversation._(this, ThreadWindow(chat, thread, around != null && around > 0 ? around : null));
+  }
+
+  /// Returns a thread's first message from the cache, or else from the server. Returns null if it is gone.
+  Future<Message?> threadRoot(String chat, int thread) => _shell.call((reply) {
+    void done(Message? root) => reply.done(root == null ? null : _engine.outbox.overlay(chat).message(root));
+    _engine.history.find(chat, thread, (done: done, fail: reply.fail));
+  });
+
+  /// The future may be ignored, because [changes] shows a rejection.
+  Future<void> followThread(String chat, int thread, {bool off = false}) =>
+      enqueue(ThreadFollowRequest(chat: chat, thread: thread, off: off))..ignore();
+
+  /// Marks a followed thread as read up to [seq], by default up to its last reply. The future may be ignored.
+  Future<void> readThread(String chat, int thread, [int? seq]) {
+    final known = this.thread(chat, thread);
+    final upTo = seq ?? known?.lastSeq ?? 0;
+    // Skipping a request without effect lets a listener call this for each update without causing another one.
+    if (upTo <= (known?.readSeq ?? 0)) return Future.value();
+    return enqueue(ThreadReadRequest(chat: chat, thread: thread, seq: upTo))..ignore();
+  }
+}
+
+/// A thread that is on screen. Its view has the `root`, and the replies as `messages`.
+final class ThreadConversation extends Conversation {
+  ThreadConversation._(ParleyClient client, this._loaded) : super._(client, _loaded.chat) {
+    _engine.history.threads.add(_loaded);
+  }
+
+  final ThreadWindow _loaded;
+
+  /// The seq of the root.
+  int get thread => _loaded.thread;
+
+  /// Sends a reply, as [ParleyClient.send] does. It stays in the thread, unless [alsoToChat] is set.
+  /// [replyTo] is the reply that it quotes.
+  Future<Sent> send({
+    String? body,
+    bool alsoToChat = false,
+    int? replyTo,
+    List<String>? mentions,
+    List<Attachment>? attachments,
+    Json? metadata,
+    String? clientMsgId,
+    List<OutgoingFile> files = const [],
+  }) {
+    // In a thread that no user follows, the server takes such a reply for a mere quote.
+    if (alsoToChat && _client.thread(chat, thread) == null) _client.followThread(chat, thread);
+    return _client.send(
+      chat: chat,
+      body: body,
+      replyTo: replyTo ?? thread,
+      threadOnly: !alsoToChat,
+      mentions: mentions,
+      attachments: attachments,
+      metadata: metadata,
+      clientMsgId: clientMsgId,
+      files: files,
+    );
+  }
+
+  @override
+  Future<void> loadOlder() async {
+    if (_hasOlder) await _client.history(chat, thread: thread, before: _isPartial ? _loaded.from : null);
+  }
+
+  @override
+  Future<void> loadNewer() async {
+    if (_hasNewer) await _client.history(chat, thread: thread, after: _loaded.to);
+  }
+
+  @override
+  void close() {
+    _engine.history.threads.remove(_loaded);
+    super.close();
+  }
+
+  bool get _isComplete => _timeline?.hasAllOf(thread) ?? false;
+  bool get _hasPage => _timeline != null && _loaded.isIn(_timeline!);
+
+  /// Without a page, as when offline, the view has all cached replies.
+  bool get _isPartial => _hasPage && !_isComplete;
+
+  @override
+  bool get _isLoading => !_engine.session.isDown && _error == null && !_hasPage && !_isComplete;
+  @override
+  bool get _hasOlder => !_isComplete && (!_hasPage || _loaded.from > thread);
+  @override
+  bool get _hasNewer => _isPartial && _loaded.to != never;
+  @override
+  ParleyException? get _error => _loaded.error;
+  @override
+  Message? get _root => _timeline?[thread] ?? _engine.cache[chat]?.current(thread);
+
+  @override
+  Iterable<Message> get _messages {
+    final replies = _timeline?.all.where((one) => one.thread == thread) ?? const [];
+    return _isPartial ? replies.where((one) => one.seq >= _loaded.from && one.seq <= _loaded.to) : replies;
+  }
+
+  @override
+  bool _owns(PendingMessage message) {
+    final replyTo = message.request.replyTo;
+    return message.chat == chat && (replyTo == thread || _timeline?[replyTo]?.thread == thread);
+  }
+}
