@@ -12,6 +12,7 @@ import 'downloads.dart';
 import 'fakes.dart';
 import 'metadata.dart';
 import 'offline.dart';
+import 'threads.dart';
 
 Future<void> main(List<String> arguments) async {
   final [folder, url, annToken, bobToken, vectors] = arguments;
@@ -37,6 +38,7 @@ Future<void> main(List<String> arguments) async {
   for (var seed = 1; seed <= 4; seed++) {
     await checkAgreement(ann, bob, seed);
   }
+  await checkThreads(url, annToken, bob);
   await (ann.close(), bob.close()).wait;
   if (hasFailed) exit(0); // a failed check leaves its clients running
 }
