@@ -214,7 +214,7 @@ export function withoutErased(message, { sender: user, tsMs = 0 }) {
 /**
  * Applies all effects of an entry to a message of the same chat. Returns the same object if nothing changes.
  * @param {StoredMessage} message
- * @param {Message} entry
+ * @param {StoredMessage} entry
  * @param {string} me
  * @returns {StoredMessage}
  */
@@ -223,7 +223,8 @@ export function applyToMessage(message, entry, me) {
   if ((now.asOf ?? now.seq) >= entry.seq) return now;
   if (entry.thread === now.seq) {
     const { replies = 0, deletedReplies = 0 } = now;
-    if (entry.kind === 'text') return { ...now, replies: replies + 1, lastReplyMs: entry.tsMs, asOf: entry.seq };
+    const time = entry.datesRoot && { lastReplyMs: entry.tsMs };
+    if (entry.kind === 'text') return { ...now, replies: replies + 1, ...time, asOf: entry.seq };
     if (entry.kind === 'deleted') return { ...now, deletedReplies: deletedReplies + 1, asOf: entry.seq };
   }
   if (entry.kind === 'text') return now;
@@ -516,6 +517,6 @@ export function toPublicChat(record, items, contacts) {
 }
 
 /** @param {StoredMessage} message @returns {Message} */
-export function toPublicMessage({ asOf, era, prior, ...message }) {
+export function toPublicMessage({ asOf, era, prior, datesRoot, ...message }) {
   return message;
 }

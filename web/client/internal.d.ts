@@ -113,6 +113,8 @@ export interface StoredMessage extends Message {
   asOf?: number;
   /** With threads: no entry after this seq, up to this entry, is in the chat's timeline. */
   prior?: number;
+  /** With threads: the reply sets its root's `lastReplyMs`, which the server omits for other sessions. */
+  datesRoot?: boolean;
 }
 /** `main` asks for the timeline. Each tab decides, because the leader tab may have other options. */
 export type PageOptions = import('./index.js').HistoryOptions & { main?: boolean };

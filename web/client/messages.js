@@ -106,8 +106,8 @@ class Changes {
 export class Messages {
   /** @type {(messages: Message[]) => void} Receives the unreadable messages that a history page has updated. */
   onDecrypted = () => {};
-  /** @type {typeof import('./threads/timeline.js').linkOf | undefined} */
-  linkOf;
+  /** @type {typeof import('./threads/timeline.js').annotate | undefined} */
+  annotate;
   #rows;
   #cache;
   #me;
@@ -154,7 +154,10 @@ export class Messages {
   applyEntries(entries) {
     return this.serialize(async () => {
       const changes = new Changes(this.#rows);
-      for (const entry of entries) await this.#apply(entry, changes);
+      for (const entry of entries) {
+        const rowAt = (/** @type {number} */ seq) => changes.get(rowOf(entry.chat, seq));
+        await this.#apply(this.annotate ? await this.annotate(entry, rowAt) : entry, changes);
+      }
       for (const entry of changes.erasures.values()) await this.#erase(entry, changes);
       await this.#write(changes);
       const changed = [...changes.changed.values()].filter(isDisplayed).map(toPublicMessage);
@@ -189,8 +192,7 @@ export class Messages {
       await this.#drop(chat.id, chat.from, changes);
     }
     const old = entry.seq <= before || chat.channel ? await changes.get(key) : undefined;
-    const link = await this.linkOf?.(entry, (seq) => changes.get(rowOf(chat.id, seq)));
-    if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, ...link, asOf: entry.asOf ?? entry.seq });
+    if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, asOf: entry.asOf ?? entry.seq });
     if (entry.quote) changes.put.set(quoteOf(chat.id, entry.quote.seq, entry.seq), entry.seq);
     if (chat.own.hidden?.includes(entry.seq)) await this.#hide(chat.id, entry.seq, changes);
     if (entry.erased) changes.erasures.set(`${chat.id} ${entry.sender}`, entry);

@@ -6,7 +6,7 @@ import { toPublicMessage } from '../chats.js';
 import { History } from '../history.js';
 import { withChanges } from '../optimistic.js';
 import { Followed } from './followed.js';
-import { linkOf, Timeline } from './timeline.js';
+import { annotate, Timeline } from './timeline.js';
 
 const KEY = 'k/threads';
 
@@ -25,7 +25,7 @@ export class Threads {
   constructor(context) {
     this.#context = context;
     this.#followed = new Followed(context);
-    context.messages.linkOf = linkOf;
+    context.messages.annotate = annotate;
     this.timeline = new History({
       cache: context.cache,
       messages: /** @type {any} */ (new Timeline(context)),

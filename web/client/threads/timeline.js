@@ -13,12 +13,13 @@ const startOf = (chat) => `q/${chat}/`;
 const isInTimeline = (entry) => isDisplayed(entry) && !entry.threadOnly;
 
 /**
- * Returns the link that lets a reader skip a run of entries which are not in the timeline.
+ * Adds `datesRoot` to a reply, and `prior` to an entry that is not in the timeline.
  * @param {StoredMessage} entry
  * @param {(seq: number) => Promise<StoredMessage | undefined>} rowAt
  */
-export async function linkOf(entry, rowAt) {
-  return isInTimeline(entry) ? {} : { prior: (await rowAt(entry.seq - 1))?.prior ?? entry.seq - 1 };
+export async function annotate(entry, rowAt) {
+  const link = !isInTimeline(entry) && { prior: (await rowAt(entry.seq - 1))?.prior ?? entry.seq - 1 };
+  return { ...entry, ...link, ...(entry.thread && { datesRoot: true }) };
 }
 
 export class Timeline {
