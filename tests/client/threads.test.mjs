@@ -1,0 +1,121 @@
+// What the conformance scenarios cannot show about the option `threads`, against a real server.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, afterEach, before, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { MemoryRows } from '../../web/client/storage/memory.js';
+import { threads } from '../../web/client/threads/index.js';
+import { tempDir, until } from '../lib/cluster.mjs';
+import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
+import { CLIENTS, OFFLINE } from './lib/clients.mjs';
+import { encryption } from './lib/encryption/devices.mjs';
+import { Real } from './lib/real.mjs';
+
+let real;
+let lastUser = 0;
+const clients = [];
+before(async () => {
+  real = await Real.up(() => ({ EDGE_ENCRYPT_CHATS: 'anyone' }));
+});
+afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())));
+after(() => real.stop());
+
+const eventually = (check) => until(String(check), check);
+const bodiesOf = ({ messages }) => messages.filter(({ kind }) => kind === 'text').map(({ body }) => body);
+
+async function connect(options, Kind, user = `user${++lastUser}`) {
+  const client = await real.enter(user, { threads, ...options }, Kind);
+  clients.push(client);
+  return client;
+}
+
+/** Creates a group with a root from `author`. */
+async function threadOf(author, other, options) {
+  const { chat } = await author.createGroup('Team', [other.user], options);
+  return { chat, thread: (await author.send({ chat, body: 'root' })).seq };
+}
+
+for (const { name, Client } of CLIENTS) {
+  test(`the ${name} client has threads in an encrypted chat`, async () => {
+    const [ann, bob] = await Promise.all([1, 2].map(() => connect({ encryption: encryption() }, Client)));
+    await Promise.all([ann, bob].map((client) => client.encryption.loaded()));
+    const { chat, thread } = await threadOf(ann, bob, { encrypted: true, history: 'from_join' });
+    await eventually(() => bob.told.includes('root'));
+    await bob.replyInThread({ chat, thread, body: 'secret', mentions: [ann.user] });
+    await eventually(() => ann.told.includes('secret') && ann.threadUnread.mentions === 1);
+    assert.deepEqual(bodiesOf(await ann.history(chat)), ['root']);
+    assert.deepEqual(bodiesOf(await ann.history(chat, { thread })), ['root', 'secret']);
+    assert.equal((await ann.threadRoot(chat, thread)).body, 'root');
+    const stored = await ann.request('history', { chat, thread });
+    assert.ok(stored.messages[1].threadOnly && !JSON.stringify(stored).includes('secret'));
+    await ann.readThread(chat, thread);
+    await eventually(async () => !(await ann.unreadTotals()).threads);
+  });
+}
+
+test('a streamed reply stays in its thread', async () => {
+  const [ann, bot] = [await connect(), await connect({ threads: undefined })];
+  const { chat, thread } = await threadOf(ann, bot);
+  await bot.stream({ chat, replyTo: thread, threadOnly: true }, ['an ', 'answer']);
+  await eventually(() => ann.thread(chat, thread)?.unread === 1);
+  assert.deepEqual(bodiesOf(await ann.history(chat, { thread })), ['root', 'an answer']);
+  assert.deepEqual([ann.chat(chat).last.body, ann.unread], ['root', 0]);
+});
+
+test('the timeline reads few stored rows behind many replies', async () => {
+  const rows = new MemoryRows();
+  let read = 0;
+  const storage = () => ({
+    get: (keys) => rows.get(keys),
+    range: (...range) => rows.range(...range).then((found) => ((read += found.length), found)),
+    write: (batch) => rows.write(batch),
+    close() {},
+  });
+  const [ann, bob] = [await connect({ storage }), await connect()];
+  const { chat, thread } = await threadOf(bob, ann);
+  await Promise.all(Array.from({ length: 100 }, (_, i) => bob.replyInThread({ chat, thread, body: `${i}` })));
+  await eventually(() => ann.told.includes('99'));
+  read = 0;
+  const page = await ann.history(chat, { limit: 5 });
+  assert.deepEqual([bodiesOf(page), page.from], [['root'], 'device']);
+  assert.ok(read <= 10, `${read} rows`);
+});
+
+test("a notification's content has the unread replies of followed threads", async () => {
+  const [ann, bob] = [await connect({}, OFFLINE.Client), await connect()];
+  const { chat, thread } = await threadOf(ann, bob);
+  const { seq: other } = await bob.send({ chat, body: 'room' });
+  await bob.replyInThread({ chat, thread: other, body: 'not followed' });
+  await bob.replyInThread({ chat, thread, body: 'followed' });
+  await eventually(() => ann.threadUnread.threads === 1);
+  const content = await ann.fetchPush({ chat_id: chat });
+  assert.deepEqual([bodiesOf(content), content.chat.unread], [['room', 'followed'], 1]);
+  await ann.logout();
+  assert.deepEqual(ann.threads, []);
+});
+
+const commit = RELEASES['1.1.0'];
+test('one storage file serves release 1.1.0 and the option in turns', needs(commit), async () => {
+  const { Client: Old } = await import(pathToFileURL(join(oldClient(commit), 'node.js')));
+  const [file, user] = [join(tempDir('threads'), 'storage'), 'turns'];
+  const bob = await connect();
+  const { chat, thread } = await threadOf(bob, { user });
+  await bob.replyInThread({ chat, thread, body: 'one', mentions: [user] });
+  await bob.send({ chat, body: 'room' });
+
+  const first = await connect({ file }, undefined, user);
+  assert.deepEqual(bodiesOf(await first.history(chat)), ['root', 'room']);
+  await eventually(() => first.threadUnread.threads === 1);
+  await first.close();
+
+  const old = await real.enter(user, { file }, Old);
+  clients.push(old);
+  await bob.replyInThread({ chat, thread, body: 'two' });
+  await eventually(() => old.told.includes('two'));
+  assert.deepEqual(bodiesOf(await old.history(chat)), ['root', 'one', 'room', 'two']);
+  await old.close();
+
+  const again = await connect({ file }, undefined, user);
+  await eventually(() => again.thread(chat, thread)?.unread === 2 && again.chat(chat).last?.body === 'room');
+  assert.deepEqual(bodiesOf(await again.history(chat)), ['root', 'room']);
+});
