@@ -54,6 +54,14 @@ static void put_state(export_file *e, Client__Exported *part)
         event.user_bans = &list;
         put(e, &event);
     }
+    if (part->n_threads > 0) {
+        Client__ThreadList list = CLIENT__THREAD_LIST__INIT;
+        list.n_threads = part->n_threads;
+        list.threads = part->threads;
+        event.body_case = CLIENT__EVENT__BODY_THREADS;
+        event.threads = &list;
+        put(e, &event);
+    }
 }
 
 static void on_response(void *arg, const Mesh__Msg *response)

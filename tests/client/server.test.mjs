@@ -132,6 +132,9 @@ test('list() follows every kind of cursor', async () => {
   await until('all chats are listed', async () => (await list('chats', { as: 'm2' }, 'chat')).length === 5);
   assert.deepEqual((await list('chats', { as: 'm2' }, 'chat')).sort(), chats.sort());
   assert.equal((await list('chats', { as: 'm2', kind: 'group' }, 'chat')).length, 5);
+  for (const thread of [2, 3, 4]) await backend.call('thread.follow', { as: 'm2', chat, thread });
+  await until('all threads are listed', async () => (await list('threads', { as: 'm2' }, 'thread')).length === 3);
+  assert.deepEqual(await list('threads', { as: 'm2' }, 'thread'), [4, 3, 2]);
   assert.equal((await list('chat.list', { kind: 'group' }, 'chat')).length, 5);
   assert.deepEqual(await list('search', { chat, query: 'm' }, 'seq'), [6, 5, 4, 3, 2]);
   assert.deepEqual(await list('blocks', {}, 'user'), []);

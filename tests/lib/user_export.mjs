@@ -11,7 +11,7 @@ import { command } from './cold.mjs';
 
 const OLD_MS = Date.UTC(2019, 0, 1);
 
-/** @typedef {{ state: object[], profile?: object, ban?: object, messages: any[] }} Export */
+/** @typedef {{ state: object[], profile?: object, ban?: object, threads: object[], messages: any[] }} Export */
 
 /**
  * Reads a file that `parley user export` wrote.
@@ -25,10 +25,10 @@ export function readExport(file) {
     .split('\n')
     .map((line) => JSON.parse(line));
   const all = (wanted) => frames.filter(({ type }) => type === wanted).map(({ type: _, ...fields }) => fields);
-  const [state, cards, bans, messages] = ['state', 'card', 'user.bans', 'message'].map(all);
+  const [state, cards, bans, lists, messages] = ['state', 'card', 'user.bans', 'threads', 'message'].map(all);
   assert.ok(cards.length <= 1 && bans.length <= 1, 'the profile or the ban is repeated');
-  assert.equal(state.length + cards.length + bans.length + messages.length, frames.length);
-  return { state, profile: cards[0], ban: bans[0]?.bans[0], messages };
+  assert.equal(state.length + cards.length + bans.length + lists.length + messages.length, frames.length);
+  return { state, profile: cards[0], ban: bans[0]?.bans[0], threads: lists[0]?.threads ?? [], messages };
 }
 
 // The backend of one tenant. Its API key has every permission and acts as the user `app`.
@@ -56,7 +56,7 @@ export class Backend {
     while (pages.at(-1).next);
     const { profile, ban } = pages.findLast(({ state }) => state);
     const all = (field) => pages.flatMap((page) => page[field] ?? []);
-    return { state: all('state'), profile, ban, messages: all('messages') };
+    return { state: all('state'), profile, ban, threads: all('threads'), messages: all('messages') };
   }
 
   // Returns a new file name, and the arguments of the command that exports to it.

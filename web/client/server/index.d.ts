@@ -79,7 +79,7 @@ export type ListType = {
   [T in RequestType]: Extract<keyof RequestOf<T>, 'after' | 'before'> extends never ? never : T;
 }[RequestType];
 export type ItemOf<T extends ListType, M = Metadata> = Extract<
-  ResponseOf<T, M>[keyof ResponseOf<T, M>],
+  ResponseOf<T, M>[Exclude<keyof ResponseOf<T, M>, T extends 'user.export' ? 'threads' : never>],
   object[]
 >[number];
 

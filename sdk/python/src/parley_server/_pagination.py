@@ -50,7 +50,7 @@ class Pager:
             before = cursor or min(chat.get("inbox_seq", 0) for chat in page["chats"])
             return {"before": before, "page_token": page.get("next_page_token")}
         if cursor:
-            return {"after": cursor}
+            return {"before" if self._type == "threads" else "after": cursor}
         if not items:
             return {}
         if self._is_backward:

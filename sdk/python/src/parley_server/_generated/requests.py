@@ -426,7 +426,7 @@ class Requests(ABC):
         """Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`. An API key needs the `export` permission."""
         return cast(types.Exported, self.request("user.export", **known("user.export", types.UserExportArguments, fields)))
 
-    def iter_user_export(self, **fields: Unpack[types.UserExportArguments]) -> Iterator[types.ThreadState]:
+    def iter_user_export(self, **fields: Unpack[types.UserExportArguments]) -> Iterator[types.Message]:
         """Iterates over the items of all pages of `user.export`."""
         return self.items("user.export", **known("user.export", types.UserExportArguments, fields))
 
@@ -882,7 +882,7 @@ class AsyncRequests(ABC):
         """Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`. An API key needs the `export` permission."""
         return cast(types.Exported, await self.request("user.export", **known("user.export", types.UserExportArguments, fields)))
 
-    def iter_user_export(self, **fields: Unpack[types.UserExportArguments]) -> AsyncIterator[types.ThreadState]:
+    def iter_user_export(self, **fields: Unpack[types.UserExportArguments]) -> AsyncIterator[types.Message]:
         """Iterates over the items of all pages of `user.export`."""
         return self.items("user.export", **known("user.export", types.UserExportArguments, fields))
 

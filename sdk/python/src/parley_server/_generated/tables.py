@@ -37,7 +37,7 @@ ITEMS = {
     "search": "messages",
     "threads": "threads",
     "user.bans": "bans",
-    "user.export": "threads",
+    "user.export": "messages",
     "user.list": "users",
     "user.search": "users",
     "who": "users",
