@@ -47,6 +47,11 @@ bench-stream: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/stream.mjs
 
+# Prints the cost of a thread-only reply, next to that of an ordinary message.
+bench-threads: $(B)/parley
+	PARLEY=$(B)/parley node tests/bench/threads.mjs
+.PHONY: bench-threads
+
 # Prints round trips, bytes and the web app's start on a slow network.
 # NETWORK_ARGS="--rate N" measures delivery under load instead.
 bench-network: $(B)/parley page

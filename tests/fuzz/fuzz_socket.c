@@ -170,7 +170,8 @@ static void put_upgrade(edge_under_test *e, int fd, bool protobuf)
 
 static void put_hello(edge_under_test *e, int fd)
 {
-    char *features[] = { "state", "requests", "channels", "events", "streams", "previews", "backlog", "deflate" };
+    char *features[] = { "state",    "requests", "channels", "events", "streams",
+                         "previews", "backlog",  "deflate",  "threads" };
     Client__Hello hello = CLIENT__HELLO__INIT;
     hello.token = e->cluster->token;
     hello.device = "phone";

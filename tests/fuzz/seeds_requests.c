@@ -12,7 +12,8 @@
 #define REQUESTS_PER_SEED 16
 #define HEX "6b2c36af9098423e2de53e654019f91f"
 #define TIMES_8(s) s s s s s s s s
-#define FEATURES "'features':['state','requests','channels','events','streams','previews','backlog','deflate']"
+#define FEATURES                                                                                                       \
+    "'features':['state','requests','channels','events','streams','previews','backlog','deflate','threads']"
 
 typedef struct request {
     enum { USER, CONNECTION, BACKEND } sender; /* CONNECTION is a user's request that has no HTTP endpoint */
@@ -38,6 +39,7 @@ static const struct {
     { "ChatImport", "chat", "'c'" },
     { "ChatImport", "messages", "[{'as':'ann','client_msg_id':'i','ts_ms':1700000000000,'body':'old'}]" },
     { "MessageDelete", "for_me", "true" },
+    { "Thread", "thread", "2" },
     { "Stream", "seq", "3" },
     { "Stream", "index", "1" },
     { "Upload", "content_type", "'image/png'" },
@@ -107,6 +109,15 @@ static const request scenarios[] = {
     { BACKEND, "user.ban", "'user':'unknown'" },
     { BACKEND, "chat.preview", "'invite':'g." HEX "'" },
     { CONNECTION, "refresh", "'token':'a.b.c'" },
+    { 0 },
+    { USER, "send", "'chat':'g','client_msg_id':'t','body':'reply','reply_to':2,'thread_only':true" },
+    { BACKEND, "send",
+      "'as':'bob','chat':'g','client_msg_id':'u','body':'reply','reply_to':2,'thread_only':true,'mentions':['ann']" },
+    { USER, "history", "'chat':'g','main':true" },
+    { USER, "chats", "" },
+    { USER, "threads", "'unread':true,'limit':1,'before':'4102444800000:2:g'" },
+    { USER, "read.all", "" },
+    { BACKEND, "chat.leave", "'as':'bob','chat':'g','client_msg_id':'v'" },
     { 0 },
 };
 

@@ -285,6 +285,9 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('stream.append', { ...stream, index: 1, text: 'so far' });
   for (const type of ['stream.stop', 'stream.finish']) await call(type, stream);
   await call('read', { chat, seq });
+  await call('thread.follow', { chat, thread: seq });
+  await call('thread.read', { chat, thread: seq, seq });
+  await call('threads', {});
   await call('chat.mute', { chat, until_ms: 4102444800000 });
   await call('draft', { chat, body: 'and' });
   await call('settings', { hide_read: true });

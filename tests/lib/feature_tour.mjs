@@ -77,6 +77,12 @@ export async function tourFeatures(cluster, phase) {
     const seq = await post(owner, { mentions: [admin, member], metadata: { phase } });
     await call(owner, 'chat.role', { chat, user: admin, role: 'admin' });
     await post(admin, { reply_to: seq });
+    // Below level 12, thread_only is rejected or ignored, and so are the requests for threads.
+    const reply = { chat, body: 'text', reply_to: seq, thread_only: true, mentions: [member] };
+    await attempt(admin, 'thread.follow', { chat, thread: seq });
+    await attempt(owner, 'message.delete', { chat, seq: (await attempt(owner, 'send', reply)).seq ?? seq + 1000 });
+    await attempt(admin, 'thread.read', { chat, thread: seq, seq: (await attempt(owner, 'send', reply)).seq ?? seq });
+    await attempt(owner, 'thread.follow', { chat, thread: seq, off: true });
     await call(owner, 'chat.update', { chat, metadata: { phase } });
     await attempt(owner, 'card.set', { avatar: 'small', large_avatar: `large ${phase}` });
     await attempt(owner, 'message.edit', { chat, seq, metadata: { phase, edited: true } });

@@ -1,7 +1,7 @@
 /* The workload for runs that are checked against the reference model (tests/simulator/model.h). Up to 12 users edit,
- * delete, quote, forward and pin messages in a few chats, and leave and rejoin groups. In addition to the faults of
- * faults.c, nodes stall while an edit is in flight. Slots also move, so that a group and its members are sometimes on
- * the same shard and sometimes not. */
+ * delete, quote, forward and pin messages in a few chats, talk in threads, and leave and rejoin groups. In addition to
+ * the faults of faults.c, nodes stall while an edit is in flight. Slots also move, so that a group and its members are
+ * sometimes on the same shard and sometimes not. */
 #include "tests/random/plan.h"
 
 #include <stdio.h>
@@ -23,6 +23,7 @@ typedef struct workload {
     const char *group[GROUPS];
     sim_client *owner[GROUPS];
     unsigned groups;
+    unsigned threads; /* percentage of the steps that are about threads */
 } workload;
 
 /* Returns a unique text, valid until the next call. A third of the texts are long, because stores handle long texts
@@ -167,6 +168,40 @@ static void act_on_message(const workload *w, sim_client *c, const Client__Messa
     }
 }
 
+/* Returns the device's last thread-only reply or thread notice before a random point, or NULL. */
+static const Client__Message *any_thread(plan *p, const sim_client *c)
+{
+    for (size_t i = plan_pick(p, 2) ? c->n_got : plan_pick(p, (unsigned)c->n_got); i > 0; i--) {
+        const Client__Message *entry = c->got[i - 1].message;
+        if (entry->thread_only || (entry->thread_state && entry->thread_state->following)) {
+            return entry;
+        }
+    }
+    return NULL;
+}
+
+static void act_on_thread(plan *p, sim_client *c, const Client__Message *message)
+{
+    const Client__Message *entry = any_thread(p, c);
+    const char *mentioned = plan_pick(p, 2) ? plan_client(p)->user : "";
+    unsigned n = plan_pick(p, 20);
+    if (n < 3 || !entry) {
+        sim_thread_reply(c, message->chat, message->seq, mentioned, new_text(p));
+        return;
+    }
+    uint64_t root = entry->thread_state ? entry->thread_state->thread : entry->thread;
+    uint64_t seq = entry->thread_state ? entry->thread_state->last_seq : entry->seq;
+    if (n < 13) {
+        sim_thread_reply(c, entry->chat, plan_pick(p, 2) ? root : seq, mentioned, new_text(p));
+    } else if (n < 14) {
+        sim_reply(c, entry->chat, root, new_text(p));
+    } else if (n < 17) {
+        sim_thread_read(c, entry->chat, root, seq);
+    } else {
+        sim_thread_follow(c, entry->chat, root, plan_pick(p, 2));
+    }
+}
+
 /* Makes a member leave, removes a member, or adds a user. After a member is gone, a message is sometimes edited, and
  * the former member then tries to forward that message. */
 static void act_membership(const workload *w)
@@ -277,7 +312,9 @@ static void step(const workload *w)
     sim_client *c = plan_client(p);
     const Client__Message *message = any_message(p, c);
     unsigned n = plan_pick(p, 100);
-    if (n < 25 || !message) {
+    if (message && plan_pick(p, 100) < w->threads) {
+        act_on_thread(p, c, message);
+    } else if (n < 25 || !message) {
         act_send(w);
     } else if (n < 35) {
         act_membership(w);
@@ -296,7 +333,7 @@ static void step(const workload *w)
 
 void plan_changes(plan *p)
 {
-    workload w = { .p = p };
+    workload w = { .p = p, .threads = plan_pick(p, 4) ? 10 + plan_pick(p, 40) : 0 };
     populate(&w);
     plan_stream stream = { 0 };
     bool streams = plan_pick(p, 2);

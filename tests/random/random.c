@@ -83,7 +83,7 @@
 
 #define TRACE_LINES 120
 #define TWICE_EVERY 25
-#define ASKS_MAX 1024
+#define ASKS_MAX 2048
 #define MODEL_ONE_IN 3    /* without --keep, one run in MODEL_ONE_IN is checked by the reference model */
 #define CHANNELS_ONE_IN 7 /* without --keep and --model, one run in CHANNELS_ONE_IN tests channels */
 #define EXPIRY_ONE_IN 3   /* posts expire in one of EXPIRY_ONE_IN runs that test channels */
@@ -401,7 +401,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .has_operator = p.replicas > 1 || upgrades,
                               .archives = p.archives,
                               .old_node = upgrades ? "router1" : NULL,
-                              .old_level = old_level,
+                              .old_level = upgrades ? old_level : 0,
                               .bucket = p.bucket,
                               .seed = seed,
                               .trace = trace,

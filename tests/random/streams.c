@@ -2,6 +2,7 @@
 #include "tests/random/streams.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "tests/random/backend.h"
 #include "tests/simulator/impl.h"
@@ -20,6 +21,11 @@ static const sim_op *start(plan *p, sim_client *sender, const char *chat)
     send.stream = true;
     send.mentions = &mentioned;
     send.n_mentions = plan_pick(p, 2);
+    const Client__Message *last = sender->n_got ? sender->got[sender->n_got - 1].message : NULL;
+    if (last && last->thread_only && strcmp(last->chat, chat) == 0) {
+        send.reply_to = last->seq;
+        send.thread_only = true;
+    }
     request.body_case = CLIENT__REQUEST__BODY_SEND;
     request.send = &send;
     return sim_ask(sender, &request, true);

@@ -173,6 +173,10 @@ void sim_check_totals(sim *s, sim_client *c, Client__UnreadTotals listed)
                       "/%" PRIu64 "/%" PRIu64 " (unread/mentions/chats)",
                       c->user, is->unread, is->mentions, is->chats, listed.unread, listed.mentions, listed.chats);
     }
+    if (is->threads != listed.threads || is->thread_mentions != listed.thread_mentions) {
+        sim_violation(s, "%s has the thread totals %" PRIu64 "/%" PRIu64 ", but the list sums to %" PRIu64 "/%" PRIu64,
+                      c->user, is->threads, is->thread_mentions, listed.threads, listed.thread_mentions);
+    }
 }
 
 void sim_add_to_totals(Client__UnreadTotals *totals, const Client__Summary *chat)

@@ -181,12 +181,15 @@ static void replay_send(const model *m, model_chat *chat, uint64_t seq, const Cl
     e->mentions = sim_model_users(m, send->mentions, send->n_mentions) & chat->members;
     e->mention_all = send->mention_all;
     e->silent = send->silent;
+    e->thread_only = send->thread_only;
     e->reply_to = send->reply_to;
     if (e->reply_to) {
         const model_entry *quoted = &chat->entries[e->reply_to];
         e->quote_closed = chat->from_join && (chat->members & ~quoted->audience);
         e->thread = quoted->thread ? quoted->thread : e->reply_to;
-        chat->entries[e->thread].replies++;
+        model_entry *root = &chat->entries[e->thread];
+        root->replies++;
+        root->tracked = !root->tracked && e->thread_only && !e->silent ? seq : root->tracked;
     }
 }
 
@@ -449,6 +452,10 @@ model_view sim_model_view(const model_chat *chat, size_t user, uint64_t seq)
     const model_entry *e = &chat->entries[seq];
     bool member = chat->members & MODEL_BIT(user);
     model_view view = { .text = "", .quote = "", .pinned = member && e->pinned, .replies = member ? e->replies : 0 };
+    for (uint64_t reply = seq + 1; view.replies && reply <= chat->head; reply++) {
+        view.deleted_replies += chat->entries[reply].thread == seq && chat->entries[reply].deleted_seq;
+    }
+    view.thread_only = e->thread_only;
     view.deleted = e->deleted_seq || chat->disappear_s || ((e->hidden | e->hidden_outside) & MODEL_BIT(user));
     if (view.deleted) {
         return view;

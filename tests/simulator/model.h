@@ -8,6 +8,7 @@
  * - Only owners stream, one piece at a time. Streamed messages are not forwarded, and all streams end before the check.
  * - Metadata has the first MODEL_KEYS letters as keys, and digits as values. Only patches set it.
  * - Only chat.create sets a timer, and all timers run out before the check.
+ * - Users follow only threads that have a thread-only reply, read them up to a reply, and stay below their limits.
  * - Owners stay in their groups, and users neither leave direct chats nor block each other. */
 #ifndef TESTS_MODEL_H
 #define TESTS_MODEL_H
@@ -54,10 +55,11 @@ typedef struct model_entry {
     uint64_t deleted_seq;
     Client__StreamState stream;
     model_metadata metadata;
-    bool pinned, mention_all, silent;
+    bool pinned, mention_all, silent, thread_only;
     model_users mentions, hidden, reacted[MODEL_REACTIONS];
     model_users hidden_outside; /* former members who deleted the message for themselves, which creates no entry */
     uint64_t reply_to, thread;
+    uint64_t tracked; /* the first thread-only reply in the thread that this message starts, or 0 */
     /* The reply's quote has no text, because at least one member is not allowed to read the quoted message. */
     bool quote_closed;
     unsigned replies;
@@ -88,10 +90,10 @@ typedef struct model_view { /* one message as one user sees it */
     const char *text, *quote;
     Client__StreamState stream;
     model_metadata metadata;
-    bool edited, silent, deleted, pinned, mention_all, quote_deleted;
+    bool edited, silent, thread_only, deleted, pinned, mention_all, quote_deleted;
     model_users mentions;
     uint64_t reply_to;
-    unsigned replies, reactions[MODEL_REACTIONS];
+    unsigned replies, deleted_replies, reactions[MODEL_REACTIONS];
     bool mine[MODEL_REACTIONS];
 } model_view;
 
@@ -130,6 +132,14 @@ void sim_model_check_history(const model *m, size_t user, sim_client *c, const C
  * and in the chat list. */
 void sim_model_check_badges(const model *m, size_t user, const sim_client *c, const char *chat);
 void sim_model_check_summary(const model *m, size_t user, const Client__Summary *summary);
+
+/* model_threads.c */
+void sim_model_check_threads(const model *m, size_t user, const sim_client *c); /* from the device's notices */
+/* Checks the response to `threads`, and adds it to `sums`. */
+void sim_model_check_thread_list(const model *m, size_t user, sim_client *c, Client__UnreadTotals *sums);
+void sim_model_check_timeline(const model *m, size_t user, sim_client *c, const Client__Summary *summary);
+/* Has every user read everything, and checks that no badge remains. Afterwards the model's counts are out of date. */
+void sim_model_check_reading_everything(const model *m);
 
 /* model_rows.c: reports each row, in any store, that still contains a deleted or replaced text. */
 void sim_model_check_rows(const model *m, const char *when);

@@ -13,7 +13,7 @@
 sim_client *sim_model_user(sim *s, const char *user)
 {
     sim_client *offline = sim_client_new(s, user, SIM_READER), *connected = sim_client_new(s, user, "connected");
-    connected->app = true;
+    connected->app = connected->threads = offline->threads = true;
     offline->held_back = true;
     sim_reader_show(offline);
     sim_hello(connected, NULL);
@@ -52,6 +52,7 @@ static void check_device(const model *m, size_t user, const sim_client *c)
         return; /* the inbox moved away from its offloaded entries, so the device has resynced like a new one */
     }
     sim_model_check_inbox(m, user, c);
+    sim_model_check_threads(m, user, c);
     for (size_t i = 0; i < m->n_chats; i++) {
         sim_model_check_badges(m, user, c, m->chats[i].id);
     }
@@ -75,10 +76,12 @@ static void check_new_device(const model *m, size_t user, sim_client *c)
             continue;
         }
         sim_model_check_history(m, user, c, summary);
+        sim_model_check_timeline(m, user, c, summary);
         sim_model_check_summary(m, user, summary);
         sim_model_check_badges(m, user, c, summary->chat);
         sim_add_to_totals(&sums, summary);
     }
+    sim_model_check_thread_list(m, user, c, &sums);
     sim_check_totals(m->s, c, sums);
 }
 
@@ -87,6 +90,7 @@ static void check_new_devices(const model *m)
     sim_client *devices[MODEL_USERS] = { 0 };
     for (size_t user = 0; user < m->n_users; user++) {
         devices[user] = sim_client_new(m->s, m->connected[user]->user, "new");
+        devices[user]->threads = true;
     }
     if (catch_up(m, devices, MODEL_EVERYONE, "without faults")) {
         for (size_t user = 0; user < m->n_users; user++) {
@@ -170,6 +174,7 @@ void sim_model_check(sim *s)
         check_new_devices(&m);
         sim_cold_recall_all(s); /* lets the offline devices read their whole inboxes */
         check_offline_devices(&m);
+        sim_model_check_reading_everything(&m);
         if (sim_random(s, 3) == 0) {
             check_erasure(&m, sim_random(s, m.n_users));
         }

@@ -18,6 +18,9 @@ static badges badges_due(const model_chat *chat, size_t user)
         chat->members & MODEL_BIT(user) ? mesh_max(chat->read[user], chat->joined[user] - 1) : chat->head;
     for (uint64_t seq = chat->head; seq > position; seq--) {
         const model_entry *e = &chat->entries[seq];
+        if (e->thread_only) {
+            continue;
+        }
         if (e->text && e->sender == user) {
             break;
         }
@@ -46,13 +49,14 @@ void sim_model_check_summary(const model *m, size_t user, const Client__Summary 
     compare(m, user, "chat list", summary->chat, (badges){ summary->unread, summary->mentions, summary->read_seq });
 }
 
-/* Returns true if this is the user's own message or the entry that added the user. */
+/* Returns true if this is the user's own message in the timeline, or the entry that added the user. */
 static bool moves_read_position(const model *m, size_t user, const Client__Message *entry)
 {
     if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED) {
         return sim_model_users(m, entry->users, entry->n_users) & MODEL_BIT(user);
     }
-    return entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(entry->sender, m->connected[user]->user) == 0;
+    return entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && !entry->thread_only &&
+           strcmp(entry->sender, m->connected[user]->user) == 0;
 }
 
 /* Computes the unread count as a client does, from the chat list that the device loaded at its last full reload, the

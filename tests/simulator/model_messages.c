@@ -6,6 +6,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "tests/simulator/impl.h"
+
 #define ANSWER_MS 10000
 #define QUOTE_BYTES 200
 
@@ -23,7 +25,9 @@ static model_view view_of(const model *m, const Client__Message *message)
                         .quote_deleted = message->quote && message->quote->deleted,
                         .mentions = sim_model_users(m, message->mentions, message->n_mentions),
                         .reply_to = message->quote ? message->quote->seq : 0,
-                        .replies = message->replies };
+                        .thread_only = message->thread_only,
+                        .replies = message->replies,
+                        .deleted_replies = message->deleted_replies };
     for (size_t i = 0; i < message->n_reactions; i++) {
         size_t reaction = sim_model_reaction(message->reactions[i]->reaction);
         view.reactions[reaction] = message->reactions[i]->count;
@@ -50,6 +54,9 @@ static void compare(const sim_client *c, const char *chat, uint64_t seq, const m
         { "reactions", memcmp(is->reactions, due->reactions, sizeof is->reactions) != 0 ||
                            memcmp(is->mine, due->mine, sizeof is->mine) != 0 },
         { "reply count", is->replies != due->replies },
+        /* Deletions from before the upgrade are not counted. */
+        { "count of deleted replies", is->deleted_replies != due->deleted_replies && !c->s->conf.old_level },
+        { "thread_only flag", is->thread_only != due->thread_only },
         { "pin", is->pinned != due->pinned },
     };
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
@@ -158,7 +165,10 @@ static local fold(const model *m, const sim_client *c, size_t at)
         if (strcmp(later->chat, l.message->chat) != 0) {
             continue;
         }
-        l.view.replies += later->thread == l.message->seq;
+        if (later->thread == l.message->seq) {
+            l.view.replies += later->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT;
+            l.view.deleted_replies += later->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED;
+        }
         if (later->ref_seq == l.message->seq) {
             apply_to_message(m, c, &l, later);
         } else if (quote && quote->sender[0] && later->ref_seq == quote->seq) {
@@ -166,9 +176,13 @@ static local fold(const model *m, const sim_client *c, size_t at)
         }
     }
     if (l.view.deleted) {
-        l.view = (model_view){
-            .text = "", .quote = "", .deleted = true, .pinned = l.view.pinned, .replies = l.view.replies
-        };
+        l.view = (model_view){ .text = "",
+                               .quote = "",
+                               .deleted = true,
+                               .thread_only = l.view.thread_only,
+                               .pinned = l.view.pinned,
+                               .replies = l.view.replies,
+                               .deleted_replies = l.view.deleted_replies };
     }
     return l;
 }
@@ -192,6 +206,9 @@ static void check_local(const model *m, size_t user, const sim_client *c, const 
 void sim_model_check_inbox(const model *m, size_t user, const sim_client *c)
 {
     size_t due = 0;
+    for (size_t i = 0; i < c->n_got; i++) {
+        due += c->got[i].message->thread_state != NULL;
+    }
     for (size_t i = 0; i < m->n_chats; i++) {
         for (uint64_t seq = 1; seq <= m->chats[i].head; seq++) {
             due += (m->chats[i].entries[seq].audience & MODEL_BIT(user)) != 0;
@@ -203,6 +220,9 @@ void sim_model_check_inbox(const model *m, size_t user, const sim_client *c)
     for (size_t i = 0; i < c->n_got; i++) {
         const Client__Message *entry = c->got[i].message;
         const model_chat *chat = sim_model_chat(m, entry->chat);
+        if (entry->thread_state) {
+            continue;
+        }
         if (!chat || entry->seq > chat->head || !(chat->entries[entry->seq].audience & MODEL_BIT(user))) {
             sim_violation(m->s, "model: %s must not receive %s %" PRIu64, c->name, entry->chat, entry->seq);
             continue;

@@ -271,6 +271,7 @@ struct sim_client { /* Tests may read all fields, but may write only `codec` and
     bool polls;                      /* uses long polling (POST /v1/poll) instead of a WebSocket */
     bool plain;                      /* a legacy client that requests no optional protocol features */
     bool channels;                   /* requests the feature "channels" */
+    bool threads;                    /* requests the feature "threads" */
     bool pipelines;                  /* new sends name their predecessors, and must keep their order */
     bool resync_fine;                /* a resync is not a violation, even if the client sent a cursor */
     Client__Activity activity;       /* changed by sim_activity */
@@ -345,6 +346,15 @@ sim_op *sim_invite(sim_client *c, const char *chat, unsigned uses);
 sim_op *sim_join(sim_client *c, const char *invite);
 sim_op *sim_ban(sim_client *c, const char *chat, const char *user, bool off);
 sim_op *sim_heads(sim_client *c, const char *chat);
+/* Threads (request_thread.c). `mentioned` is one user, or "". */
+sim_op *sim_thread_reply(sim_client *c, const char *chat, uint64_t to, const char *mentioned, const char *text);
+sim_op *sim_thread_follow(sim_client *c, const char *chat, uint64_t thread, bool off);
+sim_op *sim_thread_read(sim_client *c, const char *chat, uint64_t thread, uint64_t seq);
+sim_op *sim_threads(sim_client *c);
+sim_op *sim_timeline(sim_client *c, const char *chat, bool forward, uint64_t from, unsigned limit); /* history.main */
+/* These return a thread's state from the device's last notice, or from a list. Without one, all fields are zero. */
+const Client__ThreadState *sim_thread(const sim_client *c, const char *chat, uint64_t thread);
+const Client__ThreadState *sim_thread_listed(const Client__ThreadList *list, const char *chat, uint64_t thread);
 /* Changes to a message. The argument `more` of sim_change_message is the new text or the reaction. */
 typedef enum sim_change { SIM_EDIT, SIM_DELETE, SIM_HIDE, SIM_REACT, SIM_REACT_OFF, SIM_PIN, SIM_CHANGES } sim_change;
 sim_op *sim_change_message(sim_client *c, sim_change change, const char *chat, uint64_t seq, const char *more);

@@ -151,13 +151,14 @@ static void send_hello(sim_client *c)
     static char streams[] = "streams"; /* implies "edits" */
     static char requests[] = "requests";
     static char channels[] = "channels";
-    char *features[] = { state, streams, requests, channels };
+    static char threads[] = "threads";
+    char *features[] = { state, streams, requests, c->channels ? channels : threads, threads };
     put_token(c, &token);
     cursor.era = c->era;
     cursor.inbox_seq = c->cursor;
     cursor.state_seq = c->state_seq;
     hello.features = features;
-    hello.n_features = c->plain ? 0 : c->channels ? 4 : 3;
+    hello.n_features = c->plain ? 0 : 3u + c->channels + c->threads;
     hello.token = (char *)token.data;
     hello.device = c->device;
     hello.cursor = c->has_cursor ? &cursor : NULL;

@@ -69,7 +69,7 @@ static void on_message(sim_client *c, const Client__Message *m)
         sim_violation(s, "%s got inbox entry %" PRIu64 " after %" PRIu64, c->name, m->inbox_seq, c->cursor);
         return;
     }
-    if (m->seq != 0) { /* a channel notice is not a chat entry */
+    if (m->seq != 0) { /* a notice is not a chat entry */
         check_against_earlier(c, m);
     }
     c->cursor = m->inbox_seq;

@@ -55,6 +55,7 @@ const OLD_MS = Date.UTC(2019, 0, 1);
 const none = () => ({});
 const at = (message, more) => (f) => ({ chat: f.chat, seq: f[message].seq, ...more });
 const inChat = (more) => (f) => ({ chat: f.chat, ...more });
+const ofThread = (more) => (f) => ({ chat: f.chat, thread: f.early.seq, ...more });
 const file = (message) => (f) => ({ ...at(message)(f), ref: f[message].ref });
 const wrongLink = (f) => ({ invite: `${f.chat}.${'0'.repeat(32)}` });
 const forward = (message) => (f) => ({ to: f.peer, forward: at(message)(f) });
@@ -88,6 +89,7 @@ export const rows = [
   row('chats', 'chats', none, READ),
   row('chats with a filter', 'chats', () => ({ tag: 'work' }), READ),
   row('unread', 'unread', none, READ),
+  row('threads', 'threads', none, READ),
   row('heads', 'chats', (f) => ({ chats: [f.chat] }), READ, { get: false, reveals: true }),
   row('chat.get', 'chat', inChat(), READ, PAST_MEMBERS, VIEWERS, { reveals: true }),
   row('members', 'members', inChat(), READ, MEMBERS),
@@ -167,6 +169,10 @@ export const rows = [
   // error therefore does not reveal the chat's last seq.
   row('read of a late message', 'done', at('late'), OWN_STATE, PAST_MEMBERS, { removed: 'invalid' }),
   row('read beyond the end', 'done', inChat({ seq: 1000 }), OWN_STATE, PAST_MEMBERS, { error: 'invalid' }),
+  // fixture.snapshot() does not include followed threads. Reading and unfollowing succeed for anyone, and reveal nothing.
+  row('thread.follow', 'done', ofThread(), OWN_STATE, MEMBERS, { stores: false }),
+  row('thread.follow with off', 'done', ofThread({ off: true }), OWN_STATE, { stores: false }),
+  row('thread.read', 'done', ofThread({ seq: 1000 }), OWN_STATE, { stores: false }),
   row('chat.mute', 'done', inChat({ until_ms: Date.UTC(2100, 0, 1) }), OWN_STATE, PAST_MEMBERS),
   row('chat.pin', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
   row('chat.archive', 'done', inChat(), OWN_STATE, PAST_MEMBERS),

@@ -1,0 +1,60 @@
+// Compares the server's CPU time for a thread-only reply with that for an ordinary message.
+// docs/internals/benchmarks.md describes the method.
+// usage: PARLEY=BINARY node tests/bench/threads.mjs [MESSAGES_PER_ROUND]
+import { cpuSeconds } from '../../scripts/size/cluster.mjs';
+import { Client } from '../lib/client.mjs';
+import { until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
+
+const MESSAGES = Number(process.argv[2] ?? 2000);
+const MEMBERS = 100;
+const FOLLOWERS = 3; // including the sender
+const IN_FLIGHT = 16;
+const ROUNDS = 5;
+
+const server = await startServer({ settings: { EDGE_RATE: 1000000, EDGE_BURST: 1000000 } });
+const clients = Array.from({ length: MEMBERS }, (_, i) => new Client(server, `user${i}`, { features: ['threads'] }));
+await Promise.all(clients.map((client) => client.start()));
+const [sender] = clients;
+const members = clients.slice(1).map(({ user }) => user);
+const { chat } = await sender.request('chat.create', { client_msg_id: 'c', name: 'Team', members });
+const { seq: thread } = await sender.send({ chat }, 'root');
+for (const client of clients.slice(0, FOLLOWERS)) await client.request('thread.follow', { chat, thread });
+
+// Returns the microseconds of CPU time per message, until every member has received the last one.
+async function round(fields) {
+  const before = cpuSeconds(server.child.pid);
+  let [sent, last] = [0, 0];
+  async function keepSending() {
+    while (sent++ < MESSAGES) {
+      const { seq } = await sender.send({ chat, ...fields }, 'A message of an ordinary length, in a team chat.');
+      last = Math.max(last, seq);
+    }
+  }
+  await Promise.all(Array.from({ length: IN_FLIGHT }, keepSending));
+  const hasAll = ({ entries }) => entries.findLast(({ seq }) => seq > 0)?.seq === last;
+  await until('all members have all messages', () => clients.every(hasAll));
+  for (const { entries } of clients) entries.length = 0;
+  return (1e6 * (cpuSeconds(server.child.pid) - before)) / MESSAGES;
+}
+
+const kinds = {
+  message: {},
+  quote: { reply_to: (await sender.send({ chat }, 'root')).seq },
+  reply: { reply_to: thread, thread_only: true },
+};
+const costs = { message: [], quote: [], reply: [] };
+await round({}); // warms up
+for (let i = 0; i < ROUNDS; i++)
+  for (const [kind, fields] of Object.entries(kinds)) costs[kind].push(await round(fields));
+for (const client of clients) client.stop();
+await server.stop();
+
+const median = (values) => [...values].sort((a, b) => a - b)[values.length >> 1];
+const ratio = (kind) => median(costs[kind].map((cost, i) => cost / costs.message[i])).toFixed(2);
+console.log(`CPU time per message in a group of ${MEMBERS}, median of ${ROUNDS} rounds`);
+console.log(`ordinary message: ${median(costs.message).toFixed(0)} us`);
+console.log(`quote without followers: ${median(costs.quote).toFixed(0)} us, ${ratio('quote')} times`);
+console.log(
+  `thread-only reply with ${FOLLOWERS} followers: ${median(costs.reply).toFixed(0)} us, ${ratio('reply')} times`,
+);
