@@ -219,7 +219,8 @@ final class ChatRecord {
     final joins = entry.adds(me) || entry.kind == EntryKind.created;
     final reads = entry.kind == EntryKind.text && entry.sender == me && !entry.threadOnly;
     if (joins || reads) _seen = max(_seen, entry.count);
-    _setLast(entry.canBeLast && entry.seq >= (last?.seq ?? 0) ? timeline[entry.seq] : last?.apply(entry, me));
+    final isLast = entry.canBeLast && entry.seq >= (last?.seq ?? 0);
+    _setLast(isLast ? timeline[entry.seq] : last?.apply(entry, me, hasThreads: _context.hasThreads));
     if (_isRare(entry) || (last?.stale == true && !outdated)) outdate();
     _save();
     return true;

@@ -80,12 +80,14 @@ extension Entries on Message {
     ],
   });
 
-  /// Applies a later entry of the same chat.
-  Message apply(Message entry, String me) {
+  /// Applies a later entry of the same chat. As on the server, only a client with threads gets `last_reply_ms`.
+  Message apply(Message entry, String me, {bool hasThreads = false}) {
     if (asOf >= entry.seq) return this;
     final Message result;
     if (entry.kind == EntryKind.text) {
-      result = entry.thread == seq ? patch({'replies': replies + 1, 'last_reply_ms': entry.tsMs}) : this;
+      result = entry.thread == seq
+          ? patch({'replies': replies + 1, if (hasThreads) 'last_reply_ms': entry.tsMs})
+          : this;
     } else if (entry.kind == EntryKind.deleted && entry.thread == seq) {
       result = patch({'deleted_replies': deletedReplies + 1});
     } else if (entry.refSeq == seq) {

@@ -102,6 +102,9 @@ final class Timeline {
     }
   }
 
+  Message _applied(Message message, Message entry) =>
+      message.apply(entry, _context.user, hasThreads: _context.hasThreads);
+
   void append(Message entry) {
     if (head == 0) _startRange(entry.seq, entry.seq);
     head = max(head, entry.seq);
@@ -109,7 +112,7 @@ final class Timeline {
     for (final journal in journals) {
       journal.add(entry);
     }
-    if (entry.refSeq > 0 || entry.thread > 0) updateAll((message) => message.apply(entry, _context.user));
+    if (entry.refSeq > 0 || entry.thread > 0) updateAll((message) => _applied(message, entry));
     if (entry.isDisplayed && this[entry.seq] == null) put(entry);
   }
 
@@ -117,7 +120,7 @@ final class Timeline {
   void merge(MessagePage page, List<Message> journal) {
     if (head == 0) _startRange(page.lastSeq + 1, page.lastSeq);
     for (final message in page.messages.where((one) => one.isDisplayed)) {
-      final copy = journal.fold(message.patch({'as_of': page.lastSeq}), (m, entry) => m.apply(entry, _context.user));
+      final copy = journal.fold(message.patch({'as_of': page.lastSeq}), _applied);
       if (!_isOlder(copy, this[copy.seq])) put(copy);
     }
     _dropBefore(page.oldestAvailable);
