@@ -96,7 +96,7 @@ void store_key_own_note(store_key *key, mesh_slot slot, const char *chat, uint64
 void store_key_own_notes(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_reply(store_key *key, mesh_slot slot, const char *chat, uint64_t thread, uint64_t seq);
 void store_key_replies(store_key *key, mesh_slot slot, const char *chat, uint64_t thread);
-/* Keys for following threads (store/apply/thread/). */
+/* Keys for following threads (docs/internals/threads.md). */
 void store_key_followers(store_key *key, mesh_slot slot, const char *chat, uint64_t thread);
 void store_key_thread_member(store_key *key, mesh_slot slot, const char *chat, const char *user);
 void store_key_followed(store_key *key, mesh_slot slot, const char *user, const char *chat, uint64_t thread);

@@ -2,8 +2,8 @@
  * shards, so that every change has to travel. */
 #include "scenario.h"
 
-#include "store/apply/thread/followed.h"
-#include "store/apply/thread/followers.h"
+#include "store/apply/chat/followers.h"
+#include "store/apply/user/followed.h"
 #include "store/core/core_state.h"
 #include "store/kv/scan.h"
 #include "store/push/pusher.h"

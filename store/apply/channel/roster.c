@@ -10,7 +10,6 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/names.h"
 #include "store/apply/common/webhook_queue.h"
-#include "store/apply/thread/followers.h"
 
 /* Stores a new subscriber. Every way of becoming a subscriber ends here. */
 static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row, const char *by)
@@ -79,7 +78,6 @@ void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
 {
     save_cooldown(fsm, chat, user);
     store_notices_leaving(fsm, chat, user, false);
-    store_followers_on_leave(fsm, chat, user);
     delete_row(fsm, chat, user);
     store_roster_log_removal(fsm, chat, user);
     store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_LEFT, user, chat->head_seq, NULL);

@@ -12,6 +12,7 @@
 #include "store/apply/chat/convert.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/epoch.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/metadata_patch.h"
 #include "store/apply/chat/receipts_chat.h"
@@ -21,7 +22,6 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/thread/followers.h"
 #include "store/apply/user/chat_quota.h"
 
 static char empty[] = "";
@@ -400,6 +400,7 @@ static void change_subscribers(store_fsm *fsm, const edit *e)
             store_roster_add(fsm, e->chat, e->subscribers[i], own ? request->user_name : empty, request->user);
         } else {
             store_roster_remove(fsm, e->chat, e->subscribers[i]);
+            store_followers_on_leave(fsm, e->chat, e->subscribers[i]);
         }
     }
     if (e->n_subscribers > 0) {

@@ -14,6 +14,7 @@
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/disappear.h"
 #include "store/apply/chat/epoch.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/chat/import_author.h"
 #include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/read_count.h"
@@ -27,7 +28,6 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/thread/followers.h"
 #include "store/apply/user/chat_quota.h"
 
 #define ORDER_CHECK_ROWS 32 /* maximum entries that is_out_of_order searches for the previous message */
@@ -280,7 +280,10 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_post_limits_record(fsm, chat, send->user);
     }
     store_notices_posted(fsm, chat, entry);
-    store_reply_count(fsm, chat, entry);
+    const char *root_author = store_reply_count(fsm, chat, entry);
+    if (root_author != NULL) {
+        store_followers_on_reply(fsm, chat, entry, root_author);
+    }
     store_entry_dedupe_save(fsm, send->chat, send->user, send->client_msg_id, hash, entry->seq);
     store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);
     answer->sent->members = chat->member_count * (send->stream ? 2 : 1); /* the end of a stream is delivered too */

@@ -6,11 +6,11 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
-#include "store/apply/thread/followers.h"
 #include "store/apply/user/erase_names.h"
 
 #define ROW_WORK 10 /* units of work per deleted row; STORE_NOTICE_WORK limits the total per log entry */

@@ -7,10 +7,10 @@
 #include "mesh/version.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/chat/epoch.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/notice.h"
-#include "store/apply/thread/followers.h"
 #include "store/apply/user/chat_quota.h"
 
 static bool is_odd(uint32_t number)

@@ -10,6 +10,7 @@
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/cold_jobs.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/block_users.h"
@@ -17,7 +18,6 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/search_index.h"
-#include "store/apply/thread/followers.h"
 #include "store/apply/user/erase.h"
 
 typedef struct store_erase_job {

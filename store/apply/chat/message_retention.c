@@ -8,6 +8,7 @@
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/chat/cold_jobs.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/redelivery.h"
 #include "store/apply/cold/cold_index.h"
@@ -18,7 +19,6 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/common/search_index.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/thread/followers.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_retention.h"
 

@@ -13,7 +13,6 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/thread/followers.h"
 
 static mesh_fault read_visible(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
                                Mesh__Entry **entry_p)
@@ -119,13 +118,13 @@ static void touch_quoted(store_fsm *fsm, const store_chat *chat, uint64_t seq)
     }
 }
 
-void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+const char *store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
     Store__ThreadRow row = STORE__THREAD_ROW__INIT;
     Mesh__Entry *first;
     store_key key;
     if (entry->thread == 0) {
-        return;
+        return NULL;
     }
     store_key_reply(&key, chat->slot, chat->id, entry->thread, entry->seq);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
@@ -136,9 +135,9 @@ void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
     } else if (err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
-    store_followers_on_reply(fsm, chat, entry, err == MESH_OK ? first->sender : "");
     bool recent = err == MESH_OK && store_cold_select_is_recent(fsm, store_retention_rules_stored_ms(first));
     if (!recent && entry->quote->seq != entry->thread) {
         touch_quoted(fsm, chat, entry->quote->seq);
     }
+    return err == MESH_OK ? first->sender : "";
 }

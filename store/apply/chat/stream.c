@@ -11,6 +11,7 @@
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/disappear.h"
 #include "store/apply/chat/epoch.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/chat/metadata_patch.h"
 #include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/reply.h"
@@ -21,7 +22,6 @@
 #include "store/apply/common/search_index.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/thread/followers.h"
 
 /* The state of a request while it is being applied. */
 typedef struct stream {

@@ -146,7 +146,7 @@ typedef struct store_fsm_entry {
     size_t due_bytes;                               /* usage of STORE_DISAPPEAR_BYTES; store/apply/chat/disappear.h */
     struct store_cold_op *cold_ops;                 /* offloads and recalls; store/apply/apply_cold.h */
     struct store_search_block *search_blocks;       /* blocks to index; store/apply/common/search_index.h */
-    struct store_followed_added *followed;          /* newly followed threads; store/apply/thread/followed.c */
+    struct store_followed_added *followed;          /* newly followed threads; store/apply/user/followed.c */
     bool cold_job_added;                            /* a job has started to wait for a recall */
     /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
     size_t notice_work, notice_bytes;

@@ -13,7 +13,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/read/read_preview.h"
-#include "store/apply/thread/followed.h"
+#include "store/apply/user/followed.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"

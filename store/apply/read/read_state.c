@@ -8,8 +8,8 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/read/read.h"
-#include "store/apply/thread/followed.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/followed.h"
 #include "store/apply/user/large_avatar.h"
 #include "store/apply/user/user_ban.h"
 

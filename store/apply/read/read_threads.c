@@ -4,7 +4,7 @@
 
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read.h"
-#include "store/apply/thread/followed.h"
+#include "store/apply/user/followed.h"
 
 static int compare(const Mesh__ThreadState *x, const Mesh__ThreadState *y)
 {

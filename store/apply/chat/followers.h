@@ -1,7 +1,7 @@
 /* The chat's side of threads: who follows each thread, and what each follower has not read (docs/internals/threads.md).
  *
  * A thread is tracked from its first thread-only reply or its first follow. Only this module counts unread replies. It
- * sends each follower whose state has changed a thread notice with absolute values (store/apply/thread/followed.h).
+ * sends each follower whose state has changed a thread notice with absolute values (store/apply/user/followed.h).
  *
  * Below STORE_GROUP_LEVEL_V1_2 no thread is tracked. If a row is unreadable, these functions set fsm->error. */
 #ifndef STORE_FOLLOWERS_H

@@ -1,5 +1,5 @@
 /* Maintains the followers of a chat's threads, and sends them thread notices. */
-#include "store/apply/thread/followers.h"
+#include "store/apply/chat/followers.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Applies thread notices to a user's rows and inbox. */
-#include "store/apply/thread/followed.h"
+#include "store/apply/user/followed.h"
 
 #include <stdlib.h>
 #include <string.h>
