@@ -1,9 +1,9 @@
 /* Serves unread_ask from the user's stored unread totals (store/apply/user/totals.h). If no totals are stored, adds up
  * the counts of all of the user's chats. */
+#include "store/apply/read/read.h"
 #include "mesh/msg/chat_list.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/read/read.h"
 #include "store/apply/user/followed.h"
 #include "store/apply/user/totals.h"
 
