@@ -50,6 +50,7 @@ class Site(Backend):
         """Returns each chat's members and its entries after `created`, without what comes from the server's clock."""
 
         def stable(entry):
+            entry.pop("last_reply_ms", None)  # the data of release 1.1.0 lacks it
             return entry | {"message_id": 0} | ({"ts_ms": 0} if entry.get("kind") in ("rules", "role") else {})
 
         chats = [item["chat"] for item in self.items("chat.list")]

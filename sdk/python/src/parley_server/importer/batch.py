@@ -47,20 +47,17 @@ class Batch:
     def _send(self, items: list[tuple[Message, int, Json]]) -> None:
         first = self._stored.last_seq + 1
         expected: dict[str, int] = {}
+        messages = []
         for seq, (message, _, fields) in enumerate(items, first):
-            fields.pop("reply_to", None)
-            if message.parent in expected:
-                fields["reply_to"] = expected[message.parent]
-            elif message.parent and (parent := self._stored.find(message.parent)):
-                fields["reply_to"] = parent.seq
+            messages.append(fields | self._placement(message, expected))
             expected.setdefault(message.id, seq)
         try:
-            acks = self._target.request("chat.import", chat=self._id, messages=[item[2] for item in items])["messages"]
+            acks = self._target.request("chat.import", chat=self._id, messages=messages)["messages"]
         except ParleyError as error:
             self._isolate(items, error)
             return
         rows = []
-        for (message, part, fields), ack in zip(items, acks, strict=True):
+        for (message, part, _), fields, ack in zip(items, messages, acks, strict=True):
             rows.append(StoredMessage(message.id, part, ack["seq"], fields["ts_ms"], fields.get("as")))
             reply_to = fields.get("reply_to", 0)
             if message.parent and not reply_to:
@@ -68,11 +65,24 @@ class Batch:
             elif reply_to >= first and acks[reply_to - first]["seq"] != reply_to:
                 reason = "the chat changed during the import, so this reply is in the wrong thread; use --delete"
                 self._target.stage.report.error(f"{self._chat.label} {message.id}", reason)
+            if message.mention_all and "thread_only" in fields:
+                self._drop("mention", message, "a reply in a thread cannot mention everyone, so only its text does")
             if "warning" in ack:
                 self._drop("order", message, "it follows newer messages, which were imported earlier")
         self._stored.add(rows)
         self._stored.last_seq = max(self._stored.last_seq, *(row.seq for row in rows))
         self._target.stage.report.count("messages", len(rows))
+        self._target.stage.report.count("thread replies", sum("thread_only" in fields for fields in messages))
+
+    def _placement(self, message: Message, expected: dict[str, int]) -> Json:
+        """Returns the fields that depend on whether the parent exists. `expected` has the seqs of this batch."""
+        reply_to = expected.get(message.parent)
+        if message.parent and not reply_to and (parent := self._stored.find(message.parent)):
+            reply_to = parent.seq
+        if reply_to and self._chat.has_threads and message.is_thread_only:
+            return {"reply_to": reply_to, "thread_only": True}
+        placement = {"reply_to": reply_to, "mention_all": message.mention_all}
+        return {key: value for key, value in placement.items() if value}
 
     def _isolate(self, items: list[tuple[Message, int, Json]], error: ParleyError) -> None:
         """Finds rejected messages by bisection. Those that the server has stored are acknowledged as duplicates."""
@@ -104,7 +114,6 @@ class Batch:
             "body": "\n".join(filter(None, (message.body, *notes))),
             "attachments": [file for file in files if file["ref"]],
             "mentions": message.mentions,
-            "mention_all": message.mention_all,
             "edited_ms": message.edited_ms,
             "system": message.system,
             "metadata": message.metadata | ({ORPHAN: message.parent} if self._is_orphan(message) else {}),

@@ -10,10 +10,11 @@ from .batch import actor
 from .chat_settings import set_rule, update_description, update_rules
 from .history import History
 from .members import GROUP_MAX, find_removals, list_members, update_members
-from .model import MARKER, VERSION, Chat, Json
+from .model import MARKER, THREADS_VERSION, VERSION, Chat, Json
 from .profiles import import_blocks, import_profile, lift_blocks
 from .stored import Stored
 from .target import Skip, Target
+from .threads import choose_layout
 
 _SMALL_GROUP = 20
 _DELIVERIES_MAX = 100_000
@@ -58,6 +59,7 @@ def _import_chat(target: Target, copier: Copier, chat: Chat) -> None:
         summary = _open(target, chat)
         with closing(_load(target, summary["chat"])) as stored:
             _check(target, chat, summary["chat"], stored)
+            choose_layout(target, chat, summary, stored)
             if chat.direct:
                 if chat.described and target.owns(chat, summary):
                     update_description(target, chat, summary)
@@ -132,7 +134,8 @@ def _open(target: Target, chat: Chat) -> Json:
         if chat.owner:
             fields["as"] = chat.owner
     if chat.described or chat.direct:
-        ack = target.request("chat.create", metadata=chat.metadata | {MARKER: marker, VERSION: 2}, **fields)
+        version = THREADS_VERSION if target.has_threads else THREADS_VERSION - 1
+        ack = target.request("chat.create", metadata=chat.metadata | {MARKER: marker, VERSION: version}, **fields)
         target.stage.report.count("chats", not ack.get("dup"))
         id = ack["chat"]
         if not chat.direct and not ack.get("dup") and chat.owner != chat.creator:

@@ -26,6 +26,7 @@ from .slack import SlackReader
 from .stage import Stage
 from .stream import StreamReader
 from .target import RIGHTS, Target, imported_chats
+from .threads import NO_THREADS, server_has_threads
 from .trial import delete_all
 from .user_map import read_mapping, write_template
 from .users import Users
@@ -125,7 +126,12 @@ def _run(options: argparse.Namespace, report: Report, stack: ExitStack) -> None:
     print(f"The export has {_listed(size)}.")
     _write_template(options, users)
     ids = {marker: id for marker, id, _ in earlier}
-    target = backend and Target(backend, stage, ids, options.open_public, options.keep_missing, options.jobs)
+    has_threads = bool(backend and server_has_threads(backend))
+    if backend and not has_threads and not options.delete:
+        print(NO_THREADS)
+    target = backend and Target(
+        backend, stage, ids, options.open_public, options.keep_missing, options.jobs, has_threads
+    )
     check_open_chats(stage, target.is_open if target else lambda _: options.open_public)
     if is_refused := options.strict and report.gains and not options.delete:
         report.error("--strict", "nothing was sent, because users would gain access; to accept that, omit the option")
@@ -142,7 +148,10 @@ def _run(options: argparse.Namespace, report: Report, stack: ExitStack) -> None:
                 delete_all(target, force=options.force)
             else:
                 import_all(target, _copier(options, stage, archive, stack))
+        in_threads = report.totals.pop("thread replies", 0)
         print(f"{'Deleted' if options.delete else 'Imported'} {_listed(report.totals)}.")
+        if in_threads:
+            print(f"Replies that appear only in their threads: {in_threads:,}.")
 
 
 def main(argv: list[str] | None = None) -> int:

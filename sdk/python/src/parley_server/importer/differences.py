@@ -20,6 +20,7 @@ def differences(
     mentions = set(new.mentions) ^ set(details.get("mentions", ()))
     if chat.direct:  # it cannot mention other users
         mentions &= chat.members
+    mention_all = new.mention_all and not old.thread_only
     is_unlinked = new.parent and (old.is_orphan or (chat.legacy and not old.parent))
     differs = {
         "time": new.ts_us // 1000 != old.ts_ms,
@@ -27,8 +28,9 @@ def differences(
         or new.alias not in ("", details.get("sender_name")),
         "type": new.system != details.get("system", False),
         "thread": new.parent != stored.id_at(old.parent) and not is_unlinked,
+        "visibility in the timeline": chat.has_threads and old.parent and new.is_thread_only != old.thread_only,
         "custom fields": new.metadata != details.get("metadata", {}),
-        "mentions": digest(new.body) == old.digest and (mentions or new.mention_all != ("mention_all" in details)),
+        "mentions": digest(new.body) == old.digest and (mentions or mention_all != ("mention_all" in details)),
     }
     for what in filter(differs.__getitem__, differs):
         yield what, f"a delta cannot change the {what} of an imported message"

@@ -95,7 +95,8 @@ class History:
         if message.system or (may_be_equal and message.edited_ms <= stored.edited_ms):
             self._drop("text", stored.id, "it differs without an edit, as after a change of name, so it is kept")
         else:
-            fields = {"body": message.body, "mentions": message.mentions, "mention_all": message.mention_all}
+            mention_all = message.mention_all and not stored.thread_only
+            fields = {"body": message.body, "mentions": message.mentions, "mention_all": mention_all}
             ts_ms = message.edited_ms or stored.ts_ms + 1
             self._change("edit", "message.edit", stored, message.author, ts_ms=ts_ms, **fields)
 

@@ -10,6 +10,7 @@ FILE_BYTES_MAX = 2**30
 # Keys of metadata.
 MARKER = "imported_from"  # the importer created this chat
 VERSION = "import_version"  # of the conversion; the chats of release 1.1.0 have none
+THREADS_VERSION = 3  # the first VERSION whose replies stay in their threads
 ORPHAN = "imported_reply_to"  # the message that this one answers, which was missing from the export
 
 
@@ -33,6 +34,7 @@ class Chat:
     metadata: Json = field(default_factory=dict)
     cleared: set[str] = field(default_factory=set)  # keys of metadata that the export shows to be empty
     legacy: bool = False  # created by release 1.1.0, whose conversion, roles and rules it keeps
+    has_threads: bool = False  # its replies stay in their threads, instead of appearing in the timeline too
     direct: bool = False
     public: bool = False
     read_only: bool = False
@@ -84,3 +86,8 @@ class Message:
     is_broadcast: bool = False  # a reply that was also sent to the channel
     reply_count: int = 0  # as the export states it
     replies: list[str] = field(default_factory=list)  # their IDs, if the export lists them
+    is_quote: bool = False  # it quotes `parent`, but the vendor shows it in the timeline
+
+    @property
+    def is_thread_only(self) -> bool:
+        return bool(self.parent) and not self.is_broadcast and not self.is_quote

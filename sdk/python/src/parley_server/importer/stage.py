@@ -144,6 +144,10 @@ class Stage:
     def has_message(self, chat: Chat, id: str) -> bool:
         return bool(self._db.run("SELECT 1 FROM messages WHERE chat = ? AND id = ?", chat.id, id))
 
+    def all_replies(self, chat: Chat) -> Iterator[Message]:
+        sql = "SELECT record FROM messages WHERE chat = ? AND parent != ''"
+        return (_unpack(record) for (record,) in self._db.rows(sql, chat.id))
+
     def replies(self, chat: Chat, id: str) -> Iterator[Message]:
         sql = "SELECT record FROM messages WHERE chat = ? AND parent = ? AND parent != ''"
         return (_unpack(record) for (record,) in self._db.rows(sql, chat.id, id))

@@ -15,7 +15,7 @@ _DETAILS = ("sender_name", "system", "mentions", "mention_all", "attachments", "
 _SCHEMA = """
 CREATE TABLE messages (
     id, part, seq INTEGER PRIMARY KEY, ts_ms, author, edited_ms, digest, deleted,
-    thread, parent, is_orphan, details
+    thread, parent, is_orphan, details, thread_only
 );
 CREATE INDEX by_id ON messages (id, part);
 CREATE TABLE reactions (seq, user, reaction, PRIMARY KEY (seq, user, reaction)) WITHOUT ROWID;
@@ -36,6 +36,7 @@ class StoredMessage(NamedTuple):
     parent: int = 0
     is_orphan: bool = False  # a reply that was imported without its root
     details: str = "{}"  # JSON with the entry's _DETAILS
+    thread_only: bool = False
 
 
 def client_msg_id(source: str, id: str, part: int) -> str:
@@ -110,6 +111,7 @@ class Stored:
                     parent=entry.get("quote", {}).get("seq", 0),
                     is_orphan=entry.get("metadata", {}).pop(ORPHAN, None) is not None,
                     details=json.dumps({key: entry[key] for key in _DETAILS if key in entry}),
+                    thread_only=entry.get("thread_only", False),
                 )
                 messages.append(message)
                 counts += [(seq, one["reaction"], one["count"]) for one in entry.get("reactions", ())]

@@ -249,6 +249,7 @@ class StreamReader:
             metadata=MESSAGE.custom(item),
             is_broadcast=bool(item.get("show_in_channel")),
             reply_count=int(item.get("reply_count") or 0),
+            is_quote=bool(item.get("quoted_message_id")) and not item.get("parent_id"),
         )
         lost = {"quoted_message_id"} if item.get("parent_id") else set()  # a reply can refer to only one message
         self._report.unused("message", item, MESSAGE.known.union(message.metadata) - lost, where)

@@ -46,6 +46,7 @@ class Target:
     open_public: bool
     keep_missing: bool
     jobs: int
+    has_threads: bool
     progress: Callable[[int], object] = lambda _: None
     _stopped: threading.Event = field(default_factory=threading.Event)
 
