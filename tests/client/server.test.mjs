@@ -142,6 +142,27 @@ test('list() follows every kind of cursor', async () => {
   assert.deepEqual(exported.map(({ body }) => body).filter(Boolean), members);
 });
 
+test('a backend replies in threads, and lists, reads and unfollows them for a user', async () => {
+  const { chat } = await backend.call('chat.create', { members: ['asker', 'helper'] });
+  const roots = [];
+  for (const body of 'abc') roots.push((await backend.call('send', { chat, body, as: 'asker' })).seq);
+  for (const replyTo of roots) await backend.call('send', { chat, body: 'x', as: 'helper', replyTo, threadOnly: true });
+  const list = async (type, fields, field) => (await all(backend.list(type, fields))).map((item) => item[field]);
+  const threads = async (fields) => (await list('threads', { as: 'asker', limit: 1, ...fields }, 'thread')).join();
+  assert.deepEqual(await list('history', { chat, main: true, limit: 2 }, 'seq'), [4, 3, 2, 1]);
+  assert.deepEqual(await list('history', { chat, thread: 2, limit: 1 }, 'threadOnly'), [true, undefined]);
+  await until('the author follows the threads', async () => (await threads()) === '4,3,2');
+  await backend.call('thread.read', { chat, thread: 2, seq: 5, as: 'asker' });
+  await backend.call('thread.follow', { chat, thread: 3, off: true, as: 'asker' });
+  await until('one thread is unread', async () => (await threads({ unread: true })) === '4');
+  assert.equal(await threads(), '4,2');
+  assert.equal((await backend.call('unread', { as: 'asker' })).threads, 1);
+  assert.deepEqual(
+    (await list('user.export', { user: 'helper' }, 'kind')).filter((kind) => kind !== 'created'),
+    ['text', 'text', 'text'],
+  );
+});
+
 test('a search continues through empty pages and rate limits, and ends when its signal aborts', async (t) => {
   const page = (fields) => (response) => response.end(JSON.stringify({ type: 'search', ...fields }));
   const first = page({ next: 'a', incomplete: true });

@@ -19,6 +19,8 @@ export async function useBackend(backend: Backend) {
   await backend.call('message.pin', { chat, seq, as: 'ann' });
   await backend.call('chats');
   for await (const member of backend.list('members', { chat })) member.user.length;
+  for await (const message of backend.list('user.export', { user: 'ann' })) message.body?.length;
+  for await (const item of backend.list('threads', { as: 'ann', unread: true })) item.lastSeq?.toFixed();
   for await (const page of backend.pages('history', { chat })) page.hasMore;
   // @ts-expect-error there is no such request
   await backend.call('chat.creat', {});

@@ -105,6 +105,25 @@ def test_iterators_follow_every_kind_of_cursor(connect):
     assert set(chats) <= {one["chat"] for one in client.iter_chat_list(limit=2)}
 
 
+def test_threads_are_listed_read_and_unfollowed_for_a_user(connect):
+    client, user = connect(), uuid.uuid4().hex
+    chat = client.chat_create(members=[user])["chat"]
+    for root in [client.send(chat=chat, body=body, as_=user)["seq"] for body in "abc"]:
+        client.send(chat=chat, body="reply", reply_to=root, thread_only=True)
+
+    def threads(**fields):
+        return [one["thread"] for one in client.iter_threads(as_=user, limit=1, **fields)]
+
+    assert [one["seq"] for one in client.iter_history(chat=chat, main=True, limit=2)] == [4, 3, 2, 1]
+    assert [one.get("thread_only") for one in client.iter_history(chat=chat, thread=2, limit=1)] == [True, None]
+    until(lambda: threads() == [4, 3, 2])
+    client.thread_read(chat=chat, thread=2, seq=5, as_=user)
+    client.thread_follow(chat=chat, thread=3, off=True, as_=user)
+    until(lambda: threads(unread=True) == [4])
+    assert (threads(), client.unread(as_=user)["threads"]) == ([4, 2], 1)
+    assert [one["body"] for one in client.iter_user_export(user=user) if "body" in one] == ["a", "b", "c"]
+
+
 def test_pages_are_fetched_on_demand_and_their_problems_are_reported(connect):
     proxy = Proxy({"messages": [{"seq": 1}], "next": "x", "incomplete": True})
     items = connect(proxy).iter_search(query="a")

@@ -56,6 +56,7 @@ export function itemsOf(type, fields, page) {
  */
 export function cursorOf(type, fields, page) {
   if (page.next && type === 'threads') return { before: page.next };
+  if (page.next && type === 'threads') return { before: page.next };
   if (page.next) return type === 'chats' ? NUMERIC_CURSORS.chats(page, fields) : { after: page.next };
   if (type === 'keys.sync') return page.messages ? { after: page.last } : null;
   if (!page.hasMore) return null;
