@@ -222,8 +222,13 @@ void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
     all.rename = (Mesh__Role)rules->rename;
     all.pin = (Mesh__Role)rules->pin;
     all.post = (Mesh__Role)rules->post;
+    all.mention_all = (Mesh__Role)rules->mention_all;
     all.keep_days = rules->keep_days;
     all.set_locks = rules->locks != NULL;
+    if (all.mention_all != MESH__ROLE__ROLE_NONE &&
+        !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_2, "mention_all")) {
+        return;
+    }
     if (!edge_handle_channel_rules(ctx, rules, &all) || !put_timer(ctx, rules, &all) ||
         !edge_encrypted_accept_rules(ctx, rules, &all) || !edge_policy_allows_locks(ctx, rules->locks, &all.locks)) {
         return;

@@ -151,6 +151,7 @@ static Client__ChatRules *rules(mesh_arena *arena, const Mesh__Rules *from)
     to->rename = (Client__Role)from->rename;
     to->pin = (Client__Role)from->pin;
     to->post = (Client__Role)from->post;
+    to->mention_all = (Client__Role)from->mention_all;
     to->locks = from->locks != 0 ? locks(arena, from->locks) : NULL;
     to->keep_days = from->keep_days;
     to->disappear_s = from->disappear_s;

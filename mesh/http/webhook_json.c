@@ -133,6 +133,7 @@ static void put_rules(json_t *to, const Mesh__Rules *from)
     put_role(rules, "rename", from->rename);
     put_role(rules, "pin", from->pin);
     put_role(rules, "post", from->post);
+    put_role(rules, "mention_all", from->mention_all);
     put_locks(rules, from->locks);
     put_number(rules, "keep_days", from->keep_days);
     put_number(rules, "disappear_s", from->disappear_s);

@@ -146,6 +146,11 @@ static uint32_t append_level(const Mesh__Msg *msg)
     }
     size_t n_marks = msg->append->entry != NULL ? msg->append->entry->n_marks : 0;
     for (size_t i = 0; i < n_marks; i++) {
+        if (msg->append->entry->marks[i]->announcements.len > 0) {
+            return STORE_GROUP_LEVEL_V1_2;
+        }
+    }
+    for (size_t i = 0; i < n_marks; i++) {
         if (msg->append->entry->marks[i]->channel_notice != NULL || msg->append->entry->marks[i]->peers != NULL) {
             return STORE_GROUP_LEVEL_CHANNELS;
         }
@@ -225,10 +230,13 @@ static uint32_t chat_create_level(const Mesh__Msg *msg)
 
 static uint32_t chat_edit_level(const Mesh__Msg *msg)
 {
+    const Mesh__Rules *rules = msg->chat_edit->rules;
+    if (rules != NULL && rules->mention_all != MESH__ROLE__ROLE_NONE) {
+        return STORE_GROUP_LEVEL_V1_2;
+    }
     if (msg->chat_edit->metadata_patch[0] != '\0') {
         return STORE_GROUP_LEVEL_V1_1;
     }
-    const Mesh__Rules *rules = msg->chat_edit->rules;
     if (rules != NULL && (rules->list_subscribers != MESH__SWITCH__SWITCH_NONE || rules->disappear_s != 0 ||
                           rules->no_disappear || rules->encrypted || rules->set_locks)) {
         return STORE_GROUP_LEVEL_V1;

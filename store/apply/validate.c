@@ -10,6 +10,7 @@
 #include "mesh/msg/invite.h"
 #include "mesh/msg/keys_request.h"
 #include "store/apply/channel/notices.h"
+#include "store/apply/common/announcement_list.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/validate_fields.h"
@@ -181,7 +182,8 @@ static bool check_channel_notice(const Mesh__Marks *m, const char *to)
 {
     return mesh_qid_valid(to) && strcmp(m->to, to) == 0 && mesh_qid_chat_valid(m->chat) &&
            (m->channel_notice->adder_chat[0] == '\0' || mesh_qid_chat_valid(m->channel_notice->adder_chat)) &&
-           m->channel_notice->roster_version > 0 && short_string(m->channel_notice->name, NAME_MAX_BYTES);
+           store_announcement_list_valid(m->announcements) && m->channel_notice->roster_version > 0 &&
+           short_string(m->channel_notice->name, NAME_MAX_BYTES);
 }
 
 static bool check_thread_request(const Mesh__Marks *m, const char *to)

@@ -35,7 +35,7 @@ static char *chat_of(const store_fsm *fsm, mesh_arena *arena, mesh_slice key)
 static uint32_t share_of(store_fsm *fsm, mesh_arena *arena, const char *chat, uint32_t left)
 {
     const Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, arena, mesh_id_slot(fsm->hash_key, chat), chat);
-    bool visits_all = queue->scan || queue->recount_upto > 0;
+    bool visits_all = queue->scan || store_notice_queue_visits(queue);
     return visits_all ? left : (uint32_t)mesh_min(left, mesh_max(queue->added - queue->taken, 1));
 }
 

@@ -4,6 +4,7 @@
 
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/common/announcement_list.h"
 #include "store/kv/scan.h"
 
 mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, const char *user,
@@ -21,6 +22,8 @@ mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot
         err = store_row_get(kv, &key, &store__notice_queue_row__descriptor, arena, &value, &queue);
         result->roster_version = err == MESH_OK ? queue->roster_version : 0;
         result->post_seq = err == MESH_OK ? queue->post_seq : 0;
+        result->has_announcements = err == MESH_OK && result->subscriber != NULL &&
+                                    store_announcement_list_after(queue->announcements, row->read_count).len > 0;
     }
     mesh_buf_fini(&value);
     return err == MESH_NOT_FOUND ? MESH_OK : err;

@@ -11,6 +11,7 @@
 typedef struct restore_subscription {
     const Store__SubscriberRow *subscriber; /* NULL if the user is none */
     uint64_t post_seq;                      /* the last post of which subscribers are notified */
+    bool has_announcements;                 /* the subscriber has not read a post that mentions all subscribers */
     uint64_t roster_version; /* version of the channel's subscriber list; 0 if the chat never had subscribers */
 } restore_subscription;
 

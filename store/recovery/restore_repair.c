@@ -17,6 +17,7 @@
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/mentions.h"
 #include "store/apply/user/unread.h"
 #include "store/kv/key.h"
 #include "store/kv/scan.h"
@@ -392,10 +393,11 @@ static bool lacks_news(const restore_subscription *found, const Store__UserChatR
 
 /* Each restored channel sends a notice to all of its subscribers (restore_channels_rescan), and a new notice moves the
  * channel to the top of the chat list. If both shards agree on the subscription, this function saves `row` with what
- * that notice will report, so that the inbox treats it as a duplicate. */
+ * that notice will report, so that the inbox treats it as a duplicate. The notice must take effect if either
+ * shard has unread announcements, because it brings the current list. */
 static mesh_err anticipate_notice(repairer *m, const char *user, const char *chat, Store__UserChatRow *row)
 {
-    if (!store_entry_user_is_subscriber(row) || row->standing == STORE_STANDING_LEFT) {
+    if (!store_entry_user_is_subscriber(row) || row->standing == STORE_STANDING_LEFT || row->n_announcements > 0) {
         return MESH_OK;
     }
     const restore_shard *shard = &m->shards[mesh_ring_shard_of(m->ring, chat)];
@@ -405,7 +407,8 @@ static mesh_err anticipate_notice(repairer *m, const char *user, const char *cha
     store_key_chat(&key, mesh_ring_slot(m->ring, chat), chat);
     mesh_err err = restore_channels_lookup(shard->kv, m->arena, mesh_ring_slot(m->ring, chat), chat, user, &found);
     err = err == MESH_OK ? get_row(m, shard, &key, &store__chat_row__descriptor, &channel) : err;
-    if (err == MESH_OK && found.subscriber != NULL && !channel->deleted && !lacks_news(&found, row)) {
+    if (err == MESH_OK && found.subscriber != NULL && !channel->deleted && !lacks_news(&found, row) &&
+        !found.has_announcements) {
         err = last_entry(m, shard, chat, &row->news_seq, &row->count);
         row->roster_version = found.roster_version + 1;
         store_key_user_chat(&key, mesh_ring_slot(m->ring, user), user, chat);
@@ -430,10 +433,13 @@ static mesh_err on_position(repairer *m, const char *user, const char *chat, con
     bool lost_entries = row.last_seq > end, ahead = lost_entries;
     err = err == MESH_OK && row.roster_version > 0 ? rewind_notices(m, user, chat, &end, &count, &row, &ahead) : err;
     row.n_mentions = err == MESH_OK ? mentions_up_to(&row, end) : 0;
+    while (row.n_announcements > 0 && row.announcements[row.n_announcements - 1] > end) {
+        row.n_announcements--;
+    }
     ahead = ahead || row.read_count > count || row.deleted_seq > end ||
             (row.n_withdrawn > 0 && row.withdrawn[row.n_withdrawn - 1] > end);
     err = err == MESH_OK && ahead && end > 0 ? rewind_row(m, user, chat, end, lost_entries, &count, &row) : err;
-    err = err == MESH_OK ? repair_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
+    err = err == MESH_OK ? repair_state(m, user, chat, end, count, store_mentions_count(&row)) : err;
     if (err != MESH_OK || !ahead) {
         return err == MESH_OK ? anticipate_notice(m, user, chat, &row) : err;
     }

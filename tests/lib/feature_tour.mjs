@@ -107,6 +107,7 @@ export async function tourFeatures(cluster, phase) {
     await attempt(guest, 'message.react', { chat, seq, reaction: '+1' });
     for (let i = 0; i < 2; i++) await call(owner, 'chat.ban', { chat, user: admin, delete_messages: true });
     await post(owner, { mentions: [member] });
+    await attempt(owner, 'chat.rules', { chat, mention_all: 'admin' }); // rejected or ignored below level 12
     await post(owner, { mention_all: true });
     await call(owner, 'chat.convert', { chat, channel: !channel });
     await post(owner);

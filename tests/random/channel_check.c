@@ -99,6 +99,26 @@ static void check_slow_mode(channel_model *m, const Client__Message *entry)
     }
 }
 
+/* Tracks what every subscriber must learn: changes of the description, and the posts that mention all. */
+static void track_description(channel_model *m, const Client__Message *entry)
+{
+    if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES) {
+        m->mentions_all = entry->channel && entry->rules->mention_all != CLIENT__ROLE__ROLE_NONE;
+        for (uint64_t seq = 1; !entry->channel && seq < entry->seq; seq++) {
+            m->log.entries[seq].announcement = false;
+        }
+    }
+    if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES || entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RENAMED) {
+        m->described_seq = entry->seq;
+    } else if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
+        m->log.entries[entry->seq].announcement = m->mentions_all && entry->mention_all;
+        m->log.entries[entry->seq].reply = entry->quote != NULL;
+    } else if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED ||
+               entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED) {
+        m->log.entries[entry->ref_seq].announcement = false; /* the workload's edits remove mention_all */
+    }
+}
+
 /* Builds the model's list of the chat's entries, m->log. Their order comes from the owner's history, and their texts
  * from the clients' requests. */
 static bool build_log(channel_model *m)
@@ -113,6 +133,7 @@ static bool build_log(channel_model *m)
             channel_log_append(&m->log, e->page->messages[i], requested_text(m, e->page->messages[i]));
             check_reactions(m, e->page->messages[i]);
             check_slow_mode(m, e->page->messages[i]);
+            track_description(m, e->page->messages[i]);
         }
         more = e->page->has_more;
     }
@@ -285,6 +306,21 @@ static bool has_badge(const channel_model *m, const sim_client *c)
     return unread_on_device(m, c) > posts - announced;
 }
 
+/* Checks the mentions of a subscriber who has read up to `position`. The model does not know which replies count. */
+static void check_mentions(const channel_model *m, const sim_client *c, uint64_t position)
+{
+    uint32_t least = 0, most = 0;
+    for (uint64_t seq = position + 1; seq <= m->log.head; seq++) {
+        const channel_entry *entry = &m->log.entries[seq];
+        least += entry->announcement;
+        most += entry->announcement || (entry->reply && !entry->deleted);
+    }
+    if (!SIM_WAIT(m->s, PASS_MS, sim_state(c, m->chat)->mentions >= least && sim_state(c, m->chat)->mentions <= most)) {
+        sim_violation(m->s, "channel: %s has %u mentions, not %u to %u", c->name, sim_state(c, m->chat)->mentions,
+                      least, most);
+    }
+}
+
 /* Counts the undeleted posts after the user's read position, and compares that number with the unread counts in the
  * chat list and on the device. */
 static void check_counts(const channel_model *m, sim_client *c, const Client__Summary *listed)
@@ -304,6 +340,7 @@ static void check_counts(const channel_model *m, sim_client *c, const Client__Su
      * an earlier count would compute a lower bound of the unread count. */
     if (m->channel && listed->role == CLIENT__ROLE__ROLE_MEMBER) {
         (void)SIM_WAIT(m->s, PASS_MS, unread_on_device(m, c) <= due && (due == 0 || has_badge(m, c)));
+        check_mentions(m, c, mesh_max(position, m->expired_seq));
     }
     if (due > 0 && !has_badge(m, c)) {
         sim_violation(m->s, "channel: %s has %" PRIu64 " unread posts, but no unread badge", c->name, due);
@@ -372,6 +409,9 @@ static void check_user(const channel_model *m, size_t user)
                       summary->member_count, m->channel, size);
     } else if (is_subscriber(m, user)) {
         check_unread(m, user, summary->read_seq);
+        if (!m->upgrades && !SIM_WAIT(m->s, PASS_MS, is_notified(c, m->described_seq))) {
+            sim_violation(m->s, "channel: %s has no notice of the change %" PRIu64, c->name, m->described_seq);
+        }
     }
 }
 

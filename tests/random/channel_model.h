@@ -12,11 +12,13 @@
 #define CHANNEL_USERS 7
 #define CHANNEL_STEPS 200
 #define CHANNEL_ENTRIES (4 * CHANNEL_STEPS)
-#define CHANNEL_TAG 24 /* each text begins with a unique tag that is shorter than this and ends with "]" */
+#define CHANNEL_ANNOUNCEMENTS 20 /* the workload stays within the server's limit */
+#define CHANNEL_TAG 24           /* each text begins with a unique tag that is shorter than this and ends with "]" */
 
 typedef struct channel_entry {
     uint64_t message_id;
-    bool post, deleted;
+    bool post, deleted, reply;
+    bool announcement; /* the post mentions all subscribers */
     char tag[CHANNEL_TAG];
 } channel_entry;
 
@@ -50,15 +52,18 @@ typedef struct channel_model {
     const char *chat;
     const char *invite; /* an invite link without limits */
     bool channel;
+    bool upgrades; /* the run starts at a feature level that does not announce changes of the description */
     Client__Role role[CHANNEL_USERS];
     bool banned[CHANNEL_USERS];
     channel_viewer viewers[CHANNEL_USERS];
     channel_absence absences[CHANNEL_USERS + CHANNEL_STEPS];
     size_t n_absences;
-    channel_log log;      /* built by channel_check */
-    uint64_t expired_seq; /* the entries up to this seq have expired */
-    mesh_ms expired_at;   /* when the last of those entries had been stored */
-    struct {              /* slow mode as of log.head */
+    channel_log log;        /* built by channel_check */
+    uint64_t expired_seq;   /* the entries up to this seq have expired */
+    mesh_ms expired_at;     /* when the last of those entries had been stored */
+    uint64_t described_seq; /* the last entry that changed the name or the rules */
+    bool mentions_all;      /* as of log.head, the chat is a channel and has the rule mention_all */
+    struct {                /* slow mode as of log.head */
         uint64_t interval_ms, posted_ms[CHANNEL_USERS];
         bool exempt[CHANNEL_USERS];
     } slow;

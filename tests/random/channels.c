@@ -14,6 +14,7 @@
 typedef struct workload {
     plan *p;
     channel_model m;
+    unsigned announcements;
     bool open; /* anyone may join, so a post to the channel subscribes its author */
     struct {
         const sim_op *op; /* NULL if no change is in flight */
@@ -162,7 +163,7 @@ static void step(workload *w)
     const char *chat = w->m.chat;
     const sim_op *post = any_post(p);
     char text[1024];
-    unsigned n = plan_pick(p, 110);
+    unsigned n = plan_pick(p, 122);
     if (n < 25) {
         (void)SIM_WAIT(p->s, CHANGE_MS, !w->change.op || w->change.op->state != OP_WAITING);
         finish_change(w);
@@ -188,6 +189,12 @@ static void step(workload *w)
     } else if (n < 106) {
         if (!is_waiting(v->client, CLIENT__REQUEST__BODY_MESSAGE_REACT)) {
             sim_change_message(v->client, plan_pick(p, 3) ? SIM_REACT : SIM_REACT_OFF, chat, sim_sent(post)->seq, "👍");
+        }
+    } else if (n < 109) {
+        sim_rename(p->client[0], chat, "renamed");
+    } else if (n < 118) {
+        if (w->announcements++ < CHANNEL_ANNOUNCEMENTS) {
+            sim_mention(p->client[0], chat, "", new_text(p, text));
         }
     } else if (p->shards > 1) {
         plan_move_slot(p);
@@ -235,6 +242,7 @@ static bool populate(workload *w)
     }
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.post = CLIENT__ROLE__ROLE_MEMBER;
+    rules.mention_all = !p->upgrades && plan_pick(p, 4) ? CLIENT__ROLE__ROLE_ADMIN : CLIENT__ROLE__ROLE_NONE;
     w->open = plan_pick(p, 3) == 0;
     rules.join = w->open ? CLIENT__ACCESS__ACCESS_ANYONE : CLIENT__ACCESS__ACCESS_NONE;
     const sim_op *invite = sim_invite(owner, w->m.chat, 0);
@@ -327,6 +335,7 @@ void plan_channels(plan *p)
     workload *w = mesh_alloc(sizeof *w);
     w->p = p;
     w->m.s = p->s;
+    w->m.upgrades = p->upgrades;
     if (populate(w)) {
         (p->keeps ? run_with_expiry : run)(w, 30 + plan_pick(p, CHANNEL_STEPS - 30 - CHANNEL_USERS));
         channel_check(&w->m);

@@ -120,6 +120,41 @@ TEST(restore_keeps_the_order_of_read_and_unread_channels)
     sim_destroy(&s);
 }
 
+TEST(mentions_of_all_subscribers_follow_reads_deletions_and_a_restore)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 566 });
+    const char *const names[] = { "bob", "cyd", "dan", "eve" }; /* some are on another shard than the channel */
+    sim_client *ann = connect_user(s, "ann"), *readers[4];
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+    rules.mention_all = CLIENT__ROLE__ROLE_ADMIN;
+    const char *chat = scenario_acked(s, sim_create_channel(ann, "news"), 1000)->chat;
+    scenario_acked(s, sim_rules(ann, chat, rules), 1000);
+    scenario_acked(s, sim_add(ann, chat, "bob cyd dan eve"), 1000);
+    uint64_t first = scenario_acked(s, sim_mention(ann, chat, "", "read"), 1000)->seq;
+    scenario_acked(s, sim_mention(ann, chat, "", "deleted"), 1000);
+    scenario_acked(s, sim_mention(ann, chat, "", "kept"), 1000);
+    for (size_t i = 0; i < 4; i++) {
+        readers[i] = connect_user(s, names[i]);
+        WITHIN(s, 12000, sim_state(readers[i], chat)->mentions == 3);
+        finished(sim_read(readers[i], chat, first), OP_DONE);
+        WITHIN(s, 1000, sim_state(readers[i], chat)->mentions == 2);
+    }
+    /* The backup has the deletion, but the subscribers' shards do not know of it yet. */
+    scenario_acked(s, sim_change_message(ann, SIM_DELETE, chat, first + 1, ""), 1000);
+    assert_int_equal(sim_state(readers[0], chat)->mentions, 2);
+    assert_true(sim_backup_make(s));
+    scenario_acked(s, sim_mention(ann, chat, "", "lost"), 1000);
+    assert_true(sim_restore(s));
+    sim_run(s, 30000);
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(sim_state(readers[i], chat)->mentions, 1);
+        finished(sim_read(readers[i], chat, first + 2), OP_DONE);
+        WITHIN(s, 1000, sim_state(readers[i], chat)->mentions == 0);
+    }
+    assert_string_equal(sim_violations(s), "");
+    sim_destroy(&s);
+}
+
 TEST(retry_by_a_removed_subscriber_gets_the_original_ack)
 {
     sim *s = scenario_new(1, 1, 564);

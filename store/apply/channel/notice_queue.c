@@ -54,14 +54,19 @@ const char *store_notice_queue_next(store_fsm *fsm, const store_chat *chat, Stor
     return row != NULL && mesh_qid_valid(row->user) ? row->user : NULL;
 }
 
+bool store_notice_queue_visits(const Store__NoticeQueueRow *queue)
+{
+    return queue->recount_upto > 0 || queue->updating;
+}
+
 static bool is_running(const Store__NoticeQueueRow *queue)
 {
-    return queue->scan || queue->taken < queue->pass_end || queue->recount_upto > 0;
+    return queue->scan || queue->taken < queue->pass_end || store_notice_queue_visits(queue);
 }
 
 bool store_notice_queue_is_due(const Store__NoticeQueueRow *queue)
 {
-    return is_running(queue) || queue->post_seq > queue->pass_seq || queue->removed_count > 0;
+    return is_running(queue) || queue->post_seq > queue->pass_seq || queue->removed_count > 0 || queue->update_due;
 }
 
 void store_notice_queue_schedule(store_fsm *fsm, const store_chat *chat, const Store__NoticeQueueRow *queue)

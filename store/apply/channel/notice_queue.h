@@ -27,8 +27,10 @@ void store_notice_queue_remove(store_fsm *fsm, const store_chat *chat, Store__Su
  * left the queue. The caller must then dequeue the subscriber with store_notice_queue_remove, and save the queue. */
 const char *store_notice_queue_next(store_fsm *fsm, const store_chat *chat, Store__NoticeQueueRow *queue);
 
+/* Returns true while a round of corrections is visiting all subscribers, whether or not they are queued. */
+bool store_notice_queue_visits(const Store__NoticeQueueRow *queue);
 /* Returns true if the channel has background work to do. Either its subscribers are still being notified or scanned, or
- * a post has been added or removed and they need an update. */
+ * the channel has changed and they need an update. */
 bool store_notice_queue_is_due(const Store__NoticeQueueRow *queue);
 /* Marks the channel as having background work if store_notice_queue_is_due is true, and clears the mark otherwise. The
  * mark is a row in table 'N'. */

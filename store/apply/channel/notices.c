@@ -12,6 +12,7 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/channel/announcements.h"
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/deleted_index.h"
@@ -73,6 +74,20 @@ static uint64_t known_count(channel *c, const Store__SubscriberRow *row)
     return c->cached_count;
 }
 
+static ProtobufCBinaryData unread_announcements(const channel *c, const Store__SubscriberRow *row)
+{
+    return store_announcement_list_after(c->queue->announcements, mesh_max(row->read_count, c->chat->expired_count));
+}
+
+/* Returns the seq of the newest unread announcement if no notice has carried it yet, and otherwise 0. */
+static uint64_t new_announcement(const channel *c, const Store__SubscriberRow *row)
+{
+    ProtobufCBinaryData unread = unread_announcements(c, row);
+    size_t n = store_announcement_list_length(unread);
+    uint64_t seq = n > 0 ? store_announcement_list_at(unread, n - 1).seq : 0;
+    return seq > row->updated_seq ? seq : 0;
+}
+
 /* ---- sending ---- */
 
 static Mesh__ChannelNotice describe(const channel *c, Mesh__NoticeReason reason)
@@ -88,6 +103,16 @@ static Mesh__ChannelNotice describe(const channel *c, Mesh__NoticeReason reason)
     return notice;
 }
 
+/* Describes the channel in a notice that reports a new announcement, or else has the given reason. */
+static Mesh__ChannelNotice describe_for(const channel *c, const Store__SubscriberRow *row, Mesh__NoticeReason reason)
+{
+    uint64_t seq = new_announcement(c, row);
+    Mesh__ChannelNotice notice = describe(c, seq > 0 ? MESH__NOTICE_REASON__NOTICE_MENTION : reason);
+    notice.mention_seq = seq;
+    notice.announcement = seq > 0;
+    return notice;
+}
+
 /* Queues a channel notice for the subscriber, and records in `row` the last seq that it announces. The caller saves
  * `row`. */
 static void send_notice(const channel *c, const char *user, Store__SubscriberRow *row, Mesh__ChannelNotice *notice)
@@ -99,6 +124,10 @@ static void send_notice(const channel *c, const char *user, Store__SubscriberRow
     if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
         marks.read_seq = row->read_seq;
         marks.read_count = row->read_count;
+    }
+    if (c->fsm->level >= STORE_GROUP_LEVEL_V1_2) {
+        marks.announcements = unread_announcements(c, row);
+        row->updated_seq = notice->last_seq;
     }
     row->known = notice->last_seq;
     store_notice_enqueue(c->fsm, &marks);
@@ -134,7 +163,7 @@ static void notify_or_wait(const channel *c, const char *user, Store__Subscriber
         behind = seen_count(c, user, row) < c->chat->head_count;
     }
     if (wanted && behind) {
-        Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_NEWS);
+        Mesh__ChannelNotice notice = describe_for(c, row, MESH__NOTICE_REASON__NOTICE_NEWS);
         send_notice(c, user, row, &notice);
     }
     if (wanted && (!behind || setting == MESH__NOTIFY__NOTIFY_ALL)) {
@@ -201,7 +230,35 @@ void store_notices_repair(store_fsm *fsm, const store_chat *chat)
     }
 }
 
+/* Schedules a round that visits all subscribers (see update_subscriber). The caller saves the queue. */
+static void request_update(const channel *c)
+{
+    if (c->chat->subscribers > 0) {
+        c->queue->update_due = true;
+        store_notice_queue_schedule(c->fsm, c->chat, c->queue);
+    }
+}
+
+void store_notices_described(store_fsm *fsm, const store_chat *chat)
+{
+    if (chat->subscribers > 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2) {
+        channel c = open_channel(fsm, chat);
+        c.queue->described_seq = chat->head_seq;
+        request_update(&c);
+        store_notice_queue_save(fsm, chat, c.queue);
+    }
+}
+
 /* ---- membership ---- */
+
+void store_notices_converting(store_fsm *fsm, const store_chat *chat)
+{
+    channel c = open_channel(fsm, chat);
+    if (c.queue->announcements.len > 0) {
+        c.queue->announcements.len = 0;
+        store_notice_queue_save(fsm, chat, c.queue);
+    }
+}
 
 void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row,
                           const char *by)
@@ -293,6 +350,11 @@ static void announce(channel *c, const Mesh__Entry *post)
     } else if (!was_due) {
         store_notice_queue_schedule(c->fsm, c->chat, c->queue);
     }
+    if (post->mention_all && c->chat->required_role[STORE_MENTION_ALL] != MESH__ROLE__ROLE_NONE) {
+        store_announcements_add(c->fsm->arena, &c->queue->announcements, post);
+        c->queue->announced_seq = post->seq;
+        request_update(c);
+    }
     for (size_t i = 0; i < post->n_mentions; i++) {
         mention(c, post, post->mentions[i]);
     }
@@ -379,6 +441,16 @@ void store_notices_removed(store_fsm *fsm, const store_chat *chat, uint64_t coun
     }
 }
 
+static void withdraw_announcement(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
+{
+    channel c = open_channel(fsm, chat);
+    if (store_announcements_remove(fsm->arena, &c.queue->announcements, post->seq)) {
+        c.queue->announced_seq = chat->head_seq + 1; /* the change has not been appended yet */
+        request_update(&c);
+        store_notice_queue_save(fsm, chat, c.queue);
+    }
+}
+
 void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const Mesh__Entry *change)
 {
     if (fsm->level >= STORE_GROUP_LEVEL_V1) {
@@ -386,6 +458,9 @@ void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__
     }
     if (!chat->channel || !mesh_content_is_counted(post) || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
         return;
+    }
+    if (post->mention_all && !change->mention_all) {
+        withdraw_announcement(fsm, chat, post);
     }
     const char *quoted = quoted_author(fsm, chat, post);
     for (size_t i = 0; i < post->n_mentions; i++) {
@@ -558,19 +633,44 @@ static void queue_step(const channel *c, size_t limit)
     }
 }
 
-static void recount_step(channel *c, size_t limit)
+/* Returns true if the subscriber's last notice lacks a change of the channel's description or its announcements. A
+ * removed announcement does not matter to a subscriber who has read everything that the last notice covered. */
+static bool is_outdated(const channel *c, const Store__SubscriberRow *row)
+{
+    return row->updated_seq < c->queue->described_seq || new_announcement(c, row) > 0 ||
+           (row->updated_seq < c->queue->announced_seq && row->read_seq < row->updated_seq);
+}
+
+static void update_subscriber(const channel *c, const char *user, Store__SubscriberRow *row)
+{
+    if (row->queue_number != 0 && is_outdated(c, row)) {
+        /* A roster notice would cover a new post without the push notification that the subscriber is waiting for. */
+        notify_or_wait(c, user, row);
+    }
+    if (is_outdated(c, row)) {
+        Mesh__ChannelNotice notice = describe_for(c, row, MESH__NOTICE_REASON__NOTICE_ROSTER);
+        send_notice(c, user, row, &notice);
+        store_subscriber_save(c->fsm, c->chat, user, row);
+    }
+}
+
+static void correction_step(channel *c, size_t limit)
 {
     char *users[STORE_NOTICES_STEP_MAX];
     Store__NoticeQueueRow *queue = c->queue;
     size_t n = store_subscriber_list(c->fsm, c->fsm->arena, c->chat, queue->recount_after, users, limit);
     for (size_t i = 0; i < n; i++) {
         Store__SubscriberRow *row = store_subscriber_get(c->fsm, c->fsm->arena, c->chat, users[i]);
+        if (row != NULL && queue->updating) {
+            update_subscriber(c, users[i], row);
+        }
         if (row != NULL && row->read_count < queue->recount_upto) {
             send_recount(c, users[i], row);
             resume_notices(c, users[i], row);
         }
     }
     queue->recount_upto = n == limit ? queue->recount_upto : 0;
+    queue->updating = queue->updating && n == limit;
     queue->recount_after = n == limit ? users[n - 1] : (char *)(uintptr_t) "";
 }
 
@@ -583,14 +683,15 @@ static bool may_start_pass(const channel *c)
     if (queue->taken != queue->pass_end) {
         return false;
     }
-    if (queue->recount_upto == 0) {
+    if (!store_notice_queue_visits(queue)) {
         return store_notice_queue_is_due(queue);
     }
     return queue->post_seq > queue->pass_seq && c->fsm->stamp >= queue->pass_ms + STORE_NOTICE_PASS_EVERY_MS;
 }
 
-/* Notifies the next batch of queued subscribers of new posts. Also corrects a batch of unread counts if posts were
- * removed. A round of corrections starts with a new pass through the queue, unless the previous round is still running.
+/* Notifies the next batch of queued subscribers of new posts. Also corrects a batch of subscribers if posts were
+ * removed, or if the channel's description or announcements have changed. A round of corrections starts with a new pass
+ * through the queue, unless the previous round is still running.
  *
  * Notifications have priority, so corrections slow down while notifications are being sent. They do not stop
  * altogether: a large, busy channel always has notifications to send, and its counts would never be corrected. */
@@ -601,15 +702,17 @@ static void pass_step(channel *c, size_t limit)
         queue->pass_end = queue->post_seq > queue->pass_seq ? queue->added : queue->pass_end;
         queue->pass_seq = queue->post_seq;
         queue->pass_ms = c->fsm->stamp;
-        if (queue->recount_upto == 0) {
+        if (!store_notice_queue_visits(queue)) {
             queue->recount_upto = queue->removed_count;
+            queue->updating = queue->update_due;
             queue->removed_count = 0;
+            queue->update_due = false;
         }
     }
     bool notifies = queue->taken < queue->pass_end;
     queue_step(c, limit);
-    if (queue->recount_upto > 0) {
-        recount_step(c, notifies ? (limit + NOTICES_PER_RECOUNT - 1) / NOTICES_PER_RECOUNT : limit);
+    if (store_notice_queue_visits(queue)) {
+        correction_step(c, notifies ? (limit + NOTICES_PER_RECOUNT - 1) / NOTICES_PER_RECOUNT : limit);
     }
 }
 

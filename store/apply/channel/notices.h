@@ -27,9 +27,15 @@ void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *us
  * user's inbox receives the chat entry that announces the change. */
 void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *user, bool promoted);
 
+/* Call before a group's members become subscribers. Forgets the announcements from an earlier time as a channel. */
+void store_notices_converting(store_fsm *fsm, const store_chat *chat);
+/* Call after appending an entry that changes the chat's name, avatar, metadata or rules. Schedules a notice to each
+ * subscriber, after which the subscriber's devices request the chat again. */
+void store_notices_described(store_fsm *fsm, const store_chat *chat);
+
 /* Call after appending a message. Subscribers who are mentioned or replied to are notified at once. Those who are
- * queued for the channel's next post are notified later, by a pass over the queue that this function schedules. Does
- * nothing if the chat is not a channel. */
+ * queued for the channel's next post or mentioned by mention_all are notified later, by a pass over the queue that this
+ * function schedules. Does nothing if the chat is not a channel. */
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post);
 /* Call before `change`, an edit or a deletion, is applied to the post. If the change removes a mention, this function
  * withdraws the mention from the mentioned subscriber. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/app_members.h"
@@ -377,6 +378,9 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     store_entry_append(fsm, e->chat, entry);
     store_apply_rules_appended(fsm, e->chat, entry);
     change_members(fsm, e, entry);
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_RENAMED || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES) {
+        store_notices_described(fsm, e->chat);
+    }
     return entry;
 }
 

@@ -57,7 +57,8 @@ static mesh_fault check_role(store_fsm *fsm, const store_chat *chat, const store
 static Mesh__Role wanted(const Mesh__Rules *rules, store_action action)
 {
     const Mesh__Role roles[STORE_ACTIONS] = {
-        [STORE_ADD] = rules->add, [STORE_RENAME] = rules->rename, [STORE_PIN] = rules->pin, [STORE_POST] = rules->post
+        [STORE_ADD] = rules->add,   [STORE_RENAME] = rules->rename,           [STORE_PIN] = rules->pin,
+        [STORE_POST] = rules->post, [STORE_MENTION_ALL] = rules->mention_all,
     };
     return roles[action];
 }
@@ -168,7 +169,8 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
     for (store_action a = 0; a < STORE_ACTIONS; a++) {
         Mesh__Role now = store_permissions_role(chat, a);
         Mesh__Role next = wanted(edit->rules, a);
-        if (next == MESH__ROLE__ROLE_NONE || next == now) {
+        /* Setting mention_all to its default role is a change too, because it extends the mention to subscribers. */
+        if (next == MESH__ROLE__ROLE_NONE || next == (a == STORE_MENTION_ALL ? chat->required_role[a] : now)) {
             continue;
         }
         if (by->role != MESH__ROLE__ROLE_OWNER && (now == MESH__ROLE__ROLE_OWNER || next == MESH__ROLE__ROLE_OWNER)) {

@@ -2,6 +2,7 @@
  * enabled. */
 #include "store/apply/chat/convert.h"
 
+#include "store/apply/channel/notices.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/receipts_chat.h"
@@ -47,6 +48,7 @@ void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *ent
         }
     }
     chat->channel = true;
+    store_notices_converting(fsm, chat);
     append_rules(fsm, chat, entry);
     /* Tell the edges to check the access of all viewers again, which is what an empty user means here. If this group
      * was a channel before, an edge may still have viewers from that time. Some of them may have been removed since

@@ -1,6 +1,7 @@
 /* Sets and deletes the avatar of a group. */
 #include "store/apply/chat/group_avatar.h"
 
+#include "store/apply/channel/notices.h"
 #include "store/apply/common/entry.h"
 
 bool store_group_avatar_is_entry(const Mesh__Entry *entry)
@@ -40,5 +41,6 @@ void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, 
         entry->name = mesh_arena_strdup(fsm->arena, chat->name);
         entry->off = true;
         store_entry_append(fsm, chat, entry);
+        store_notices_described(fsm, chat);
     }
 }

@@ -2,6 +2,8 @@
  * end of the Raft log entry (store/apply/notice_dispatch.c), and are delivered like messages. */
 #include "store/apply/common/notice.h"
 
+#include <string.h>
+
 #include "mesh/array.h"
 #include "store/apply/model/metrics.h"
 
@@ -60,6 +62,10 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
     if (marks->thread_request != NULL) {
         copy->thread_request = mesh_arena_alloc(fsm->arena, sizeof *copy->thread_request);
         *copy->thread_request = *marks->thread_request;
+    }
+    if (marks->announcements.len > 0) {
+        uint8_t *list = mesh_arena_alloc(fsm->arena, marks->announcements.len);
+        copy->announcements.data = memcpy(list, marks->announcements.data, marks->announcements.len);
     }
     fsm->notices[fsm->entry.n_notices++] = copy;
     fsm->entry.notice_bytes += mesh_wire_size(copy);

@@ -30,7 +30,14 @@
  * are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_PINNED_MAX 50
 
-typedef enum store_action { STORE_ADD, STORE_RENAME, STORE_PIN, STORE_POST, STORE_ACTIONS } store_action;
+typedef enum store_action {
+    STORE_ADD,
+    STORE_RENAME,
+    STORE_PIN,
+    STORE_POST,
+    STORE_MENTION_ALL,
+    STORE_ACTIONS
+} store_action;
 
 typedef struct store_span {
     uint64_t from, to; /* `to` is 0 while the user is still a member */

@@ -1,7 +1,8 @@
 /* Decides which roles may perform each action in a chat. */
 #include "store/apply/model/permissions.h"
 
-/* By default, admins may add, rename and pin, and members may post. In a direct chat, both users may pin and post. */
+/* By default, admins may add, rename, pin and mention all, and members may post. In a direct chat, both users may pin
+ * and post. */
 static Mesh__Role default_role(const store_chat *chat, store_action action)
 {
     bool all = action == STORE_POST || (action == STORE_PIN && chat->kind == MESH__CHAT_KIND__CHAT_DIRECT);
@@ -31,7 +32,7 @@ bool store_permissions_manages(const store_member *by)
 
 bool store_permissions_may_mention_all(const store_chat *chat, const store_member *by)
 {
-    return chat->kind != MESH__CHAT_KIND__CHAT_GROUP || store_permissions_manages(by);
+    return chat->kind != MESH__CHAT_KIND__CHAT_GROUP || store_permissions_may(chat, by, STORE_MENTION_ALL);
 }
 
 Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
@@ -49,6 +50,7 @@ Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
     rules->rename = store_permissions_role(chat, STORE_RENAME);
     rules->pin = store_permissions_role(chat, STORE_PIN);
     rules->post = store_permissions_role(chat, STORE_POST);
+    rules->mention_all = chat->required_role[STORE_MENTION_ALL];
     rules->join = chat->join_access;
     rules->read = chat->read_access;
     rules->grow = chat->grow;

@@ -8,6 +8,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/import_order.h"
+#include "store/apply/user/mentions.h"
 #include "store/apply/user/totals.h"
 #include "store/apply/user/unread.h"
 
@@ -110,7 +111,7 @@ static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, 
     mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
     chat->own_count = err == MESH_OK ? store_unread_seen(&row, NULL) : 0;
     chat->position = err == MESH_OK ? store_unread_position(&row, NULL) : 0;
-    chat->mentions = err == MESH_OK ? (uint32_t)row.n_mentions : 0;
+    chat->mentions = err == MESH_OK ? store_mentions_count(&row) : 0;
     chat->request = err == MESH_OK && row.request % 2 == 1;
     chat->imported_ms = store_import_order_ms(&row);
     return err == MESH_OK;

@@ -15,6 +15,7 @@
 #include "store/apply/read/read_preview.h"
 #include "store/apply/user/followed.h"
 #include "store/apply/user/inbox_row.h"
+#include "store/apply/user/mentions.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"
 
@@ -33,8 +34,7 @@ typedef struct unseen_chat { /* a chat with unseen messages */
     uint64_t newest;     /* inbox_seq of the newest message that warrants a notification, or 0 */
     bool silent;         /* no notifications: the user has left the chat, or has yet to accept it from a stranger */
     bool encrypted;      /* no preview, not even of a message from before the encryption */
-    size_t n_mentions;
-    uint64_t *mentions;
+    const Store__UserChatRow *row;
 } unseen_chat;
 
 typedef struct builder {
@@ -64,22 +64,21 @@ static mesh_err get_row(store_fsm *fsm, mesh_arena *arena, const store_key *key,
 /* Loads the user's state for the chat. */
 static mesh_err load_chat(builder *m, unseen_chat *w, const char *chat)
 {
-    Store__UserChatRow row;
+    Store__UserChatRow *row = mesh_arena_alloc(m->arena, sizeof *row);
     const void *item = NULL;
     store_key key;
     store_key_user_chat(&key, m->user->slot, m->user->id, chat);
-    mesh_err err = store_entry_user_chat(m->fsm, m->arena, &key, false, &row);
+    mesh_err err = store_entry_user_chat(m->fsm, m->arena, &key, false, row);
     if (err != MESH_OK) {
         return err;
     }
-    w->silent = row.request % 2 == 1 || row.standing == STORE_STANDING_LEFT;
-    w->encrypted = row.encrypted;
-    w->n_mentions = row.n_mentions;
-    w->mentions = row.mentions;
+    w->silent = row->request % 2 == 1 || row->standing == STORE_STANDING_LEFT;
+    w->encrypted = row->encrypted;
+    w->row = row;
     store_key_state(&key, m->user->slot, m->user->id, chat);
     err = get_row(m->fsm, m->arena, &key, &mesh__state_item__descriptor, &item);
     const Mesh__ChatState *state = err == MESH_OK ? ((const Mesh__StateItem *)item)->chat : NULL;
-    w->read_count = store_unread_position(&row, state);
+    w->read_count = store_unread_position(row, state);
     if (state != NULL) {
         w->chat->muted_until_ms = state->muted_until_ms;
     }
@@ -263,15 +262,6 @@ static mesh_err read_inbox(builder *m)
     return store_scan_close(&scan, err);
 }
 
-static bool is_mention(const unseen_chat *w, uint64_t seq)
-{
-    size_t i = 0;
-    while (i < w->n_mentions && w->mentions[i] != seq) {
-        i++;
-    }
-    return i < w->n_mentions;
-}
-
 /* ---- the job ---- */
 
 typedef struct sums {
@@ -288,7 +278,7 @@ static void count_messages(builder *m, sums *all)
         if (g->gone) {
             continue;
         }
-        bool mention = g->mentions || is_mention(w, g->seq);
+        bool mention = g->mentions || store_mentions_contain(w->row, g->seq);
         w->chat->messages++;
         w->chat->mentions += mention ? 1 : 0;
         w->chat->replies += g->thread != 0 && !mention ? 1 : 0;

@@ -5,6 +5,7 @@
 #include "mesh/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read_push.h"
+#include "store/apply/user/mentions.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"
 
@@ -107,15 +108,6 @@ static mesh_err read_state(query *q, const Mesh__ChatState **state_p)
     return MESH_OK;
 }
 
-static bool mentions(const Store__UserChatRow *row, uint64_t seq)
-{
-    size_t i = 0;
-    while (i < row->n_mentions && row->mentions[i] != seq) {
-        i++;
-    }
-    return i < row->n_mentions;
-}
-
 /* Returns the reason why a message in the inbox has no line in the notification log. */
 static const char *why_silent(query *q, const Store__UserChatRow *row, const Mesh__ChatState *state,
                               const Mesh__Entry *entry, uint64_t inbox_seq, bool gone)
@@ -152,7 +144,7 @@ static const char *why_silent(query *q, const Store__UserChatRow *row, const Mes
     if (seen >= inbox_seq) {
         return "seen";
     }
-    if (state != NULL && state->muted_until_ms > entry->ts_ms && !mentions(row, entry->seq)) {
+    if (state != NULL && state->muted_until_ms > entry->ts_ms && !store_mentions_contain(row, entry->seq)) {
         q->told->until_ms = state->muted_until_ms;
         return "muted";
     }

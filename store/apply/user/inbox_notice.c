@@ -7,6 +7,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/mentions.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 #include "store/apply/user/unread.h"
@@ -28,7 +29,7 @@ static bool is_new_mention(store_fsm *fsm, store_user *user, const Mesh__Marks *
                            const Store__UserChatRow *position)
 {
     const Mesh__ChannelNotice *notice = marks->channel_notice;
-    if (notice->mention_seq == 0 || position->n_mentions >= STORE_MENTIONS_MAX) {
+    if (notice->mention_seq == 0 || notice->announcement || position->n_mentions >= STORE_MENTIONS_MAX) {
         return false;
     }
     for (size_t i = 0; i < position->n_mentions; i++) {
@@ -67,6 +68,20 @@ Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *mark
     return row;
 }
 
+static void replace_announcements(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
+                                  Store__UserChatRow *position)
+{
+    if (marks->announcements.len == 0 && position->n_announcements == 0) {
+        return;
+    }
+    const store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, marks->chat);
+    store_mentions_set_announcements(fsm->arena, position, marks->announcements,
+                                     store_unread_position(position, item != NULL ? item->row.chat : NULL));
+    if (item != NULL) {
+        store_receipts_user_mentions(fsm, user, marks->chat, position);
+    }
+}
+
 void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks, Store__UserChatRow *position)
 {
     const Mesh__ChannelNotice *notice = marks->channel_notice;
@@ -74,6 +89,7 @@ void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Mark
     if (is_newest(fsm, notice, position)) {
         store_blocks_on_notice(fsm, user, marks->chat, notice, position);
         position->roster_version = notice->roster_version;
+        replace_announcements(fsm, user, marks, position);
     }
     position->news_seq = mesh_max(position->news_seq, notice->last_seq);
     position->count = mesh_max(position->count, notice->count);

@@ -14,6 +14,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/user/mentions.h"
 #include "store/apply/user/receipts_user.h"
 
 /* Clears the chat's "marked as unread" flag, which can be set even if the chat has no unread messages. */
@@ -32,7 +33,7 @@ static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *ch
 static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
                         Mesh__Marks *marks)
 {
-    if (position->n_mentions > 0) {
+    if (store_mentions_count(position) > 0) {
         store_receipts_user_mentions(fsm, user, marks->to, position);
     }
     marks->hide = sweep->hide;

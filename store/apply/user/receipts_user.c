@@ -14,6 +14,7 @@
 #include "store/apply/user/early_state.h"
 #include "store/apply/user/hidden_messages.h"
 #include "store/apply/user/inbox_tail.h"
+#include "store/apply/user/mentions.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"
@@ -26,14 +27,6 @@ static void raise_to(uint64_t *value, uint64_t to, bool *changed)
         *value = to;
         *changed = true;
     }
-}
-
-static bool has_seq(const uint64_t *list, size_t n, uint64_t seq)
-{
-    while (n > 0 && list[n - 1] != seq) {
-        n--;
-    }
-    return n > 0;
 }
 
 static void drop_seqs(uint64_t **list_p, size_t *n_p, uint64_t upto)
@@ -49,6 +42,7 @@ static void drop_mentions(Store__UserChatRow *position, uint64_t seq)
     drop_seqs(&position->mentions, &position->n_mentions, seq);
     drop_seqs(&position->all_mentions, &position->n_all_mentions, seq);
     drop_seqs(&position->reply_mentions, &position->n_reply_mentions, seq);
+    drop_seqs(&position->announcements, &position->n_announcements, seq);
     drop_seqs(&position->withdrawn, &position->n_withdrawn, seq);
 }
 
@@ -79,7 +73,7 @@ static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t s
 {
     set_seq(fsm, &position->mentions, &position->n_mentions, seq, how != NO_MENTION);
     if (fsm->level >= STORE_GROUP_LEVEL_V1) {
-        bool counted = has_seq(position->mentions, position->n_mentions, seq);
+        bool counted = store_mentions_has_seq(position->mentions, position->n_mentions, seq);
         set_seq(fsm, &position->all_mentions, &position->n_all_mentions, seq, counted && how == BY_MENTION_ALL);
         set_seq(fsm, &position->reply_mentions, &position->n_reply_mentions, seq, counted && how == BY_REPLY);
     }
@@ -90,13 +84,14 @@ static void restrict_mentions(store_fsm *fsm, Store__UserChatRow *position, bool
 {
     const uint64_t *dropped = subscriber ? position->all_mentions : position->reply_mentions;
     size_t *n_dropped = subscriber ? &position->n_all_mentions : &position->n_reply_mentions;
+    position->n_announcements = subscriber ? position->n_announcements : 0;
     if (*n_dropped == 0) {
         return;
     }
     uint64_t *kept = mesh_arena_alloc(fsm->arena, (position->n_mentions + 1) * sizeof *kept);
     size_t n = 0;
     for (size_t i = 0; i < position->n_mentions; i++) {
-        if (!has_seq(dropped, *n_dropped, position->mentions[i])) {
+        if (!store_mentions_has_seq(dropped, *n_dropped, position->mentions[i])) {
             kept[n++] = position->mentions[i];
         }
     }
@@ -107,9 +102,10 @@ static void restrict_mentions(store_fsm *fsm, Store__UserChatRow *position, bool
 
 static void set_mentions(store_state_item *item, const Store__UserChatRow *position)
 {
-    item->changed = item->changed || item->row.chat->mentions != position->n_mentions;
-    item->row.chat->mentions = (uint32_t)position->n_mentions;
-    bool subscriber = position->n_mentions > 0 && store_entry_user_is_subscriber(position);
+    uint32_t mentions = store_mentions_count(position);
+    item->changed = item->changed || item->row.chat->mentions != mentions;
+    item->row.chat->mentions = mentions;
+    bool subscriber = mentions > 0 && store_entry_user_is_subscriber(position);
     item->changed = item->changed || (bool)item->row.chat->subscriber_mentions != subscriber;
     item->row.chat->subscriber_mentions = subscriber;
 }
@@ -125,13 +121,18 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
 
 void store_receipts_user_apply_role(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *position)
 {
-    if (position->n_mentions == 0 || position->roster_version == 0 || fsm->level < STORE_GROUP_LEVEL_V1) {
+    if (position->roster_version == 0 || store_mentions_count(position) == 0 || fsm->level < STORE_GROUP_LEVEL_V1) {
         return;
     }
     restrict_mentions(fsm, position, store_entry_user_is_subscriber(position));
     if (!user->is_placeholder) {
         store_receipts_user_mentions(fsm, user, chat, position);
     }
+}
+
+static size_t listed_seqs(const Store__UserChatRow *position)
+{
+    return position->n_mentions + position->n_announcements + position->n_withdrawn;
 }
 
 /* Applies a read position to the user's row for the chat, and returns that row in *position. `state` is the chat's item
@@ -146,7 +147,7 @@ static bool read_in_row(store_fsm *fsm, const store_user *user, const Mesh__Mark
         fsm->error = MESH_CORRUPT;
         return false;
     }
-    size_t before = position->n_mentions + position->n_withdrawn;
+    size_t before = listed_seqs(position);
     uint64_t cleared = fsm->level >= STORE_GROUP_LEVEL_REFERENCES ? marks->cleared_seq : 0;
     drop_mentions(position, mesh_max(state != NULL ? state->read_seq : marks->read_seq, cleared));
     bool holds_position = position->deleted_unread > 0 || (state == NULL && store_entry_user_has_chat(position));
@@ -154,7 +155,7 @@ static bool read_in_row(store_fsm *fsm, const store_user *user, const Mesh__Mark
     bool learned = fsm->level >= STORE_GROUP_LEVEL_CHANNELS && !position->has_position && position->last_seq > 0 &&
                    marks->read_count >= position->count;
     position->has_position = position->has_position || learned;
-    if (moved || learned || position->n_mentions + position->n_withdrawn < before) {
+    if (moved || learned || listed_seqs(position) < before) {
         store_rows_pack(fsm->rows, &key, position, STORE_ROW_HOT);
     }
     return true;
@@ -365,7 +366,7 @@ static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char 
 static bool is_withdrawn(const store_fsm *fsm, const Mesh__Entry *entry, const Store__UserChatRow *position)
 {
     return fsm->level >= STORE_GROUP_LEVEL_V1 && (!is_change(entry) || entry->seq <= position->news_seq) &&
-           has_seq(position->withdrawn, position->n_withdrawn, message_of(entry));
+           store_mentions_has_seq(position->withdrawn, position->n_withdrawn, message_of(entry));
 }
 
 /* Applies the entry to the list of unread mentions. `mentioned` means that the entry mentions the user. */
@@ -414,7 +415,7 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
     if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
         store_unread_on_entry(fsm, user, entry, position);
     }
-    if (!mentioned && !comes_back && position->n_mentions == 0) {
+    if (!mentioned && !comes_back && store_mentions_count(position) == 0) {
         return;
     }
     /* Track mentions even for a user who has never attached a device, so that their first device shows them in the chat

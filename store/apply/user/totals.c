@@ -7,6 +7,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/user/mentions.h"
 #include "store/apply/user/unread.h"
 
 /* ---- counts and sums ---- */
@@ -30,7 +31,7 @@ mesh_err store_totals_count(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, c
         }
         uint64_t seen = store_unread_seen(&row, item.chat);
         counts->unread = row.count > seen ? row.count - seen : 0;
-        counts->mentions = counts->unread > 0 ? row.n_mentions : 0;
+        counts->mentions = counts->unread > 0 ? store_mentions_count(&row) : 0;
     }
     /* In two cases, only the chat's shard knows the exact counts. The first is a row from an older release, which
      * may lack the read position (has_position is false) or even `count` (STORE_STANDING_OLD). The second is a
