@@ -102,7 +102,7 @@ test('the composers of a chat, a thread and a new chat handle keys alike', async
     await checkKeys(page.locator(id), code);
   }
   await page.press('#thread-text', 'ArrowUp');
-  await holds(page.locator('#text'), '```\na()\n```');
+  await holds(page.locator('#thread-text'), '```\na()\n```');
   await page.fill('#new-who', '@zoe');
   await page.press('#new-who', 'Enter');
   await confirm(page);

@@ -20,7 +20,6 @@ import { emojiButton, expandShortcode } from './text/emoji.js';
 import { mentionsIn } from './text/mentions.js';
 import { trimBlankLines } from './text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from './text/suggestions.js';
-import { replyInThread } from './threads/thread_composer.js';
 import { t } from './texts.js';
 import { authorLabel, textOf } from './format.js';
 
@@ -177,20 +176,26 @@ export function moveDraft(model, from, to) {
  * @param {Chat} chat
  * @param {Message} message
  */
-export function reply(model, chat, message) {
-  const { seq } = message;
-  if (model.thread.find(seq)) return replyInThread(model, message);
+export function reply(model, chat, { seq }) {
   model.edits.delete(chat.id);
   write(model, chat, { replyTo: seq });
   focus(model);
 }
+/** @param {Message} message @returns {import('./view_model.js').Edit} */
+export const editOf = ({ seq, messageId, body = '', attachments, threadOnly }) => ({
+  seq,
+  messageId,
+  text: body,
+  hasFiles: Boolean(attachments),
+  threadOnly,
+});
 /**
  * @param {Model} model
  * @param {Chat} chat
  * @param {Message} message
  */
-export function edit(model, chat, { seq, messageId, body = '', attachments }) {
-  model.edits.set(chat.id, { seq, messageId, text: body, hasFiles: Boolean(attachments) });
+export function edit(model, chat, message) {
+  model.edits.set(chat.id, editOf(message));
   model.changed();
   focus(model);
 }
@@ -205,16 +210,19 @@ function cancel(model, chat) {
  * @param {Model} model
  * @param {Chat} chat
  * @param {import('./view_model.js').Edit} editing
+ * @param {string} [key] The composer.
  */
-function saveEdit(model, chat, editing) {
-  const { seq, messageId, text } = editing;
-  model.edits.delete(chat.id);
+export function saveEdit(model, chat, editing, key = chat.id) {
+  const { seq, messageId, hasFiles, threadOnly } = editing;
+  const text = editing.text.trim() && trimBlankLines(editing.text);
+  if (!text && !hasFiles) return showToast(model, t.emptyEdit);
+  model.edits.delete(key);
   model.changed();
   const old = model.find(seq);
   if (old && text === (old.body ?? '')) return;
-  model.client.edit(chat.id, seq, text, { ...mentionsIn(model, chat, text), messageId }).catch((error) => {
+  model.client.edit(chat.id, seq, text, { ...mentionsIn(model, chat, text, threadOnly), messageId }).catch((error) => {
     showError(model, error);
-    if (!model.edits.has(chat.id)) model.edits.set(chat.id, { ...editing, isChanged: true }); // keep the user's text
+    if (!model.edits.has(key)) model.edits.set(key, { ...editing, isChanged: true }); // keep the user's text
     model.changed();
   });
 }
@@ -252,14 +260,14 @@ export function resizeTextarea(model, id = 'text') {
 /** @param {Model} model @param {Chat} chat */
 function submit(model, chat) {
   const editing = model.edits.get(chat.id);
-  const draft = editing ? { ...editing, replyTo: 0 } : model.drafts.get(chat);
+  if (editing) return saveEdit(model, chat, editing);
+  const draft = model.drafts.get(chat);
   const { replyTo } = draft;
   const text = trimBlankLines(draft.text);
-  const reading = !editing && readingFiles(model);
+  const reading = readingFiles(model);
   if (reading) return void reading.then(() => submit(model, chat));
-  const hasFiles = editing ? editing.hasFiles : filesFor(model, chat.id).length > 0;
-  if (!text.trim() && !hasFiles) return void (editing && showToast(model, t.emptyEdit));
-  if (editing) return saveEdit(model, chat, { ...editing, text: text.trim() && text });
+  const hasFiles = filesFor(model, chat.id).length > 0;
+  if (!text.trim() && !hasFiles) return;
   if (secondsLeft(model, chat) > 0) return; // Slow mode is counting down, so leave the text in the composer.
   // Check the text length now, so that no files are uploaded for a message that would be rejected.
   if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX)
@@ -293,17 +301,17 @@ function typed(model, chat, e) {
 }
 
 /**
- * Starts editing the user's last message among these, unless an edit is in progress.
+ * Starts editing the user's last message among these.
  * @param {Model} model
  * @param {Chat} chat
  * @param {Message[]} messages
+ * @param {(message: Message) => unknown} start
  */
-export function editLast(model, chat, messages) {
+export function editLast(model, chat, messages, start) {
   const own = messages.findLast(
     ({ kind, sender, deleted, forwarded }) => kind === 'text' && sender === model.me && !deleted && !forwarded,
   );
-  if (own && isEditable(chat, own) && !model.edits.has(chat.id) && !isRemoved(model, 'edit', chat, own))
-    edit(model, chat, own);
+  if (own && isEditable(chat, own) && !isRemoved(model, 'edit', chat, own)) start(own);
 }
 
 /**
@@ -316,7 +324,8 @@ function pressed(model, chat, e) {
     messages: model.dom.byId('messages'),
     send: () => submit(model, chat),
     cancel: model.dom.byId('about') ? () => cancel(model, chat) : undefined,
-    editLast: () => editLast(model, chat, model.timeline.lines),
+    editLast: () =>
+      editLast(model, chat, model.timeline.lines, (own) => model.edits.has(chat.id) || edit(model, chat, own)),
   });
 }
 

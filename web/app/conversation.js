@@ -1,5 +1,6 @@
 // The open chat: header, message list, infinite scrolling and sending read receipts.
 import { openSearch } from './threads/open_search.js';
+import { unreadThreadsBar } from './threads/start.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { composerBar, composer, resizeTextarea } from './composer.js';
@@ -33,24 +34,24 @@ class State {
   reader = ''; // ID of the open chat once the user has seen its last message; otherwise ''
 }
 
-/** @param {Model} model */
-const isCovered = (model) =>
-  !model.isOnScreen ||
-  !isLaidOut(model) ||
-  model.dom.byId('frame')?.checkVisibility?.({ checkOpacity: true, checkVisibilityCSS: true }) === false ||
-  ['viewer', 'settings'].some((id) => model.dom.byId(id)?.hasAttribute('open')) ||
-  (model.panel !== '' && !isWide(model));
+/** Returns true if the user is looking at the chat, or at the panel that covers it. @param {Model} model */
+export const isInView = (model) =>
+  model.isActive &&
+  document.hasFocus() &&
+  model.isOnScreen &&
+  isLaidOut(model) &&
+  model.dom.byId('frame')?.checkVisibility?.({ checkOpacity: true, checkVisibilityCSS: true }) !== false &&
+  !['viewer', 'settings'].some((id) => model.dom.byId(id)?.hasAttribute('open'));
 
 /** @param {Model} model */
 function markReadIfVisible(model) {
   const state = model.state(State);
-  const { chat, isActive, timeline } = model;
+  const { chat, timeline } = model;
   if (
     !chat?.last ||
     (chat.channel && chat.role === 'none') ||
-    !isActive ||
-    isCovered(model) ||
-    !document.hasFocus() ||
+    !isInView(model) ||
+    (model.panel !== '' && !isWide(model)) ||
     !timeline.isLoaded ||
     model.place !== '' ||
     !isAtEnd(model)
@@ -190,7 +191,7 @@ function conversation(model) {
     return html`<div id="conversation" class="conversation empty">${model.isEmbedded ? nowPlaying(model) : nothing}<slot name="empty"><p class="nothing">${t.chooseChat}</p></slot></div>`;
   }
   return html`<div id="conversation" class="conversation" data-drop=${t.dropHere} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
-    ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}${pinned(model, chat)}
+    ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}${pinned(model, chat)}${unreadThreadsBar(model)}
     <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded && !chat.pending} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model, chat) ? html`<slot name="empty"></slot>` : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
     ${hasStatusLine(model) ? nothing : typingLine(model, chat)}${chat.pending ? nothing : model.encryption.value?.chatNotices(chat)}

@@ -211,22 +211,32 @@ function rule(model, chat, rule) {
   const waits = model.client.pending.findLast(
     ({ type, fields }) => type === 'chat.rules' && fields.chat === chat.id && fields[rule],
   );
-  const now = waits?.fields[rule] ?? chat.rules[rule] ?? 'admin';
+  // Until a channel sets this rule, @all reaches only its admins. The rule cannot be unset.
+  const isStaffOnly = rule === 'mentionAll' && chat.channel && !waits && !chat.rules.mentionAll;
+  const now = isStaffOnly ? '' : (waits?.fields[rule] ?? chat.rules[rule] ?? 'admin');
+  /** @type {Record<string, string>} */
+  const circles = { ...(isStaffOnly && { '': t.notSet }), ...t.circles };
   const set = (/** @type {Event} */ e) =>
     model.client
       .setRules(chat.id, { [rule]: /** @type {HTMLSelectElement} */ (e.target).value })
       .catch((error) => showError(model, error));
   if (!isAdminOrOwner(chat))
-    return html`<div class="row"><span>${t.rules[rule]}</span><span class="state">${t.circles[/** @type {keyof typeof t.circles} */ (now)]}</span></div>`;
-  const roles = Object.entries(t.circles).filter(
+    return html`<div class="row"><span>${t.rules[rule]}</span><span class="state">${circles[now]}</span></div>`;
+  const roles = Object.entries(circles).filter(
     ([role]) => role !== 'owner' || chat.role === 'owner' || now === 'owner',
   );
   return html`<label class="row">${t.rules[rule]}<select data-rule=${rule} @change=${set}>${roles.map(([role, words]) => html`<option value=${role} .selected=${live(role === now)}>${words}</option>`)}</select></label>`;
 }
 
 /** @param {Model} model @param {Chat} chat */
-const rules = (model, chat) =>
-  html`<section aria-labelledby="rules-title"><h3 id="rules-title">${t.whoMay}</h3>${Object.keys(t.rules).map((name) => rule(model, chat, /** @type {keyof typeof t.rules} */ (name)))}</section>`;
+function rules(model, chat) {
+  const { threadsAvailable, connection } = model.client;
+  // Servers gained the rule `mentionAll` together with threads.
+  const isNew = threadsAvailable || connection.server?.features?.includes('threads') || chat.rules.mentionAll;
+  const names = /** @type {(keyof typeof t.rules)[]} */ (Object.keys(t.rules));
+  const rows = names.filter((name) => isNew || name !== 'mentionAll').map((name) => rule(model, chat, name));
+  return html`<section aria-labelledby="rules-title"><h3 id="rules-title">${t.whoMay}</h3>${rows}</section>`;
+}
 
 // ---- view ----
 

@@ -9,6 +9,7 @@ import { openChat } from './open.js';
 import { RowWindow } from './row_window.js';
 import { avatarOf, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
+import { threadBadges, threadViews, unreadThreads } from './threads/start.js';
 import { t } from './texts.js';
 import { authorLabel, describe, formatTimestamp } from './format.js';
 
@@ -20,6 +21,7 @@ const MUTE_CHECK_MS = 30000; // how often the unread total is recounted, because
 class State {
   showsArchived = false;
   showsUnread = false;
+  showsThreads = false;
   /** @type {Chat[]} The chats of the current view, of which only a window is rendered. */
   shown = [];
   /** @type {Memo<ReturnType<typeof select>>} */
@@ -29,6 +31,8 @@ class State {
   focused = ''; // the chat that has keyboard focus
 }
 
+/** @param {import('../client/index.js').Pending} item */
+const isChatSend = ({ type, fields }) => type === 'send' && !fields.threadOnly;
 const isMuted = (/** @type {Chat} */ chat) => chat.mutedUntilMs > Date.now();
 
 /** @param {Model} model @param {Chat} chat */
@@ -37,7 +41,7 @@ function preview(model, chat) {
   if (chat.request) return chat.kind === 'direct' ? t.wantsToTalk : t.invites;
   const draft = chat.id === openId ? '' : model.drafts.get(chat).text;
   if (draft) return html`<em>${t.draft}</em> ${draft}`;
-  const waits = client.pending.findLast(({ type, fields }) => type === 'send' && fields.chat === chat.id);
+  const waits = client.pending.findLast((item) => isChatSend(item) && item.fields.chat === chat.id);
   if (waits) return withSender(t.You, waits.fields.body ?? t.aForwarded);
   if (!chat.last) return chat.unavailable ? t.notAvailable : '';
   const last = lastVisible(model, chat);
@@ -120,7 +124,7 @@ export const hasChats = (/** @type {Model} */ model) => model.client.chats.some(
  */
 function inOrder(model, chats) {
   const waiting = new Set(
-    model.client.pending.filter(({ type, error }) => type === 'send' && !error).map(({ fields }) => fields.chat),
+    model.client.pending.filter((item) => isChatSend(item) && !item.error).map(({ fields }) => fields.chat),
   );
   // A chat without messages must have just been created, so it also counts as the newest.
   const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable);
@@ -136,12 +140,14 @@ export const listedChats = (/** @type {Model} */ model) =>
     model.client.chats.filter((chat) => isListed(model, chat)),
   );
 
-/** Returns the number of unread messages outside of muted and archived chats. @param {Model} model */
+/** Counts the unread messages outside of muted and archived chats, and the unread threads. @param {Model} model */
 export function unreadTotal(model) {
   const { chats } = model.client;
   const counts = (/** @type {Chat} */ chat) => chat.unread && !isMuted(chat) && !chat.archived && isListed(model, chat);
   const sum = () => chats.filter(counts).reduce((n, chat) => n + chat.unread, 0);
-  return model.state(State).unread.get([chats, Math.floor(Date.now() / MUTE_CHECK_MS)], sum);
+  return (
+    model.state(State).unread.get([chats, Math.floor(Date.now() / MUTE_CHECK_MS)], sum) + unreadThreads(model).length
+  );
 }
 
 const idOf = (/** @type {Chat} */ { id }) => id;
@@ -181,19 +187,21 @@ function setFocused(model, id = '') {
   model.changed();
 }
 
-/** @param {Model} model @param {{showsArchived?: boolean, showsUnread?: boolean}} view */
+/** @param {Model} model @param {{showsArchived?: boolean, showsUnread?: boolean, showsThreads?: boolean}} view */
 function setView(model, view) {
-  Object.assign(model.state(State), view, { shown: [], selection: new Memo() });
-  model.dom.byId('chats').scrollTop = 0;
+  Object.assign(model.state(State), { showsThreads: false }, view, { shown: [], selection: new Memo() });
+  model.dom.byId('chats')?.scrollTo(0, 0);
   model.state(RowWindow).include(0);
 }
 
 /** @param {Model} model @param {number} unread The number of unread chats. */
 function filters(model, unread) {
-  const { showsUnread } = model.state(State);
+  const { showsUnread, showsThreads } = model.state(State);
+  const { threads, mentions } = model.client.threadUnread;
   return html`<div class="filters" part="filters">
-    <button id="filter-all" type="button" aria-pressed=${!showsUnread} @click=${() => setView(model, { showsUnread: false })}>${t.filterAll}</button>
-    <button id="filter-unread" type="button" aria-pressed=${showsUnread} @click=${() => setView(model, { showsUnread: !showsUnread })}>${t.filterUnread} ${unread || ''}</button></div>`;
+    <button id="filter-all" type="button" aria-pressed=${!showsUnread && !showsThreads} @click=${() => setView(model, { showsUnread: false })}>${t.filterAll}</button>
+    <button id="filter-unread" type="button" aria-pressed=${showsUnread} @click=${() => setView(model, { showsUnread: !showsUnread })}>${t.filterUnread} ${unread || ''}</button>
+    <button id="filter-threads" type="button" ?hidden=${!model.hasThreads} aria-pressed=${showsThreads} @click=${() => setView(model, { showsUnread: false, showsThreads: !showsThreads })}>${t.threads} ${threadBadges({ unread: threads, mentions })}</button></div>`;
 }
 
 /** @param {Model} model */
@@ -221,8 +229,11 @@ export function chatList(model) {
   const { chats, pending } = model.client;
   const sending = pending.flatMap(({ type, fields, error }) => (type === 'send' ? [fields.chat, !error] : [])).join();
   const { total, archived, unread } = state.selection.get([chats, sending, model.openId], () => select(model));
-  const { showsArchived, showsUnread, shown } = state;
-  return html`${model.openId ? nothing : nowPlaying(model)}${total > 0 ? filters(model, unread) : model.isListed ? noChats(model) : nothing}
-    ${total > 0 && showsUnread && shown.length === 0 ? html`<p class="no-chats" role="status">${t.noUnread}</p>` : nothing}${rowList(model)}
+  state.showsThreads &&= model.hasThreads && total > 0;
+  const { showsArchived, showsUnread, showsThreads, shown } = state;
+  const chatRows =
+    () => html`${total > 0 && showsUnread && shown.length === 0 ? html`<p class="no-chats" role="status">${t.noUnread}</p>` : nothing}${rowList(model)}
     <button id="archived" class="archived" type="button" ?hidden=${archived === 0} @click=${() => setView(model, { showsArchived: !showsArchived })}>${icon(showsArchived ? 'arrow-left' : 'archive')} ${showsArchived ? t.allChats : t.archivedChats(archived)}</button>`;
+  return html`${model.openId ? nothing : nowPlaying(model)}${total > 0 ? filters(model, unread) : model.isListed ? noChats(model) : nothing}
+    ${showsThreads ? threadViews(model)?.threadList(model) : chatRows()}`;
 }

@@ -3,6 +3,7 @@
 import { encryption } from '../client/encryption/index.js';
 import { newId } from '../client/id.js';
 import { Client } from '../client/browser.js';
+import { threads } from '../client/threads/index.js';
 import { request } from './accounts.js';
 import { countSends } from './media/files.js';
 import { model } from './model.js';
@@ -79,6 +80,7 @@ const clientOf = ({ user, token }) =>
     user,
     token: () => (used = loginOf(user)?.token ?? token),
     name: 'page',
+    threads,
     encryption: isSecureContext ? encryption({ lazy: true }) : undefined,
   });
 

@@ -3,7 +3,7 @@ import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
 import { edit, reply } from './composer.js';
 import { openSearch } from './threads/open_search.js';
-import { openThread } from './threads/thread.js';
+import { openThread, threadModule } from './threads/start.js';
 import { canSetTimer, openTimerMenu } from './disappearing.js';
 import { encryptionItem } from './encryption/start.js';
 import { canSetRetention, openRetentionMenu } from './retention.js';
@@ -211,15 +211,26 @@ function messageItems(model, chat, message, at) {
   const canDelete = !chat.channel || (!chat.rules.locks?.deleting && (isMine || isAdminOrOwner(chat)));
   const hasThread = Boolean(message.thread || message.replies);
   const isPinned = chat.pinnedMessages.includes(seq);
+  const panel = at?.closest('.thread') && threadModule.value; // a message can be in the chat and in the thread panel
   return [
     canReact(model, chat) && { id: 'react', label: t.react, run: () => openReactionMenu(model, at, message) },
-    canReply(model, chat) && { id: 'reply', label: t.reply, icon: 'reply', run: () => reply(model, chat, message) },
+    canReply(model, chat) && {
+      id: 'reply',
+      label: t.reply,
+      icon: 'reply',
+      run: () => (panel ? panel.replyInThread(model, message) : reply(model, chat, message)),
+    },
     Boolean(message.body) && { id: 'copy', label: t.copyText, icon: 'copy', run: () => copy(model, message.body) },
     !model.isEmbedded && { id: 'link', label: t.copyAddress, icon: 'link', run: () => copyLink(model, chat.id, seq) },
     isMine &&
       !message.forwarded &&
       isEditable(chat, message) &&
-      isPermitted(chat, 'post') && { id: 'edit', label: t.edit, icon: 'pencil', run: () => edit(model, chat, message) },
+      isPermitted(chat, 'post') && {
+        id: 'edit',
+        label: t.edit,
+        icon: 'pencil',
+        run: () => (panel ? panel.editInThread(model, message) : edit(model, chat, message)),
+      },
     isPermitted(chat, 'pin') && {
       id: 'pin',
       label: isPinned ? t.unpin : t.pin,
@@ -235,12 +246,12 @@ function messageItems(model, chat, message, at) {
         run: () => forward(model, message, at),
       },
     model.has('threads') &&
-      !model.thread.find(seq) &&
+      !panel &&
       (hasThread || !postingRestriction(model, chat)) && {
         id: 'thread',
         label: hasThread ? t.allReplies : t.replyInThread,
         icon: 'message-square-text',
-        run: () => openThread(model, message),
+        run: () => openThread(model, message.thread || seq),
       },
     isMine &&
       model.has('receipts') &&

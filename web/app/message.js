@@ -26,8 +26,7 @@ import { isLoneEmoji } from './text/parser.js';
 import { reactionChips } from './text/reactions.js';
 import { richText } from './text/rich_text.js';
 import { streamStatus } from './text/streaming.js';
-import { openRootOf, threadLink } from './threads/thread.js';
-import { restoreToThread } from './threads/thread_composer.js';
+import { threadModule, threadSummary } from './threads/start.js';
 import { t } from './texts.js';
 import { hasVanished } from './timeline.js';
 import {
@@ -123,12 +122,12 @@ function body(model, id, text, { author = '', time = '', message } = {}) {
   }</div>`;
 }
 
-/** @param {Model} model @param {import('./media/files.js').Upload} upload */
-function progress(model, upload) {
+/** @param {Model} model @param {import('./media/files.js').Upload} upload @param {number} root */
+function progress(model, upload, root) {
   const { sent, size } = upload;
   const words = sent > 0 ? t.sentOf(formatSize(sent), formatSize(size)) : formatSize(size);
   return html`<div class="upload"><progress max=${size} .value=${sent} aria-label=${t.filesOnWay}></progress><span>${words}</span>
-    <button class="plain cancel" type="button" @click=${() => editAndResend(model, upload.item)}>${t.cancel}</button></div>`;
+    <button class="plain cancel" type="button" @click=${() => editAndResend(model, upload.item, root)}>${t.cancel}</button></div>`;
 }
 
 /** @param {keyof typeof MARKS | ''} mark */
@@ -155,7 +154,7 @@ const bubble = ({
   seq,
   sender,
   trust,
-  forwarded,
+  origin,
   quote,
   text,
   extra,
@@ -170,7 +169,7 @@ const bubble = ({
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${forwarded}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${origin}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
   class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
@@ -198,10 +197,8 @@ function stored(model, chat, message, isNext, root) {
   const time = isEdited(message) ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine && model.has('receipts') ? markOf(chat, seq) : '';
   const withMark = `${expiresMs ? MARK_SPACE : ''}${time}${mark ? MARK_SPACE : ''}`;
-  const link =
-    !root && model.has('threads') && message.replies && !isRemoved(model, 'thread', chat, message)
-      ? threadLink(model, message)
-      : undefined;
+  const link = root ? undefined : threadSummary(model, chat, message);
+  const isInChatToo = root && model.hasThreads && message.thread && !message.threadOnly;
   const status = streamStatus(model, chat, message);
   const card = linkCard(model, message);
   const extra = isPlaceholder ? undefined : model.cards?.render('renderExtra', message, root);
@@ -237,7 +234,9 @@ function stored(model, chat, message, isNext, root) {
     sender: from || undefined,
     expiresMs,
     trust: trustMark(chat, message),
-    forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(authorLabel(names, me, forwarded))}</div>`,
+    origin: [forwarded && t.forwardedFrom(authorLabel(names, me, forwarded)), isInChatToo && t.sentToChat].map(
+      (words) => (words ? html`<div class="forwarded">${words}</div>` : nothing),
+    ),
     quote: quote && quote.seq !== root ? quoted(model, quote) : undefined,
     text:
       custom ??
@@ -263,22 +262,32 @@ function stored(model, chat, message, isNext, root) {
 }
 
 /**
- * Moves a failed or still uploading message back into the composer, with its reply target and attachments. If the
- * message is a reply in the open thread, it moves into the thread's composer.
+ * Moves a failed or still uploading message back into the composer, with its reply target and attachments. A reply
+ * that is shown in the thread panel, or that must stay in its thread, moves into the thread's composer.
  * @param {Model} model
  * @param {Pending} item
+ * @param {number} shownIn The root of the thread, if the row is in the thread panel; otherwise 0.
  */
-function editAndResend(model, item) {
+async function editAndResend(model, item, shownIn) {
   const chat = model.shownChat;
   if (!chat) return;
-  const upload = uploadOf(model, item);
   // A restore from backup may have given the seq of the reply target to another message.
   const fields = item.error?.name === 'not_found' ? { body: item.fields.body } : item.fields;
-  const root = openRootOf(model, { ...item, fields });
+  let root = shownIn;
+  if (!root && fields.threadOnly && model.hasThreads) {
+    const [replied, views] = await Promise.all([
+      model.fetchMessage(chat.id, fields.replyTo).catch(() => {}),
+      threadModule.load(),
+    ]);
+    if (!views || chat.id !== model.openId) return;
+    root = replied?.thread || fields.replyTo;
+  }
+  const upload = uploadOf(model, item);
   const key = root ? threadKey(chat.id, root) : chat.id;
   if (upload) cancelUpload(model, upload, key);
   else restoreFiles(model, item, key);
-  if (root) restoreToThread(model, chat.id, root, fields);
+  if (root)
+    threadModule.value?.restoreToThread(model, chat.id, root, { threadOnly: item.fields.threadOnly, ...fields });
   else restoreToComposer(model, chat, fields);
   if (!upload) model.unsent.discard(item.id).catch((error) => showError(model, error));
 }
@@ -312,7 +321,7 @@ function waiting(model, item, root) {
   const time = problem ? `${formatTime(atMs)} ${errorMessage(problem)}` : formatTime(atMs);
   const again =
     !fields.forward &&
-    html`<button class="plain again" type="button" @click=${() => editAndResend(model, item)}>${t.writeAgain}</button>`;
+    html`<button class="plain again" type="button" @click=${() => editAndResend(model, item, root)}>${t.writeAgain}</button>`;
   const actions = html`<div class="actions">${upload ? nothing : html`<button class="plain retry" type="button" @click=${() => retry(model, item)}>${t.retry}</button>`}${again || nothing}<button class="plain discard" type="button" @click=${() => drop(model, item)}>${t.discard}</button></div>`;
   const isPhoto = arePhotos(model, files);
   const isEmoji = !problem && !files && !replied && isLoneEmoji(fields.body ?? '');
@@ -333,7 +342,7 @@ function waiting(model, item, root) {
     [isPhoto ? 'photos' : 'attachments']: files && attachments(model, files),
     time,
     mark: error ? '' : 'sending',
-    after: error ? actions : upload && progress(model, upload),
+    after: error ? actions : upload && progress(model, upload, root),
   });
 }
 
@@ -402,6 +411,7 @@ function rowDeps(model, chat, line) {
         line.message,
         model.isWaiting(line.message.seq),
         line.isNext,
+        line.message.replies && model.client.thread(chat.id, line.message.seq),
         names.version,
         line.message.sender === me && markOf(chat, line.message.seq),
         state.whole.has(idOf(line.message)),
@@ -416,7 +426,8 @@ function rowDeps(model, chat, line) {
 /** @param {Model} model @param {Chat} chat */
 export function messageList(model, chat) {
   const { timeline, seen, me, readBy } = model;
-  const pending = outgoingMessages(model);
+  // A rejected reply is also shown here, because the user may have closed its thread.
+  const pending = outgoingMessages(model).filter(({ fields, error }) => error || !model.staysInThread(fields));
   const hasRead = model.has('receipts') && chat.kind === 'group' && !chat.channel && readBy.seq === chat.last?.seq;
   const all = linesOf({
     messages: timeline.lines.filter((message) => !hasVanished(message)),
@@ -441,7 +452,9 @@ export function messageList(model, chat) {
 export function messageRows(model, chat, all, root = 0) {
   const buttons = model.chat && hoverBarKey(model, chat); // the page's `actions` must not see a placeholder
   const look = (/** @type {import('./lines.js').Line} */ line) =>
-    guard([buttons, root, chat.encrypted, ...rowDeps(model, chat, line)], () => draw(model, chat, line, root));
+    guard([buttons, root, model.hasThreads, chat.encrypted, ...rowDeps(model, chat, line)], () =>
+      draw(model, chat, line, root),
+    );
   const keyOf = (/** @type {{key: string}} */ { key }) => key;
   // A date label sticks to the top only within its day's element, so the next day pushes it out of view.
   const day = (/** @type {import('./lines.js').Day} */ { lines }) => html`<div>${repeat(lines, keyOf, look)}</div>`;

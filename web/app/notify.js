@@ -1,10 +1,11 @@
 // Browser notifications: requests permission and registers a Web Push subscription with the server. If the server has
 // no Web Push key, the open page triggers notifications itself. In both cases, worker.js displays them. Clicking a
-// notification opens its chat, and reading a chat closes its notifications.
+// notification opens its chat or thread, and reading a chat closes its notifications.
 import { model } from './model.js';
-import { openChat } from './open.js';
+import { openChat, openChatAndPanel } from './open.js';
 import { isQuietHours } from './quiet.js';
 import { hasStorage, browserStorage } from './storage.js';
+import { openThread, unreadThreads } from './threads/start.js';
 import { t } from './texts.js';
 import { authorLabel, describe } from './format.js';
 
@@ -20,9 +21,11 @@ const NOTIFY_DELAY_MS = 1000;
 const PAGE = 'page';
 
 let key = ''; // the server's VAPID public key; empty if Web Push is disabled
-// Hash of the chat to open, from a clicked notification.
-let wanted = new URLSearchParams(location.hash.slice(1)).get('chat');
-if (wanted !== null) history.replaceState(null, '', location.pathname);
+const link = new URLSearchParams(location.hash.slice(1));
+/** @type {{chat: string | null, thread?: number} | null} From a clicked notification. `chat` is a hash. */
+let wanted = link.has('chat') ? { chat: link.get('chat'), thread: Number(link.get('thread')) } : null;
+if (wanted) history.replaceState(null, '', location.pathname);
+let opened = ''; // the chat of a clicked notification that names no thread, until the connection is live
 
 // Returns this browser's notification settings as {user, devices}, or null if notifications are off. `user` is the ID
 // of the user who enabled them. `devices` lists the device names that chatOf() tries when it matches a notification's
@@ -130,13 +133,19 @@ async function notifyLocally(message) {
     return;
   await new Promise((done) => setTimeout(done, NOTIFY_DELAY_MS));
   const chat = client.chat(message.chat);
-  const isMuted = chat && chat.mutedUntilMs > Date.now() && !message.mentions?.includes(me);
-  if (!chat || chat.request || chat.readSeq >= message.seq || isMuted || isQuietHours(client.me.settings.push)) return;
+  if (!chat || chat.request || isQuietHours(client.me.settings.push)) return;
+  const followed = message.thread ? client.thread(chat.id, message.thread) : undefined;
+  const isMuted = chat.mutedUntilMs > Date.now() && !message.mentions?.includes(me);
+  const isNews = followed
+    ? followed.readSeq < message.seq
+    : !message.threadOnly && !isMuted && chat.readSeq < message.seq;
+  if (!isNews) return;
   // A notification would outlive a disappearing message, so it must not show the text.
   const words = message.expiresMs ? t.disappearingMessage : describe(message, names, me);
   const body = chat.kind === 'direct' ? words : `${authorLabel(names, me, message)}: ${words}`;
   const worker = await navigator.serviceWorker.ready;
-  worker.active?.postMessage({ title: model.titleOf(chat), body, chat: await hashOf(PAGE, chat.id) });
+  const hash = await hashOf(PAGE, chat.id);
+  worker.active?.postMessage({ title: model.titleOf(chat), body, chat: hash, thread: followed?.thread });
 }
 
 // ---- chat hashes ----
@@ -162,13 +171,25 @@ async function chatOf(hash) {
 }
 
 async function openWanted() {
-  const hash = wanted;
+  const target = wanted;
   // Once the connection is live, the chat list is complete, so this is the last attempt to find the chat.
   const isLast = model.client.connection.live;
-  const chat = hash ? await chatOf(hash) : undefined;
-  if (hash !== wanted || !(chat || isLast)) return;
+  const chat = target?.chat ? await chatOf(target.chat) : undefined;
+  if (target !== wanted || !(chat || isLast)) return;
   wanted = null;
-  if (chat) openChat(model, chat.id);
+  if (!chat) return;
+  if (target?.thread) return openChatAndPanel(model, chat.id, `thread-${target.thread}`);
+  opened = chat.id;
+  openChat(model, chat.id);
+}
+
+// A payload names its thread only under the policy `push_chat_ids`. Otherwise, it is about the chat's newest message.
+function openNewestThread() {
+  const { chat, panel } = model;
+  const [newest] = unreadThreads(model, opened);
+  const isNewest = chat?.id === opened && newest?.lastSeq >= (chat.last?.seq ?? 0);
+  opened = '';
+  if (isNewest && !panel) openThread(model, newest.thread);
 }
 
 // ---- closing read notifications ----
@@ -179,7 +200,7 @@ async function closeRead() {
   const worker = await navigator.serviceWorker.getRegistration();
   for (const one of (await worker?.getNotifications()) ?? []) {
     const chat = await chatOf(one.data.chat);
-    if (chat?.last && chat.unread === 0) one.close();
+    if (chat?.last && chat.unread === 0 && unreadThreads(model, chat.id).length === 0) one.close();
   }
 }
 
@@ -202,12 +223,13 @@ export function startNotifications() {
   });
   model.onChange(() => {
     if (wanted) openWanted();
+    if (opened && model.client.connection.live) openNewestThread();
     if (canNotify() && notificationsEnabled() && !reading) reading = window.setTimeout(closeRead, READ_MS);
   });
   navigator.serviceWorker?.addEventListener('message', (e) => {
     e.ports[0].postMessage(isMine() && (!e.data.looks || isLookedAt()));
     if (!isMine() || e.data.looks) return;
-    wanted = e.data.chat;
+    wanted = e.data;
     model.changed();
   });
   navigator.serviceWorker?.startMessages();

@@ -70,6 +70,14 @@ export function openChat(model, id, at = 0) {
 }
 
 /**
+ * Opens a chat and its panel in one step, so that Back on a phone returns to the list. Only for the web app.
+ * @param {Model} model
+ * @param {string} chat
+ * @param {import('./view_model.js').Panel} panel
+ */
+export const openChatAndPanel = (model, chat, panel) => go(model, { chat, panel }, !model.panel);
+
+/**
  * Shows the placeholder chat for an unknown user ID.
  * @param {Model} model
  * @param {string} user

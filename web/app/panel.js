@@ -1,6 +1,6 @@
 // The side panel, which shows chat info (group.js), search or a thread (threads/). On a phone it replaces the chat.
 import { searchModule } from './threads/open_search.js';
-import { openRoot, threadPanel } from './threads/thread.js';
+import { openRoot, threadViews } from './threads/start.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { openPanel } from './open.js';
@@ -24,13 +24,17 @@ function pressed(model, e) {
  * @param {Model} model
  * @param {string} title
  * @param {unknown} inside
+ * @param {unknown} [actions]
+ * @param {string} [subtitle]
  */
 const frame = (
   model,
   title,
   inside,
+  actions,
+  subtitle,
 ) => html`<section id="panel" part="panel" class="panel" aria-labelledby="panel-title" @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(model, e)}>
-    <header class="bar"><h2 id="panel-title" tabindex="-1">${title}</h2><button id="panel-close" class="quiet" type="button" aria-label=${t.close} @click=${() => openPanel(model, '')}>${icon('x')}</button></header>
+    <header class="bar"><h2 id="panel-title" tabindex="-1">${title}${subtitle && html` <bdi class="state">${subtitle}</bdi>`}</h2>${actions}<button id="panel-close" class="quiet" type="button" aria-label=${t.close} @click=${() => openPanel(model, '')}>${icon('x')}</button></header>
     ${inside}</section>`;
 
 /** @param {Model} model */
@@ -45,6 +49,8 @@ export function panel(model) {
   if (name === 'group' && chat?.kind === 'group')
     return frame(model, chat.channel ? t.aboutChannel : t.aboutGroup, groupModule.value?.groupInfo(model, chat));
   if (name === 'group' && chat) return frame(model, t.aboutChat, groupModule.value?.directInfo(model, chat));
-  if (chat && openRoot(model)) return frame(model, t.thread, threadPanel(model, chat));
-  return nothing;
+  if (!chat || !openRoot(model)) return nothing;
+  const views = threadViews(model);
+  const subtitle = model.has('header') ? model.titleOf(chat) : '';
+  return frame(model, t.thread, views?.threadPanel(model, chat), views?.followButton(model, chat), subtitle);
 }

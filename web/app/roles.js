@@ -9,7 +9,7 @@ export const isAdminOrOwner = ({ kind, role }) => kind === 'group' && (role === 
 /**
  * Returns true if the current user's role permits the action in this chat.
  * @param {Chat} chat
- * @param {'add' | 'rename' | 'pin' | 'post'} action
+ * @param {'add' | 'rename' | 'pin' | 'post' | 'mentionAll'} action
  */
 export const isPermitted = ({ kind, role, rules }, action) =>
   kind === 'direct' || RANKS[role] <= RANKS[rules[action] ?? 'admin'];

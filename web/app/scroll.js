@@ -4,8 +4,6 @@ import { ScrollAnchor } from './scroll_anchor.js';
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('./types.js').Callback} Callback */
 
-const VISIBLE_PX = 32; // the newest message is in view within this distance of the end
-
 class State {
   shown = ''; // the chat that was rendered last
   hadEnd = false; // whether the chat's newest message was among the loaded ones at the last render
@@ -25,9 +23,8 @@ export const isLaidOut = (model) => Boolean(model.state(State).chat.box);
 
 /** Returns true if the newest message is visible. @param {Model} model */
 export function isAtEnd(model) {
-  const { box, isPinned } = model.state(State).chat;
-  const isNear = box && box.scrollHeight - box.scrollTop - box.clientHeight < VISIBLE_PX;
-  return model.timeline.atEnd && Boolean(isPinned || isNear);
+  const { chat } = model.state(State);
+  return model.timeline.atEnd && (chat.isPinned || chat.isAtEnd);
 }
 
 /** Returns the message that the user is reading, and how many pixels of it are scrolled out of view. */
@@ -78,16 +75,21 @@ function goToPlace(model, box) {
     // Align the unread divider with the top of the list. It leaves room for the floating date.
     scrollToRow(box, line, 'start');
   } else {
-    scrollToRow(box, line, 'center');
-    line.animate(
-      [
-        { boxShadow: '0 0 0 4px var(--accent)' },
-        { boxShadow: '0 0 0 4px var(--accent)', offset: 0.6 },
-        { boxShadow: '0 0 0 4px transparent' },
-      ],
-      2500,
-    );
+    highlightRow(box, line);
   }
+}
+
+/** Scrolls a list to one of its rows, and outlines it briefly. @param {Element} box @param {Element} row */
+export function highlightRow(box, row) {
+  scrollToRow(box, row, 'center');
+  row.animate(
+    [
+      { boxShadow: '0 0 0 4px var(--accent)' },
+      { boxShadow: '0 0 0 4px var(--accent)', offset: 0.6 },
+      { boxShadow: '0 0 0 4px transparent' },
+    ],
+    2500,
+  );
 }
 
 /**

@@ -4,6 +4,7 @@
 /** @typedef {import('./view_model.js').Model} Model */
 
 const NEAR_PX = 80; // scrolling down to within this distance of the end resumes following
+const VISIBLE_PX = 32; // the last row is in view within this distance of the end
 const IDLE_MS = 700; // a gesture is over after this long without input or movement
 const SPARE_ROWS = 8; // the rows that can replace an anchor that disappears
 
@@ -50,6 +51,12 @@ export class ScrollAnchor {
     const box = this.#model.dom.byId(this.#id);
     const frame = this.#model.dom.byId('frame');
     return box?.clientHeight && (!frame || frame.clientHeight * frame.clientWidth) ? box : undefined;
+  }
+
+  /** True if the last row is in view. */
+  get isAtEnd() {
+    const { box } = this;
+    return box !== undefined && endOf(box) - box.scrollTop < VISIBLE_PX;
   }
 
   /** Goes to the end with the next call of restore(), and follows it. */

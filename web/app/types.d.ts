@@ -88,13 +88,14 @@ export interface BubbleParts {
   sender?: Content;
   /** The mark of an unencrypted message or an unverified sender. */
   trust?: Content;
-  forwarded?: Content;
+  /** Says that the message was forwarded, or that a thread's reply is also in the chat. */
+  origin?: Content;
   quote?: Content;
   /** Attachments that are all images. They precede the text. */
   photos?: Content;
   attachments?: Content;
   reactions?: Content;
-  /** The reply count of a thread's first message. */
+  /** The summary under a thread's root. */
   link?: Content;
   mark?: 'sending' | 'sent' | 'delivered' | 'read' | '';
   after?: Content;

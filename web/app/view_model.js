@@ -28,7 +28,7 @@ const RETRY_MS = 5000; // retry delay for a page of history that failed while on
 /** @type {WeakMap<Client, Set<Model>>} */
 const modelsOf = new WeakMap();
 
-/** @typedef {{seq: number, messageId: string, text: string, hasFiles?: boolean, isChanged?: boolean}} Edit */
+/** @typedef {{seq: number, messageId: string, text: string, hasFiles?: boolean, threadOnly?: boolean, isChanged?: boolean}} Edit */
 
 export class Model {
   /** The chat client. It is null until bindClient() sets it, which happens before any view runs. */
@@ -72,7 +72,10 @@ export class Model {
   /** @type {typeof import('./people/unknown_user.js') | undefined} Set only by the app, where users can mistype an ID. */
   unknownUsers;
   timeline = new Timeline();
-  thread = new Timeline(); // the messages of the open thread; threads/thread.js loads them
+  thread = new Timeline(); // the messages of the open thread; threads/replies.js loads them
+  threadPlace = 0; // the seq of a reply to scroll to, once its thread is shown
+  /** @type {(root: number, at: number) => void} Opens a thread at a reply. threads/start.js sets this function. */
+  openThread = () => {};
   // Positions the unread divider: the number of messages that were already read, or deleted, when the chat was
   // opened. Infinity if there is no divider.
   seen = Infinity;
@@ -109,7 +112,7 @@ export class Model {
    * @type {Map<string, Message | null>}
    */
   pins = new Map();
-  /** @type {Map<string, Edit>} Edits by chat ID. */
+  /** @type {Map<string, Edit>} Edits by chat ID, or by the key of a thread's composer. */
   edits = new Map();
   unsent = new Unsent(this);
   /** @type {OnDemand<import('./encryption/ui.js').EncryptionUi>} */
@@ -120,6 +123,7 @@ export class Model {
   #views = [];
   #isDue = false;
   #isOld = false; // a resync has made the loaded messages stale
+  #hadThreads = false; // `hasThreads` when the messages were last requested
   #askedFor = 0; // seq of the last message that #catchUp() requested
   /** @type {Promise<unknown>} The history request in flight. */
   #loading = Promise.resolve();
@@ -158,7 +162,16 @@ export class Model {
   }
   /** Returns a loaded message of the open chat or of its open thread. */
   find(/** @type {number} */ seq) {
-    return this.timeline.find(seq) ?? this.thread.find(seq);
+    return this.timeline.find(seq) ?? this.thread.find(seq) ?? this.pins.get(`${this.openId} ${seq}`) ?? undefined;
+  }
+
+  /** True if replies can stay in their threads, and the user can follow threads. Otherwise all are in the timeline. */
+  get hasThreads() {
+    return this.client.threadsAvailable && this.has('threads');
+  }
+  /** @param {{threadOnly?: boolean}} message */
+  staysInThread({ threadOnly }) {
+    return threadOnly && this.hasThreads;
   }
 
   /** @param {string} feature */
@@ -277,7 +290,7 @@ export class Model {
     this.listen('changed', (message) => {
       const key = `${message.chat} ${message.seq}`;
       if (this.pins.has(key)) this.pins.set(key, message);
-      if (message.chat === this.openId) this.timeline.change(message);
+      if (message.chat === this.openId && !this.staysInThread(message)) this.timeline.change(message);
       this.changed();
     });
     this.listen('reset', () => {
@@ -303,6 +316,10 @@ export class Model {
       this.changed();
     });
     this.listen('presence', () => this.changed());
+    this.listen('threads', () => this.changed());
+    this.onChange(() => {
+      if (this.#hadThreads !== this.hasThreads && this.timeline.isLoaded && !this.timeline.isLoading) this.#reload();
+    });
   }
 
   // The page's client may have connected long before the element was created.
@@ -326,7 +343,7 @@ export class Model {
     this.names.learnFrom(message);
     this.members.update(message);
     if (message.chat === this.openId) {
-      this.timeline.add(message, this.isFollowed);
+      if (!this.staysInThread(message)) this.timeline.add(message, this.isFollowed);
       this.typing = this.typing.filter((user) => user !== message.sender);
     }
     this.changed();
@@ -451,7 +468,7 @@ export class Model {
     const { timeline, openId, client } = this;
     timeline.startLoad(client.chat(openId)?.last?.seq ?? 0);
     try {
-      const { messages, hasMore, from } = await client.history(openId, { limit: PAGE, ...where });
+      const { messages, hasMore, from } = await this.#fetchPage(openId, { limit: PAGE, ...where });
       if (timeline === this.timeline)
         this.#recordMissing(where, messages.length, hasMore && from === 'device' && messages.length < PAGE);
       for (const message of messages) this.names.learnFrom(message);
@@ -464,6 +481,20 @@ export class Model {
         this.#recordMissing(where, 0, true);
     }
     this.changed();
+  }
+
+  /**
+   * A page without thread-only replies also lacks the changes of roles and rules, so it is requested only if necessary.
+   * @param {string} chat
+   * @param {import('../client/index.js').HistoryOptions & {limit: number}} where
+   */
+  async #fetchPage(chat, where) {
+    this.#hadThreads = this.hasThreads;
+    const complete = this.client.history(chat, { ...where, main: false });
+    if (!this.hasThreads) return complete;
+    const { messages = [], hasMore = true, from = 'device' } = (await complete.catch(() => {})) ?? {};
+    const isShort = from === 'device' && hasMore && messages.length < where.limit;
+    return isShort || messages.some(({ threadOnly }) => threadOnly) ? this.client.history(chat, where) : complete;
   }
 
   /**
@@ -521,7 +552,7 @@ export class Model {
     this.changed();
   }
   /**
-   * Scrolls to the message with this seq, loading it if needed.
+   * Scrolls to the message with this seq, loading it if needed. A thread-only reply opens in its thread.
    * @param {number} seq
    * @returns {Promise<boolean>} False if the message was not found.
    */
@@ -531,6 +562,13 @@ export class Model {
     if (timeline.isLoading) await this.#loading;
     if (isLeft()) return true; // the user has navigated elsewhere
     this.isMoving = true;
+    const reply = this.hasThreads ? (this.find(seq) ?? (await this.fetchMessage(openId, seq).catch(() => {}))) : undefined;
+    if (isLeft()) return true;
+    if (reply?.threadOnly && reply.thread) {
+      this.openThread(reply.thread, seq);
+      await this.goTo(reply.thread); // the root may be gone
+      return true;
+    }
     if (!this.timeline.find(seq)) await this.#load({ around: seq, limit: 2 * PAGE });
     if (isLeft()) return true;
     this.isMoving = false;
@@ -540,22 +578,30 @@ export class Model {
   }
 
   /**
-   * Returns a pinned or quoted message. If it is outside the loaded range, starts loading it.
+   * Returns a pinned or quoted message, or the root of a thread. If it is outside the loaded range, starts loading it.
    * @param {string} chat
    * @param {number} seq
    * @returns {Message | null | undefined}
    */
   messageAt(chat, seq) {
-    const { pins, client } = this;
+    const { pins } = this;
     const shown = this.openId === chat ? this.timeline.find(seq) : undefined;
     const key = `${chat} ${seq}`;
     if (shown || pins.has(key)) return shown ?? pins.get(key);
     pins.set(key, null);
-    const take = (/** @type {import('../client/index.js').History} */ { messages }) => {
-      pins.set(key, messages.find((one) => one.seq === seq) ?? null);
+    const take = (/** @type {Message | undefined} */ message) => {
+      if (message) this.names.learnFrom(message);
+      pins.set(key, message ?? null);
       this.changed();
     };
-    client.history(chat, { around: seq, limit: 10 }).then(take, () => pins.delete(key));
+    this.fetchMessage(chat, seq).then(take, () => pins.delete(key));
+  }
+
+  /** Returns a message, which may be a thread-only reply. @param {string} chat @param {number} seq */
+  async fetchMessage(chat, seq) {
+    if (this.hasThreads) return this.client.threadRoot(chat, seq); // finds any message, also outside the stored range
+    const { messages } = await this.client.history(chat, { around: seq, limit: 10, main: false });
+    return messages.find((one) => one.seq === seq);
   }
 
   // ---- messages ----
@@ -607,7 +653,7 @@ export class Model {
    * @param {import('../client/index.js').NewMessage} fields
    */
   send(id, fields) {
-    this.seen = Infinity; // replying removes the unread divider
+    if (!fields.threadOnly) this.seen = Infinity; // replying removes the unread divider
     return this.unsent.send(id, fields);
   }
 }

@@ -1,8 +1,8 @@
 // The service worker. It serves the app from a cache, so that it opens at once and also offline, and shows
-// notifications even when no tab is open. Clicking a notification opens its chat.
+// notifications even when no tab is open. Clicking a notification opens its chat or thread.
 
 /** @typedef {{version: string, files: Record<string, string>}} Release */
-/** @typedef {{title?: string, body?: string, tag?: string, chat?: string}} Payload */
+/** @typedef {{title?: string, body?: string, tag?: string, chat?: string, thread?: number}} Payload */
 
 const worker = /** @type {ServiceWorkerGlobalScope & {release?: Release}} */ (/** @type {unknown} */ (globalThis));
 
@@ -97,9 +97,9 @@ function onFetch(e) {
  * notify.js). Unless it is also the tag, the text summarizes all chats, so older notifications are closed.
  * @param {Payload} payload
  */
-async function show({ title = 'parley', body, tag, chat }) {
+async function show({ title = 'parley', body, tag, chat, thread }) {
   for (const old of await worker.registration.getNotifications()) if (tag !== chat && old.tag !== tag) old.close();
-  const options = { body, tag, renotify: true, data: { chat } }; // TypeScript's NotificationOptions lacks `renotify`
+  const options = { body, tag, renotify: true, data: { chat, thread } }; // NotificationOptions lacks `renotify`
   await worker.registration.showNotification(title, options);
   // An open tab shows the exact count on the app's icon (alerts/badge.js). Without one, show a dot.
   if ((await worker.clients.matchAll({ type: 'window' })).length === 0) await navigator.setAppBadge?.().catch(() => {});
@@ -110,7 +110,7 @@ async function show({ title = 'parley', body, tag, chat }) {
  * notifications is not logged in there. Otherwise, {chat} opens that chat and returns true, and {looks} returns
  * whether the user is looking at the tab.
  * @param {Client} page
- * @param {{chat: string} | {looks: true}} question
+ * @param {{chat: string, thread?: number} | {looks: true}} question
  * @returns {Promise<boolean>}
  */
 function queryTab(page, question, timeoutMs = ANSWER_MS) {
@@ -127,23 +127,24 @@ function queryTab(page, question, timeoutMs = ANSWER_MS) {
  * this request for the same message. The notification's tag is the chat, so the browser shows only one per chat.
  * @param {Payload & {title: string}} payload
  */
-async function showUnlessSeen({ title, body, chat }) {
+async function showUnlessSeen({ title, body, chat, thread }) {
   const looks = (await worker.clients.matchAll({ type: 'window' })).map((page) => queryTab(page, { looks: true }));
   if (!(await Promise.all(looks)).includes(true))
-    await worker.registration.showNotification(title, { body, tag: chat, data: { chat } });
+    await worker.registration.showNotification(title, { body, tag: chat, data: { chat, thread } });
 }
 
 /**
  * Opens the chat in an existing tab of the user, or else in a new one.
- * @param {string} chat
+ * @param {{chat: string, thread?: number}} target
  */
-async function open(chat) {
+async function open({ chat, thread }) {
   const deadline = Date.now() + OPEN_MS;
   for (const page of await worker.clients.matchAll({ type: 'window', includeUncontrolled: true })) {
     const isApp = page.url.split(/[?#]/)[0] === worker.registration.scope;
-    if (await queryTab(page, { chat }, Math.max(ANSWER_MS, isApp ? deadline - Date.now() : 0))) return page.focus();
+    if (await queryTab(page, { chat, thread }, Math.max(ANSWER_MS, isApp ? deadline - Date.now() : 0)))
+      return page.focus();
   }
-  return worker.clients.openWindow(`./#chat=${chat}`);
+  return worker.clients.openWindow(`./#chat=${chat}${thread ? `&thread=${thread}` : ''}`);
 }
 
 worker.addEventListener('install', (e) =>
@@ -160,5 +161,5 @@ worker.addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));
 worker.addEventListener('push', (e) => e.waitUntil(show(/** @type {PushMessageData} */ (e.data).json())));
 worker.addEventListener('notificationclick', (e) => {
   e.notification.close();
-  e.waitUntil(open(e.notification.data.chat));
+  e.waitUntil(open(e.notification.data));
 });

@@ -402,6 +402,8 @@ export interface HistoryOptions {
   thread?: number;
   /** Omits changes of roles and rules. The page comes from the server in one request, unless the client is offline. */
   messagesOnly?: boolean;
+  /** With the option `threads`, false includes the thread-only replies, for example to collect a chat's files. */
+  main?: boolean;
 }
 
 export interface Older<M = Metadata> {

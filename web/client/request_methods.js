@@ -251,7 +251,7 @@ export class RequestMethods extends ChannelMethods {
    * @returns {Promise<import('./index.js').History>}
    */
   history(chat, options = {}) {
-    return this.#client.call('history', chat, { ...options, main: this.threadsEnabled });
+    return this.#client.call('history', chat, { ...options, main: this.threadsEnabled && options.main !== false });
   }
   /** @param {string} words @param {{chat?: string, limit?: number}} [options] @returns {Promise<Message[]>} */
   search(words, options = {}) {

@@ -1,4 +1,4 @@
-// Plays a sound when a chat's unread count rises. Unlike `message` events, the counts also cover closed channels.
+// Plays a sound when the unread count of a chat or thread rises. Unlike `message` events, the counts also cover closed channels.
 import { isQuietHours } from '../quiet.js';
 import { browserStorage } from '../storage.js';
 
@@ -64,9 +64,11 @@ export function startSound(model, isWanted = () => true) {
   /** @type {Map<string, Chat>} */
   const known = new Map(client.chats.map((chat) => [chat.id, chat]));
   let isPlaying = false;
-  const announce = async (/** @type {string} */ id) => {
-    const isSeen = id === model.openId && model.isOnScreen && model.isActive && document.hasFocus();
-    if (isPlaying || isSeen || !isWanted(id) || !client.chat(id)?.unread) return;
+  let knownThreads = client.threads;
+  const announce = async (/** @type {string} */ id, thread = 0) => {
+    const isShown = id === model.openId && (!thread || model.panel === `thread-${thread}`);
+    const isSeen = isShown && model.isOnScreen && model.isActive && document.hasFocus();
+    if (isPlaying || isSeen || !isWanted(id) || !(thread ? client.thread(id, thread) : client.chat(id))?.unread) return;
     if (!isSoundOn() || isQuietHours(client.me.settings.push)) return;
     isPlaying = true;
     await playInOneTab().catch(() => {}); // for example, there is no audio device
@@ -77,5 +79,12 @@ export function startSound(model, isWanted = () => true) {
       if (client.connection.live && isNews(known.get(chat.id), chat)) setTimeout(announce, READ_MS, chat.id);
       known.set(chat.id, chat);
     }
+  });
+  model.listen('threads', (threads) => {
+    for (const { chat, thread, unread } of threads.filter((one) => one.unread && client.connection.live)) {
+      const before = knownThreads.find((one) => one.chat === chat && one.thread === thread);
+      if (unread > (before?.unread ?? 0)) setTimeout(announce, READ_MS, chat, thread);
+    }
+    knownThreads = threads;
   });
 }

@@ -20,9 +20,10 @@ class State {
 export function secondsLeft(model, chat) {
   const { slowS = 0 } = chat.rules;
   if (!slowS || isAdminOrOwner(chat)) return 0;
-  const stored = model.timeline.lines.findLast(({ kind, sender }) => kind === 'text' && sender === model.me);
+  const lastOwnMs = (/** @type {Model['timeline']} */ { lines }) =>
+    lines.findLast(({ kind, sender }) => kind === 'text' && sender === model.me)?.tsMs ?? 0;
   const pending = model.pending.findLast(({ error }) => !error);
-  const sentMs = Math.max(stored?.tsMs ?? 0, pending?.atMs ?? 0);
+  const sentMs = Math.max(lastOwnMs(model.timeline), lastOwnMs(model.thread), pending?.atMs ?? 0);
   return Math.min(slowS, Math.max(0, Math.ceil((sentMs - Date.now()) / 1000 + slowS)));
 }
 

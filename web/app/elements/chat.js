@@ -7,6 +7,7 @@ import { PendingChat, placeholderId } from '../pending_chat.js';
 import { showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../texts.js';
+import { openThread, selectedThreads } from '../threads/start.js';
 import { Cards } from './cards.js';
 import { ParleyElement } from './element.js';
 
@@ -93,6 +94,7 @@ export class ParleyChat extends ParleyElement {
   /** @param {Model} model */
   update(model) {
     this.#openWanted(model);
+    this.#openWantedThread(model);
     renderKeepingScroll(model, () => super.update(model));
     model.cards?.removeUnused();
     this.#loadAlerts(model);
@@ -136,6 +138,16 @@ export class ParleyChat extends ParleyElement {
     this.#updatePending(model);
     const isMissing = !model.shownChat && (chat || peer);
     if (isMissing && client.connection.live && !lookup.isAsked) this.#askServer(model, lookup);
+  }
+
+  /** Opens the thread that the attribute or a list names, once its chat is open. @param {Model} model */
+  #openWantedThread(model) {
+    const selected = selectedThreads.get(model.client);
+    const root = selected?.chat === model.openId ? selected.thread : Number(this.getAttribute('thread'));
+    if (!root || !model.chat || !model.has('threads')) return;
+    selectedThreads.delete(model.client);
+    this.removeAttribute('thread'); // the user can close the panel
+    openThread(model, root);
   }
 
   /** Shows the pending chat until its real chat opens, and then moves the draft there. @param {Model} model */

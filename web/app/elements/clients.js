@@ -5,19 +5,23 @@ import { tenantOf, userOf } from '../token.js';
 import { clientDefaults } from './defaults.js';
 
 /** @typedef {() => Promise<string>} TokenSource */
+/** @typedef {{url: string, hasThreads: boolean}} Server */
 
 /** @type {Map<string, {client: Client, sources: Set<TokenSource>}>} */
 const shared = new Map();
 
-/** Returns a key that is equal for all logins that can share a client. @param {string} url @param {string} token */
-export function loginKey(url, token) {
+/** @type {import('../../client/index.js').ThreadsProvider} The SDK's option `threads`, which loads on demand. */
+export const threads = async (context) => (await import('../../client/threads/index.js')).threads(context);
+
+/** Returns a key that is equal for all logins that can share a client. @param {Server} server @param {string} token */
+export function loginKey({ url, hasThreads }, token) {
   const user = userOf(token);
   if (!user) throw new TypeError('token: expected a JWT with the user ID in its "sub" claim');
-  return `${tenantOf(token)} ${user} ${addressOf(url)}`;
+  return `${tenantOf(token)} ${user} ${addressOf(url)} ${hasThreads}`;
 }
 
-/** @param {string} url @param {string} first The token for the first connection. */
-function create(url, first) {
+/** @param {Server} server @param {string} first The token for the first connection. */
+function create({ url, hasThreads }, first) {
   /** @type {Set<TokenSource>} */
   const sources = new Set();
   const unused = [first];
@@ -25,6 +29,7 @@ function create(url, first) {
   const client = new Client({
     ...clientDefaults(),
     url,
+    threads: hasThreads ? threads : undefined,
     user: userOf(first),
     tenant: tenantOf(first),
     // The elements take turns, because one may have only a fixed token, which has expired.
@@ -35,13 +40,13 @@ function create(url, first) {
 
 /**
  * Returns the client for a login. It is closed when the last element has called `release`.
- * @param {string} url
+ * @param {Server} server
  * @param {string} token
  * @param {TokenSource} source Supplies the later tokens.
  */
-export function borrowClient(url, token, source) {
-  const key = loginKey(url, token);
-  const { client, sources } = shared.get(key) ?? create(url, token);
+export function borrowClient(server, token, source) {
+  const key = loginKey(server, token);
+  const { client, sources } = shared.get(key) ?? create(server, token);
   shared.set(key, { client, sources: sources.add(source) });
   const release = () => {
     sources.delete(source);

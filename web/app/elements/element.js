@@ -5,6 +5,7 @@ import { eraseFirstMessages } from '../first_messages.js';
 import { errorMessage } from '../format.js';
 import { html, nothing, render } from '../lit.js';
 import { direction, language, t } from '../texts.js';
+import { unreadThreads } from '../threads/start.js';
 import { Model } from '../view_model.js';
 import { borrowClient, loginKey } from './clients.js';
 import { watchColors } from './colors.js';
@@ -36,6 +37,8 @@ export class ParleyElement extends Base {
     'chat-key',
     'for',
     'theme',
+    'threads',
+    'thread',
     ...FEATURES.map((name) => `no-${name}`),
   ];
 
@@ -128,7 +131,7 @@ export class ParleyElement extends Base {
   attributeChangedCallback(name, old, value) {
     if (old === value) return;
     if (name === 'token') this.token = value ?? undefined;
-    else if (name === 'url') this.#logIn();
+    else if (name === 'url' || name === 'threads') this.#logIn();
     else this.refresh();
   }
 
@@ -152,6 +155,10 @@ export class ParleyElement extends Base {
     }
   }
 
+  get #server() {
+    return { url: this.url, hasThreads: this.isSet('threads') };
+  }
+
   async #fetchToken() {
     return typeof this.#token === 'function' ? this.#token() : (this.#token ?? '');
   }
@@ -160,7 +167,7 @@ export class ParleyElement extends Base {
   async #renewToken(login) {
     try {
       const token = await this.#fetchToken();
-      if (loginKey(this.url, token) === login) return token;
+      if (loginKey(this.#server, token) === login) return token;
     } catch (error) {
       this.report(error);
       throw error;
@@ -171,13 +178,13 @@ export class ParleyElement extends Base {
 
   /** @param {string} token Unused if the page has set a client. */
   async #connect(token) {
-    const login = this.#client ?? loginKey(this.url, token);
+    const login = this.#client ?? loginKey(this.#server, token);
     if (login !== this.#login) {
       this.#stop();
       this.#login = login;
       if (this.#client) this.#start(this.#client);
       else {
-        const { client, release } = borrowClient(this.url, token, () => this.#renewToken(login));
+        const { client, release } = borrowClient(this.#server, token, () => this.#renewToken(login));
         this.#start(client).onClose(release);
       }
     }
@@ -255,7 +262,7 @@ export class ParleyElement extends Base {
   }
   /** @protected @param {Model} model */
   countUnread(model) {
-    return model.chat?.unread ?? 0;
+    return (model.chat?.unread ?? 0) + unreadThreads(model, model.openId).length;
   }
   /** Sets up a model that the element has created. @protected @param {Model} _model */
   prepare(_model) {}

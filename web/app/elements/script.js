@@ -4,4 +4,5 @@ import '../text/extras.js';
 export { encryption } from '../../client/encryption/index.js';
 export { Client } from '../../client/browser.js';
 export { ParleyError } from '../../client/errors.js';
+export { threads } from './clients.js';
 export * from './index.js';

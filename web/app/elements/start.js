@@ -16,7 +16,7 @@ import { startScroll } from '../scroll.js';
 import { startRichText } from '../text/rich_text.js';
 import { startSelection } from '../text/streaming.js';
 import { translations } from '../texts.js';
-import { startThreads } from '../threads/thread.js';
+import { startThreads } from '../threads/start.js';
 import { startActivity } from './activity.js';
 
 /** @param {import('../view_model.js').Model} model Its elements and dialogs must be in the page. */

@@ -42,7 +42,7 @@ export class FileHistory {
 
   async #loadPage() {
     this.#changes = [];
-    const where = { ...(this.first && { before: this.first }), limit: PAGE, messagesOnly: true };
+    const where = { ...(this.first && { before: this.first }), limit: PAGE, messagesOnly: true, main: false };
     const { messages, hasMore } = await this.#client.history(this.chat, where);
     this.first = messages[0]?.seq ?? this.first;
     this.atStart = !hasMore;

@@ -86,7 +86,7 @@ class Viewer {
    */
   async extend(step) {
     for (let i = 0; i < PAGES_MAX && this.edges[step] && !this.neighbor(step) && !this.isClosed; i++) {
-      const where = { [step < 0 ? 'before' : 'after']: this.edges[step], limit: PAGE, messagesOnly: true };
+      const where = { [step < 0 ? 'before' : 'after']: this.edges[step], limit: PAGE, messagesOnly: true, main: false };
       const { messages, hasMore } = await this.#model.client.history(this.item.message.chat, where);
       this.items =
         step < 0
@@ -228,9 +228,11 @@ class State {
 export function openViewer(model, seq, ref, source) {
   addStyles(STYLES);
   const own = model.state(State);
-  const timeline = source ?? [model.timeline, model.thread].find((one) => one.find(seq));
-  const state = timeline && new Viewer(model, timeline, seq, ref);
-  if (!state?.item) return;
+  const message = model.find(seq); // the root of a long thread can be in neither list
+  const alone = { lines: message ? [message] : [], first: seq, last: seq, atStart: false, atEnd: false };
+  const timeline = source ?? [model.timeline, model.thread].find((one) => one.find(seq)) ?? alone;
+  const state = new Viewer(model, timeline, seq, ref);
+  if (!state.item) return;
   const viewer = model.dom.byId('viewer');
   const listeners = new AbortController();
   own.release();

@@ -21,7 +21,7 @@ export function startSwipe(model) {
     const bubble = /** @type {HTMLElement | null} */ (target.closest('.bubble[data-seq]'));
     const message = bubble && model.find(Number(bubble.dataset.seq));
     if (e.pointerType !== 'touch' || !e.isPrimary || !model.chat || !message || message.deleted) return;
-    const action = actionsOf(model, model.chat, message).find(({ id }) => id === 'reply');
+    const action = actionsOf(model, model.chat, message, bubble).find(({ id }) => id === 'reply');
     if (action && !target.closest('input, video')) swipe = { bubble, x: e.clientX, share: 0, reply: action.run };
   });
   model.dom.on('pointermove', (e) => {

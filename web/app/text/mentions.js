@@ -1,5 +1,5 @@
 // Mentions: finds the users that a draft mentions, and suggests members after an @.
-import { isAdminOrOwner } from '../roles.js';
+import { isPermitted } from '../roles.js';
 import { avatar } from '../text.js';
 import { t } from '../texts.js';
 import { EVERYBODY, matchMembers, mentionedUsers } from './mention_syntax.js';
@@ -12,6 +12,9 @@ const PAGES_MAX = 10; // maximum pages of members to load for suggestions
 /** @param {Model} model @param {Chat} chat */
 const others = (model, { id, kind, peer }) =>
   (kind === 'direct' ? [peer] : [...(model.members.get(id)?.keys() ?? [])]).filter((user) => user && user !== model.me);
+
+/** @param {Chat} chat @param {boolean} threadOnly The server rejects @all in such a reply. */
+const mayMentionAll = (chat, threadOnly) => !threadOnly && chat.kind === 'group' && isPermitted(chat, 'mentionAll');
 
 /**
  * Returns the names under which a user can be mentioned.
@@ -27,10 +30,10 @@ export const namesOf = (model, user) =>
  * @param {Chat} chat
  * @param {string} text
  */
-export function mentionsIn(model, chat, text) {
+export function mentionsIn(model, chat, text, threadOnly = false) {
   if (!text.includes('@')) return {};
   const names = others(model, chat).flatMap((user) => namesOf(model, user));
-  if (isAdminOrOwner(chat)) names.push(EVERYBODY);
+  if (mayMentionAll(chat, threadOnly)) names.push(EVERYBODY);
   const found = mentionedUsers(text, names);
   const mentionAll = found.delete(EVERYBODY.user);
   return { mentions: [...found], mentionAll };
@@ -57,18 +60,30 @@ export async function loadMembers(model, { id }) {
 }
 
 /**
- * Suggests the members whose ID, or any word of whose name, starts with `typed`.
+ * Suggests the members whose ID, or any word of whose name, starts with `typed`, and then @all.
  * @param {Model} model
  * @param {Chat} chat
  * @param {string} typed
  * @param {number} limit
+ * @param {boolean} threadOnly
  * @returns {import('./suggestions.js').Suggestion[]}
  */
-export function suggestMembers(model, chat, typed, limit) {
+export function suggestMembers(model, chat, typed, limit, threadOnly) {
   const members = others(model, chat).map((user) => ({ user, name: model.names.publicOf(user) }));
-  return matchMembers(members, typed, limit, isAdminOrOwner(chat)).map(({ user, name, mention }) => ({
+  const mayAll = mayMentionAll(chat, threadOnly);
+  const found = matchMembers(members, typed, limit, mayAll).map(({ user, name, mention }) => ({
     label: mention === name ? name : t.withId(name, user),
     text: `@${mention} `,
     picture: avatar(model, { id: user, name }),
   }));
+  const all = `@${EVERYBODY.name}`;
+  const isBegun = typed.length < EVERYBODY.name.length && EVERYBODY.name.startsWith(typed.toLowerCase());
+  const picture = avatar(model, { id: '', name: '@', isGroup: true });
+  // A member may be called Al, and Enter must then send the message.
+  const isName = members.some(({ user, name }) =>
+    [user, name].some((one) => one.toLowerCase() === typed.toLowerCase()),
+  );
+  return mayAll && isBegun && !isName
+    ? [...found, { label: t.withId(t.everyone, all), text: `${all} `, picture }]
+    : found;
 }

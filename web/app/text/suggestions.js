@@ -26,23 +26,26 @@ function beforeCursor(model) {
   return value.slice(Math.max(0, selectionStart - LOOK_BACK), selectionStart);
 }
 
-/** @param {Model} model @param {Chat} chat */
-function offer(model, chat) {
+/** @param {Model} model @param {Chat} chat @param {boolean} threadOnly */
+function offer(model, chat, threadOnly) {
   const state = model.state(State);
   const name = begunMention(beforeCursor(model));
   const code = begunShortcode(model, beforeCursor(model));
   state.begun = code ? `:${code}` : `@${name}`;
   if (code) state.offered = emojiLibrary(model).value?.suggestEmoji(code, OFFERED) ?? [];
-  else state.offered = name === undefined ? [] : suggestMembers(model, chat, name, OFFERED);
+  else state.offered = name === undefined ? [] : suggestMembers(model, chat, name, OFFERED, threadOnly);
   state.chosen = 0;
   model.changed();
 }
 
 /** @param {Model} model @param {Chat} chat */
-export function updateSuggestions(model, chat) {
-  offer(model, chat);
+export function updateSuggestions(model, chat, threadOnly = false) {
+  offer(model, chat, threadOnly);
   const again = (/** @type {unknown} */ isLoaded) =>
-    isLoaded && model.shownChat?.id === chat.id && model.dom.focused === composerBox(model) && offer(model, chat);
+    isLoaded &&
+    model.shownChat?.id === chat.id &&
+    model.dom.focused === composerBox(model) &&
+    offer(model, chat, threadOnly);
   if (model.state(State).begun.startsWith(':') && !emojiLibrary(model).value) emojiLibrary(model).load().then(again);
   if (composerBox(model).value.includes('@')) loadMembers(model, chat).then(again);
 }

@@ -21,6 +21,7 @@ const SECONDS = { one: 'ثانية واحدة', two: 'ثانيتين', few: 'ث�
 const DAYS = { one: 'يوم واحد', two: 'يومين', few: 'أيام', many: 'يومًا', other: 'يوم' };
 const CHARACTERS = { one: 'حرف واحد', two: 'حرفين', few: 'أحرف', many: 'حرفًا', other: 'حرف' };
 const REPLIES = { one: 'رد واحد', two: 'ردّان', few: 'ردود', many: 'ردًا', other: 'رد' };
+const THREADS = { one: 'سلسلة واحدة', two: 'سلسلتين', few: 'سلاسل', many: 'سلسلة', other: 'سلسلة' };
 const FILES = { one: 'ملف واحد', two: 'ملفان', few: 'ملفات', many: 'ملفًا', other: 'ملف' };
 
 const and = (/** @type {string[]} */ names) => names.join(' و');
@@ -185,6 +186,20 @@ export default {
   earlierReplies: 'عرض الردود الأقدم',
   repliesLater: 'ستُحمَّل بقية الردود عند عودة الاتصال.',
   replies: 'الردود',
+  laterReplies: 'عرض الردود الأحدث',
+  lastReply: 'آخر رد:',
+  rootGone: 'لم تعد الرسالة الأولى في هذه السلسلة متاحة.',
+  alsoToChat: 'إرسال إلى المحادثة أيضًا',
+  sentToChat: 'أُرسل إلى المحادثة أيضًا',
+  followThread: 'متابعة',
+  unfollowThread: 'إلغاء المتابعة',
+  followHint: 'تلقّي إشعارات بالردود الجديدة',
+  unfollowHint: 'إيقاف إشعارات الردود الجديدة',
+  threads: 'السلاسل',
+  unreadThreads: (n) => `ردود جديدة في ${count(n, THREADS)}`,
+  noThreads: 'لا سلاسل ردود بعد',
+  noThreadsHow: 'تظهر السلسلة هنا عندما تتابعها أو ترد فيها أو يُشار إليك فيها.',
+  everyone: 'الجميع',
   whoHasRead: 'مؤشرات القراءة',
   report: 'إبلاغ…',
   reportTo: 'الإبلاغ عن الرسالة',
@@ -291,7 +306,13 @@ export default {
   may: (who, what) => `يُسمح ${who}: ${list(what)}`,
   allowed: { member: 'لجميع الأعضاء', admin: 'للمشرفين', owner: 'للمالك' },
   kept: (days) => (days > 0 ? `تُحفظ الرسائل لمدة ${count(days, DAYS)}` : 'تُحفظ الرسائل للمدة الافتراضية للخادم'),
-  doing: { post: 'إرسال الرسائل', add: 'إضافة أعضاء', rename: 'تعديل معلومات المجموعة', pin: 'تثبيت الرسائل' },
+  doing: {
+    post: 'إرسال الرسائل',
+    add: 'إضافة أعضاء',
+    rename: 'تعديل معلومات المجموعة',
+    pin: 'تثبيت الرسائل',
+    mentionAll: 'الإشارة إلى الجميع',
+  },
 
   // ---- times ----
   justNow: 'الآن',
@@ -448,7 +469,14 @@ export default {
   findMember: 'البحث عن عضو',
   moreMembers: 'عرض المزيد من الأعضاء',
   whoMay: 'الأذونات',
-  rules: { post: 'إرسال الرسائل', add: 'إضافة أعضاء', rename: 'تغيير الاسم والصورة', pin: 'تثبيت الرسائل' },
+  rules: {
+    post: 'إرسال الرسائل',
+    add: 'إضافة أعضاء',
+    rename: 'تغيير الاسم والصورة',
+    pin: 'تثبيت الرسائل',
+    mentionAll: 'الإشارة إلى الجميع',
+  },
+  notSet: 'غير مفعّلة',
   circles: { member: 'جميع الأعضاء', admin: 'المشرفون', owner: 'المالك فقط' },
   keepMessages: 'مدة حفظ الرسائل',
   keepAsk: 'مدة حفظ الرسائل…',

@@ -1,156 +1,157 @@
-// The thread panel: a message and all replies to it. The replies also stay in the chat. `model.panel` is "thread-12"
-// while the thread that starts at seq 12 is open.
-import { offerFocus } from '../focus.js';
-import { icon } from '../icons.js';
+// The thread panel: a root and all replies to it. This is the entry point of the code for threads that loads on demand.
+import { isInView } from '../conversation.js';
+import { isSameDay } from '../format.js';
 import { linesOf } from '../lines.js';
 import { html, nothing } from '../lit.js';
 import { outgoingMessages } from '../media/files.js';
 import { messageRows } from '../message.js';
-import { isWide, openPanel } from '../open.js';
-import { followLayout, scrollToRow, threadAnchor } from '../scroll.js';
+import { isWide } from '../open.js';
+import { followLayout, highlightRow, scrollToRow, threadAnchor } from '../scroll.js';
+import { showError, showToast } from '../text.js';
 import { t } from '../texts.js';
-import { hasVanished, PAGE, Timeline } from '../timeline.js';
+import { hasVanished } from '../timeline.js';
+import { Replies } from './replies.js';
+import { openRoot, replyCount } from './start.js';
 import { hasThreadDraft, resizeThreadComposer, threadComposer } from './thread_composer.js';
+
+export { editInThread, replyInThread, restoreToThread } from './thread_composer.js';
+export { threadList } from './thread_list.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */
 /** @typedef {import('../../client/index.js').Message} Message */
 
+/** Created when a model first shows the panel. */
 class State {
-  shown = { chat: '', root: 0 }; // the thread that model.thread holds
-  isMissing = false; // the server did not answer, so only the replies loaded in the chat are shown
+  hadEnd = true; // whether the newest reply was among the loaded ones at the last render
+
+  /** @param {Model} model */
+  constructor(model) {
+    this.replies = new Replies(model);
+    this.replies.isPinned = () => threadAnchor(model).isPinned;
+    addEventListener('beforeunload', (e) => hasThreadDraft(model) && e.preventDefault(), { signal: model.signal });
+    model.onChange(() => {
+      if (!model.chat || !openRoot(model)) return void this.replies.show(0); // releases the messages
+      resizeThreadComposer(model);
+      scrollToPlace(model);
+      markReadIfVisible(model);
+    });
+  }
 }
 
-/** Returns the seq of the open thread's first message, or 0. */
-export const openRoot = (/** @type {Model} */ model) => Number(/^thread-(\d+)$/.exec(model.panel)?.[1] ?? 0);
+const repliesOf = (/** @type {Model} */ model) => model.state(State).replies;
 
-/**
- * If the unsent message is a reply in the open thread, returns the seq of that thread's first message. Otherwise 0.
- * @param {Model} model
- * @param {import('../../client/index.js').Pending} item
- */
-export const openRootOf = (model, { fields: { replyTo } }) =>
-  replyTo === model.state(State).shown.root || model.thread.find(replyTo) ? model.state(State).shown.root : 0;
+// ---- scrolling and reading ----
 
-/** @param {Model} model @param {Pick<Message, 'seq' | 'thread'>} message Any message of the thread. */
-export function openThread(model, { seq, thread }) {
-  openPanel(model, `thread-${thread || seq}`);
-  setTimeout(() => isWide(model) && offerFocus(model, model.dom.byId('thread-text')));
-}
-
-/**
- * Renders the reply count of a message that starts a thread.
- * @param {Model} model
- * @param {Message} message
- */
-export const threadLink = (model, message) => html`<button class="thread-link" type="button" title=${t.allReplies}
-  @click=${() => openThread(model, message)}>${icon('message-square-text')}${t.replyCount(message.replies ?? 0)}</button>`;
-
-const belongs = (/** @type {Model} */ model, /** @type {Message} */ { chat, seq, thread }) =>
-  chat === model.state(State).shown.chat &&
-  (seq === model.state(State).shown.root || thread === model.state(State).shown.root);
-
-/** @param {Model} model @param {{before?: number}} [where] The newest replies by default. */
-async function load(model, where = {}) {
-  const state = model.state(State);
-  const { thread, client } = model;
-  if (thread.isLoading) return;
-  thread.startLoad(0);
-  const page = await client
-    .history(state.shown.chat, { thread: state.shown.root, limit: PAGE, ...where })
-    .catch(() => null);
-  if (thread !== model.thread) return;
-  state.isMissing = !page;
-  for (const message of page?.messages ?? []) model.names.learnFrom(message);
-  if (!page) thread.failLoad();
-  else if (where.before) thread.prependPage(page.messages, page.hasMore);
-  else thread.replace(page.messages, page.hasMore);
-  model.changed();
-}
-
-/**
- * Loads the open thread into model.thread. Until the server responds, it holds the replies already loaded in the chat.
- */
-function follow(/** @type {Model} */ model) {
-  const state = model.state(State);
-  const root = openRoot(model);
-  const chat = root ? model.openId : '';
-  if (root === state.shown.root && chat === state.shown.chat) return;
-  state.shown = { chat, root };
-  state.isMissing = false;
-  threadAnchor(model).pin();
-  model.thread = new Timeline();
-  if (!root) return;
-  model.thread.replace(
-    model.timeline.lines.filter((message) => belongs(model, message)),
-    false,
-  );
-  load(model);
+/** @param {Model} model */
+function scrollToPlace(model) {
+  const replies = repliesOf(model);
+  const { place } = replies;
+  if (!place || !threadAnchor(model).box) return;
+  replies.place = '';
+  threadAnchor(model).move((box) => {
+    const row = box.querySelector(place === 'new' ? '.first-new' : `[data-seq="${place}"]`);
+    if (row && place === 'new') scrollToRow(box, row, 'start');
+    else if (row) highlightRow(box, row);
+    else if (typeof place === 'number' && !replies.isMissing) showToast(model, t.messageGone);
+  });
 }
 
 /** @param {Model} model */
-export function startThreads(model) {
-  const state = model.state(State);
-  model.listen(
-    'message',
-    (message) => void (belongs(model, message) && model.thread.add(message, threadAnchor(model).isPinned)),
-  );
-  model.listen('changed', (message) => void (belongs(model, message) && model.thread.change(message)));
-  model.listen('connection', ({ live }) => void (live && state.isMissing && state.shown.root && load(model)));
-  model.listen('gap', ({ chat }) => void (chat === state.shown.chat && load(model)));
-  model.listen('reset', () => void (state.shown.root && load(model)));
-  addEventListener('beforeunload', (e) => hasThreadDraft(model) && e.preventDefault(), { signal: model.signal });
-  model.onChange(() => {
-    follow(model); // if the thread was closed, this releases its messages
-    resizeThreadComposer(model);
-  });
+function markReadIfVisible(model) {
+  if (isInView(model) && threadAnchor(model).isAtEnd) repliesOf(model).markRead();
+}
+
+/** @param {Model} model */
+function onScroll(model) {
+  followLayout(model);
+  markReadIfVisible(model);
 }
 
 /** Scrolls to the message that a clicked quote refers to. */
 function onClick(/** @type {Model} */ model, /** @type {Event} */ e) {
   const seq = /** @type {Element} */ (e.target).closest('[data-go]')?.getAttribute('data-go');
-  const box = model.dom.byId('thread-messages');
-  const row = seq && box.querySelector(`[data-seq="${seq}"]`);
-  if (row) scrollToRow(box, row, 'center');
+  if (!seq) return;
+  model.threadPlace = Number(seq);
+  model.changed();
 }
 
 /** @param {Model} model */
 function showLatest(model) {
+  repliesOf(model).goToEnd();
   threadAnchor(model).pin();
-  model.changed();
-  if (!model.thread.atEnd) load(model);
 }
 
-/** @param {Model} model */
-function showEarlier(model) {
+/** @param {Model} model @param {{before?: number, after?: number}} where */
+function showMore(model, where) {
   model.dom.byId('thread-messages').focus(); // the button may disappear
-  load(model, { before: model.thread.first });
+  repliesOf(model).load(where);
+}
+
+// ---- view ----
+
+/**
+ * Returns the rows of the replies, with the unread divider.
+ * @param {Model} model
+ * @param {Message | undefined} root
+ */
+function replyLines(model, root) {
+  const { thread, me } = model;
+  const { root: seq, readSeq } = repliesOf(model);
+  const messages = thread.lines.filter((message) => message.seq !== seq && !hasVanished(message));
+  const pending = outgoingMessages(model).filter(({ fields: { replyTo } }) => replyTo === seq || thread.find(replyTo));
+  const lines = linesOf({ messages, atStart: true, atEnd: thread.atEnd, pending, seen: Infinity, me, readBy: 0 });
+  if (root && lines[0]?.type === 'day' && isSameDay(lines[0].ms, root.tsMs ?? 0)) lines.shift();
+  const unread = messages.find((message) => message.seq > readSeq && message.sender !== me && !message.deleted);
+  return lines.flatMap((line) =>
+    line.type === 'message' && line.message === unread
+      ? [/** @type {const} */ ({ key: 'new', type: 'new' }), { ...line, isNext: false }]
+      : line,
+  );
+}
+
+/** @param {Model} model @param {Chat} chat @param {Message} root */
+function rootRows(model, chat, root) {
+  const input = { messages: [root], atStart: true, atEnd: true, pending: [], seen: Infinity, me: model.me, readBy: 0 };
+  const loaded = model.thread.lines.filter((one) => one.thread && !(one.deleted && model.hasThreads)).length;
+  return html`${hasVanished(root) ? nothing : messageRows(model, chat, linesOf(input), root.seq)}<p
+    class="divider">${t.replyCount(Math.max(replyCount(model, root), loaded))}</p>`;
+}
+
+/** Renders the button in the panel's header. @param {Model} model @param {Chat} chat */
+export function followButton(model, chat) {
+  if (!model.hasThreads || chat.role === 'none') return nothing;
+  const root = openRoot(model);
+  const isOn = Boolean(model.client.thread(chat.id, root));
+  const toggle = () =>
+    model.client.followThread(chat.id, root, !isOn).catch((error) => {
+      showError(model, error);
+      const refused = model.client.pending.filter((one) => one.type === 'thread.follow' && one.error);
+      for (const { id } of refused) model.client.cancel(id).catch(() => {});
+    });
+  return html`<button id="thread-follow" class="plain" type="button" title=${isOn ? t.unfollowHint : t.followHint} @click=${toggle}>${isOn ? t.unfollowThread : t.followThread}</button>`;
 }
 
 /** @param {Model} model @param {Chat} chat */
 export function threadPanel(model, chat) {
+  const replies = repliesOf(model);
   const state = model.state(State);
-  follow(model);
-  const { thread, me } = model;
-  const { atStart, atEnd, isLoading } = thread;
-  const messages = thread.lines.filter((message) => !hasVanished(message));
-  const { root } = state.shown;
-  const pending = outgoingMessages(model).filter((pending) => openRootOf(model, pending));
-  const first = messages[0]?.seq === root ? messages[0] : undefined;
-  const head = first ? 2 : 0; // the rows above the divider: a date and the first message
-  const lines = linesOf({ messages, atStart, atEnd, pending, seen: Infinity, me, readBy: 0 }).map((line, i) =>
-    i === head && line.type === 'message' ? { ...line, isNext: false } : line,
-  );
-  /** @type {(id: string, label: string, run: () => void) => unknown} */
-  const button = (id, label, run) =>
-    html`<button id=${id} class="plain wide" type="button" @click=${run}>${label}</button>`;
-  const count = Math.max(first?.replies ?? 0, messages.length - 1);
+  if (replies.show(openRoot(model))) threadAnchor(model).pin();
+  else if (!state.hadEnd) threadAnchor(model).isPinned = false; // the next page is no new reply
+  const { thread } = model;
+  const { atStart, atEnd, first, last } = thread;
+  state.hadEnd = atEnd;
+  const root = thread.find(replies.root) ?? model.messageAt(chat.id, replies.root) ?? undefined;
+  const isGone = !root && atStart && !replies.isBusy && !replies.isMissing;
+  /** @type {(id: string, label: string, where: {before?: number, after?: number}) => unknown} */
+  const button = (id, label, where) =>
+    html`<button id=${id} class="plain wide" type="button" @click=${() => showMore(model, where)}>${label}</button>`;
   return html`<div class="thread" data-drop=${t.dropHere}><div id="thread-messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0"
-    aria-label=${t.replies} aria-busy=${isLoading} @scroll=${() => followLayout(model)} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
-    ${atStart ? nothing : button('thread-earlier', t.earlierReplies, () => showEarlier(model))}
-    ${first ? html`${messageRows(model, chat, lines.slice(0, head), root)}<p class="divider">${t.replyCount(count)}</p>` : nothing}
-    ${messageRows(model, chat, lines.slice(head), root)}
-    ${state.isMissing ? html`<p class="event">${t.repliesLater}</p>` : nothing}
-    ${atEnd ? nothing : button('thread-latest', t.latest, () => showLatest(model))}
-    </div>${threadComposer(model, chat, root, () => showLatest(model))}</div>`;
+    aria-label=${t.replies} aria-busy=${replies.isBusy} @scroll=${() => onScroll(model)} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
+    ${root ? rootRows(model, chat, root) : nothing}${isGone ? html`<p class="event">${t.rootGone}</p>` : nothing}
+    ${atStart ? nothing : button('thread-earlier', t.earlierReplies, { before: first })}
+    ${messageRows(model, chat, replyLines(model, root), replies.root)}
+    ${replies.isMissing ? html`<p class="event">${t.repliesLater}</p>` : nothing}
+    ${atEnd ? nothing : button('thread-later', t.laterReplies, { after: last })}
+    </div>${isWide(model) ? nothing : model.encryption.value?.chatNotices(chat)}${threadComposer(model, chat, replies.root, () => showLatest(model))}</div>`;
 }

@@ -3,7 +3,7 @@
 import { newId } from '../../client/id.js';
 import { typeIn } from '../../client/open_chats.js';
 import { secondsLeft } from '../channels/slow_mode.js';
-import { editLast, resizeTextarea } from '../composer.js';
+import { editLast, editOf, resizeTextarea, saveEdit } from '../composer.js';
 import { formatDuration, authorLabel, textOf } from '../format.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
@@ -18,6 +18,7 @@ import { mentionsIn } from '../text/mentions.js';
 import { trimBlankLines } from '../text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from '../text/suggestions.js';
 import { t } from '../texts.js';
+import { openThread } from './start.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */
@@ -26,6 +27,8 @@ import { t } from '../texts.js';
 class State {
   /** @type {Map<string, Draft>} By threadKey(). `replyTo` is 0 for a reply to the thread's first message. */
   drafts = new Map();
+  /** @type {Set<string>} The composers whose next reply also goes to the chat. */
+  alsoToChat = new Set();
 }
 
 const draftOf = (/** @type {Model} */ model, /** @type {string} */ key) =>
@@ -54,22 +57,52 @@ export const hasThreadDraft = (/** @type {Model} */ model) =>
  * @param {import('../../client/index.js').Message} message
  */
 export function replyInThread(model, { chat, seq, thread }) {
-  write(model, threadKey(chat, thread || seq), { replyTo: thread ? seq : 0 });
+  const key = threadKey(chat, thread || seq);
+  model.edits.delete(key);
+  write(model, key, { replyTo: thread ? seq : 0 });
   model.dom.byId('thread-text')?.focus();
 }
 
+/** @param {Model} model @param {import('../../client/index.js').Message} message A message of the open thread. */
+export function editInThread(model, message) {
+  model.edits.set(threadKey(message.chat, message.thread || message.seq), editOf(message));
+  model.changed();
+  model.dom.byId('thread-text')?.focus();
+}
+
+/** Ends the edit, or else the reply to a reply. @param {Model} model @param {string} key */
+function cancel(model, key) {
+  if (!model.edits.delete(key)) write(model, key, { replyTo: 0 });
+  model.changed();
+  model.dom.byId('thread-text').focus();
+}
+
+/** @param {Model} model @param {string} key @param {boolean} isOn */
+function setAlsoToChat(model, key, isOn) {
+  model.state(State).alsoToChat[isOn ? 'add' : 'delete'](key);
+  model.changed();
+}
+
+/** Returns true if the composer's text will stay in the thread. @param {Model} model @param {string} key */
+function isThreadOnly(model, key) {
+  const editing = model.edits.get(key);
+  return editing ? Boolean(editing.threadOnly) : model.hasThreads && !model.state(State).alsoToChat.has(key);
+}
+
 /**
- * Puts the text of an unsent reply back into the thread's composer.
+ * Opens the thread, and puts the text of an unsent reply back into its composer.
  * @param {Model} model
  * @param {string} chat
  * @param {number} root
  * @param {Partial<import('../../client/index.js').NewMessage>} fields
  */
-export function restoreToThread(model, chat, root, { body, replyTo = 0 }) {
+export function restoreToThread(model, chat, root, { body, replyTo = 0, threadOnly }) {
   const key = threadKey(chat, root);
   const draft = draftOf(model, key);
   const text = [body, draft.text].filter(Boolean).join('\n');
   write(model, key, { text, replyTo: draft.replyTo || (replyTo === root ? 0 : replyTo) });
+  setAlsoToChat(model, key, !threadOnly && (!draft.text || !isThreadOnly(model, key)));
+  openThread(model, root);
   model.dom.byId('thread-text')?.focus();
 }
 
@@ -88,9 +121,11 @@ export function resizeThreadComposer(/** @type {Model} */ model) {
  * @param {() => void} onSent
  */
 function submit(model, chat, root, onSent) {
+  const key = threadKey(chat.id, root);
+  const editing = model.edits.get(key);
+  if (editing) return saveEdit(model, chat, editing, key);
   const reading = readingFiles(model);
   if (reading) return void reading.then(() => submit(model, chat, root, onSent));
-  const key = threadKey(chat.id, root);
   const { text, replyTo } = draftOf(model, key);
   const body = trimBlankLines(text);
   const hasFiles = filesFor(model, key).length > 0;
@@ -98,7 +133,13 @@ function submit(model, chat, root, onSent) {
   if (secondsLeft(model, chat) > 0) return showToast(model, t.slowEvery(formatDuration(chat.rules.slowS ?? 0)));
   write(model, key, { text: '', replyTo: 0 });
   closeSuggestions(model);
-  const message = { chat: chat.id, body, replyTo: replyTo || root, ...mentionsIn(model, chat, body) };
+  const threadOnly = isThreadOnly(model, key);
+  const mentions = mentionsIn(model, chat, body, threadOnly);
+  const message = { chat: chat.id, body, replyTo: replyTo || root, ...(threadOnly && { threadOnly }), ...mentions };
+  setAlsoToChat(model, key, false);
+  // In a thread that no user follows, the server takes a reply that is also in the chat for a mere quote.
+  if (model.hasThreads && !threadOnly && !model.client.thread(chat.id, root))
+    model.client.followThread(chat.id, root).catch(() => {});
   if (hasFiles) sendFiles(model, newId(), message, key);
   else model.send(newId(), message);
   onSent();
@@ -106,14 +147,22 @@ function submit(model, chat, root, onSent) {
 
 /** @param {Model} model @param {string} key */
 function banner(model, key) {
-  const about = model.thread.find(draftOf(model, key).replyTo);
-  if (!about) return nothing;
-  const cancel = () => {
-    write(model, key, { replyTo: 0 });
-    model.dom.byId('thread-text').focus();
-  };
-  return html`<div class="about"><div class="quote">${thumbnail(model, about)}<div class="who">${t.replyTo(authorLabel(model.names, model.me, about))}</div><div
-    class="quoted" dir="auto">${textOf(about)}</div></div><button class="quiet" type="button" aria-label=${t.cancel} @click=${cancel}>${icon('x')}</button></div>`;
+  const editing = model.edits.get(key);
+  const { replyTo } = draftOf(model, key);
+  if (!editing && !replyTo) return nothing;
+  const about = model.find(editing?.seq ?? replyTo);
+  const what = editing ? t.editMessage : about ? t.replyTo(authorLabel(model.names, model.me, about)) : t.reply;
+  return html`<div class="about"><div class="quote">${thumbnail(model, about)}<div class="who">${what}</div><div
+    class="quoted" dir="auto">${about ? textOf(about) : ''}</div></div><button class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(model, key)}>${icon('x')}</button></div>`;
+}
+
+/** @param {Model} model @param {string} key */
+function alsoToChatBox(model, key) {
+  if (!model.hasThreads || model.edits.has(key)) return nothing;
+  const changed = (/** @type {Event} */ e) =>
+    setAlsoToChat(model, key, /** @type {HTMLInputElement} */ (e.target).checked);
+  return html`<label class="as-file also-to-chat"><input id="also-to-chat" type="checkbox" .checked=${live(!isThreadOnly(model, key))}
+    @change=${changed}>${t.alsoToChat}</label>`;
 }
 
 /**
@@ -126,29 +175,31 @@ export function threadComposer(model, chat, root, onSent) {
   const restriction = postingRestriction(model, chat);
   if (restriction) return html`<div class="answer"><p>${restriction.words}</p></div>`;
   const key = threadKey(chat.id, root);
+  const editing = model.edits.get(key);
   const send = (/** @type {Event} */ e) => {
     e.preventDefault();
     submit(model, chat, root, onSent);
   };
   const typed = (/** @type {Event} */ e) => {
-    const { value: text } = model.dom.byId('thread-text');
     expandShortcode(model, e);
+    const { value: text } = model.dom.byId('thread-text');
+    updateSuggestions(model, chat, isThreadOnly(model, key));
+    if (editing) return void model.edits.set(key, { ...editing, text, isChanged: true });
     write(model, key, { text });
-    updateSuggestions(model, chat);
     if (model.has('typing')) typeIn(model.client, chat.id, text !== '');
   };
   const pressed = (/** @type {KeyboardEvent} */ e) =>
     handleComposerKey(model, e, {
       messages: model.dom.byId('thread-messages'),
       send: () => send(e),
-      cancel: draftOf(model, key).replyTo ? () => write(model, key, { replyTo: 0 }) : undefined,
-      editLast: () => editLast(model, chat, model.thread.lines),
+      cancel: editing || draftOf(model, key).replyTo ? () => cancel(model, key) : undefined,
+      editLast: () => editLast(model, chat, model.thread.lines, (own) => editing || editInThread(model, own)),
     });
   const keepFocus = (/** @type {Event} */ e) => e.target !== model.dom.byId('thread-text') && e.preventDefault();
-  return html`${banner(model, key)}${chosenFiles(model, { chat: key })}${suggestionList(model, 'thread-text')}
+  return html`${banner(model, key)}${editing ? nothing : chosenFiles(model, { chat: key })}${suggestionList(model, 'thread-text')}
     <form class="composer" part="composer" data-key=${key} @submit=${send} @mousedown=${keepFocus}>${attachButton(model, key)}
       <textarea id="thread-text" part="input" rows="1" placeholder=${t.reply} aria-label=${t.replyInThread} aria-controls=${activeSuggestionId(model) ? 'names' : nothing} dir="auto"
-        aria-activedescendant=${activeSuggestionId(model) ?? nothing} .value=${live(draftOf(model, key).text)} @input=${typed} @keydown=${pressed}
+        aria-activedescendant=${activeSuggestionId(model) ?? nothing} .value=${live((editing ?? draftOf(model, key)).text)} @input=${typed} @keydown=${pressed}
         @blur=${() => closeSuggestions(model)} @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(model, key, e)}></textarea>
-      ${model.has('emoji') ? emojiButton(model, 'thread-emoji') : nothing}${voiceButton(model, key)}<button type="submit" part="send" aria-label=${t.send}>${icon('send-horizontal')}</button></form>`;
+      ${model.has('emoji') ? emojiButton(model, 'thread-emoji') : nothing}${voiceButton(model, key)}<button type="submit" part="send" aria-label=${t.send}>${icon('send-horizontal')}</button></form>${alsoToChatBox(model, key)}`;
 }

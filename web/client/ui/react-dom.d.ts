@@ -18,6 +18,7 @@ export interface SharedProps<M extends Metadata = Metadata>
   token?: Token;
   chat?: string | null;
   theme?: 'light' | 'dark';
+  threads?: boolean;
   actions?: SelectActions<M>;
   onOpen?: (detail: { chat: string }) => void;
   onError?: (detail: { error: Error }) => void;
@@ -26,6 +27,7 @@ export interface SharedProps<M extends Metadata = Metadata>
 
 export interface ChatProps<M extends Metadata = Metadata> extends SharedProps<M> {
   peer?: string | null;
+  thread?: number;
   lazy?: boolean;
   'chat-key'?: string;
   resend?: boolean;

@@ -28,6 +28,7 @@ interface Props<E> extends DetailedHTMLProps<HTMLAttributes<E>, E>, Switches, Ha
   chat?: string | null;
   actions?: SelectActions<AnyMetadata>;
   theme?: 'light' | 'dark';
+  threads?: boolean;
 }
 
 declare module 'react' {
@@ -35,6 +36,7 @@ declare module 'react' {
     interface IntrinsicElements {
       'parley-chat': Props<ParleyChat> & {
         peer?: string | null;
+        thread?: number;
         lazy?: boolean;
         'chat-key'?: string;
         resend?: boolean;

@@ -1,0 +1,160 @@
+// Loads the open thread into `model.thread`, keeps it current, and marks it as read. Does not use the DOM.
+import { PAGE, Timeline } from '../timeline.js';
+
+/** @typedef {import('../view_model.js').Model} Model */
+/** @typedef {import('../../client/index.js').Message} Message */
+
+const RETRY_MS = 5000; // retry delay for a page that failed while online
+
+export class Replies {
+  chat = '';
+  root = 0;
+  /** The replies after this seq were unread when the thread was opened. */
+  readSeq = Infinity;
+  /** @type {number | 'new' | 'end' | ''} Where to scroll on the next render: a reply, the first unread one, or the end. */
+  place = '';
+  isMissing = false; // the server did not respond, and the device may lack replies
+  /** Returns true while the list follows its end. */
+  isPinned = () => true;
+  #newest = 0; // the seq of the newest reply that is known to exist
+  #checked = 0; // the server has sent all replies up to this seq that still exist
+  #marked = 0; // the seq of the last read request
+  #isStale = false; // the loaded replies must be replaced, once the running request has ended
+  #isCached = false; // the last page came from the device
+  #isMoving = false;
+  #model;
+
+  /** @param {Model} model */
+  constructor(model) {
+    this.#model = model;
+    model.listen('message', (message) => {
+      if (!this.#has(message)) return;
+      this.#newest = Math.max(this.#newest, message.seq);
+      model.thread.add(message, this.isPinned());
+    });
+    model.listen('changed', (message) => void (this.#has(message) && model.thread.change(message)));
+    model.listen('connection', ({ live }) => void (live && (this.#isCached || this.isMissing) && this.#outdate()));
+    model.listen('gap', ({ chat }) => void (chat === this.chat && this.#outdate()));
+    model.listen('reset', () => this.#outdate());
+  }
+
+  /** The user's counts in the thread, if the user follows it. */
+  get item() {
+    return this.#model.client.thread(this.chat, this.root);
+  }
+  get isBusy() {
+    return this.#isMoving || this.#model.thread.isLoading;
+  }
+
+  /** @param {Message} message */
+  #has({ chat, seq, thread }) {
+    return chat === this.chat && (seq === this.root || thread === this.root);
+  }
+
+  #outdate() {
+    this.#isStale = this.root > 0;
+    this.#marked = 0;
+    this.#model.changed();
+  }
+
+  /**
+   * Shows a thread, or none if `root` is 0. Call it on every render. Until the server responds, the thread has the
+   * messages that are loaded in the chat.
+   * @param {number} root
+   * @returns {boolean} True if it is another thread than before.
+   */
+  show(root) {
+    const model = this.#model;
+    const chat = root ? model.openId : '';
+    const isOther = root !== this.root || chat !== this.chat;
+    if (isOther) {
+      Object.assign(this, { chat, root, place: '', isMissing: false });
+      this.readSeq = Infinity;
+      this.#newest = this.#checked = this.#marked = 0;
+      this.#isMoving = this.#isCached = false;
+      this.#isStale = root > 0;
+      model.thread = new Timeline();
+      model.thread.replace(
+        model.timeline.lines.filter((message) => this.#has(message)),
+        false,
+      );
+    }
+    if (!root || this.isBusy) return isOther;
+    const { thread, threadPlace } = model;
+    model.threadPlace = 0;
+    // A notice can precede its reply, which a channel's viewer may not receive at all.
+    const isBehind = thread.atEnd && this.#isUnseenAfter(thread.last) && !this.isMissing && !this.#isCached;
+    if (threadPlace || isOther) this.#goTo(threadPlace || 'new', isOther);
+    else if (this.#isStale) this.load();
+    else if (isBehind) this.load({ after: thread.last || root });
+    return isOther;
+  }
+
+  /** @param {number} seq */
+  #isUnseenAfter(seq) {
+    const { unread, lastSeq = 0 } = this.item ?? {};
+    return Boolean(unread) && lastSeq > Math.max(seq, this.#checked);
+  }
+
+  /** Shows the user's own new reply, which also removes the unread divider. */
+  goToEnd() {
+    this.readSeq = Infinity;
+    if (!this.#model.thread.atEnd) this.#goTo('end');
+  }
+
+  /** @param {number | 'new' | 'end'} place */
+  async #goTo(place, isOpening = false) {
+    const { thread } = this.#model;
+    const isLeft = () => thread !== this.#model.thread;
+    this.#isMoving = true;
+    if (this.#isStale || (!thread.atEnd && !thread.find(Number(place)))) await this.load();
+    if (isLeft()) return;
+    if (isOpening && this.item?.unread) this.readSeq = this.item.readSeq;
+    const seq = place === 'new' ? this.readSeq : place === 'end' ? Infinity : place;
+    if (seq < thread.first && !thread.atStart) await this.load({ around: seq });
+    if (isLeft()) return;
+    this.#isMoving = false;
+    this.place = place === 'new' && seq === Infinity ? '' : place;
+    this.#model.changed();
+  }
+
+  /** @param {{before?: number, after?: number, around?: number}} [where] The newest replies by default. */
+  async load(where = {}) {
+    const model = this.#model;
+    const { thread, client } = model;
+    const { before, after, around } = where;
+    const isNewest = !(before || after || around);
+    const { lastSeq = 0 } = this.item ?? {};
+    if (thread.isLoading) return;
+    if (isNewest) this.#isStale = false;
+    thread.startLoad(isNewest ? 0 : this.#newest);
+    const page = await client.history(this.chat, { thread: this.root, limit: PAGE, ...where }).catch((error) => {
+      const isGone = ['not_found', 'denied'].includes(error.name);
+      return isGone ? { messages: [], hasMore: false, from: 'server' } : undefined;
+    });
+    if (thread !== model.thread) return;
+    this.#isCached = page?.from === 'device';
+    this.isMissing = !page || (this.#isCached && page.hasMore);
+    if (this.isMissing && client.connection.live) model.after(RETRY_MS, () => this.isMissing && this.#outdate());
+    model.changed();
+    if (!page) return thread.failLoad();
+    const { messages, hasMore } = page;
+    for (const message of messages) model.names.learnFrom(message);
+    if (before) thread.prependPage(messages, hasMore);
+    else if (after) thread.appendPage(messages, hasMore);
+    else thread.replace(messages, hasMore);
+    if (after && hasMore) thread.atEnd = false;
+    this.#newest = thread.atEnd ? thread.last : Math.max(this.#newest, thread.last);
+    if (!this.#isCached && (isNewest || (after && !hasMore))) this.#checked = lastSeq;
+  }
+
+  /** Call it while the user sees the end of the list. */
+  markRead() {
+    const { thread, client } = this.#model;
+    const isComplete = thread.atEnd && !(this.isBusy || this.isMissing || this.#isStale || this.place);
+    const { unread, lastSeq = 0 } = this.item ?? {};
+    if (!isComplete || !unread || lastSeq === this.#marked || this.#isUnseenAfter(thread.last)) return;
+    this.#marked = lastSeq;
+    client.readThread(this.chat, this.root, lastSeq).catch(() => {});
+  }
+}

@@ -1,0 +1,85 @@
+// The parts of threads that every chat needs: opening the panel, the summary under a root, and the unread badges. The
+// panel and the list of threads load on demand. `model.panel` is "thread-12" while the thread of message 12 is open.
+import { offerFocus } from '../focus.js';
+import { formatTimestamp } from '../format.js';
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { isRemoved } from '../menus.js';
+import { isWide, openPanel } from '../open.js';
+import { importModule, OnDemand } from '../text/on_demand.js';
+import { t } from '../texts.js';
+
+/** @typedef {import('../view_model.js').Model} Model */
+/** @typedef {import('../../client/index.js').Chat} Chat */
+/** @typedef {import('../../client/index.js').Message} Message */
+
+/** @type {OnDemand<typeof import('./thread.js')>} */
+export const threadModule = new OnDemand((query) => importModule(() => import('./thread.js'), query));
+
+/** Returns the views if they have loaded. Otherwise loads them, and renders again. @param {Model} model */
+export function threadViews(model) {
+  if (!threadModule.value) threadModule.load().then((loaded) => loaded && model.changed());
+  return threadModule.value;
+}
+
+/**
+ * The thread that the user has selected in a <parley-chat-list>. It waits for the page to show its chat.
+ * @type {WeakMap<Model['client'], {chat: string, thread: number}>}
+ */
+export const selectedThreads = new WeakMap();
+
+/** Returns the seq of the open thread's root, or 0. */
+export const openRoot = (/** @type {Model} */ model) => Number(/^thread-(\d+)$/.exec(model.panel)?.[1] ?? 0);
+
+/** @param {Model} model @param {number} root @param {number} [at] The seq of a reply to scroll to. */
+export async function openThread(model, root, at = 0) {
+  model.threadPlace = at;
+  openPanel(model, `thread-${root}`);
+  model.changed();
+  await threadModule.load();
+  setTimeout(() => isWide(model) && offerFocus(model, model.dom.byId('thread-text')));
+}
+
+/** @param {{unread?: number, mentions?: number}} [counts] */
+export const threadBadges = ({ unread, mentions } = {}) =>
+  html`${mentions ? html`<span class="badge" role="img" aria-label=${t.mentionsYou}>@</span>` : nothing}${
+    unread
+      ? html`<span class="badge" role="img" aria-label=${t.unread(unread)}>${unread > 99 ? '99+' : unread}</span>`
+      : nothing
+  }`;
+
+/** @param {Model} model @param {Message} root */
+export const replyCount = (model, { replies = 0, deletedReplies = 0 }) =>
+  model.hasThreads ? replies - deletedReplies : replies;
+
+/**
+ * Renders the summary under a thread's root. A page cannot remove it while it is the only way to the replies.
+ * @param {Model} model
+ * @param {Chat} chat
+ * @param {Message} root
+ */
+export function threadSummary(model, chat, root) {
+  const { hasThreads } = model;
+  const count = replyCount(model, root);
+  if (!count || !model.has('threads') || (!hasThreads && isRemoved(model, 'thread', chat, root))) return undefined;
+  const lastMs = hasThreads && root.lastReplyMs;
+  return html`<button class="thread-link" type="button" title=${t.allReplies} @click=${() => openThread(model, root.seq)}>${icon('message-square-text')}<b>${t.replyCount(count)}</b>
+    ${lastMs ? html`<span class="said">${t.lastReply}</span> <time>${formatTimestamp(lastMs)}</time>` : nothing}
+    ${threadBadges(model.client.thread(chat.id, root.seq))}</button>`;
+}
+
+/** Returns the threads with unread replies, newest first. @param {Model} model @param {string} [id] Only this chat's. */
+export const unreadThreads = ({ hasThreads, client }, id) =>
+  hasThreads ? client.threads.filter(({ chat, unread }) => unread && (id ?? chat) === chat) : [];
+
+/** Leads to the chat's unread threads, because an embedding page may have no list of threads. @param {Model} model */
+export function unreadThreadsBar(model) {
+  const unread = unreadThreads(model, model.openId).filter(({ thread }) => thread !== openRoot(model));
+  if (!model.isEmbedded || unread.length === 0) return nothing;
+  return html`<button id="unread-threads" class="pinned" type="button" @click=${() => openThread(model, unread[0].thread)}>${icon('message-square-text')} ${t.unreadThreads(unread.length)}</button>`;
+}
+
+/** @param {Model} model */
+export function startThreads(model) {
+  model.openThread = (root, at) => void openThread(model, root, at);
+}
