@@ -144,6 +144,18 @@ test('encrypted chats', async (t) => {
     await bob.click('#panel-close');
   });
 
+  await step('a reply stays in its thread, and is encrypted', async () => {
+    await choose(ann, 'secret one', 'Reply in thread');
+    await ann.fill('#thread-text', 'secret reply');
+    await ann.press('#thread-text', 'Enter');
+    await bob.click('.thread-link:has(.badge)');
+    await sees(bob, 'secret reply');
+    await bob.locator('.thread-link .badge').waitFor({ state: 'detached' });
+    for (const page of [ann, bob]) await page.click('#panel-close');
+    await bubble(bob, 'secret reply').waitFor({ state: 'detached' });
+    assert.doesNotMatch(frames.join(), /secret reply/);
+  });
+
   await step('a caption is removed, and a voice message plays', async () => {
     await choose(ann, 'secret files', 'Edit');
     await say(ann, '');

@@ -197,11 +197,11 @@ function setView(model, view) {
 /** @param {Model} model @param {number} unread The number of unread chats. */
 function filters(model, unread) {
   const { showsUnread, showsThreads } = model.state(State);
-  const { threads, mentions } = model.client.threadUnread;
+  const threads = unreadThreads(model);
   return html`<div class="filters" part="filters">
     <button id="filter-all" type="button" aria-pressed=${!showsUnread && !showsThreads} @click=${() => setView(model, { showsUnread: false })}>${t.filterAll}</button>
     <button id="filter-unread" type="button" aria-pressed=${showsUnread} @click=${() => setView(model, { showsUnread: !showsUnread })}>${t.filterUnread} ${unread || ''}</button>
-    <button id="filter-threads" type="button" ?hidden=${!model.hasThreads} aria-pressed=${showsThreads} @click=${() => setView(model, { showsUnread: false, showsThreads: !showsThreads })}>${t.threads} ${threadBadges({ unread: threads, mentions })}</button></div>`;
+    <button id="filter-threads" type="button" ?hidden=${!model.hasThreads} aria-pressed=${showsThreads} @click=${() => setView(model, { showsUnread: false, showsThreads: !showsThreads })}>${t.threads} ${threadBadges({ unread: threads.length, mentions: threads.find(({ mentions }) => mentions)?.mentions })}</button></div>`;
 }
 
 /** @param {Model} model */

@@ -411,7 +411,7 @@ function rowDeps(model, chat, line) {
         line.message,
         model.isWaiting(line.message.seq),
         line.isNext,
-        line.message.replies && model.client.thread(chat.id, line.message.seq),
+        line.message.replies && model.followed(line.message.seq),
         names.version,
         line.message.sender === me && markOf(chat, line.message.seq),
         state.whole.has(idOf(line.message)),

@@ -15,6 +15,15 @@ const EMPTY_PAGES_MAX = 10; // consecutive pages of vanished messages that are l
 export const hasVanished = (message) =>
   Boolean(message?.hidden || (message?.deleted && message.expiresMs && !message.replies));
 
+/**
+ * Loads a page of history that includes thread-only replies. A page's own client may be too old to know `main`.
+ * @param {import('../client/index.js').Client} client
+ * @param {string} chat
+ * @param {import('../client/index.js').HistoryOptions} where
+ */
+export const fullHistory = (client, chat, where) =>
+  client.history(chat, client.threadsEnabled ? { ...where, main: false } : where);
+
 export class Timeline {
   /** @type {Message[]} Replaced on every change, never mutated. */
   lines = [];

@@ -10,7 +10,7 @@ import { Names, sanitizeName } from './names.js';
 import { storage } from './storage.js';
 import { importModule, OnDemand } from './text/on_demand.js';
 import { t } from './texts.js';
-import { PAGE, Timeline } from './timeline.js';
+import { fullHistory, PAGE, Timeline } from './timeline.js';
 import { Unsent } from './unsent.js';
 
 /** @typedef {import('./types.js').Callback} Callback */
@@ -167,7 +167,11 @@ export class Model {
 
   /** True if replies can stay in their threads, and the user can follow threads. Otherwise all are in the timeline. */
   get hasThreads() {
-    return this.client.threadsAvailable && this.has('threads');
+    return Boolean(this.client.threadsAvailable) && this.has('threads');
+  }
+  /** Returns the user's counts in a thread of the open chat, if the user follows it. @param {number} root */
+  followed(root) {
+    return this.hasThreads ? this.client.thread(this.openId, root) : undefined;
   }
   /** @param {{threadOnly?: boolean}} message */
   staysInThread({ threadOnly }) {
@@ -316,7 +320,7 @@ export class Model {
       this.changed();
     });
     this.listen('presence', () => this.changed());
-    this.listen('threads', () => this.changed());
+    if (client.threadsEnabled) this.listen('threads', () => this.changed());
     this.onChange(() => {
       if (this.#hadThreads !== this.hasThreads && this.timeline.isLoaded && !this.timeline.isLoading) this.#reload();
     });
@@ -490,7 +494,7 @@ export class Model {
    */
   async #fetchPage(chat, where) {
     this.#hadThreads = this.hasThreads;
-    const complete = this.client.history(chat, { ...where, main: false });
+    const complete = fullHistory(this.client, chat, where);
     if (!this.hasThreads) return complete;
     const { messages = [], hasMore = true, from = 'device' } = (await complete.catch(() => {})) ?? {};
     const isShort = from === 'device' && hasMore && messages.length < where.limit;
@@ -562,7 +566,9 @@ export class Model {
     if (timeline.isLoading) await this.#loading;
     if (isLeft()) return true; // the user has navigated elsewhere
     this.isMoving = true;
-    const reply = this.hasThreads ? (this.find(seq) ?? (await this.fetchMessage(openId, seq).catch(() => {}))) : undefined;
+    const reply = this.hasThreads
+      ? (this.find(seq) ?? (await this.fetchMessage(openId, seq).catch(() => {})))
+      : undefined;
     if (isLeft()) return true;
     if (reply?.threadOnly && reply.thread) {
       this.openThread(reply.thread, seq);
@@ -600,7 +606,7 @@ export class Model {
   /** Returns a message, which may be a thread-only reply. @param {string} chat @param {number} seq */
   async fetchMessage(chat, seq) {
     if (this.hasThreads) return this.client.threadRoot(chat, seq); // finds any message, also outside the stored range
-    const { messages } = await this.client.history(chat, { around: seq, limit: 10, main: false });
+    const { messages } = await fullHistory(this.client, chat, { around: seq, limit: 10 });
     return messages.find((one) => one.seq === seq);
   }
 

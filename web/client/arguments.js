@@ -135,7 +135,7 @@ const ENVELOPE = {
 };
 const message = object({ ...ENVELOPE, body: text, forward: record, silent: flag }, CHAT_OR_USER);
 const history = options(
-  { before: count, after: count, around: count, limit: pageSize, thread: count, messagesOnly: flag },
+  { before: count, after: count, around: count, limit: pageSize, thread: count, messagesOnly: flag, main: flag },
   { exclusive: ['before', 'after', 'around'] },
 );
 const push = object({

@@ -80,6 +80,7 @@ export function startSound(model, isWanted = () => true) {
       known.set(chat.id, chat);
     }
   });
+  if (!client.threadsEnabled) return;
   model.listen('threads', (threads) => {
     for (const { chat, thread, unread } of threads.filter((one) => one.unread && client.connection.live)) {
       const before = knownThreads.find((one) => one.chat === chat && one.thread === thread);

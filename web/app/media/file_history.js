@@ -1,5 +1,6 @@
 // Collects the messages with files of one chat by reading its history backwards. The server has no index of files, and
 // could not tell a photo from a document in an encrypted chat. Does not use the DOM.
+import { fullHistory } from '../timeline.js';
 
 /** @typedef {import('../../client/index.js').Message} Message */
 
@@ -42,8 +43,8 @@ export class FileHistory {
 
   async #loadPage() {
     this.#changes = [];
-    const where = { ...(this.first && { before: this.first }), limit: PAGE, messagesOnly: true, main: false };
-    const { messages, hasMore } = await this.#client.history(this.chat, where);
+    const where = { ...(this.first && { before: this.first }), limit: PAGE, messagesOnly: true };
+    const { messages, hasMore } = await fullHistory(this.#client, this.chat, where);
     this.first = messages[0]?.seq ?? this.first;
     this.atStart = !hasMore;
     this.hasFailed = hasMore && messages.length === 0; // offline, at the end of what the device has

@@ -86,8 +86,8 @@ class Viewer {
    */
   async extend(step) {
     for (let i = 0; i < PAGES_MAX && this.edges[step] && !this.neighbor(step) && !this.isClosed; i++) {
-      const where = { [step < 0 ? 'before' : 'after']: this.edges[step], limit: PAGE, messagesOnly: true, main: false };
-      const { messages, hasMore } = await this.#model.client.history(this.item.message.chat, where);
+      const where = { [step < 0 ? 'before' : 'after']: this.edges[step], limit: PAGE, messagesOnly: true };
+      const { messages, hasMore } = await fullHistory(this.#model.client, this.item.message.chat, where);
       this.items =
         step < 0
           ? [...itemsOf(this.#model, messages), ...this.items]

@@ -40,7 +40,7 @@ export class Replies {
 
   /** The user's counts in the thread, if the user follows it. */
   get item() {
-    return this.#model.client.thread(this.chat, this.root);
+    return this.#model.followed(this.root);
   }
   get isBusy() {
     return this.#isMoving || this.#model.thread.isLoading;

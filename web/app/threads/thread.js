@@ -122,7 +122,7 @@ function rootRows(model, chat, root) {
 export function followButton(model, chat) {
   if (!model.hasThreads || chat.role === 'none') return nothing;
   const root = openRoot(model);
-  const isOn = Boolean(model.client.thread(chat.id, root));
+  const isOn = Boolean(model.followed(root));
   const toggle = () =>
     model.client.followThread(chat.id, root, !isOn).catch((error) => {
       showError(model, error);

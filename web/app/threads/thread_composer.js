@@ -138,7 +138,7 @@ function submit(model, chat, root, onSent) {
   const message = { chat: chat.id, body, replyTo: replyTo || root, ...(threadOnly && { threadOnly }), ...mentions };
   setAlsoToChat(model, key, false);
   // In a thread that no user follows, the server takes a reply that is also in the chat for a mere quote.
-  if (model.hasThreads && !threadOnly && !model.client.thread(chat.id, root))
+  if (model.hasThreads && !threadOnly && !model.followed(root))
     model.client.followThread(chat.id, root).catch(() => {});
   if (hasFiles) sendFiles(model, newId(), message, key);
   else model.send(newId(), message);
