@@ -404,7 +404,7 @@ test('a thread shows its reply count, and opens in a panel with its own composer
   await ann.reload();
   await ann.click('#thread-earlier');
   await ann.locator('#panel .divider', { hasText: '58 replies' }).waitFor();
-  assert.equal((await inPanel(ann)).length, 59);
+  await until('all replies are loaded', async () => (await inPanel(ann)).length === 59);
   await ann.click('#panel-close');
 });
 

@@ -118,7 +118,7 @@ test('the chat list is one tab stop, and the arrow keys move within it', async (
   for (const who of ['lou', 'max', 'ned']) await startChat(page, who);
   await page.locator('#chat-title', { hasText: 'ned' }).waitFor();
   const focused = () => page.evaluate(() => deep.focused().querySelector('.title')?.textContent ?? deep.focused().id);
-  await page.focus('#filter-unread');
+  await page.focus('#filter-threads');
   await page.keyboard.press('Tab');
   assert.equal(await focused(), 'ned');
   await page.keyboard.press('ArrowDown');
@@ -126,7 +126,7 @@ test('the chat list is one tab stop, and the arrow keys move within it', async (
   await page.keyboard.press('End');
   await page.keyboard.press('Enter');
   await page.locator('#chat-title', { hasText: 'lou' }).waitFor();
-  await page.focus('#filter-unread');
+  await page.focus('#filter-threads');
   await page.keyboard.press('Tab');
   assert.equal(await focused(), 'lou');
   await page.keyboard.press('Tab');

@@ -23,6 +23,7 @@ async function streaming(t, open, { options, history = 30, isThread = false } = 
   const page = await open(t, user, chat, options);
   if (isThread) await page.click('.thread-link');
   const list = page.locator(isThread ? '#thread-messages' : '#messages');
+  await list.and(page.locator('[aria-busy=false]')).waitFor();
   await bubble(list.page(), `line ${history}`).waitFor({ state: 'attached' });
   const pieces = startStream(bot, { ...where, contentType: 'text/markdown' });
   let count = 0;

@@ -255,6 +255,7 @@ function messageItems(model, chat, message, at) {
       },
     isMine &&
       model.has('receipts') &&
+      !message.threadOnly &&
       !chat.channel && {
         id: 'readers',
         label: t.whoHasRead,

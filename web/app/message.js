@@ -69,11 +69,11 @@ function showWhole(model, id) {
 /**
  * Returns the delivery status of one of the user's own messages.
  * @param {Chat} chat
- * @param {number} seq
+ * @param {Message} message
  * @returns {keyof typeof MARKS}
  */
-function markOf({ othersReadSeq, othersDeliveredSeq, othersMissed, channel }, seq) {
-  if (channel) return 'sent'; // channel subscribers send no delivery or read receipts
+function markOf({ othersReadSeq, othersDeliveredSeq, othersMissed, channel }, { seq, threadOnly }) {
+  if (channel || threadOnly) return 'sent'; // channels and threads have no receipts
   if (othersMissed?.some((last, i) => i % 2 && othersMissed[i - 1] <= seq && seq <= last)) return 'sent';
   if (seq <= othersReadSeq) return 'read';
   return seq <= othersDeliveredSeq ? 'delivered' : 'sent';
@@ -195,7 +195,7 @@ function stored(model, chat, message, isNext, root) {
     isNext && 'next',
   ];
   const time = isEdited(message) ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
-  const mark = model.isWaiting(seq) ? 'sending' : isMine && model.has('receipts') ? markOf(chat, seq) : '';
+  const mark = model.isWaiting(seq) ? 'sending' : isMine && model.has('receipts') ? markOf(chat, message) : '';
   const withMark = `${expiresMs ? MARK_SPACE : ''}${time}${mark ? MARK_SPACE : ''}`;
   const link = root ? undefined : threadSummary(model, chat, message);
   const isInChatToo = root && model.hasThreads && message.thread && !message.threadOnly;
@@ -413,7 +413,7 @@ function rowDeps(model, chat, line) {
         line.isNext,
         line.message.replies && model.followed(line.message.seq),
         names.version,
-        line.message.sender === me && markOf(chat, line.message.seq),
+        line.message.sender === me && markOf(chat, line.message),
         state.whole.has(idOf(line.message)),
         original,
         original && attachmentDeps(model, original),

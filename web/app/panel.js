@@ -34,7 +34,7 @@ const frame = (
   actions,
   subtitle,
 ) => html`<section id="panel" part="panel" class="panel" aria-labelledby="panel-title" @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(model, e)}>
-    <header class="bar"><h2 id="panel-title" tabindex="-1">${title}${subtitle && html` <bdi class="state">${subtitle}</bdi>`}</h2>${actions}<button id="panel-close" class="quiet" type="button" aria-label=${t.close} @click=${() => openPanel(model, '')}>${icon('x')}</button></header>
+    <header class="bar"><h2 id="panel-title" tabindex="-1">${title}${subtitle && html` <span class="state" dir="auto">${subtitle}</span>`}</h2>${actions}<button id="panel-close" class="quiet" type="button" aria-label=${t.close} @click=${() => openPanel(model, '')}>${icon('x')}</button></header>
     ${inside}</section>`;
 
 /** @param {Model} model */

@@ -187,7 +187,7 @@ export default {
   repliesLater: 'ستُحمَّل بقية الردود عند عودة الاتصال.',
   replies: 'الردود',
   laterReplies: 'عرض الردود الأحدث',
-  lastReply: 'آخر رد:',
+  lastReply: (time) => `آخر رد: ${time}`,
   rootGone: 'لم تعد الرسالة الأولى في هذه السلسلة متاحة.',
   alsoToChat: 'إرسال إلى المحادثة أيضًا',
   sentToChat: 'أُرسل إلى المحادثة أيضًا',

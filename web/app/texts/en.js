@@ -159,7 +159,7 @@ export default {
   repliesLater: 'Other replies will load when you’re back online.',
   replies: 'Replies',
   laterReplies: 'Show newer replies',
-  lastReply: 'Last reply:',
+  lastReply: (/** @type {string} */ time) => `Last: ${time}`,
   rootGone: 'The first message of this thread is no longer available.',
   alsoToChat: 'Also send to the chat',
   sentToChat: 'Also sent to the chat',

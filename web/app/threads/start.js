@@ -64,8 +64,7 @@ export function threadSummary(model, chat, root) {
   if (!count || !model.has('threads') || (!hasThreads && isRemoved(model, 'thread', chat, root))) return undefined;
   const lastMs = hasThreads && root.lastReplyMs;
   return html`<button class="thread-link" type="button" title=${t.allReplies} @click=${() => openThread(model, root.seq)}>${icon('message-square-text')}<b>${t.replyCount(count)}</b>
-    ${lastMs ? html`<span class="said">${t.lastReply}</span> <time>${formatTimestamp(lastMs)}</time>` : nothing}
-    ${threadBadges(model.followed(root.seq))}</button>`;
+    ${threadBadges(model.followed(root.seq))} ${lastMs ? html`<time>${t.lastReply(formatTimestamp(lastMs))}</time>` : nothing}</button>`;
 }
 
 /** Returns the threads with unread replies, newest first. @param {Model} model @param {string} [id] Only this chat's. */
