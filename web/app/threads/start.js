@@ -6,6 +6,7 @@ import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { isRemoved } from '../menus.js';
 import { isWide, openPanel } from '../open.js';
+import { showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../texts.js';
 
@@ -36,7 +37,7 @@ export async function openThread(model, root, at = 0) {
   model.threadPlace = at;
   openPanel(model, `thread-${root}`);
   model.changed();
-  await threadModule.load();
+  if (!(await threadModule.load())) showToast(model, t.problems.offline);
   setTimeout(() => isWide(model) && offerFocus(model, model.dom.byId('thread-text')));
 }
 

@@ -123,12 +123,7 @@ export function followButton(model, chat) {
   if (!model.hasThreads || chat.role === 'none') return nothing;
   const root = openRoot(model);
   const isOn = Boolean(model.followed(root));
-  const toggle = () =>
-    model.client.followThread(chat.id, root, !isOn).catch((error) => {
-      showError(model, error);
-      const refused = model.client.pending.filter((one) => one.type === 'thread.follow' && one.error);
-      for (const { id } of refused) model.client.cancel(id).catch(() => {});
-    });
+  const toggle = () => model.client.followThread(chat.id, root, !isOn).catch((error) => showError(model, error));
   return html`<button id="thread-follow" class="plain" type="button" title=${isOn ? t.unfollowHint : t.followHint} @click=${toggle}>${isOn ? t.unfollowThread : t.followThread}</button>`;
 }
 
