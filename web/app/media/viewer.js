@@ -8,6 +8,7 @@ import { showError } from '../text.js';
 import { direction, t } from '../texts.js';
 import { downloadedUrl, isPicture, isViewable, save, withThumbnails } from './attachments.js';
 import { Playback } from './playback.js';
+import { fullHistory } from '../timeline.js';
 import { Zoom, ZOOM_STEP } from './zoom.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
