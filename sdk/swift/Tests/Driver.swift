@@ -4,7 +4,7 @@ import Parley
 
 private let capabilities = [
   "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search", "push_actions", "push_secret",
-  "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos", "encryption",
+  "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos", "encryption", "threads",
 ]
 
 @MainActor
@@ -25,6 +25,7 @@ func runDriver() async throws {
         $0.inBackground = command.get("in_background", or: false)
         $0.prefetchChats = needs.contains("prefetch") ? 20 : 0
         $0.pendingInList = needs.contains("pending_list")
+        $0.threads = command.get("threads", or: false)
         $0.directory = directory
         $0.fileCacheBytes = command.get("file_cache_bytes", or: $0.fileCacheBytes)
         if needs.contains("encryption"), command["encryption"] != false {
@@ -60,6 +61,7 @@ func runLiveDriver(url: String, user: String, token: String, path: String, libra
   let (directory, keysFile) = (file("\(path).shared"), file("\(path).preview"))
   let crypto = library.map { NativeCrypto(path: $0) }
   var options = ParleyOptions(directory: directory)
+  options.threads = ProcessInfo.processInfo.environment["PARLEY_THREADS"] == "1"
   options.encryption = crypto.map { EncryptionOptions($0) { storeKey } }
   options.encryption?.onPreviewKeys = { keys in
     guard let keys else { return (try? FileManager.default.removeItem(at: keysFile)) ?? () }
@@ -101,6 +103,11 @@ private final class App {
     observe(client.pending) { ["pending": $0.map(describe)] }
     observe(client.changes) { ["changes": $0.map { $0.frame.patched(["error": $0.error?.name]) }] }
     observe(client.presence) { ["online": $0.filter { $1.state == .online }.keys.sorted()] }
+    observe(client.threadsAvailable) { ["threads_available": $0] }
+    observe(client.threads) { ["threads": $0] }
+    observe(client.threadUnread) {
+      ["thread_unread": JSONObject(fields: ["threads": $0.threads, "mentions": $0.mentions])]
+    }
     let encryption = client.encryption
     observe(encryption.status) {
       ["encryption": JSONObject(fields: ["state": $0.state, "recovery": $0.recovery, "error": $0.error?.name])]
@@ -167,7 +174,18 @@ private final class App {
     case "push_fetch":
       return try await handler?.fetch(payload).map { JSONObject(fields: ["chat": $0.chat, "messages": $0.messages]) }
     case "resolve_push":
-      return await client.resolvePush(payload).map { JSONObject(fields: ["chat": $0.chat, "seq": $0.seq]) }
+      guard let target = await client.resolvePush(payload) else { return nil }
+      return JSONObject(fields: ["chat": target.chat, "seq": target.seq, "thread": target.thread])
+    case "reply_in_thread":
+      let thread = client.openThread(given.thread, in: chat)
+      thread.close()
+      return try await thread.send(body, alsoToChat: args.get("also_to_chat", or: false)).json
+    case "thread_root":
+      let root = try await client.threadRoot(given.thread, in: chat)
+      return JSONObject(fields: ["root": root ?? Message()])
+    case "follow_thread": try await client.followThread(given.thread, in: chat, off: given.off)
+    case "read_thread": try await client.readThread(given.thread, in: chat, upTo: args.get("seq"))
+    case "read_all": try await client.enqueue(ReadAllRequest())
     case "register_push": try await client.enqueue(DevicePushRequest(platform: .apns, token: args.get("token")))
     case "logout": return JSONObject(fields: ["result": "\(try await client.logout())"])
     case "download":
@@ -244,12 +262,17 @@ private final class App {
 
   private func open(_ chat: String, _ args: JSONObject) {
     conversation?.close()
-    conversation =
-      chat.isEmpty ? args.get("to").map { client.openDirect($0) } : client.open(chat, around: args.get("around"))
+    if chat.isEmpty {
+      conversation = args.get("to").map { client.openDirect($0) }
+    } else if let root: Int = args.get("thread") {
+      conversation = client.openThread(root, in: chat, around: args.get("around"))
+    } else {
+      conversation = client.open(chat, around: args.get("around"))
+    }
     observe(conversation) {
       [
         "messages": $0.messages, "typing": $0.typing, "has_more": $0.hasMore, "has_newer": $0.hasNewer,
-        "loading": $0.loading, "open_pending": $0.pending.map(describe),
+        "loading": $0.loading, "open_pending": $0.pending.map(describe), "root": $0.root ?? Message(),
       ]
     }
   }
@@ -286,6 +309,6 @@ private func describe(_ chat: Chat) -> JSONObject {
     "chat": chat.id, "title": chat.title, "role": chat.role, "channel": chat.channel, "encrypted": chat.encrypted,
     "member_count": chat.memberCount, "unread": chat.unread, "mentions": chat.mentions, "read_seq": chat.readSeq,
     "pinned_messages": chat.pinnedMessages, "last": chat.last, "peer": chat.peer,
-    "pending": chat.pending.map(describe), "failed": chat.failed,
+    "pending": chat.pending.map(describe), "failed": chat.failed, "rules": chat.rules,
   ])
 }

@@ -16,6 +16,7 @@ case ("finish_logout", let rest):
 case ("checks", let rest):
   try await ServerChecks(url: rest[0], annToken: rest[1], bobToken: rest[2]).run()
   await runEncryptionChecks(url: rest[0], tokens: ["ann": rest[1], "bob": rest[2]], library: rest[3])
+  await runThreadChecks(url: rest[0], tokens: ["ann": rest[1], "bob": rest[2]])
   await runOfflineChecks()
 case ("lifecycle", let rest):
   try await LifecycleChecks(url: rest[0], down: rest[1], annToken: rest[2], bobToken: rest[3]).run()

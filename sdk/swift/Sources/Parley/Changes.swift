@@ -3,17 +3,17 @@ extension ParleyClient {
   /// Sends a message. ``pending`` shows it until it is in its chat, and also shows a rejection.
   ///
   /// The outbox copies `files`, uploads them, and appends them to `attachments`. Only this call reports a failed copy.
+  /// With `threadOnly`, a reply stays in the thread of `replyTo`.
   @discardableResult
   public func send(
-    _ body: String, to recipient: Recipient, replyTo: Int? = nil, mentions: [String]? = nil,
+    _ body: String, to recipient: Recipient, replyTo: Int? = nil, threadOnly: Bool = false, mentions: [String]? = nil,
     attachments: [Attachment]? = nil, files: [OutgoingFile] = [], metadata: JSONObject? = nil,
     clientMsgId: String? = nil
   ) async throws -> Sent {
     let message = SendRequest(
       chat: recipient.chat, to: recipient.user, clientMsgId: clientMsgId, body: body, attachments: attachments,
-      replyTo: replyTo, mentions: mentions, metadata: metadata)
-    if let chat = shell.engine.cache.target(message.json) { shell.engine.hints.messageSent(in: chat.id) }
-    return try await add(message, files: files)
+      replyTo: replyTo, mentions: mentions, metadata: metadata, threadOnly: threadOnly ? true : nil)
+    return try await post(message, files: files)
   }
 
   /// Replaces the text of a message. Without `mentions`, the message keeps its mentions.
@@ -100,12 +100,21 @@ extension ParleyClient {
     try await shell.inOrder { self.shell.call { $0.flushes.append($1) } }.value() as Void
   }
 
+  /// `follow` is queued first, unless the user follows that thread.
+  func post(_ message: SendRequest, files: [OutgoingFile], follow: ThreadFollowRequest? = nil) async throws -> Sent {
+    if let chat = shell.engine.cache.target(message.json) { shell.engine.hints.messageSent(in: chat.id) }
+    return try await add(message, files: files, follow: follow)
+  }
+
   private func add<Request: ParleyRequest>(
-    _ request: Request, keepsMentions: Bool = false, files: [OutgoingFile] = []
+    _ request: Request, keepsMentions: Bool = false, files: [OutgoingFile] = [], follow: ThreadFollowRequest? = nil
   ) async throws -> Request.Response {
     let frame = request.identifiedFrame()
     let response: Promise<JSONObject> = try await shell.inOrder(suspends: !files.isEmpty) { [shell] in
       let copies = files.isEmpty || shell.stopReason != nil ? [] : try await shell.files.copy(files)
+      if let follow, shell.engine.threads[follow.chat, follow.thread] == nil {
+        shell.run { engine in engine.outbox.add(follow.frame) { _ in } }
+      }
       return shell.call { $0.outbox.add(frame, keepsMentions: keepsMentions, files: copies, reply: $1) }
     }
     return Request.Response(json: try await response.value())

@@ -9,6 +9,9 @@ final class Observers {
   let changes: LiveValue<[PendingChange]>
   let presence: LiveValue<[String: PersonNow]>
   let settings: LiveValue<UserSettings>
+  let threadsAvailable: LiveValue<Bool>
+  let threads: LiveValue<[ThreadState]>
+  let threadUnread: LiveValue<ThreadUnread>
   let messages = Broadcast<Message>()
   let chatEvents = Broadcast<ChatEventSent>()
   let encryption: EncryptionObservers
@@ -23,6 +26,9 @@ final class Observers {
     changes = LiveValue { engine.outbox.changes }
     presence = LiveValue { engine.hints.presence }
     settings = LiveValue { engine.cache.settings }
+    threadsAvailable = LiveValue { engine.threads.isAvailable }
+    threads = LiveValue { engine.threads.shown.list }
+    threadUnread = LiveValue { engine.threads.shown.unread }
     encryption = EncryptionObservers(engine)
   }
 
@@ -33,6 +39,9 @@ final class Observers {
     changes.publish(version: engine.outbox.version)
     presence.publishIfChanged()
     settings.publishIfChanged()
+    threadsAvailable.publishIfChanged()
+    threads.publishIfChanged()
+    threadUnread.publishIfChanged()
     encryption.status.publishIfChanged()
     for screen in screens { screen.update(changed) }
   }
@@ -44,6 +53,9 @@ final class Observers {
     changes.finish()
     presence.finish()
     settings.finish()
+    threadsAvailable.finish()
+    threads.finish()
+    threadUnread.finish()
     messages.finish()
     chatEvents.finish()
     encryption.finish()

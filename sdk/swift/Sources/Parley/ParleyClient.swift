@@ -165,6 +165,7 @@ public final class ParleyClient {
     engine.outbox.clear()
     engine.actions.clear()
     engine.cache.clear()
+    engine.threads.clear()
     shell.observers.publish(engine.context.take().changed)
     let removal = Task { await shell.keyring?.logOut() }
     let result = try await logouts.finish { try await rows.write([$0: $1]) }

@@ -34,6 +34,9 @@ public struct ParleyOptions: Sendable {
   /// The chat list shows unsent messages, and has a row without an `id` for each direct chat that they will create.
   public var pendingInList = false
 
+  /// A chat omits the replies that stay in their thread, and the client keeps the list of followed threads.
+  public var threads = false
+
   /// Without this, the messages of encrypted chats are placeholders, and sending to such a chat fails.
   public var encryption: EncryptionOptions?
 

@@ -9,16 +9,18 @@ extension ParleyClient {
   /// without streams gets one ordinary message at the end.
   @discardableResult
   public func sendStream<Text: AsyncSequence & Sendable>(
-    _ text: Text, to recipient: Recipient, replyTo: Int? = nil
+    _ text: Text, to recipient: Recipient, replyTo: Int? = nil, threadOnly: Bool = false
   ) async throws -> (sent: Sent, state: StreamState) where Text.Element == String {
     let sent: Sent
+    let start = SendRequest(
+      chat: recipient.chat, to: recipient.user, replyTo: replyTo, stream: true, threadOnly: threadOnly ? true : nil)
     do {
-      sent = try await request(SendRequest(chat: recipient.chat, to: recipient.user, replyTo: replyTo, stream: true))
+      sent = try await request(start)
     } catch let error as ParleyError where error.frame != nil {
       guard error.kind == .unsupported || server?.features.contains("streams") == false else { throw error }
       let body = try await text.reduce(into: "") { @Sendable body, piece in body += piece }
       try Task.checkCancellation()
-      return (try await send(body, to: recipient, replyTo: replyTo), .finished)
+      return (try await send(body, to: recipient, replyTo: replyTo, threadOnly: threadOnly), .finished)
     }
     let writer = StreamWriter(self, sent)
     let reader = Task.detached {

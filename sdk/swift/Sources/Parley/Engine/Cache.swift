@@ -112,7 +112,8 @@ final class Cache {
   /// Discards everything that names `user`, in the next step. An erasure causes many entries at once.
   func erase(_ user: String) { erased.insert(user) }
 
-  func step(open: [String]) {
+  /// `roots` returns the old messages of a chat that are worth keeping.
+  func step(open: [String], roots: (_ chat: String) -> [Int]) {
     while let user = erased.popFirst() {
       for chat in all {
         let isNamed = chat.last?.names(user) == true || chat.timeline.all.contains { $0.names(user) }
@@ -120,7 +121,7 @@ final class Cache {
       }
     }
     expire()
-    evict(sparing: Set(open.compactMap { records[$0] }))
+    evict(sparing: Set(open.compactMap { records[$0] }), roots)
   }
 
   private func reindex(_ chat: ChatRecord) {
@@ -145,7 +146,7 @@ final class Cache {
     alarm.set(within: min(context.isActive ? expiryCheckMs : expiryCheckIdleMs, context.expiryMs - context.serverMs))
   }
 
-  private func evict(sparing open: Set<ChatRecord>) {
+  private func evict(sparing open: Set<ChatRecord>, _ roots: (String) -> [Int]) {
     func isIdle(_ chat: ChatRecord) -> Bool { chat.timeline.journals.isEmpty && !open.contains(chat) }
     if index.ranks.count - open.filter({ $0.timeline.head > 0 }).count > limits.chats {
       var idle = Array(index.ranks.lazy.filter { isIdle($0.key) })
@@ -153,6 +154,6 @@ final class Cache {
         idle.remove(at: lowest).key.timeline.restart()
       }
     }
-    for chat in index.oversized where isIdle(chat) { chat.timeline.trim(to: limits.messages) }
+    for chat in index.oversized where isIdle(chat) { chat.timeline.trim(to: limits.messages, sparing: roots(chat.id)) }
   }
 }

@@ -93,6 +93,7 @@ final class ChatRecord: Unique {
     if state?.hidden.contains(message.seq) == true { return message.asHidden() }
     var result = message.withoutExpired(at: context.serverMs).withoutCiphertext(isChatEncrypted: summary.encrypted)
     if quotesHidden(result) { result = result.withoutQuotedText() }
+    if !context.hasThreads { result = result.patched(["last_reply_ms": nil]) }  // the server's pages lack it too
     context.noteExpiry(result.deadline)
     return result
   }
@@ -180,7 +181,7 @@ final class ChatRecord: Unique {
     applied = max(applied, seq)
     count = max(count, entry.count)
     let joins = entry.adds(me) || entry.kind == .created
-    if joins || (entry.kind == .text && entry.sender == me) { seen = max(seen, entry.count) }
+    if joins || (entry.kind == .text && entry.sender == me && !entry.threadOnly) { seen = max(seen, entry.count) }
     setLast(entry.canBeLast && seq >= lastSeq ? timeline[seq] : last?.applying(entry, me: me) ?? last)
     if isRare(entry) || (last?.isStale == true && !outdated) { outdate() }
     save()

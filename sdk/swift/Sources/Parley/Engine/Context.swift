@@ -40,6 +40,9 @@ final class Context {
   /// False if the application has its own `uploader`, which can only PUT a whole file.
   var resumesUploads = true
 
+  /// The option `threads`.
+  var hasThreads = false
+
   /// No cached message disappears before this time on the server's clock.
   var expiryMs = 0
 

@@ -79,7 +79,10 @@ final class Decryption {
     frame["id"] != nil && frame["messages"] != nil && session.requests.call(for: frame) == nil
   }
 
-  private func isSecret(_ entry: Message, in chat: String) -> Bool { entry.encrypted || cache.isEncrypted(chat) }
+  /// A notice has no seq, and no content.
+  private func isSecret(_ entry: Message, in chat: String) -> Bool {
+    entry.seq > 0 && (entry.encrypted || cache.isEncrypted(chat))
+  }
 
   /// Acts on a frame when it arrives, because it may have to wait behind a missing key.
   private func notice(_ frame: JSONObject, _ call: Call?) {

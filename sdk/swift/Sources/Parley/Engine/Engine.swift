@@ -24,6 +24,7 @@ final class Engine: SessionDelegate {
   let files: FileCache
   let outbox: Outbox
   let actions: PushActions
+  let threads: FollowedThreads
   let chats: ChatRows
 
   /// Nil without the option `encryption`.
@@ -42,6 +43,7 @@ final class Engine: SessionDelegate {
       throw ParleyError(.wrongUser, "the storage belongs to \(owner); give each user a separate one")
     }
     self.context = context
+    context.hasThreads = options.threads
     session = Session(context, stored)
     cache = Cache(context, stored, limits: (options.cachedChats, options.cachedMessages))
     history = HistoryLoader(context, session, cache)
@@ -58,11 +60,12 @@ final class Engine: SessionDelegate {
     }
     outbox = Outbox(context, stored, session, cache, history, files, cipher, folder: filesFolder)
     actions = PushActions(context, stored, session, cache, outbox)
+    threads = FollowedThreads(context, stored, session, cache, outbox)
     chats = ChatRows(context, cache, outbox, showsPending: options.pendingInList)
-    prefetch = Prefetch(cache, history, chats: options.prefetchChats)
+    prefetch = Prefetch(context, cache, history, chats: options.prefetchChats)
     session.delegate = self
     channels.applyEntry = { [unowned self] in apply($0) }
-    outbox.onConfirmed = { [unowned self] in confirmed($0, $1) }
+    outbox.onConfirmed = { [unowned self] in confirmed($0, $1, calledMs: $2) }
     cipher?.onResume = { [unowned self] in outbox.resume() }
 
     context.resumesUploads = options.customUploader == nil
@@ -70,7 +73,7 @@ final class Engine: SessionDelegate {
     context.save("format", JSONObject(fields: ["version": formatVersion]))
     if options.inBackground { session.setActivity(.inactive) }
     rememberEncrypted()
-    cache.step(open: [])  // messages may have disappeared while the app was not running
+    cache.step(open: [], roots: threads.roots)  // messages may have disappeared while the app was not running
   }
 
   /// Unfinished requests and unsaved rows retain the parts that they belong to.
@@ -84,7 +87,8 @@ final class Engine: SessionDelegate {
   func step() -> Output {
     context.fireAlarms()
     decryption?.step()
-    cache.step(open: hints.open)
+    threads.step()
+    cache.step(open: hints.open, roots: threads.roots)
     hints.step()
     streams.step()
     actions.step(isListComplete: list.isComplete)
@@ -106,9 +110,9 @@ final class Engine: SessionDelegate {
 
   /// Sends a request of the application without storing it.
   func request(_ frame: JSONObject, timeoutMs: Int, reply: @escaping Reply<JSONObject>) -> Call {
-    let identified = withTargetIds(frame, cache, era: session.era)
+    let (identified, calledMs) = (withTargetIds(frame, cache, era: session.era), context.serverMs)
     let call = session.requests.add(identified, timeoutMs: timeoutMs) { [unowned self] in
-      if case .success(let response) = $0 { confirmed(frame, response) }
+      if case .success(let response) = $0 { confirmed(frame, response, calledMs: calledMs) }
       reply($0)
     }
     if hasContent(frame), outbox.isConverting(frame) { call.gate = .refused }
@@ -165,14 +169,18 @@ final class Engine: SessionDelegate {
   func handle(_ frame: JSONObject) {
     switch frame.type {
     case "welcome":
+      threads.welcomed(Welcome(json: frame))
       channels.refresh()
       cipher?.connected(Welcome(json: frame))
       outbox.resume()
     case "resync":
       rememberEncrypted()
       cache.clear()
+      threads.clear()
       list.restart(ChatList(json: frame))
       outbox.resynced()
+    case "message" where frame.get("seq", or: 0) == 0 && frame["notice"] == nil:
+      threads.apply(notice: Message(json: frame))
     case "message": apply(Message(json: frame).patched(["type": nil, "era": nil, "inbox_seq": nil]))
     case "state": cache.apply(StateChanges(json: frame))
     case "posts" where hints.open.contains(frame.chat ?? ""):
@@ -211,7 +219,8 @@ final class Engine: SessionDelegate {
   }
 
   /// Applies the effects of a successful request that no inbox entry reports, or none in time.
-  private func confirmed(_ request: JSONObject, _ response: JSONObject) {
+  private func confirmed(_ request: JSONObject, _ response: JSONObject, calledMs: Int) {
+    threads.confirmed(request, calledMs: calledMs)
     let (type, creation) = (request.type, ChatCreateRequest(json: request))
     let peer = creation.kind == .direct && creation.members.count == 1 ? creation.members[0] : nil
     let encrypts = creation.encrypted || ChatRulesRequest(json: request).encrypted == .on

@@ -32,7 +32,7 @@ extension Message {
     }
   }
 
-  var canBeLast: Bool { isDisplayed && kind != .role && kind != .rules && !metadataOnly }
+  var canBeLast: Bool { isDisplayed && kind != .role && kind != .rules && !metadataOnly && !threadOnly }
 
   /// When the message or its quote disappears.
   var deadline: Int { min(end(of: json), end(of: quote?.json)) }
@@ -77,7 +77,9 @@ extension Message {
     guard asOf < entry.seq else { return nil }
     let result: Message? =
       if entry.kind == .text {
-        entry.thread == seq ? patched(["replies": replies + 1]) : nil
+        entry.thread == seq ? patched(["replies": replies + 1, "last_reply_ms": entry.tsMs]) : nil
+      } else if entry.kind == .deleted, seq == entry.thread {
+        patched(["deleted_replies": deletedReplies + 1])
       } else {
         entry.refSeq == seq ? changed(by: entry, me: me) : requoted(by: entry)
       }

@@ -5,7 +5,11 @@ private let retryMs = 2000
 
 /// Serves pages from the cache where possible, and keeps the open chats filled.
 final class HistoryLoader {
+  /// What is on screen is loaded again when its record, generation, role or socket changes.
+  typealias Circumstances = (ChatRecord, Int, Role, Int)
+
   var windows: [Window] = []
+  var threads: [ThreadWindow] = []
 
   /// Why an open chat could not be loaded.
   private(set) var errors: [String: ParleyError] = [:]
@@ -14,7 +18,7 @@ final class HistoryLoader {
   private let session: Session
   private let cache: Cache
   private let pause: Alarm
-  private var filled: [String: (ChatRecord, Int, Role, Int)] = [:]  // the circumstances of an open chat's newest page
+  private var filled: [String: Circumstances] = [:]  // of an open chat's newest page
   private var loaded: Set<String> = []  // the open chats whose newest page has arrived
   private var repairing: Set<ChatRecord> = []
 
@@ -53,7 +57,7 @@ final class HistoryLoader {
         limit: pageMax, thread: request.json.get("thread"))
       collect(next, limit: limit, earlier: found, reply: reply)
     }
-    fetch(request, replaces: replaces, timeoutMs: session.online ? queryTimeoutMs : connectingMs) {
+    fetch(withoutReplies(request), replaces: replaces, timeoutMs: session.online ? queryTimeoutMs : connectingMs) {
       switch $0 {
       case .success(let page): received(page)
       case .failure(let error): reply(.failure(error))
@@ -85,6 +89,7 @@ final class HistoryLoader {
   /// Loads an open chat again if that has failed.
   func retry(_ chat: String) {
     if errors[chat] != nil { filled[chat] = nil }
+    for window in threads where window.chat == chat && window.error != nil { window.filled = nil }
   }
 
   func step(open: [String]) {
@@ -97,14 +102,26 @@ final class HistoryLoader {
     }
     guard session.live, !pause.isSet else { return }
     windows.forEach(fill)
+    threads.forEach(fill)
     open.map(cache.record).forEach(fill)
     cache.index.stale.forEach(repair)
   }
 
+  /// With the option `threads`, a page of a chat omits thread-only replies. Release 1.1.0 ignores `main`.
+  private func withoutReplies(_ request: HistoryRequest) -> HistoryRequest {
+    context.hasThreads && request.thread == 0 ? request.patched(["main": true, "messages_only": true]) : request
+  }
+
+  /// Returns false if the circumstances are the same.
+  private func renew(_ circumstances: inout Circumstances?, for chat: ChatRecord) -> Bool {
+    let next = (chat, chat.timeline.generation, chat.role, session.socket)
+    if let earlier = circumstances, earlier == next { return false }
+    circumstances = next
+    return true
+  }
+
   private func fill(_ chat: ChatRecord) {
-    let circumstances = (chat, chat.timeline.generation, chat.role, session.socket)
-    if let earlier = filled[chat.id], earlier == circumstances { return }
-    filled[chat.id] = circumstances
+    guard renew(&filled[chat.id], for: chat) else { return }
     if errors.removeValue(forKey: chat.id) != nil { context.changed(chat.id) }
     let request = HistoryRequest(chat: chat.id, limit: pageSize)
     if isCached(request) {
@@ -129,7 +146,7 @@ final class HistoryLoader {
   private func fill(_ window: Window) {
     guard !window.isFetching, window.isMissing(from: cache.record(window.chat).timeline) else { return }
     window.isFetching = true
-    fetch(HistoryRequest(chat: window.chat, around: window.around, limit: pageSize)) { [self] in
+    fetch(withoutReplies(HistoryRequest(chat: window.chat, around: window.around, limit: pageSize))) { [self] in
       window.isFetching = false
       if let page = try? $0.get() {
         window.start(in: cache.record(window.chat).timeline, page)
@@ -137,6 +154,28 @@ final class HistoryLoader {
         window.hasEnded = true
       }
       context.changed(window.chat)
+    }
+  }
+
+  private func fill(_ window: ThreadWindow) {
+    guard !window.isFetching, renew(&window.filled, for: cache.record(window.chat)) else { return }
+    window.isFetching = true
+    let request = HistoryRequest(chat: window.chat, around: window.around, limit: pageSize, thread: window.thread)
+    fetch(request, timeoutMs: queryTimeoutMs) { [self] in
+      window.isFetching = false
+      window.error = nil
+      context.changed(window.chat)
+      switch $0 {
+      case .success(let page):
+        let timeline = cache.record(window.chat).timeline
+        window.start(in: timeline, page)
+        if page.hasMore, timeline[window.thread] == nil { reload(window.chat, window.thread) {} }
+      case .failure(let error):
+        window.error = error
+        guard error.isTemporary else { return }
+        window.filled = nil
+        pause.set(after: retryMs)
+      }
     }
   }
 
@@ -190,6 +229,10 @@ final class HistoryLoader {
   private func update(_ chat: ChatRecord, after page: MessagePage, _ request: HistoryRequest) {
     if request.isPlain { chat.timeline.extend(by: page, before: request.before) }
     for window in windows where request.thread == 0 && window.isIn(chat.timeline) {
+      window.extend(by: page, request)
+      context.changed(chat.id)
+    }
+    for window in threads where request.thread == window.thread && window.isIn(chat.timeline) {
       window.extend(by: page, request)
       context.changed(chat.id)
     }

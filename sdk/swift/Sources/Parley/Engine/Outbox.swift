@@ -14,11 +14,11 @@ private let returnsMax = 2  // a follower that has failed this often waits for i
 /// predecessor, so that the server keeps the order. Chats do not block each other.
 final class Outbox {
   private struct Lane: Hashable {
-    let hasIds: Bool
+    let hasMessages: Bool
     let target: String?
   }
 
-  var onConfirmed: (_ request: JSONObject, _ response: JSONObject) -> Void = { _, _ in }
+  var onConfirmed: (_ request: JSONObject, _ response: JSONObject, _ calledMs: Int) -> Void = { _, _, _ in }
 
   /// Increases with each change.
   private(set) var version = 0
@@ -55,6 +55,7 @@ final class Outbox {
 
   // MARK: What the application sees
 
+  var open: [OutboxItem] { items.filter { $0.isOpen } }
   var isIdle: Bool { !items.contains { $0.isOpen } }
   var isFull: Bool { items.count >= outboxMax }
   var fileIds: Set<String> { Set(items.flatMap { $0.files.flatMap { [$0.id, $0.uploaded.id] } }) }
@@ -180,9 +181,8 @@ final class Outbox {
     for item in items where item.isOpen {
       let lane = lane(of: item)
       if blocked.contains(lane) { continue }
-      if delayed[lane, default: []].contains(where: { $0.seq == item.seq && $0.isMessage == item.isMessage }) {
-        continue
-      }
+      let waiting = delayed[lane, default: []]
+      if waiting.contains(where: { $0.seq == item.seq && $0.isAmongMessages == item.isAmongMessages }) { continue }
       // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
       if item.call?.delay?.chatLimit.isEmpty == false {
         delayed[lane, default: []].append(item)
@@ -410,7 +410,7 @@ final class Outbox {
     } else {
       remove(item)
     }
-    onConfirmed(item.frame, response)
+    onConfirmed(item.frame, response, item.createdMs)
     item.complete(.success(response))
   }
 
@@ -419,7 +419,7 @@ final class Outbox {
     if item.isChange, rejected.count >= rejectedMax { remove(rejected[0]) }
     item.error = error
     stop(item)
-    item.type == "read" ? remove(item) : save(item)
+    item.isRead ? remove(item) : save(item)
     item.complete(.failure(error))
   }
 
@@ -461,7 +461,9 @@ final class Outbox {
   private func chat(of item: OutboxItem) -> String? {
     item.sent?.json.chat ?? item.chat ?? cache.target(item.frame)?.id
   }
-  private func lane(of item: OutboxItem) -> Lane { Lane(hasIds: item.id != nil, target: chat(of: item) ?? item.to) }
+  private func lane(of item: OutboxItem) -> Lane {
+    Lane(hasMessages: item.id != nil || item.isAmongMessages, target: chat(of: item) ?? item.to)
+  }
 
   /// Removes a rejected item. Its successor inherits the files, unless it has its own.
   private func handOver(from old: OutboxItem, to next: OutboxItem) {

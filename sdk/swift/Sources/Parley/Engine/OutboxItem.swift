@@ -77,7 +77,11 @@ final class OutboxItem: Unique {
   var isMessage: Bool { type == "send" }
   var hasText: Bool { isMessage || type == "message.edit" || type == "draft" }
   var editsText: Bool { type == "message.edit" && frame["body"] != nil && !frame.get("metadata_only", or: false) }
-  var isChange: Bool { !isMessage && type != "read" }
+  var isRead: Bool { type == "read" || type == "thread.read" }
+  var isChange: Bool { !isMessage && !isRead }
+
+  /// A reply follows its thread, so even slow mode must not reorder it with a request to follow or unfollow.
+  var isAmongMessages: Bool { isMessage || type == "thread.follow" }
 
   /// The server has not executed the request, and is not about to.
   var isRevocable: Bool { sent == nil && (error != nil || !(inDoubt || shared)) }
@@ -91,8 +95,9 @@ final class OutboxItem: Unique {
   }
 
   func supersedes(_ old: OutboxItem) -> Bool {
-    guard type == "read" || type == "draft" || type == "device.push" else { return false }
+    guard isRead || type == "draft" || type == "device.push" else { return false }
     return old.type == type && old.chat == chat && old.isRevocable && old.seq <= seq
+      && old.frame["thread"] == frame["thread"]
   }
 
   func complete(_ result: Result<JSONObject, ParleyError>) {

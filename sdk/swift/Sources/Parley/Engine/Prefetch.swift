@@ -1,5 +1,6 @@
 /// Loads the newest page of the first chats of the list, one at a time, so that they are readable offline.
 final class Prefetch {
+  private let context: Context
   private let cache: Cache
   private let history: HistoryLoader
   private let count: Int
@@ -7,7 +8,8 @@ final class Prefetch {
   private var tried: Set<ChatRecord> = []
   private var isFetching = false
 
-  init(_ cache: Cache, _ history: HistoryLoader, chats: Int) {
+  init(_ context: Context, _ cache: Cache, _ history: HistoryLoader, chats: Int) {
+    self.context = context
     self.cache = cache
     self.history = history
     count = min(chats, cache.limits.chats)
@@ -32,8 +34,12 @@ final class Prefetch {
 
   private func isBehind(_ chat: ChatRecord) -> Bool { chat.readsLog && chat.timeline.head < chat.lastSeq }
 
+  private func hasPage(_ timeline: Timeline) -> Bool {
+    context.hasThreads ? timeline.covers(atLeast: size) : timeline.head - timeline.from + 1 >= size
+  }
+
   private func needsPage(_ chat: ChatRecord) -> Bool {
-    let isShort = chat.timeline.hasOlder && chat.timeline.head - chat.timeline.from + 1 < size
+    let isShort = chat.timeline.hasOlder && !hasPage(chat.timeline)
     return (isShort || isBehind(chat)) && !chat.outdated && chat.role != .none
   }
 }

@@ -13,7 +13,17 @@ struct PushAction: ParleyModel {
   /// When the user acted, on the device's clock.
   var atMs: Int { json.get("at_ms", or: 0) }
 
-  func message(in chat: String?) -> SendRequest { SendRequest(chat: chat, clientMsgId: id, body: json.get("body")) }
+  func message(in chat: String?) -> SendRequest {
+    let message = SendRequest(chat: chat, clientMsgId: id, body: json.get("body"))
+    return payload.thread == nil ? message : message.patched(["reply_to": payload.seq, "thread_only": true])
+  }
+
+  /// The request for a read mark. Without a seq, it needs a ``ReadSearch``.
+  func read(in chat: String) -> JSONObject? {
+    guard let seq = payload.seq else { return nil }
+    guard let thread = payload.thread else { return ReadRequest(chat: chat, seq: seq).frame }
+    return ThreadReadRequest(chat: chat, thread: thread, seq: seq).frame
+  }
 }
 
 /// Finds the newest message up to a time. A read mark without a seq must not cover what the user has not seen.
@@ -114,8 +124,8 @@ final class PushActions {
       }
       if action.isReply {
         move(item, as: action.message(in: chat).frame)
-      } else if let seq = action.payload.seq {
-        move(item, as: ReadRequest(chat: chat, seq: seq).frame)
+      } else if let frame = action.read(in: chat) {
+        move(item, as: frame)
       } else if mayAsk(&item.messageAskedOn) {
         read(item, ReadSearch(chat, untilMs: action.atMs + context.skewMs))
       }

@@ -10,7 +10,9 @@ private let earlyBytes = 16_384  // an edge rejects much larger frames until it 
 private let slowBytesPerMs = 4  // the slowest uplink to allow for
 private let downloadMs = 10_000  // the time to allow for a large response, whose progress a WebSocket does not report
 private let fewChats = 4  // `heads` for more chats has a large response
-private let slowResponse: Set = ["history", "chats", "search", "members", "refresh"]  // `refresh` holds later requests
+private let slowResponse: Set = [
+  "history", "chats", "search", "members", "threads", "refresh",  // `refresh` holds later requests
+]
 private let notExecuted: Set = ["out_of_order", "busy", "rate_limited", "disk_full"]
 
 /// A request that has no final response yet.
@@ -59,6 +61,9 @@ final class Call {
 
   /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
   fileprivate var follows: Bool { frame["predecessor"] != nil }
+
+  /// An older server would ignore `thread_only`, and post the reply to the whole chat.
+  fileprivate var needsThreads: Bool { frame["thread_only"] == true || frame.type.hasPrefix("thread") }
   fileprivate var isSlow: Bool { slowResponse.contains(frame.type) || HeadsRequest(json: frame).chats.count > fewChats }
 }
 
@@ -183,7 +188,7 @@ final class Requests {
     for call in calls {
       if call.nextAt <= context.now {
         if free == 0 || session.delegate.mustWait(call.frame) { continue }
-        if isEarly, call.bytes > earlyBytes || call.follows { return }
+        if isEarly, call.bytes > earlyBytes || call.follows || call.needsThreads { return }
         guard admit(call, limits) else { return }  // later requests wait too, to preserve the order
         free -= 1
         call.tries += 1
@@ -220,6 +225,9 @@ final class Requests {
     if call.inFlight, call.nextAt > context.now { return nil }
     if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
       return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")
+    }
+    if session.lacksThreads, call.needsThreads {
+      return ParleyError(.unsupported, "the server must be upgraded to support threads")
     }
     if call.gate == .refused { return .cannotEncrypt }
     return call.gate == .plaintext ? session.delegate.refusal(call.frame) : nil

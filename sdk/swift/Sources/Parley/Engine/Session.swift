@@ -44,6 +44,9 @@ final class Session {
   private(set) var socket = 0
   private(set) var welcome: Welcome?
   private(set) var live = false
+
+  /// The number of the last `hello`.
+  private(set) var attempt: Int
   var era: String? { inbox.cursor?.era }
   private(set) lazy var requests = Requests(context, self)
 
@@ -63,7 +66,6 @@ final class Session {
   private var helloAt = 0
   private var heardAt = (now: 0, wallMs: 0)  // of the last frame, or else of the connection attempt
   private var isInDoubt = false
-  private var attempt: Int
   private var failures = 0
   private var onlineSince = 0
   private var notBefore = 0  // the earliest time to reconnect, as requested by the server
@@ -82,6 +84,7 @@ final class Session {
   var online: Bool { phase == .online }
   var isDown: Bool { phase == .waiting || phase == .closed }
   var canPipeline: Bool { online && welcome?.features.contains("pipelining") == true }
+  var lacksThreads: Bool { online && welcome?.features.contains("threads") != true }
   private var activity: UserActivity { context.isActive ? .active : .inactive }
   private var hasSocket: Bool { phase == .opening || phase == .greeting || online }
 
@@ -174,9 +177,12 @@ final class Session {
     attempt = max(context.wallMs, attempt + 1)
     context.save("attempt", attempt)
     registration.attempted(attempt)
+    var declared = features
+    if context.hasThreads { declared.append("threads") }
+    if inflates { declared.append("deflate") }
     let hello = HelloRequest(
-      token: token, device: device, cursor: inbox.cursor, features: features + (inflates ? ["deflate"] : []),
-      client: "parley-swift", attempt: attempt, state: activity)
+      token: token, device: device, cursor: inbox.cursor, features: declared, client: "parley-swift", attempt: attempt,
+      state: activity)
     write(hello.frame.patched(["id": requests.nextId()]).description)
     helloAt = context.now
     helloToken = token

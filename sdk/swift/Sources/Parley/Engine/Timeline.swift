@@ -5,9 +5,15 @@ final class Journal: Unique {
 
 /// The cached messages of one chat. All of them reflect the entries up to `head`, and none is missing from `from` to
 /// `head`. Messages outside that range come from threads and other pages that the user viewed.
+///
+/// With the option `threads`, pages omit thread-only replies, so they extend only a second range, from `shownFrom`. A
+/// client without the option ignores that range, and therefore fetches the replies that it lacks.
 final class Timeline: Unique {
   /// 1 if there are no older messages.
   private(set) var from = 1
+
+  /// No message that the chat's screen shows is missing from here to `head`. It is at most `from`.
+  private(set) var shownFrom = 1
 
   /// 0 if nothing is cached.
   private(set) var head = 0
@@ -34,16 +40,40 @@ final class Timeline: Unique {
 
   func restore(_ row: JSONObject, messages: [Int: String]) {
     from = row.get("from", or: 1)
+    shownFrom = context.hasThreads ? row.get("main_from", or: from) : from
     head = row.get("head", or: 0)
     deadline = row.get("deadline", or: messages.isEmpty ? never : 0)
     undecoded = messages
   }
 
   var all: [Message] { entries.map { $0.message } }
-  var range: [Message] { entries.compactMap { covers($0.seq) ? $0.message : nil } }
-  var hasOlder: Bool { head == 0 || from > 1 }
+  var range: [Message] { shown(from: shownFrom, to: head) }
+  var hasOlder: Bool { head == 0 || shownFrom > 1 }
   var count: Int { undecoded.count + decoded.count }
-  func covers(_ seq: Int) -> Bool { seq >= from && seq <= head }
+  func covers(_ seq: Int) -> Bool { seq >= shownFrom && seq <= head }
+
+  /// Whether `range` has this many messages.
+  func covers(atLeast size: Int) -> Bool {
+    var found = 0
+    for (seq, message) in entries.reversed() where covers(seq) && isShown(message) {
+      found += 1
+      if found == size { return true }
+    }
+    return false
+  }
+
+  /// The messages for the chat's screen.
+  func shown(from first: Int, to last: Int) -> [Message] {
+    entries.compactMap { $0.seq >= first && $0.seq <= last && isShown($0.message) ? $0.message : nil }
+  }
+
+  /// Whether no reply of a thread is missing.
+  func hasWhole(thread: Int) -> Bool {
+    guard let root = self[thread] else { return head > 0 && from == 1 }
+    if from <= thread, thread <= head { return true }
+    let end = max(head, root.asOf)
+    return entries.filter { $0.seq <= end && $0.message.thread == thread }.count == root.replies
+  }
 
   subscript(seq: Int) -> Message? {
     let index = place(of: seq)
@@ -79,7 +109,9 @@ final class Timeline: Unique {
   }
 
   func append(_ entry: Message) {
-    setRange(head == 0 ? entry.seq : from, max(head, entry.seq))
+    if head == 0 { startRange(after: entry.seq - 1) }
+    head = max(head, entry.seq)
+    saveRange()
     for journal in journals { journal.entries.append(entry) }
     if entry.refSeq > 0 || entry.thread > 0 { updateAll { $0.applying(entry, me: context.user) } }
     if entry.isDisplayed, self[entry.seq] == nil { put(entry) }
@@ -87,7 +119,7 @@ final class Timeline: Unique {
 
   /// Stores a page's messages, after applying the entries that overtook the page.
   func merge(_ page: MessagePage, _ journal: Journal) {
-    if head == 0 { setRange(page.lastSeq + 1, page.lastSeq) }
+    if head == 0 { startRange(after: page.lastSeq) }
     for message in page.messages where message.isDisplayed {
       let copy = journal.entries.reduce(message.patched(["as_of": page.lastSeq])) {
         $0.applying($1, me: context.user) ?? $0
@@ -99,11 +131,15 @@ final class Timeline: Unique {
 
   /// Extends the range by a merged page that has all entries before `before`, or the newest ones if that is 0.
   func extend(by page: MessagePage, before: Int) {
-    guard (before > 0 ? before : page.lastSeq + 1) >= from else { return }
-    extend(to: page.hasMore ? page.messages.first?.seq ?? from : 1)
+    guard (before > 0 ? before : page.lastSeq + 1) >= shownFrom else { return }
+    extend(to: page.hasMore ? page.messages.first?.seq ?? shownFrom : 1)
   }
 
-  func extend(to seq: Int) { setRange(min(from, seq), head) }
+  func extend(to seq: Int) {
+    shownFrom = min(shownFrom, seq)
+    if !context.hasThreads { from = shownFrom }
+    saveRange()
+  }
 
   /// Discards all messages, and continues after the entry `seq`.
   func restart(after seq: Int = 0) {
@@ -111,16 +147,19 @@ final class Timeline: Unique {
     for stored in undecoded.keys { context.save(key(of: stored), nil) }
     undecoded = [:]
     drop(before: .max)
-    setRange(seq + 1, seq)
+    startRange(after: seq)
   }
 
-  /// Keeps only the newest messages.
-  func trim(to limit: Int) {
-    guard entries.count > limit else { return }
-    let first = decoded[decoded.count - limit].seq
-    if first > head { return restart() }
-    drop(before: first)
-    setRange(max(from, first), head)
+  /// Keeps only the newest messages, and the first of `roots`, which may take a quarter of the room.
+  func trim(to limit: Int, sparing roots: [Int]) {
+    if context.hasThreads { trimReplies(to: limit) }
+    let excess = entries.count - limit
+    guard excess > 0 else { return }
+    let spared = Set(roots.filter { self[$0] != nil }.prefix(limit / 4))
+    let oldest = decoded.prefix(excess + spared.count + 1).map { $0.seq }.filter { !spared.contains($0) }
+    if oldest[excess] > head { return restart() }
+    drop(Array(oldest[..<excess]))
+    cutRange(at: oldest[excess])
   }
 
   /// Returns as much of the requested page as the cache has.
@@ -130,10 +169,11 @@ final class Timeline: Unique {
     )
     let found = entries.filter { seq, message in
       guard seq > after, before == 0 || seq < before else { return false }
-      return thread > 0 ? seq == thread || message.thread == thread : covers(seq)
+      return thread > 0 ? seq == thread || message.thread == thread : covers(seq) && isShown(message)
     }
+    let start = thread == 0 ? shownFrom : context.hasThreads && hasWhole(thread: thread) ? 1 : from
     if request.isForward {
-      if after < from - 1 { return History(messages: [], hasMore: true, cached: true) }
+      if after < start - 1 { return History(messages: [], hasMore: true, cached: true) }
       return History(messages: found.prefix(limit).map { $0.message }, hasMore: found.count > limit, cached: true)
     }
     let earlier = found.prefix(around > 0 ? found.countWhile { $0.seq <= around } + limit / 2 : found.count)
@@ -141,9 +181,16 @@ final class Timeline: Unique {
     return History(messages: earlier.suffix(limit).map { $0.message }, hasMore: hasMore, cached: true)
   }
 
-  private func hasWhole(thread: Int) -> Bool {
-    guard let first = self[thread] else { return !hasOlder }
-    return covers(thread) || all.filter { $0.thread == thread }.count >= first.replies
+  private func isShown(_ message: Message) -> Bool { !(context.hasThreads && message.threadOnly) }
+
+  /// Thread-only replies go first until they fill only half of the room, so that they cannot displace the others.
+  private func trimReplies(to limit: Int) {
+    let replies = entries.filter { $0.message.threadOnly }.map { $0.seq }
+    let oldest = Array(replies.prefix(max(0, min(count - limit, replies.count - limit / 2))))
+    guard let last = oldest.last else { return }
+    drop(oldest)
+    from = max(from, min(head, last) + 1)
+    saveRange()
   }
 
   private var entries: [(seq: Int, message: Message)] {
@@ -160,7 +207,7 @@ final class Timeline: Unique {
       } else {
         context.save(key(of: seq), nil)
         context.act(.log(event: "message_damaged", detail: key(of: seq)))
-        setRange(max(from, min(head, seq) + 1), head)
+        cutRange(at: min(head, seq) + 1)
       }
     }
     undecoded = [:]
@@ -178,24 +225,37 @@ final class Timeline: Unique {
 
   private func setDeadline(_ ms: Int) {
     deadline = ms
-    setRange(from, head)
+    saveRange()
   }
 
-  private func setRange(_ first: Int, _ last: Int) {
-    (from, head) = (first, last)
-    let row: JSONObject = ["from": .int(from), "head": .int(head), "deadline": .int(deadline)]
+  private func startRange(after seq: Int) {
+    (from, shownFrom, head) = (seq + 1, seq + 1, seq)
+    saveRange()
+  }
+
+  private func cutRange(at first: Int) {
+    (from, shownFrom) = (max(from, first), max(shownFrom, first))
+    saveRange()
+  }
+
+  private func saveRange() {
+    var row: JSONObject = ["from": .int(from), "head": .int(head), "deadline": .int(deadline)]
+    if shownFrom < from { row["main_from"] = .int(shownFrom) }
     context.save("range/\(chat.id)", head == 0 ? nil : row)
     context.changed(chat.id)
   }
 
-  private func drop(before end: Int) {
-    let count = place(of: end)
-    for (seq, _) in decoded[..<count] {
+  private func drop(before end: Int) { drop(entries.prefix(place(of: end)).map { $0.seq }) }
+
+  /// `seqs` is in ascending order.
+  private func drop(_ seqs: [Int]) {
+    for seq in seqs.reversed() {
+      let index = place(of: seq)
+      decoded.remove(at: index)
       stale.remove(seq)
       context.save(key(of: seq), nil)
       context.changed(chat.id)
     }
-    decoded.removeFirst(count)
   }
 }
 

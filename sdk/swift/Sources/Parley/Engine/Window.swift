@@ -34,7 +34,7 @@ final class Window {
   }
 
   func joinIfAdjacent(_ timeline: Timeline) {
-    if isIn(timeline), to >= timeline.from - 1 {
+    if isIn(timeline), to >= timeline.shownFrom - 1 {
       timeline.extend(to: from)
       hasEnded = true
     }

@@ -44,7 +44,7 @@ public final class Chat: Sendable, Identifiable {
     self.unread = unread
     self.readSeq = readSeq
     self.title = title
-    pending = unsent.last { $0.error == nil || $0.createdMs >= last?.tsMs ?? 0 }
+    pending = unsent.filter { !$0.request.threadOnly }.last { $0.error == nil || $0.createdMs >= last?.tsMs ?? 0 }
     failed = unsent.contains { $0.error != nil }
     let section = state.pinned ? 2 : 0
     let message = last.flatMap { UInt64($0.messageId) } ?? 0

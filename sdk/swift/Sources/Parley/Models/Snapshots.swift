@@ -38,6 +38,14 @@ public struct History: Sendable, Hashable {
   public let cached: Bool
 }
 
+public struct ThreadUnread: Sendable, Hashable {
+  /// The number of followed threads with unread replies.
+  public let threads: Int
+
+  /// The number of their unread replies that mention the user.
+  public let mentions: Int
+}
+
 extension Message: Identifiable {
   public var id: String { "\(chat)/\(seq)" }
 }

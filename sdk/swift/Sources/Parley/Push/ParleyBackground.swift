@@ -1,6 +1,7 @@
 import Foundation
 
 private let fetchMax = 20
+private let threadsMax = 5
 private let leftForClient = ParleyError(.offline, "the client has to encrypt the reply")
 
 /// What a notification is about.
@@ -8,7 +9,8 @@ public struct PushContent: Sendable {
   /// The chat, without `last`.
   public let chat: ChatSummary
 
-  /// The newest unread messages, in ascending order.
+  /// The newest unread messages, in ascending order. With the client's option `threads`, they include the unread
+  /// replies of up to 5 followed threads.
   public let messages: [Message]
 }
 
@@ -32,9 +34,13 @@ public struct ParleyBackground: Sendable {
     try await use { api in
       let trusted = payload.chat.map { PushPayload(["chat_id": $0]) } ?? payload
       guard let chat = try await api.find(trusted) else { return nil }
-      let page = try await api.request(HistoryRequest(chat: chat.chat, limit: fetchMax, messagesOnly: true))
+      let page = try await api.request(HistoryRequest(chat: chat.chat, limit: fetchMax, messagesOnly: true, main: true))
       let isEncrypted = chat.encrypted || api.account.encrypted.contains(chat.chat)
-      let (summary, messages) = unread(in: page, of: chat, me: api.account.user)
+      let (summary, inChat) = unread(in: page, of: chat, me: api.account.user)
+      let inThreads = try await unreadReplies(in: chat.chat, api).filter { reply in
+        !inChat.contains { $0.seq == reply.seq }
+      }
+      let messages = (inChat + inThreads).sorted { $0.seq < $1.seq }.map { $0.withoutForgedFields() }
       if isEncrypted, let previews {
         return PushContent(chat: summary, messages: await previews.decrypt(messages, in: chat.chat, api))
       }
@@ -46,13 +52,14 @@ public struct ParleyBackground: Sendable {
   /// which is always so if the client has to encrypt it.
   ///
   /// A rejected reply throws, and also appears in the client's `pending` with its error, so that its text is not lost.
-  /// Calls with the same `clientMsgId` are one message.
+  /// Calls with the same `clientMsgId` are one message. With the client's option `threads`, the answer to a reply in a
+  /// followed thread stays in that thread.
   @discardableResult
   public func reply(to payload: PushPayload, _ body: String, clientMsgId: String? = nil) async throws -> Sent? {
     let id = clientMsgId.flatMap { $0.isEmpty ? nil : $0 } ?? newId()
-    let action = try action(on: payload, SendRequest(clientMsgId: id, body: body), atMs: nil)
     return try await use { api in
-      try await deliver(action.json, keepsRejected: true) { file in
+      let action = try self.action(on: payload, SendRequest(clientMsgId: id, body: body), atMs: nil, api)
+      return try await deliver(action.json, keepsRejected: true) { file in
         let account = api.account
         try account.checkPlaintext(isEncrypted: account.encrypted.contains { payload.names($0, on: account.device) })
         guard let chat = try await api.find(payload) else { throw ParleyError.noChat }
@@ -80,14 +87,15 @@ public struct ParleyBackground: Sendable {
   /// Marks a notification's chat as read. Returns false if the request is left for the client to send.
   ///
   /// If the payload has no `seq`, the messages after `receivedMs` stay unread. That is the Unix time in milliseconds at
-  /// which the notification arrived, by default the time of this call.
+  /// which the notification arrived, by default the time of this call. With the client's option `threads`, a
+  /// notification about a reply in a followed thread marks only that thread.
   @discardableResult
   public func markRead(_ payload: PushPayload, receivedMs: Int? = nil) async throws -> Bool {
-    let action = try action(on: payload, ReadRequest(), atMs: receivedMs)
-    return try await use { api in
-      try await deliver(action.json) { _ -> Done in
+    try await use { api in
+      let action = try self.action(on: payload, ReadRequest(), atMs: receivedMs, api)
+      return try await deliver(action.json) { _ -> Done in
         guard let chat = try await api.find(payload)?.chat else { throw ParleyError.noChat }
-        if let seq = payload.seq { return try await api.request(ReadRequest(chat: chat, seq: seq)) }
+        if let read = action.read(in: chat) { return Done(json: try await api.post(read)) }
         var search = ReadSearch(chat, untilMs: receivedMs.map { $0 + api.account.skewMs } ?? .max)
         while let request = search.next { search.add(try await api.request(request)) }
         guard let read = search.found else { return Done() }
@@ -104,9 +112,29 @@ public struct ParleyBackground: Sendable {
     return try await use { api in try await deliver(read.frame) { _ in try await api.request(read) } != nil }
   }
 
-  private func action(on payload: PushPayload, _ request: some ParleyRequest, atMs: Int?) throws -> PushAction {
+  private func action(on payload: PushPayload, _ request: some ParleyRequest, atMs: Int?, _ api: HandlerAPI) throws
+    -> PushAction
+  {
     if payload.hash.isEmpty, payload.chat == nil { throw ParleyError(.invalid, "the payload names no chat") }
-    return PushAction(json: request.frame.patched(["push": payload.json, "at_ms": atMs ?? wallMs()]))
+    let push = payload.forClient(hasThreads: api.account.hasThreads)
+    return PushAction(json: request.frame.patched(["push": push.json, "at_ms": atMs ?? wallMs()]))
+  }
+
+  /// Most payloads do not name their thread.
+  private func unreadReplies(in chat: String, _ api: HandlerAPI) async throws -> [Message] {
+    guard api.account.hasThreads else { return [] }
+    let list: ThreadList
+    do {
+      list = try await api.request(ThreadsRequest(unread: true, chat: chat, limit: threadsMax))
+    } catch let error as ParleyError where !error.isTemporary {
+      return []  // the server has no threads
+    }
+    var replies: [Message] = []
+    for item in list.threads {
+      let page = try await api.request(HistoryRequest(chat: chat, limit: fetchMax, thread: item.thread))
+      replies += page.messages.filter { $0.thread > 0 && $0.isUnread(after: item.readSeq) }
+    }
+    return replies
   }
 
   private func use<Value>(_ work: (HandlerAPI) async throws -> Value) async throws -> Value {
@@ -166,15 +194,19 @@ extension Spool.Account {
   }
 }
 
+extension Message {
+  /// An imported message has no `count`.
+  fileprivate func isUnread(after position: Int) -> Bool {
+    kind == .text && seq > position && !deleted && !silent && (count > 0 || threadOnly)
+  }
+}
+
 /// Applies the unread rule of docs/reference/derived-state.md to a chat's newest messages.
 private func unread(in page: MessagePage, of chat: ChatSummary, me: String) -> (ChatSummary, [Message]) {
   let own = page.messages.last { ($0.kind == .text && $0.sender == me) || $0.adds(me) }
   let position = chat.role == .none ? Int.max : max(chat.readSeq, own?.seq ?? 0)
-  // An imported message has no `count`.
-  let unread = page.messages.filter {
-    $0.kind == .text && $0.seq > position && !$0.deleted && !$0.silent && $0.count > 0
-  }
+  let unread = page.messages.filter { $0.isUnread(after: position) }
   let isComplete = !page.hasMore || page.messages.contains { $0.seq <= position }
   let summary = chat.patched(["last": nil, "unread": isComplete ? unread.count : chat.unread])
-  return (summary, unread.map { $0.withoutForgedFields() })
+  return (summary, unread)
 }

@@ -6,8 +6,10 @@ public struct PushPayload: Sendable {
 
   public init(_ userInfo: [AnyHashable: Any]) {
     func text(_ key: String) -> String? { (userInfo[key] as? String).flatMap { $0.isEmpty ? nil : $0 } }
-    let seq = userInfo["seq"].flatMap { Int("\($0)") }
-    json = JSONObject(fields: ["chat": text("chat"), "chat_id": text("chat_id"), "seq": seq])
+    func number(_ key: String) -> Int? { userInfo[key].flatMap { Int("\($0)") } }
+    json = JSONObject(fields: [
+      "chat": text("chat"), "chat_id": text("chat_id"), "seq": number("seq"), "thread": number("thread"),
+    ])
   }
 
   init(json: JSONObject) { self.json = json }
@@ -15,6 +17,12 @@ public struct PushPayload: Sendable {
   var chat: String? { json.get("chat_id") }
   var hash: String { json.get("chat", or: "") }
   var seq: Int? { json.get("seq") }
+  var thread: Int? { seq != nil && json.get("thread", or: 0) > 0 ? json.get("thread", or: 0) : nil }
+
+  /// A client without the option `threads` ignores the message's thread.
+  func forClient(hasThreads: Bool) -> PushPayload {
+    hasThreads ? self : PushPayload(json: json.patched(["thread": nil]))
+  }
 
   static func hash(of chat: String, on device: String) -> String { String(sha256Hex("\(device)\0\(chat)").prefix(32)) }
 
@@ -30,6 +38,9 @@ public struct PushTarget: Sendable, Hashable {
 
   /// The message, if the payload names it.
   public let seq: Int?
+
+  /// With the option `threads`, the seq of the root if that message is a reply in a followed thread.
+  public let thread: Int?
 }
 
 extension ParleyClient {
@@ -48,12 +59,13 @@ extension ParleyClient {
   public func resolvePush(_ payload: PushPayload, timeout: TimeInterval = 10) async -> PushTarget? {
     shell.run { $0.session.wake() }  // a push shows that the network is back
     shell.keeper?.importRequests()
-    if let chat = payload.chat { return PushTarget(chat: chat, seq: payload.seq) }
+    let thread = payload.forClient(hasThreads: shell.options.threads).thread
+    if let chat = payload.chat { return PushTarget(chat: chat, seq: payload.seq, thread: thread) }
     guard !payload.hash.isEmpty else { return nil }
     var checked: Set<String> = []
     func find(in list: Chats) -> PushTarget? {
       let found = list.first { checked.insert($0.id).inserted && payload.names($0.id, on: device) }
-      return found.map { PushTarget(chat: $0.id, seq: payload.seq) }
+      return found.map { PushTarget(chat: $0.id, seq: payload.seq, thread: thread) }
     }
     if let target = find(in: chats.value) { return target }
     guard timeout > 0 else { return nil }

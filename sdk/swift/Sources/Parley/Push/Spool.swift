@@ -17,6 +17,9 @@ struct Spool: Sendable {
     /// The client has the option `encryption`, and its option `required`.
     var encrypts = false
     var isRequired = false
+
+    /// The client has the option `threads`.
+    var hasThreads = false
   }
 
   let folder: URL
@@ -32,14 +35,15 @@ struct Spool: Sendable {
     else { return nil }
     return Account(
       address: address, user: user, device: device, encrypted: Set(encrypted), skewMs: json.get("skew_ms", or: 0),
-      encrypts: json.get("encrypts", or: false), isRequired: json.get("required", or: false))
+      encrypts: json.get("encrypts", or: false), isRequired: json.get("required", or: false),
+      hasThreads: json.get("threads", or: false))
   }
 
   func write(_ account: Account) throws {
     let json = JSONObject(fields: [
       "url": account.address.base.absoluteString, "user": account.user, "device": account.device,
       "encrypted": Array(account.encrypted), "skew_ms": account.skewMs, "encrypts": account.encrypts,
-      "required": account.isRequired,
+      "required": account.isRequired, "threads": account.hasThreads,
     ])
     try folder.createFolder()
     try accountFile.store(object: json)

@@ -31,7 +31,8 @@ final class SpoolKeeper {
       .union(old?.encrypted ?? []).union(engine.cache.encrypted.chats)
     account = Spool.Account(
       address: shell.address, user: engine.context.user, device: engine.session.device, encrypted: encrypted,
-      skewMs: engine.context.skewMs, encrypts: engine.cipher != nil, isRequired: engine.cipher?.isRequired == true)
+      skewMs: engine.context.skewMs, encrypts: engine.cipher != nil, isRequired: engine.cipher?.isRequired == true,
+      hasThreads: engine.context.hasThreads)
     try spool.write(account)
     Self.running[spool.folder.path] = self
   }
