@@ -73,11 +73,33 @@ private fun ComposeUiTest.useScreens(ann: ParleyClient, bob: ParleyClient) {
     shows("From a tunnel")
 }
 
+private fun ComposeUiTest.useThread(ann: ParleyClient, bob: ParleyClient) {
+    val root = runBlocking { ann.send(to = "bob", body = "Where?") }
+    runBlocking { bob.send(root.chat, "Outside", replyTo = root.seq, threadOnly = true) }
+    fun unread() = ann.threadUnread.value.threads
+    waitUntil("the thread is unread", TIMEOUT_MS) { unread() == 1 }
+    moveTo(Lifecycle.State.RESUMED)
+    setContent {
+        CompositionLocalProvider(LocalLifecycleOwner provides Screen) { ThreadScreen(ann, root.chat, root.seq) }
+    }
+    shows("Where?")
+    shows("Outside")
+    waitUntil("the thread is read", TIMEOUT_MS) { unread() == 0 }
+    send("Fine")
+    waitUntil("bob has an unread reply", TIMEOUT_MS) { bob.thread(root.chat, root.seq)?.unread == 1L }
+    check(bob.chat(root.chat)?.last?.seq == root.seq) { "the reply has left its thread" }
+}
+
 fun main(arguments: Array<String>) {
     val (url, annToken, bobToken) = arguments
     fun start(user: String, token: String) =
-        runBlocking { ParleyClient.start(url, user, { token }, MemoryStorage(), pendingInList = true) }
-    val result = runCatching { runComposeUiTest { useScreens(start("ann", annToken), start("bob", bobToken)) } }
+        runBlocking { ParleyClient.start(url, user, { token }, MemoryStorage(), pendingInList = true, threads = true) }
+    val result = runCatching {
+        val (ann, bob) = start("ann", annToken) to start("bob", bobToken)
+        runComposeUiTest { useScreens(ann, bob) }
+        ann.connect()
+        runComposeUiTest { useThread(ann, bob) }
+    }
     result.onSuccess { println("the screens work") }.onFailure { it.printStackTrace() }
     exitProcess(if (result.isSuccess) 0 else 1) // Swing's thread would keep the JVM alive
 }

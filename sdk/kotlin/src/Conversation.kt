@@ -14,17 +14,20 @@ class ConversationView internal constructor(engine: Engine, screen: Screen) {
     /** The loaded messages, oldest first and without gaps. Offline, a chat without any shows its last message. */
     val messages: List<Message> = screen.messages().map(engine.outbox.overlay(id)::message)
 
+    /** The first message of an open thread, which is not in [messages]. Null if it is gone, or unavailable offline. */
+    val root: Message? = screen.root?.let(engine.outbox.overlay(id)::message)
+
     /** Older messages may exist. */
     val hasMore: Boolean = screen.hasOlder
 
     /** [messages] ends before the newest message, because the chat was opened around an older one. */
-    val hasNewer: Boolean = screen.shownWindow != null
+    val hasNewer: Boolean = screen.newer != null
 
     /** The first page is on its way. Until then, [messages] has the newest cached ones. */
     val loading: Boolean = screen.loading
 
     /** The user's messages that follow [messages]. Empty while [hasNewer] is true. */
-    val pending: List<PendingMessage> = engine.outbox.pending.filter(screen::shows)
+    val pending: List<PendingMessage> = if (hasNewer) emptyList() else engine.outbox.pending.filter(screen::shows)
 
     /** The IDs of the users who are typing. */
     val typing: List<String> = engine.hints.focused[id]?.typing.orEmpty()
@@ -36,14 +39,14 @@ class ConversationView internal constructor(engine: Engine, screen: Screen) {
     val viewerCount: Long = engine.hints.focused[id]?.viewers ?: 0
 
     /** Why the newest messages could not be loaded. */
-    val error: ParleyException? = engine.history.errors[id]
+    val error: ParleyException? = screen.error
 
     /** The message [seq] and its replies, as far as they are loaded. [ParleyClient.history] loads more of a thread. */
     fun thread(seq: Long) = cached.filter { it.seq == seq || it.thread == seq }
 }
 
 /** A chat that is on screen. Only the 8 chats that were opened last receive typing, posts and streamed text. */
-class Conversation internal constructor(
+open class Conversation internal constructor(
     private val client: ParleyClient,
     private val shell: Shell,
     private val screen: Screen,
@@ -56,14 +59,12 @@ class Conversation internal constructor(
 
     /** Adds a page of older messages to the [view]. */
     suspend fun loadOlder() {
-        if (shell.read { screen.awaitsChat }) return
-        val first = shell.read { screen.shownWindow?.from ?: screen.timeline?.range?.firstOrNull()?.seq }
-        client.history(chat, before = first)
+        client.page(shell.read { screen.older } ?: return)
     }
 
     /** Adds a page of newer messages to the [view], if it has `hasNewer`. */
     suspend fun loadNewer() {
-        client.history(chat, after = shell.read { screen.shownWindow?.to } ?: return)
+        client.page(shell.read { screen.newer } ?: return)
     }
 
     /** Reports that the user is typing, or has stopped. Call it for each keystroke; the client limits the rate. */

@@ -7,8 +7,12 @@ import parley.engine.*
 import java.io.File
 
 private const val FETCH_MAX = 20L
+private const val FETCH_THREADS = 5L
 
-/** A notification's chat, without `last`, and its newest unread messages in ascending order. */
+/**
+ * A notification's chat, without `last`, and its newest unread messages in ascending order. With the client's option
+ * `threads`, they include the unread replies of up to 5 followed threads.
+ */
 data class PushContent(val chat: ChatSummary, val messages: List<Message>)
 
 /**
@@ -39,14 +43,18 @@ class ParleyBackground internal constructor(
     /** Loads what a notification is about, given FCM's `data`. Returns null if it names no chat. */
     suspend fun fetch(payload: Json): PushContent? {
         val api = api()
-        val subject = Subject(payload)
+        val subject = Subject(payload, api.account.hasThreads)
         val chat = when {
             subject.chat != "" -> api.request(ChatGetRequest(chat = subject.chat))
             subject.hash != "" -> search(api, subject.hash) ?: return null
             else -> return null
         }
-        val page = api.request(HistoryRequest(chat = chat.chat, limit = FETCH_MAX, messagesOnly = true))
-        val (summary, unread) = unreadIn(chat, page, api.account.user)
+        // Over HTTP, a page has thread-only replies even if the client has no threads.
+        val page = api.request(HistoryRequest(chat = chat.chat, limit = FETCH_MAX, messagesOnly = true, main = true))
+        val (summary, inChat) = unreadIn(chat, page, api.account.user)
+        val replies = if (api.account.hasThreads) unreadReplies(api, chat.chat) else emptyList()
+        val unread = (inChat + replies).distinctBy { it.seq }.sortedBy { it.seq }
+            .map { Message(it.json.withoutForgedFields()) }
         val isEncrypted = chat.encrypted || chat.chat in api.account.encrypted
         val decrypted = previews?.takeIf { isEncrypted }?.decrypt(chat.chat, unread, api::send, clock)
         return PushContent(summary, decrypted ?: unread.map { it.withoutCiphertext(isEncrypted) })
@@ -55,11 +63,12 @@ class ParleyBackground internal constructor(
     /**
      * Stores a reply to a notification, given FCM's `data`, and tries to send it. Returns null if it is left for the
      * client to send, as in an encrypted chat. If it is rejected, this throws, and the client shows it in `pending`.
+     * With the client's option `threads`, the answer to a reply in a followed thread stays in that thread.
      */
     suspend fun reply(payload: Json, body: String, clientMsgId: String? = null): Sent? {
         val api = api()
         val id = clientMsgId.orEmpty().ifEmpty(::newId)
-        val action = actionOn(payload, "send", clock.wallMs, "body" to body, "client_msg_id" to id)
+        val action = actionOn(api, payload, "send", clock.wallMs, "body" to body, "client_msg_id" to id)
         return deliver(api, action, keepsRejected = true) { file ->
             if (api.account.encrypted.any { action.subject.names(it, api::hashOf) }) throw cannotEncrypt()
             send(api, action.message(chatOf(api, action.subject)), file)
@@ -69,13 +78,14 @@ class ParleyBackground internal constructor(
     /**
      * Marks the messages of a notification as read, given FCM's `data`. Those are the ones up to its `seq`, or else up
      * to the device's time [receivedMs], by default now. Returns false if the request is left for the client to send.
+     * With the client's option `threads`, a notification about a reply in a followed thread marks only that thread.
      */
     suspend fun markRead(payload: Json, receivedMs: Long? = null): Boolean {
         val api = api()
-        val action = actionOn(payload, "read", receivedMs ?: clock.wallMs)
+        val action = actionOn(api, payload, "read", receivedMs ?: clock.wallMs)
         return deliver(api, action) {
             val chat = chatOf(api, action.subject)
-            val read = action.subject.seq?.let { ReadRequest(chat = chat, seq = it) }
+            val read: Request<*>? = action.readMark(chat)
                 ?: findRead(api, chat, receivedMs?.plus(api.account.skewMs) ?: NEVER)
             if (read != null) api.request(read)
         } != null
@@ -106,8 +116,24 @@ class ParleyBackground internal constructor(
     private suspend fun api() =
         Api(usingFiles(io) { spool.readAccount() } ?: throw ClientException(ErrorKind.CLOSED, "no user is logged in"))
 
-    private fun actionOn(payload: Json, type: String, atMs: Long, vararg fields: Field) =
-        PushAction(jsonOf("type" to type, "push" to Subject(payload).toJson(), "at_ms" to atMs, *fields))
+    private fun actionOn(api: Api, payload: Json, type: String, atMs: Long, vararg fields: Field): PushAction {
+        val subject = Subject(payload, api.account.hasThreads)
+        return PushAction(jsonOf("type" to type, "push" to subject.toJson(), "at_ms" to atMs, *fields))
+    }
+
+    /** Most payloads do not name their thread. */
+    private suspend fun unreadReplies(api: Api, chat: String): List<Message> {
+        val items = try {
+            api.request(ThreadsRequest(chat = chat, unread = true, limit = FETCH_THREADS)).threads
+        } catch (error: ServerException) {
+            if (error.isTemporary) throw error
+            return emptyList() // the server has no threads
+        }
+        return items.flatMap { item ->
+            val page = api.request(HistoryRequest(chat = chat, thread = item.thread, limit = FETCH_MAX))
+            page.messages.filter { it.thread > 0 && it.isUnreadAfter(item.readSeq) }
+        }
+    }
 
     private suspend fun chatOf(api: Api, subject: Subject): String =
         subject.chat.takeIf { subject.names(it, api::hashOf) } ?: search(api, subject.hash)?.chat ?: throw noSuchChat()
@@ -188,13 +214,15 @@ private fun unreadIn(chat: ChatSummary, page: MessagePage, me: String): PushCont
     val newest = page.messages
     val own = newest.findLast { (it.kind == EntryKind.TEXT && it.sender == me) || it.adds(me) }
     val position = if (chat.role == Role.NONE) NEVER else maxOf(chat.readSeq, own?.seq ?: 0)
-    // An imported message has no `count`.
-    val unread = newest.filter { it.kind == EntryKind.TEXT && it.seq > position }
-        .filter { !it.deleted && !it.silent && it.count > 0 }
+    val unread = newest.filter { it.isUnreadAfter(position) }
     val isComplete = !page.hasMore || newest.any { it.seq <= position }
     val summary = chat.json.patch("last" to null, "unread" to if (isComplete) unread.size.toLong() else chat.unread)
-    return PushContent(ChatSummary(summary), unread.map { Message(it.json.withoutForgedFields()) })
+    return PushContent(ChatSummary(summary), unread)
 }
+
+/** An imported message has no `count`. */
+private fun Message.isUnreadAfter(position: Long) =
+    kind == EntryKind.TEXT && seq > position && !deleted && !silent && (count > 0 || threadOnly)
 
 private val ParleyException.isTemporary
     get() = if (this is ServerException) frame.retry != Retry.NO else kind != ErrorKind.ENCRYPTION_REQUIRED

@@ -51,6 +51,15 @@ class ParleyClient private constructor(
     val presence: StateFlow<Map<String, PersonNow>> = shell.Observer { hints.presence }.flow
     val settings: StateFlow<Settings> = shell.Observer { cache.settings }.flow
 
+    /** The option `threads` is on, and the server has threads. Offer their controls only then. It is known offline. */
+    val threadsAvailable: StateFlow<Boolean> = shell.Observer { followed.isAvailable }.flow
+
+    /** The threads that the user follows, the one with the latest reply first. */
+    val threads: StateFlow<List<ThreadState>> = shell.Observer { followed.view.list }.flow
+
+    /** The totals of [threads]. The chats' unread counts exclude them. */
+    val threadUnread: StateFlow<ThreadUnread> = shell.Observer { followed.view.unread }.flow
+
     /** New messages, after they are stored. A channel's subscriber gets its posts only while the channel is open. */
     val messages: Flow<Message> = shell.events.filterIsInstance()
 
@@ -111,6 +120,7 @@ class ParleyClient private constructor(
             outbox.clear()
             actions.clear()
             cache.clear()
+            followed.clear()
             context.take().changed
         }
         shell.publish(changed)
@@ -134,10 +144,10 @@ class ParleyClient private constructor(
     fun open(chat: String) = open(chat, around = null)
 
     /** Like the other `open`, but starts at the seq [around], for example of a quote, a search result or a push. */
-    fun open(chat: String, around: Long?) = show { Screen(this, chat, around ?: 0, peer = null) }
+    fun open(chat: String, around: Long?) = show { ChatScreen(this, chat, around ?: 0, peer = null) }
 
     /** Shows the direct chat with [user], which need not exist yet. Send its messages with `send(to = user)`. */
-    fun openDirect(user: String) = show { Screen(this, "", 0, peer = user) }
+    fun openDirect(user: String) = show { ChatScreen(this, "", 0, peer = user) }
 
     private fun show(screen: Engine.() -> Screen): Conversation =
         shell.read { Conversation(this@ParleyClient, shell, screen()) }.also { shell.update {} }
@@ -161,10 +171,13 @@ class ParleyClient private constructor(
             limit = limit.toLong(),
             fromStart = if (after == 0L) true else null,
         )
-        return shell.call { reply ->
-            fun done(page: History) = reply.done(page.copy(messages = page.messages.map(outbox.overlay(chat)::message)))
-            history.page(request, Reply(reply.fail, ::done))
-        }
+        return page(request)
+    }
+
+    internal suspend fun page(request: HistoryRequest): History = shell.call { reply ->
+        fun done(page: History) =
+            reply.done(page.copy(messages = page.messages.map(outbox.overlay(request.chat)::message)))
+        history.page(request, Reply(reply.fail, ::done))
     }
 
     /**
@@ -237,9 +250,22 @@ class ParleyClient private constructor(
         metadata: Json? = null,
         clientMsgId: String? = null,
         files: List<OutgoingFile>,
+    ): Sent = send(chat, body, to, replyTo, mentions, attachments, metadata, clientMsgId, files, threadOnly = false)
+
+    /** Like the other `send`. With [threadOnly], a reply stays in the thread of [replyTo]. */
+    suspend fun send(
+        chat: String? = null,
+        body: String? = null,
+        to: String? = null,
+        replyTo: Long? = null,
+        mentions: List<String>? = null,
+        attachments: List<Attachment>? = null,
+        metadata: Json? = null,
+        clientMsgId: String? = null,
+        files: List<OutgoingFile> = emptyList(),
+        threadOnly: Boolean,
     ): Sent {
         require((chat == null) != (to == null)) { "pass exactly one of chat and to" }
-        shell.update { (chat ?: to?.let(cache::direct)?.id)?.let(hints::messageSent) }
         val message = SendRequest(
             chat = chat,
             to = to,
@@ -249,8 +275,15 @@ class ParleyClient private constructor(
             attachments = attachments,
             metadata = metadata,
             clientMsgId = clientMsgId,
+            threadOnly = true.takeIf { threadOnly },
         )
-        return enqueue(message, keepsMentions = false, files.toList())
+        return post(message, files)
+    }
+
+    /** [first] runs just before the message enters the outbox. */
+    internal suspend fun post(message: SendRequest, files: List<OutgoingFile>, first: Engine.() -> Unit = {}): Sent {
+        shell.update { cache.target(message.json)?.let { hints.messageSent(it.id) } }
+        return enqueue(message, keepsMentions = false, files.toList(), first)
     }
 
     /**
@@ -332,10 +365,10 @@ class ParleyClient private constructor(
         submit(request, timeoutMs, Origin.PLAIN)
 
     internal suspend fun <R> submit(request: Request<R>, timeoutMs: Long, origin: Origin): R = shell.call { reply ->
-        val frame = outbox.frameOf(request)
+        val (frame, calledMs) = outbox.frameOf(request) to context.serverMs
         if (origin == Origin.PLAIN && overtakesConversion(frame)) return@call reply.fail(plaintextRefused())
         val confirming = Reply<Json>(reply.fail) {
-            confirmed(frame, it)
+            confirmed(frame, it, calledMs)
             reply.done(request.readResponse(it))
         }
         submit(frame, confirming, timeoutMs, origin)
@@ -345,6 +378,7 @@ class ParleyClient private constructor(
         request: Request<R>,
         keepsMentions: Boolean,
         files: List<OutgoingFile> = emptyList(),
+        first: Engine.() -> Unit = {},
     ): R {
         var copies = emptyList<StoredFile>()
         val copy = suspend {
@@ -352,7 +386,11 @@ class ParleyClient private constructor(
             copies = shell.files.copy(files)
         }
         return shell.order.inTurn(copy.takeIf { files.isNotEmpty() }) {
-            request.readResponse(shell.call { outbox.add(request, it, keepsMentions, files = copies) })
+            val response = shell.call<Json> {
+                first()
+                outbox.add(request, it, keepsMentions, files = copies)
+            }
+            request.readResponse(response)
         }
     }
 
@@ -386,7 +424,8 @@ class ParleyClient private constructor(
          * The newest messages of the first [prefetchChats] chats are loaded in advance. [ioDispatcher] accesses the
          * directory and the files. With [pendingInList], the rows of [chats] include the unsent messages.
          * [fileCacheBytes] limits the downloaded and sent files that stay on the device. With [encryption], the client
-         * reads and writes end-to-end encrypted chats.
+         * reads and writes end-to-end encrypted chats. With [threads], a chat omits its thread-only replies, which
+         * [openThread] shows.
          */
         suspend fun start(
             url: String,
@@ -408,11 +447,12 @@ class ParleyClient private constructor(
             pendingInList: Boolean = false,
             fileCacheBytes: Long = 256L shl 20,
             encryption: EncryptionOptions? = null,
+            threads: Boolean = false,
         ): ParleyClient {
             require(prefetchChats >= 0) { "prefetchChats is $prefetchChats; it must not be negative" }
             require(fileCacheBytes >= 0) { "fileCacheBytes is $fileCacheBytes; it must not be negative" }
             val base = baseUrl(url)
-            val context = Context(user, random, ::newId, encryption != null, encryption?.required == true)
+            val context = Context(user, random, ::newId, encryption != null, encryption?.required == true, threads)
             context.wallMs = clock.wallMs
             val rows = Rows(storage)
             var shell: Shell? = null

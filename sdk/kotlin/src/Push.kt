@@ -4,8 +4,16 @@ import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.flow.mapNotNull
 import parley.engine.*
 
-/** The chat of a notification. [seq] is the message's, if the payload has it. */
-data class PushTarget(val chat: String, val seq: Long?)
+/**
+ * The chat of a notification. [seq] is the message's, if the payload has it. With the option `threads`, [thread] is the
+ * seq of the root if that message is a reply in a followed thread.
+ */
+data class PushTarget(val chat: String, val seq: Long?, val thread: Long?) {
+    // Programs that were compiled against 1.1.0 need these two signatures.
+    constructor(chat: String, seq: Long?) : this(chat, seq, null)
+
+    fun copy(chat: String = this.chat, seq: Long? = this.seq) = PushTarget(chat, seq, thread)
+}
 
 /** Registers this device with its FCM token. Call it at each start, and when the token changes. */
 suspend fun ParleyClient.registerPush(token: String) {
@@ -22,11 +30,11 @@ suspend fun ParleyClient.unregisterPush() {
  */
 suspend fun ParleyClient.resolvePush(payload: Json, timeoutMs: Long = 10_000): PushTarget? {
     shell.update { session.wake() } // a push shows that the network is back
-    val subject = Subject(payload)
+    val subject = Subject(payload, shell.read { context.hasThreads })
     fun find() = shell.read { actions.find(subject) }
     val chat = subject.chat.ifEmpty {
         if (subject.hash.isEmpty()) return null
         find() ?: shell.clock.within(timeoutMs) { chats.mapNotNull { find() }.first() } ?: return null
     }
-    return PushTarget(chat, subject.seq)
+    return PushTarget(chat, subject.seq, subject.thread)
 }

@@ -21,6 +21,7 @@ internal data class SpoolAccount(
     val skewMs: Long,
     val encrypts: Boolean,
     val requiresEncryption: Boolean,
+    val hasThreads: Boolean,
 )
 
 /**
@@ -35,13 +36,14 @@ internal class Spool(directory: File) {
     fun readAccount() = read(accountFile)?.let {
         val (url, user, device) = listOf("url", "user", "device").map(it::string)
         val encrypted = it.list<String>("encrypted").toSet()
-        SpoolAccount(url, user, device, encrypted, it.long("skew_ms"), it.bool("encrypts"), it.bool("required"))
+        val (encrypts, required, hasThreads) = listOf("encrypts", "required", "threads").map(it::bool)
+        SpoolAccount(url, user, device, encrypted, it.long("skew_ms"), encrypts, required, hasThreads)
     }
 
     fun writeAccount(account: SpoolAccount) = with(account) {
         folder.mkdirs()
         val login = jsonOf("url" to url, "user" to user, "device" to device, "skew_ms" to skewMs)
-        val options = jsonOf("encrypts" to encrypts, "required" to requiresEncryption)
+        val options = jsonOf("encrypts" to encrypts, "required" to requiresEncryption, "threads" to hasThreads)
         write(accountFile, login.patch("encrypted" to encrypted.toList()) + options)
     }
 

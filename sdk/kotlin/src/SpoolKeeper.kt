@@ -22,7 +22,7 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
         val cached = engine.cache.all.filter { it.summary.encrypted }.map { it.id }
         val encrypted = old?.encrypted.orEmpty() + engine.cache.encrypted.chats + cached
         account = with(engine.context) {
-            SpoolAccount(url, user, engine.session.device, encrypted, skewMs, encrypts, requiresEncryption)
+            SpoolAccount(url, user, engine.session.device, encrypted, skewMs, encrypts, requiresEncryption, hasThreads)
         }
         spool.writeAccount(account)
     }

@@ -24,12 +24,23 @@ suspend fun ParleyClient.sendStream(
     chat: String? = null,
     to: String? = null,
     replyTo: Long? = null,
+): Streamed = sendStream(text, chat, to, replyTo, threadOnly = false)
+
+/** Like the other `sendStream`. With [threadOnly], a reply stays in the thread of [replyTo]. */
+suspend fun ParleyClient.sendStream(
+    text: Flow<String>,
+    chat: String? = null,
+    to: String? = null,
+    replyTo: Long? = null,
+    threadOnly: Boolean,
 ): Streamed {
     val sent = try {
-        request(SendRequest(chat = chat, to = to, replyTo = replyTo, stream = true))
+        val inThread = true.takeIf { threadOnly }
+        request(SendRequest(chat = chat, to = to, replyTo = replyTo, stream = true, threadOnly = inThread))
     } catch (error: ServerException) {
         if (error.kind != ErrorKind.UNSUPPORTED && "streams" in server?.features.orEmpty()) throw error
-        return Streamed(send(chat, text.toList().joinToString(""), to, replyTo), StreamState.FINISHED)
+        val whole = text.toList().joinToString("")
+        return Streamed(send(chat, whole, to, replyTo, threadOnly = threadOnly), StreamState.FINISHED)
     }
     try {
         return Streamed(sent, StreamWriter(this, sent).write(text))

@@ -36,6 +36,7 @@ fun main(arguments: Array<String>) = runBlocking {
     checkPadding()
     checkForgeries()
     checkRejections(ann)
+    checkThreads(url, annToken, bob)
     test("a closed client fails its calls, and ends its events") {
         ann.disconnect()
         launch(start = CoroutineStart.UNDISPATCHED) { fails(ErrorKind.CLOSED) { ann.send(screen.chat, "late") } }

@@ -17,7 +17,7 @@ import java.io.IOException
 private val CAPABILITIES = listOf(
     "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search",
     "push_actions", "push_secret", "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos",
-    "encryption",
+    "encryption", "threads",
 )
 
 fun main(arguments: Array<String>) {
@@ -30,8 +30,15 @@ fun main(arguments: Array<String>) {
     runBlocking(Dispatchers.IO) {
         val shared = File("$path.shared")
         val live = arguments.getOrNull(5)?.let { LiveEncryption(it, File("$path.preview")) }
-        val storage = SqliteStorage(path)
-        val client = ParleyClient.start(url, user, { token }, storage, directory = shared, encryption = live?.options)
+        val client = ParleyClient.start(
+            url,
+            user,
+            { token },
+            SqliteStorage(path),
+            directory = shared,
+            encryption = live?.options,
+            threads = !System.getenv("PARLEY_THREADS").isNullOrEmpty(),
+        )
         val handler = ParleyBackground(shared, { token }, previews = live?.previews)
         commands.forEach(App(client, this, handler, null) { println(encode(listOf(it))) }::execute)
         client.close()
@@ -107,6 +114,11 @@ private class App(
             "delete" -> client.delete(chat, seq, args.bool("for_me"))
             "react" -> client.react(chat, seq, reaction, off)
             "read" -> client.read(chat, seq)
+            "read_all" -> client.enqueue(ReadAllRequest())
+            "reply_in_thread" -> return replyInThread(args).json
+            "follow_thread" -> client.followThread(chat, thread, off)
+            "read_thread" -> client.readThread(chat, thread, args["seq"] as Long?)
+            "thread_root" -> return jsonOf("root" to client.threadRoot(chat, thread)?.json.orEmpty())
             "pin" -> client.pin(chat, seq, off)
             "pin_chat" -> client.enqueue(ChatPinRequest(args))
             "draft" -> client.saveDraft(chat, body, args["reply_to"] as Long?)
@@ -152,13 +164,18 @@ private class App(
             "push_reply" -> reply(payload, args.string("body"), args["client_msg_id"] as String?)?.json
             "push_read" -> jsonOf("done" to markRead(payload, args["received_ms"] as Long?))
             "push_fetch" -> fetch(payload)?.let { jsonOf("chat" to it.chat, "messages" to it.messages) }
-            else -> client.resolvePush(payload)?.let { jsonOf("chat" to it.chat, "seq" to it.seq) }
+            else -> client.resolvePush(payload)?.run { jsonOf("chat" to chat, "seq" to seq, "thread" to thread) }
         }
     }
 
     private suspend fun send(args: SendRequest) = with(args) {
         val files = json.list<Json>("files").map(::outgoing)
         client.send(chat.ifEmpty { null }, body, to.ifEmpty { null }, replyTo, mentions, null, null, clientMsgId, files)
+    }
+
+    private suspend fun replyInThread(args: Json): Sent {
+        val screen = client.openThread(args.string("chat"), args.long("thread")).apply { close() }
+        return screen.send(args.string("body"), args.bool("also_to_chat"))
     }
 
     private suspend fun forward(args: Json) =
@@ -191,6 +208,7 @@ private class App(
         conversation = when {
             "to" in args -> client.openDirect(args.string("to"))
             args.string("chat").isEmpty() -> null
+            "thread" in args -> client.openThread(args.string("chat"), args.long("thread"), args["around"] as Long?)
             else -> client.open(args.string("chat"), args["around"] as Long?)
         }
     }
@@ -205,6 +223,9 @@ private class App(
         "chats" to client.chats.value.map { it.describe() },
         "pending" to client.pending.value.map { it.describe() },
         "changes" to client.changes.value.map { jsonOf("type" to it.type, "error" to it.error?.name) },
+        "threads_available" to client.threadsAvailable.value,
+        "threads" to client.threads.value,
+        "thread_unread" to client.threadUnread.value.run { jsonOf("threads" to threads, "mentions" to mentions) },
         "online" to client.presence.value.values.filter { it.state == PresenceState.ONLINE }.map { it.user },
     ) + encryption.view() + conversation?.view?.value?.describe().orEmpty()
 }
@@ -220,6 +241,7 @@ private fun outgoing(file: Json): OutgoingFile = OutgoingFile(
 
 private fun ConversationView.describe() = jsonOf(
     "messages" to messages,
+    "root" to root?.json.orEmpty(),
     "typing" to typing,
     "has_more" to hasMore,
     "has_newer" to hasNewer,
@@ -240,5 +262,5 @@ private fun Chat.describe() = jsonOf(
     "others_delivered_seq" to state.othersDeliveredSeq, "others_read_seq" to state.othersReadSeq,
     "pinned_messages" to pinnedMessages, "last" to last,
     "pinned" to state.pinned, "draft" to state.draft, "draft_reply_to" to state.draftReplyTo,
-    "peer" to peer, "pending" to pending?.describe(), "failed" to failed,
+    "peer" to peer, "pending" to pending?.describe(), "failed" to failed, "rules" to rules,
 )

@@ -67,6 +67,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         pendingInList = "pending_list" in command.list<String>("needs"),
         fileCacheBytes = command["file_cache_bytes"] as Long? ?: 1_000_000,
         encryption = crypto.optionsFor(command),
+        threads = command.bool("threads"),
     )
 
     /** A push handler that is always offline. */

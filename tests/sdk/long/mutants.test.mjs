@@ -189,7 +189,7 @@ const ENGINES = {
       ['files', 'Outbox.kt', 'uploads.size >= UPLOADS_MAX', 'false'],
       ['files', 'Upload.kt', 'gate.refusal(message)', 'null'],
       ['files', 'UploadAttempts.kt', 'failures < RETRIES_MAX', 'true'],
-      ['around', 'Window.kt', 'to + 1 >= timeline.from', 'true'],
+      ['around', 'Window.kt', 'to + 1 >= timeline.shownFrom', 'true'],
       ['around', 'Window.kt', 'request.after == to', 'false'],
       ['direct', 'Screen.kt', 'message.request.to == peer', 'false'],
       ['prefetch', 'Prefetch.kt', 'list.take(count)', 'list'],

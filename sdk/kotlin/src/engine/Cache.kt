@@ -95,11 +95,12 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     /** Discards everything that names [user], in the next step. An erasure causes many entries at once. */
     fun erase(user: String) = erased.plusAssign(user)
 
-    fun step(open: List<String>) {
+    /** [rootsIn] returns the old messages of a chat that are worth keeping. */
+    fun step(open: List<String>, rootsIn: (chat: String) -> List<Long>) {
         for (user in erased) all.filter { it.names(user) }.forEach { it.invalidate() }
         erased.clear()
         expire()
-        evict(open)
+        evict(open, rootsIn)
     }
 
     private fun restoreEncryption(chat: ChatRecord) {
@@ -143,13 +144,13 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
         if (deadline != NEVER) alarm.setWithin(minOf(longest, deadline - context.serverMs))
     }
 
-    private fun evict(open: List<String>) {
+    private fun evict(open: List<String>, rootsIn: (String) -> List<Long>) {
         fun isIdle(chat: ChatRecord) = chat.timeline.journals.isEmpty() && chat.id !in open
         val filled = indexed(Subset.FILLED)
         if (filled.size - open.distinct().count { this[it] in filled } > limits.chats) {
             val idle = filled.filterTo(ArrayList(filled.size), ::isIdle)
             while (idle.size > limits.chats) idle -= idle.minBy { it.rank }.apply { timeline.restart() }
         }
-        where(Subset.OVERSIZED).filter(::isIdle).forEach { it.timeline.trim(limits.messages) }
+        where(Subset.OVERSIZED).filter(::isIdle).forEach { it.timeline.trim(limits.messages, rootsIn(it.id)) }
     }
 }

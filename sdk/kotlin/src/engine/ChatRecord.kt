@@ -176,8 +176,10 @@ internal class ChatRecord(
         applied = maxOf(applied, entry.seq)
         count = maxOf(count, entry.count)
         val joins = entry.adds(me) || entry.kind == EntryKind.CREATED
-        if (joins || (entry.kind == EntryKind.TEXT && entry.sender == me)) seen = maxOf(seen, entry.count)
-        last = if (entry.canBeLast && entry.seq >= lastSeq) timeline[entry.seq] else last?.after(entry, me)
+        val reads = entry.kind == EntryKind.TEXT && entry.sender == me && !entry.threadOnly
+        if (joins || reads) seen = maxOf(seen, entry.count)
+        val isLast = entry.canBeLast && entry.seq >= lastSeq
+        last = if (isLast) timeline[entry.seq] else last?.after(entry, me, context.hasThreads)
         if (isRare(entry) || (last?.stale == true && !outdated)) outdate()
         save()
         return true

@@ -69,6 +69,8 @@ internal class Context(
     /** The client has the option `encryption`. */
     val encrypts: Boolean,
     val requiresEncryption: Boolean,
+    /** The client has the option `threads`. */
+    val hasThreads: Boolean,
 ) {
     /** Monotonic time in milliseconds, for timers. */
     var now = 0L

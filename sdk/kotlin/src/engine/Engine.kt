@@ -42,6 +42,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     val registration = Registration(context, session, rows)
     val outbox: Outbox = Outbox(context, session, cache, history, fileCache, options, ::submit, ::confirmed, rows)
     val actions = PushActions(context, session, cache, outbox, rows)
+    val followed: FollowedThreads = FollowedThreads(context, session, cache, outbox, rows)
     val chats = ChatRows(context, cache, outbox, PendingRows(cache, outbox).takeIf { options.pendingInList })
     private val prefetch = Prefetch(cache, history, options.prefetchChats, options.limits)
     val screens = mutableSetOf<Screen>()
@@ -52,7 +53,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     val isFlushed get() = outbox.isIdle && actions.isIdle
 
     init {
-        cache.step(emptyList()) // messages may have disappeared while the app was not running
+        cache.step(emptyList(), followed::rootsIn) // messages may have disappeared while the app was not running
     }
 
     /** Lets each part start the work that the current state calls for. */
@@ -60,7 +61,8 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         context.fireAlarms()
         decryption.step()
         screens.forEach { it.findChat() }
-        cache.step(hints.open)
+        followed.step()
+        cache.step(hints.open, followed::rootsIn)
         hints.step()
         streams.step()
         actions.step(list.isComplete)
@@ -112,7 +114,8 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     fun overtakesConversion(frame: Json) = hasContent(frame) && outbox.isConverting(frame)
 
     /** Applies the effects of a successful request that no inbox entry reports, or none in time. */
-    fun confirmed(request: Json, response: Json) {
+    fun confirmed(request: Json, response: Json, calledMs: Long) {
+        followed.confirmed(request, calledMs)
         val encrypts = request.bool("encrypted") || request["encrypted"] == "on"
         val peer = if (request["kind"] == "direct") request.list<String>("members").singleOrNull() else request["to"]
         // The request decides what is encrypted now, because a malicious response could name another chat.
@@ -134,9 +137,10 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
 
     private fun handle(frame: Json) {
         when (frame["type"]) {
-            "welcome" -> welcomed()
+            "welcome" -> welcomed(Welcome(frame))
             "live" -> outbox.resume()
             "resync" -> resync(ChatList(frame))
+            "message" if frame.long("seq") == 0L && "notice" !in frame -> followed.applyNotice(Message(frame))
             "message" -> applyEntry(Message(frame - setOf("type", "era", "inbox_seq")))
             "state" -> cache.applyState(StateChanges(frame))
             "posts" -> applyPosts(Posts(frame))
@@ -148,7 +152,8 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         }
     }
 
-    private fun welcomed() {
+    private fun welcomed(welcome: Welcome) {
+        followed.welcomed(welcome)
         channels.refresh()
         registration.welcomed()
         context.tellLibrary("connected", "server_time_ms" to context.serverMs)
@@ -156,6 +161,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
 
     private fun resync(first: ChatList) {
         cache.clear()
+        followed.clear()
         list.restart(first)
         outbox.resynced()
     }

@@ -29,7 +29,8 @@ internal val Message.asOf get() = json["as_of"] as? Long ?: seq
 /** The copy must be fetched again, because an entry changed it without giving the new content. */
 internal val Message.stale get() = json.bool("stale")
 internal val Message.isDisplayed get() = kind !in CHANGES
-internal val Message.canBeLast get() = isDisplayed && kind != EntryKind.ROLE && kind != EntryKind.RULES && !metadataOnly
+internal val Message.canBeLast
+    get() = isDisplayed && kind != EntryKind.ROLE && kind != EntryKind.RULES && !metadataOnly && !threadOnly
 
 /** When the message or its quote disappears. */
 internal val Message.deadline get() = minOf(endOf(json), endOf(json.child("quote")))
@@ -69,14 +70,22 @@ internal fun Message.withCounts(counts: List<Reaction>) =
     patch("reactions" to counts.map { it.json.patch("mine" to hasOwnReaction(it.reaction)) })
 
 /** Applies a later entry of the same chat. */
-internal fun Message.after(entry: Message, me: String): Message {
+internal fun Message.after(entry: Message, me: String, hasThreads: Boolean = false): Message {
     val result = when {
         asOf >= entry.seq -> this
-        entry.kind == EntryKind.TEXT -> if (entry.thread == seq) patch("replies" to replies + 1) else this
+        entry.thread == seq -> counted(entry, hasThreads)
+        entry.kind == EntryKind.TEXT -> this
         entry.refSeq == seq -> changed(entry, me)
         else -> requoted(entry)
     }
     return if (result === this) this else result.patch("as_of" to entry.seq)
+}
+
+/** Updates a root's summary of its replies. As on the server, only a client with threads gets `last_reply_ms`. */
+private fun Message.counted(entry: Message, hasThreads: Boolean) = when (entry.kind) {
+    EntryKind.TEXT -> patch("replies" to replies + 1, "last_reply_ms" to entry.tsMs.takeIf { hasThreads })
+    EntryKind.DELETED -> patch("deleted_replies" to deletedReplies + 1)
+    else -> this
 }
 
 private fun Message.changed(entry: Message, me: String) = when {

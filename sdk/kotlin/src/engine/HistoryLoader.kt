@@ -31,6 +31,7 @@ internal class HistoryLoader(private val context: Context, private val session: 
     private val repairing = mutableSetOf<ChatRecord>()
     private val loaded = mutableSetOf<String>() // the open chats whose newest page has arrived
     val windows = mutableSetOf<Window>()
+    val threads = mutableSetOf<ThreadWindow>()
 
     /** Why an open chat could not be loaded. */
     val errors = mutableMapOf<String, ParleyException>()
@@ -40,6 +41,10 @@ internal class HistoryLoader(private val context: Context, private val session: 
         if (session.isDown || isCached(request)) return useCache()
         collect(request, Reply({ if (it.isTemporary) useCache() else reply.fail(it) }, reply.done))
     }
+
+    /** Fetches a page from the server. With [replaces], it replaces a timeline that is behind. */
+    fun collect(request: HistoryRequest, reply: Reply<History>, replaces: Boolean = false): Unit =
+        gather(withoutReplies(request), reply, replaces = replaces)
 
     /** Whether the first page of an open chat is missing, and can be expected. */
     fun isLoading(chat: String, window: Window?) = when {
@@ -56,7 +61,7 @@ internal class HistoryLoader(private val context: Context, private val session: 
     fun find(chat: String, seq: Long, reply: Reply<Message?>) {
         cache[chat]?.current(seq)?.let { return reply.done(it) }
         val request = HistoryRequest(chat = chat, around = seq, limit = 1)
-        collect(request, Reply(reply.fail) { page -> reply.done(page.messages.find { it.seq == seq }) })
+        gather(request, Reply(reply.fail) { page -> reply.done(page.messages.find { it.seq == seq }) })
     }
 
     /** Replaces the cached copies of a page's messages. */
@@ -66,6 +71,7 @@ internal class HistoryLoader(private val context: Context, private val session: 
     /** Loads an open chat again if that has failed. */
     fun retry(chat: String) {
         if (chat in errors) filled -= chat
+        for (window in threads) if (window.chat == chat && window.error != null) window.filled = null
     }
 
     fun step(open: List<String>) {
@@ -78,12 +84,23 @@ internal class HistoryLoader(private val context: Context, private val session: 
         }
         if (!session.live || pause.isSet) return
         windows.forEach(::fillWindow)
+        threads.forEach(::fillThread)
         open.map(cache::record).forEach(::fill)
         cache.where(Subset.STALE).forEach(::repair)
     }
 
+    /** With the option `threads`, a page of a chat omits thread-only replies. Release 1.1.0 ignores `main`. */
+    private fun withoutReplies(request: HistoryRequest): HistoryRequest {
+        if (!context.hasThreads || request.thread > 0) return request
+        return HistoryRequest(request.json.patch("main" to true, "messages_only" to true))
+    }
+
+    /** What is on screen is loaded again when this changes. */
+    private fun circumstancesOf(chat: ChatRecord): Any =
+        listOf(chat, chat.timeline.generation, chat.role, session.socket)
+
     private fun fill(chat: ChatRecord) {
-        val circumstances = listOf(chat, chat.timeline.generation, chat.role, session.socket)
+        val circumstances = circumstancesOf(chat)
         if (filled.put(chat.id, circumstances) == circumstances) return
         loaded -= chat.id
         if (errors.remove(chat.id) != null) context.changed(chat.id)
@@ -101,7 +118,30 @@ internal class HistoryLoader(private val context: Context, private val session: 
             context.changed(window.chat)
         }
         val request = HistoryRequest(chat = window.chat, around = window.around, limit = PAGE_SIZE)
-        fetch(request, NEVER, { end(null) }, done = ::end)
+        fetch(withoutReplies(request), NEVER, { end(null) }, done = ::end)
+    }
+
+    private fun fillThread(window: ThreadWindow) {
+        val (chat, thread) = window.chat to window.thread
+        val circumstances = circumstancesOf(cache.record(chat))
+        if (window.isFetching || window.filled == circumstances) return
+        window.filled = circumstances
+        window.isFetching = true
+        fun end(error: ParleyException?) {
+            window.isFetching = false
+            window.error = error
+            context.changed(chat)
+            if (error?.isTemporary != true) return
+            window.filled = null
+            pause.set(RETRY_MS)
+        }
+        val request = HistoryRequest(chat = chat, thread = thread, around = window.around, limit = PAGE_SIZE)
+        fetch(request, QUERY_TIMEOUT_MS, ::end) { page ->
+            val timeline = cache.record(chat).timeline
+            window.start(timeline, page)
+            if (page.hasMore && timeline[thread] == null) reload(chat, thread) {}
+            end(null)
+        }
     }
 
     private fun fillFailed(chat: String, error: ParleyException) {
@@ -130,11 +170,8 @@ internal class HistoryLoader(private val context: Context, private val session: 
         return page.messages.size >= request.limit || !page.hasMore
     }
 
-    /**
-     * Fetches pages until there are [limit] messages, because edits and reactions also count towards a page's size.
-     * With [replaces], the first page replaces a timeline that is behind.
-     */
-    fun collect(
+    /** Fetches pages until there are [limit] messages, because edits and reactions also count towards a page's size. */
+    private fun gather(
         request: HistoryRequest,
         reply: Reply<History>,
         limit: Int = request.limit.toInt(),
@@ -152,7 +189,7 @@ internal class HistoryLoader(private val context: Context, private val session: 
         } else {
             val position = if (request.isForward) "after" to entries.last().seq else "before" to entries.first().seq
             val next = request.json.patch(position, "from_start" to null, "limit" to PAGE_MAX)
-            collect(HistoryRequest(next), reply, limit, found)
+            gather(HistoryRequest(next), reply, limit, found)
         }
     }
 
@@ -181,6 +218,10 @@ internal class HistoryLoader(private val context: Context, private val session: 
             timeline.merge(page, journal)
             if (request.isPlain) timeline.extend(page, request.before)
             for (window in windows.filter { request.thread == 0L && it.isIn(timeline) }) {
+                window.extend(request, page)
+                context.changed(chat.id)
+            }
+            for (window in threads.filter { it.thread == request.thread && it.isIn(timeline) }) {
                 window.extend(request, page)
                 context.changed(chat.id)
             }

@@ -4,7 +4,7 @@ import parley.*
 
 private const val FOLLOWER_LENGTH = 4096 // a follower counts once more for each such length of text
 internal const val CIPHERTEXT_TYPE = "application/octet-stream"
-private val REPLACEABLE = setOf("read", "draft", "device.push")
+private val REPLACEABLE = setOf("read", "thread.read", "draft", "device.push")
 
 /** A request in the outbox. */
 internal class Item(val number: Long, row: Json, nowMs: Long) {
@@ -51,7 +51,11 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
     val handle get() = id ?: "change-$number"
     val isOpen get() = sent == null && error == null
     val editsText get() = type == "message.edit" && frame["body"] != null && !frame.bool("metadata_only")
-    val isChange get() = type != "send" && type != "read"
+    val isRead get() = type == "read" || type == "thread.read"
+    val isChange get() = type != "send" && !isRead
+
+    /** A reply follows its thread, so even slow mode must not reorder it with a request to follow or unfollow. */
+    val isAmongMessages get() = type == "send" || type == "thread.follow"
 
     /** The server has not executed the request, and is not about to. */
     val isRevocable get() = sent == null && (error != null || !(inDoubt || shared))
@@ -80,8 +84,10 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
 
     fun hasTargetOf(other: Item) = frame["chat"] == other.frame["chat"] && frame["to"] == other.frame["to"]
 
-    fun supersedes(old: Item) =
-        type in REPLACEABLE && old.type == type && hasTargetOf(old) && old.isRevocable && old.seq <= seq
+    fun supersedes(old: Item): Boolean {
+        if (type !in REPLACEABLE || old.type != type || !hasTargetOf(old)) return false
+        return old.frame["thread"] == frame["thread"] && old.isRevocable && old.seq <= seq
+    }
 
     fun fail(cause: ParleyException) {
         replies.forEach { it.fail(cause) }

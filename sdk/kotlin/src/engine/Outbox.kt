@@ -25,7 +25,7 @@ internal class Outbox(
     private val fileCache: FileCache,
     private val options: Options,
     private val submit: (Json, Reply<Json>, timeoutMs: Long, Origin) -> Call,
-    private val onConfirmed: (request: Json, response: Json) -> Unit,
+    private val onConfirmed: (request: Json, response: Json, calledMs: Long) -> Unit,
     rows: Json,
 ) {
     private val items = rows.keys.filter { it.startsWith("outbox/") }
@@ -56,6 +56,9 @@ internal class Outbox(
         val reason = delay.takeIf { isOpen }
         return PendingMessage(SendRequest(frame), chatOf(this), sent != null, error, createdMs, copies, reason)
     }
+
+    /** The items of these types that the server has neither confirmed nor rejected. */
+    fun openOf(types: Set<String>): List<Item> = items.filter { it.isOpen && it.type in types }
 
     fun overlay(chat: String): Overlay {
         val byChat = overlaid ?: items.filter { it.isOverlaid && it.error == null }.groupBy { it.frame["chat"] }
@@ -176,7 +179,7 @@ internal class Outbox(
         val taken = mutableSetOf<Any>()
         for (item in items.filter { it.isOpen }) {
             val lane = laneOf(item)
-            val isBlocked = !taken.add(Triple(lane, item.seq, item.type == "send")) || lane in taken
+            val isBlocked = !taken.add(Triple(lane, item.seq, item.isAmongMessages)) || lane in taken
             if (isBlocked) continue
             // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
             if (item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
@@ -206,7 +209,8 @@ internal class Outbox(
     private fun newItem(frame: Json, vararg fields: Field) =
         Item(++lastNumber, jsonOf("frame" to frame, *fields), context.serverMs)
 
-    private fun laneOf(item: Item): Any = Pair(item.id == null, chatOf(item) ?: item.frame["to"])
+    private fun laneOf(item: Item): Any =
+        Pair(item.id == null && !item.isAmongMessages, chatOf(item) ?: item.frame["to"])
 
     private fun sendFollowers(free: Int) {
         var room = free
@@ -385,14 +389,14 @@ internal class Outbox(
         } else {
             remove(item)
         }
-        onConfirmed(item.frame, response)
+        onConfirmed(item.frame, response, item.createdMs)
         item.replies.forEach { it.done(response) }
     }
 
     private fun reject(item: Item, error: ParleyException) {
         item.error = error
         stop(item)
-        if (item.type == "read") remove(item) else save(item)
+        if (item.isRead) remove(item) else save(item)
         item.fail(error)
         val rejected = items.filter { it != item && it.isChange && it.error != null }
         if (item.isChange && rejected.size >= REJECTED_MAX) remove(rejected.first())

@@ -19,7 +19,8 @@ internal class PendingRows(private val cache: Cache, private val outbox: Outbox)
     fun applyTo(key: String, stored: Chat?): Pair<Chat, Long>? {
         val messages = byRow[key] ?: return null
         val row = stored ?: newChat(key) ?: return null
-        val newest = messages.findLast { (_, it) -> it.error == null || it.createdMs >= (row.last?.tsMs ?: 0) }
+        val newest = messages.filter { (_, it) -> !it.request.threadOnly }
+            .findLast { (_, it) -> it.error == null || it.createdMs >= (row.last?.tsMs ?: 0) }
         val failed = messages.any { (_, it) -> it.error != null }
         return row.copy(pending = newest?.second, failed = failed) to (newest?.first ?: 0)
     }

@@ -10,7 +10,7 @@ internal class Prefetch(private val cache: Cache, private val history: HistoryLo
     private var isFetching = false
 
     private val ChatRecord.isBehind get() = readsLog && timeline.head < lastSeq
-    private val ChatRecord.isShort get() = timeline.hasOlder && timeline.head - timeline.from + 1 < size
+    private val ChatRecord.isShort get() = timeline.hasOlder && timeline.isShorterThan(size)
     private val ChatRecord.needsPage get() = (isShort || isBehind) && !outdated && role != Role.NONE
 
     /** Allows another attempt for each chat. */

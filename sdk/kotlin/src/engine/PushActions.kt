@@ -56,11 +56,11 @@ internal class PushActions(
         val unknown = mutableListOf<Waiting>()
         for (one in open) {
             val chat = find(one.action.subject)
-            val seq = one.action.subject.seq
+            val mark = chat?.let(one.action::readMark)
             when {
                 chat == null -> if (one.askedOn != session.socket) unknown += one
                 one.action.isReply -> move(one, one.action.message(chat))
-                seq != null -> move(one, ReadRequest(chat = chat, seq = seq))
+                mark != null -> move(one, mark)
                 session.live && !outbox.isFull -> findRead(one, chat, before = null)
             }
         }

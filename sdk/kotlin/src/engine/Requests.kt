@@ -15,7 +15,7 @@ private const val EARLY_BYTES = 16_384 // an edge rejects much larger frames unt
 private const val SLOW_BYTES_PER_MS = 4 // the slowest uplink to allow for
 private const val DOWNLOAD_MS = 10_000L // for a large response, whose progress a WebSocket does not report
 private const val FEW_CHATS = 4 // `heads` for more chats has a large response
-private val SLOW_RESPONSE = setOf("history", "chats", "search", "members", "refresh")
+private val SLOW_RESPONSE = setOf("history", "chats", "search", "members", "threads", "refresh")
 private val NOT_EXECUTED = setOf("out_of_order", "busy", "rate_limited", "disk_full")
 
 /** Finds NULs and lone surrogates in JSON, which the server rejects. Group 1 skips backslashes and whole pairs. */
@@ -57,6 +57,9 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
 
     /** Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may be old. */
     val follows = frame["predecessor"] != null
+
+    /** An older server would ignore `thread_only`, and post the reply to the whole chat. */
+    val needsThreads = frame.bool("thread_only") || frame.string("type").startsWith("thread")
     val isSlow = frame["type"] in SLOW_RESPONSE || (frame["chats"] as? List<*>).orEmpty().size > FEW_CHATS
 }
 
@@ -71,6 +74,7 @@ internal class Requests(
     private val calls = mutableMapOf<Long, Call>()
     private var limits: Limits? = null // null while offline
     private var isEarly = false // between `hello` and `welcome`
+    private var lacksThreads = false // according to this session's `welcome`
     private var lastId = 0L
     private var pausedUntil = 0L
     private var refilledAt = 0.0 // when the server's token bucket is full again
@@ -89,8 +93,9 @@ internal class Requests(
     operator fun get(id: Long) = calls[id]
     fun forget(call: Call?) = call != null && calls.remove(call.id) != null
 
-    fun start(announced: Limits) {
-        limits = announced
+    fun start(welcome: Welcome) {
+        limits = welcome.limits ?: Limits()
+        lacksThreads = "threads" !in welcome.features
         isEarly = false
     }
 
@@ -109,6 +114,7 @@ internal class Requests(
 
     fun stop() {
         limits = null
+        lacksThreads = false
         pausedUntil = 0
         calls.values.removeAll { it.frame["type"] == "refresh" } // the next `hello` has the newest token
         for (call in calls.values.toList()) {
@@ -160,7 +166,7 @@ internal class Requests(
         for (call in calls.values) {
             if (call.nextAt <= context.now) {
                 if (free == 0 || (call.origin == Origin.PLAIN && gate.mustWait(call.frame))) continue
-                if (isEarly && (call.bytes > EARLY_BYTES || call.follows)) return
+                if (isEarly && (call.bytes > EARLY_BYTES || call.follows || call.needsThreads)) return
                 if (!admit(call, limits)) return // later requests wait too, to preserve the order
                 free--
                 call.tries++
@@ -191,6 +197,7 @@ internal class Requests(
             call.deadline <= context.now -> ClientException(ErrorKind.OFFLINE, "the server did not respond in time")
             call.inFlight -> null
             limit in 1..<size -> ClientException(ErrorKind.TOO_BIG, "the request has $size bytes; the limit is $limit")
+            lacksThreads && call.needsThreads -> ClientException(ErrorKind.UNSUPPORTED, "the server has no threads yet")
             call.origin == Origin.PLAIN -> gate.refusal(call.frame)
             else -> null
         }

@@ -37,7 +37,9 @@ private val SHAPES = mapOf(
     "file" to fields("ref" to TEXT, "holders" to { it is List<*> && it.any() && it.all(OBJECT) }, required = "holders"),
     "cursor" to fields("era" to TEXT, "inbox_seq state_seq" to NUMBER),
     "listing" to fields("page_token" to TEXT, "before limit pages" to NUMBER),
-    "range" to fields("from head deadline" to NUMBER),
+    "range" to fields("from main_from head deadline" to NUMBER),
+    "threads" to fields("attempt since" to NUMBER),
+    "thread" to fields("chat" to TEXT, "thread last_seq last_ms read_seq unread mentions" to NUMBER, required = "chat"),
     "message" to MESSAGE,
     "chat" to fields(
         "applied count seen read_seq" to NUMBER,

@@ -47,7 +47,6 @@ internal class Session(
     private var welcomedToken: String? = null
     private var wasReplaced = false
     private var helloAt = 0L
-    private var attempt = rows.child("session").long("attempt")
     private var failures = 0
     private var onlineSince = 0L
     private var notBefore = 0L // the earliest time to reconnect, as requested by the server
@@ -60,6 +59,10 @@ internal class Session(
 
     val device = rows.child("session").string("device").ifEmpty(context.newId)
     val requests = Requests(context, gate, ::writeRequest) { refresh.setWithin(context.backoff(5)) }
+
+    /** Identifies the last `hello`. */
+    var attempt = rows.child("session").long("attempt")
+        private set
 
     /** The number of the current socket. The caller must discard the events of earlier ones. */
     var socket = 0
@@ -170,7 +173,7 @@ internal class Session(
             token = token,
             device = device,
             cursor = inbox.cursor,
-            features = if (inflates) FEATURES + "deflate" else FEATURES,
+            features = FEATURES + listOfNotNull("threads".takeIf { context.hasThreads }, "deflate".takeIf { inflates }),
             client = "parley-kotlin",
             attempt = attempt,
             state = activity,
@@ -271,7 +274,7 @@ internal class Session(
         save()
         planRefresh()
         send(StateRequest(state = activity)) // the activity in `hello` does not suppress push notifications
-        requests.start(frame.limits ?: Limits())
+        requests.start(frame)
         onEvent(frame.json)
     }
 

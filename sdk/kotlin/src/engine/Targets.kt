@@ -3,7 +3,7 @@ package parley.engine
 import parley.*
 
 private val WITH_SEQ =
-    setOf("message.edit", "message.delete", "message.react", "message.pin", "read", "report", "stream.stop")
+    "message.edit message.delete message.react message.pin read thread.read report stream.stop".split(' ').toSet()
 
 /**
  * A restore from backup reuses seqs. A request that names a message therefore also carries the message's ID or, if the
@@ -22,6 +22,7 @@ internal fun Json.withTargetIds(cache: Cache, era: String?): Json {
     }
     var frame = when (string("type")) {
         "send", "draft" -> withId(this, "reply_to", "reply_to_id")
+        "thread.follow" -> withId(this, "thread", "message_id")
         in WITH_SEQ -> withId(this, "seq", "message_id")
         else -> this
     }

@@ -6,6 +6,9 @@ import java.util.TreeMap
 /**
  * The cached messages of one chat. All of them reflect the entries up to [head], and none is missing from [from] to
  * [head]. Messages outside that range come from threads and other pages that the user viewed.
+ *
+ * With the option `threads`, pages omit thread-only replies, so they extend only a second range, from [shownFrom]. A
+ * client without the option ignores that range, and therefore fetches the replies that it lacks.
  */
 internal class Timeline(
     private val context: Context,
@@ -23,9 +26,12 @@ internal class Timeline(
     var deadline = if (row.isEmpty()) NEVER else row.long("deadline")
         private set(ms) {
             field = ms
-            setRange(from, head)
+            saveRange()
         }
-    var from = maxOf(1, row.long("from"))
+    private var from = maxOf(1, row.long("from"))
+
+    /** No message that the chat's screen shows is missing from here to [head]. It is at most [from]. */
+    var shownFrom: Long = row.long("main_from").takeIf { context.hasThreads && it in 1..from } ?: from
         private set
 
     /** 0 if nothing is cached. */
@@ -38,15 +44,31 @@ internal class Timeline(
     val stale = mutableSetOf<Long>()
     val journals = mutableSetOf<Journal>()
     val all: Collection<Message> get() = messages.values
-    val range get() = all.filter { covers(it.seq) }
+    val range: List<Message> get() = shown.filter { covers(it.seq) }.toList()
+
+    /** The messages that belong on the chat's screen. */
+    val shown: Sequence<Message> get() = all.asSequence().filterNot { context.hasThreads && it.threadOnly }
     val size get() = undecoded.size + decoded.size
-    val hasOlder get() = head == 0L || from > 1
+    val hasOlder get() = head == 0L || shownFrom > 1
 
     /** The entries that have arrived since a page was requested. */
     class Journal(val entries: MutableList<Message> = mutableListOf())
 
     operator fun get(seq: Long) = messages[seq]
-    fun covers(seq: Long) = seq in from..head
+    fun covers(seq: Long) = seq in shownFrom..head
+
+    /** Without threads, the seqs are a good enough estimate, and no row has to be decoded. */
+    fun isShorterThan(count: Long): Boolean {
+        if (!context.hasThreads) return head - from + 1 < count
+        return shown.filter { covers(it.seq) }.take(count.toInt()).count() < count
+    }
+
+    /** Whether the cache has the root of a thread and all of its replies. */
+    fun hasAllOf(thread: Long): Boolean {
+        val root = messages[thread] ?: return false
+        val end = maxOf(head, root.asOf)
+        return thread in from..head || all.count { it.thread == thread && it.seq <= end }.toLong() == root.replies
+    }
 
     /** Adds a message in memory only. */
     fun show(message: Message) {
@@ -74,18 +96,20 @@ internal class Timeline(
     }
 
     fun append(entry: Message) {
-        setRange(if (head == 0L) entry.seq else from, maxOf(head, entry.seq))
+        if (head == 0L) startRange(entry.seq, entry.seq)
+        head = maxOf(head, entry.seq)
+        saveRange()
         journals.forEach { it.entries += entry }
-        if (entry.refSeq > 0 || entry.thread > 0) updateAll { it.after(entry, context.user) }
+        if (entry.refSeq > 0 || entry.thread > 0) updateAll { it.after(entry, context.user, context.hasThreads) }
         if (entry.isDisplayed && entry.seq !in messages) put(entry)
     }
 
     /** Stores a page's messages, after applying the entries that overtook the page. */
     fun merge(page: MessagePage, journal: Journal) {
-        if (head == 0L) setRange(page.lastSeq + 1, page.lastSeq)
+        if (head == 0L) startRange(page.lastSeq + 1, page.lastSeq)
         for (message in page.messages.filter { it.isDisplayed }) {
             var copy = message.patch("as_of" to page.lastSeq)
-            for (entry in journal.entries) copy = copy.after(entry, context.user)
+            for (entry in journal.entries) copy = copy.after(entry, context.user, context.hasThreads)
             if (!isOlder(copy)) put(copy)
         }
         dropBefore(page.oldestAvailable)
@@ -93,11 +117,15 @@ internal class Timeline(
 
     /** Extends the range by a merged page that has all entries before [before], or the newest ones if that is 0. */
     fun extend(page: MessagePage, before: Long) {
-        if ((if (before > 0) before else page.lastSeq + 1) < from) return
-        extendTo(if (page.hasMore) page.messages.firstOrNull()?.seq ?: from else 1)
+        if ((if (before > 0) before else page.lastSeq + 1) < shownFrom) return
+        extendTo(if (page.hasMore) page.messages.firstOrNull()?.seq ?: shownFrom else 1)
     }
 
-    fun extendTo(seq: Long) = setRange(minOf(from, seq), head)
+    fun extendTo(seq: Long) {
+        shownFrom = minOf(shownFrom, seq)
+        if (!context.hasThreads) from = shownFrom
+        saveRange()
+    }
 
     /** Discards all messages, and continues after the entry [after]. */
     fun restart(after: Long = 0) {
@@ -105,16 +133,29 @@ internal class Timeline(
         for (key in undecoded.keys) context.save(key) { null }
         undecoded.clear()
         dropBefore(NEVER)
-        setRange(after + 1, after)
+        startRange(after + 1, after)
     }
 
-    /** Keeps only the newest [count] messages. */
-    fun trim(count: Int) {
-        if (messages.size <= count) return
-        val first = messages.keys.elementAt(messages.size - count)
-        if (first > head) return restart()
-        dropBefore(first)
-        setRange(maxOf(from, first), head)
+    /** Keeps only [count] messages: the newest ones, and the first of [roots], which may take a quarter of the room. */
+    fun trim(count: Int, roots: List<Long>) {
+        if (context.hasThreads) trimReplies(count)
+        val excess = messages.size - count
+        if (excess <= 0) return
+        val kept = roots.filter { it in messages }.take(count / 4)
+        val oldest = messages.keys.asSequence().filter { it !in kept }.take(excess + 1).toList()
+        if (oldest.last() > head) return restart()
+        oldest.dropLast(1).forEach(::drop)
+        cutRange(oldest.last())
+    }
+
+    /** Thread-only replies go first until they fill only half of the room, so that they cannot displace the others. */
+    private fun trimReplies(count: Int) {
+        val replies = all.filter { it.threadOnly }
+        for (reply in replies.take(maxOf(0, minOf(messages.size - count, replies.size - count / 2)))) {
+            drop(reply.seq)
+            from = maxOf(from, minOf(head, reply.seq) + 1)
+            saveRange()
+        }
     }
 
     /** Returns as much of the requested page as the cache has. */
@@ -122,15 +163,16 @@ internal class Timeline(
         val size = limit.toInt()
         val source = if (thread > 0) all.filter { it.seq == thread || it.thread == thread } else range
         val found = source.filter { it.seq > after && (before == 0L || it.seq < before) }
-        val isWhole = thread > 0 && hasThread(thread, source)
-        if (isForward && after + 1 < from && !isWhole) return History(emptyList(), hasMore = true, cached = true)
+        val first = when {
+            thread == 0L -> shownFrom
+            hasAllOf(thread) -> 1L
+            else -> from
+        }
+        if (isForward && after + 1 < first) return History(emptyList(), hasMore = true, cached = true)
         if (isForward) return History(found.take(size), found.size > size, cached = true)
         val older = if (around > 0) found.take(found.count { it.seq <= around } + size / 2) else found
-        History(older.takeLast(size), older.size > size || (hasOlder && !isWhole), cached = true)
+        History(older.takeLast(size), older.size > size || head == 0L || first > 1, cached = true)
     }
-
-    private fun hasThread(seq: Long, cached: List<Message>) =
-        messages[seq]?.let { first -> covers(seq) || cached.size > first.replies } == true
 
     /** A damaged row ends the range, so that it is fetched again like any older message. */
     private fun decodeRows() {
@@ -142,7 +184,7 @@ internal class Timeline(
             } else {
                 context.save(key) { null }
                 context.act(Action.Log("message_damaged", key))
-                setRange(maxOf(from, minOf(head, key.substringAfterLast('/').toLongOrNull() ?: head) + 1), head)
+                cutRange(minOf(head, key.substringAfterLast('/').toLongOrNull() ?: head) + 1)
             }
         }
         undecoded.clear()
@@ -155,22 +197,34 @@ internal class Timeline(
         return cached.asOf > copy.asOf || (copy.stream == StreamState.OPEN && isBehindStream)
     }
 
-    private fun setRange(first: Long, last: Long) {
+    private fun startRange(first: Long, last: Long) {
         from = first
+        shownFrom = first
         head = last
+        saveRange()
+    }
+
+    private fun cutRange(first: Long) {
+        from = maxOf(from, first)
+        shownFrom = maxOf(shownFrom, first)
+        saveRange()
+    }
+
+    private fun saveRange() {
         context.save("range/$chat") {
-            if (head > 0) jsonOf("from" to from, "head" to head, "deadline" to deadline) else null
+            val row = jsonOf("from" to from, "head" to head, "deadline" to deadline)
+            if (head > 0) row.patch("main_from" to shownFrom.takeIf { it < from }) else null
         }
         context.changed(chat)
     }
 
-    private fun dropBefore(end: Long) {
-        for (seq in messages.keys.takeWhile { it < end }) {
-            messages -= seq
-            stale -= seq
-            save(seq)
-            context.changed(chat)
-        }
+    private fun dropBefore(end: Long): Unit = messages.keys.takeWhile { it < end }.forEach(::drop)
+
+    private fun drop(seq: Long) {
+        messages -= seq
+        stale -= seq
+        save(seq)
+        context.changed(chat)
     }
 
     private fun save(seq: Long) = context.save("message/$chat/$seq") { messages[seq]?.json }

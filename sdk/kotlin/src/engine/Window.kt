@@ -29,7 +29,7 @@ internal class Window(val chat: String, val around: Long) {
     }
 
     fun joinIfAdjacent(timeline: Timeline) {
-        val isAdjacent = isIn(timeline) && to + 1 >= timeline.from
+        val isAdjacent = isIn(timeline) && to + 1 >= timeline.shownFrom
         if (isAdjacent) timeline.extendTo(from)
         if (isAdjacent || timeline.covers(around)) hasEnded = true
     }

@@ -57,7 +57,8 @@ internal class Decryption(private val context: Context, private val session: Ses
         notice(received)
         val secret = mutableListOf<Message?>()
         val frame = received.mapEntries(call?.frame?.string("chat")?.ifEmpty { null }) { entry, chat ->
-            val isSecret = chat in cache.encrypted.chats || Message(entry).encrypted
+            val isNotice = entry.long("seq") == 0L
+            val isSecret = !isNotice && (chat in cache.encrypted.chats || Message(entry).encrypted)
             entry.withoutForgedFields().also { secret += if (isSecret) Message(it).patch("chat" to chat) else null }
         }
         val one = Held(frame, secret, call)

@@ -1,0 +1,74 @@
+// Threads whose replies stay out of their chat. They need the option `threads` of `ParleyClient.start`.
+package parley
+
+import parley.engine.*
+
+/** The number of followed [threads] with unread replies, and how many of those replies mention the user. */
+data class ThreadUnread(val threads: Int, val mentions: Long)
+
+/** Returns null unless the user follows the thread. */
+fun ParleyClient.thread(chat: String, thread: Long): ThreadState? = shell.read { followed.view.items[chat to thread] }
+
+/** Shows the thread that starts with the message [thread], by default its newest replies. Close the result. */
+fun ParleyClient.openThread(chat: String, thread: Long, around: Long? = null): ThreadConversation {
+    require(thread > 0) { "thread is $thread; it must be the seq of a message" }
+    val window = ThreadWindow(chat, thread, around?.takeIf { it > 0 })
+    return shell.read { ThreadConversation(this@openThread, ThreadScreen(this, window)) }.also { shell.update {} }
+}
+
+/** Returns a thread's first message from the cache, or else from the server. Returns null if it is gone. */
+suspend fun ParleyClient.threadRoot(chat: String, thread: Long): Message? = shell.call<Message?> { reply ->
+    fun done(root: Message?) = reply.done(root?.let(outbox.overlay(chat)::message))
+    history.find(chat, thread, Reply(reply.fail, ::done))
+}
+
+suspend fun ParleyClient.followThread(chat: String, thread: Long, off: Boolean = false) {
+    enqueue(ThreadFollowRequest(chat = chat, thread = thread, off = off))
+}
+
+/** Marks a followed thread as read up to [seq], by default up to its last reply. */
+suspend fun ParleyClient.readThread(chat: String, thread: Long, seq: Long? = null) {
+    val known = thread(chat, thread)
+    val upTo = seq ?: known?.lastSeq ?: 0L
+    // Skipping a request without effect lets a collector call this for each update without causing another one.
+    if (upTo > (known?.readSeq ?: 0L)) enqueue(ThreadReadRequest(chat = chat, thread = thread, seq = upTo))
+}
+
+/** A thread that is on screen. Its view has the `root`, and the replies as `messages`. */
+class ThreadConversation internal constructor(private val client: ParleyClient, screen: ThreadScreen) :
+    Conversation(client, client.shell, screen) {
+    /** The seq of the root. */
+    val thread: Long = screen.thread
+
+    /**
+     * Sends a reply, as [ParleyClient.send] does. It stays in the thread, unless [alsoToChat] is set. [replyTo] is the
+     * reply that it quotes.
+     */
+    suspend fun send(
+        body: String? = null,
+        alsoToChat: Boolean = false,
+        replyTo: Long? = null,
+        mentions: List<String>? = null,
+        attachments: List<Attachment>? = null,
+        metadata: Json? = null,
+        clientMsgId: String? = null,
+        files: List<OutgoingFile> = emptyList(),
+    ): Sent {
+        val message = SendRequest(
+            chat = chat,
+            body = body,
+            replyTo = replyTo ?: thread,
+            mentions = mentions,
+            attachments = attachments,
+            metadata = metadata,
+            clientMsgId = clientMsgId,
+            threadOnly = true.takeUnless { alsoToChat },
+        )
+        return client.post(message, files) {
+            // In a thread that no user follows, the server takes such a reply for a mere quote.
+            if (alsoToChat && (chat to thread) !in followed.view.items) {
+                outbox.add(ThreadFollowRequest(chat = chat, thread = thread), Reply {})
+            }
+        }
+    }
+}
