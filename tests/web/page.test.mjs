@@ -171,7 +171,12 @@ test('a delayed message shows the reason for the delay', async () => {
 });
 
 test('a message that is too long can be edited after a reload, and does not block later messages', async () => {
-  const { context, page } = await login('eve', 'Eve');
+  let delay = Promise.resolve(); // holds back what the server sends
+  const { context, page } = await login('eve', 'Eve', {}, (p) =>
+    p.routeWebSocket(/v1\/ws/, (socket) =>
+      socket.connectToServer().onMessage((text) => void delay.then(() => socket.send(text))),
+    ),
+  );
   const refused = page.locator('.bubble.failed', { hasText: 'too long' });
   await startChat(page, 'fay');
   await say(page, 'x'.repeat(100001));
@@ -182,11 +187,17 @@ test('a message that is too long can be edited after a reload, and does not bloc
   await refused.getByRole('button', { name: 'Edit and resend' }).click();
   await until('the text is back in the composer', async () => (await page.inputValue('#text')).length === 100001);
   assert.equal(await refused.count(), 0);
+  await online(page);
+  let confirm;
+  delay = new Promise((resolve) => (confirm = resolve));
   await say(page, 'y'.repeat(5000));
   const length = async () => (await bodies(page)).at(-1).match(/^y*/)[0].length;
   assert.equal(await length(), 3000);
   await page.getByRole('button', { name: 'Show more' }).click();
   await until('the whole text is shown', async () => (await length()) === 5000);
+  confirm();
+  await page.locator('.bubble[data-seq]', { hasText: 'yyy' }).locator('.mark:not(.sending)').waitFor();
+  assert.equal(await length(), 5000, 'the message stays expanded when the server confirms it');
   await page.press('#text', 'ArrowUp');
   await page.fill('#text', 'z'.repeat(100001));
   await page.press('#text', 'Enter');

@@ -59,7 +59,8 @@ class State {
   whole = new Set();
 }
 
-const idOf = (/** @type {Message} */ { chat, seq }) => `${chat} ${seq}`;
+/** An own message keeps the ID that it had while pending. @param {Model} model @param {Message} message */
+const idOf = ({ me }, { chat, seq, sender, clientMsgId }) => (sender === me && clientMsgId) || `${chat} ${seq}`;
 /** @param {Model} model @param {string} id */
 function showWhole(model, id) {
   model.state(State).whole.add(id);
@@ -221,7 +222,7 @@ function stored(model, chat, message, isNext, root) {
       classes,
       seq,
       sender: from || undefined,
-      text: body(model, idOf(message), textOf(message), { time: link ? '' : withMark }),
+      text: body(model, idOf(model, message), textOf(message), { time: link ? '' : withMark }),
       link,
       time,
       mark,
@@ -241,7 +242,7 @@ function stored(model, chat, message, isNext, root) {
     text:
       custom ??
       (hasText
-        ? body(model, idOf(message), message.body ?? '', {
+        ? body(model, idOf(model, message), message.body ?? '', {
             author: isAction ? `${alias || names.publicOf(sender)} ` : '',
             time: isTextLast && !isEmoji ? withMark : '',
             message,
@@ -414,7 +415,7 @@ function rowDeps(model, chat, line) {
         line.message.replies && model.followed(line.message.seq),
         names.version,
         line.message.sender === me && markOf(chat, line.message),
-        state.whole.has(idOf(line.message)),
+        state.whole.has(idOf(model, line.message)),
         original,
         original && attachmentDeps(model, original),
         attachmentDeps(model, line.message),
