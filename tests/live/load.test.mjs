@@ -161,10 +161,18 @@ test('--in-flight skips the messages that the cluster has no time for', async ()
   assert.match((await load(`merge ${current} ${old}`)).out, new RegExp(`skipped +${skipped}, to keep at most 1 `));
 });
 
-test('--find-max lowers a rate that misses the thresholds, and a rate limit is named', async () => {
+test('--find-max lowers a rate that misses the thresholds', async () => {
   const { result } = await load('direct --users 2 --rate 2 --duration 100ms --find-max --max-p99 0.001ms --json');
   assert.deepEqual([result.search.max_rate, result.search.steps.map((step) => step.rate)], [0, [2, 1]]);
-  const { out } = await load('direct --users 2 --rate 1000 --size 60000 --duration 90ms');
+});
+
+test('a rate limit is named', async (t) => {
+  const limited = await Cluster.up({ env: { edge: { EDGE_RATE: 1, EDGE_BURST: 20 } } });
+  t.after(() => limited.stop({ quiet: true }));
+  // Each message costs about 15 seconds of the rate, so the limit applies however slowly the messages arrive. The timeout
+  // ends the retries.
+  const args = 'direct --users 2 --rate 100 --size 60000 --duration 100ms --timeout 8s'.split(' ');
+  const { out } = await start(parley, ['load', '--data', limited.data, ...args]).done;
   assert.match(out, /limit hit .*edge\.rate/);
 });
 
