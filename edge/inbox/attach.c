@@ -193,6 +193,10 @@ static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
         welcome.default_previews = mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1 &&
                                    mesh_conf_tenant_of(core->conf, s->user, MESH_TENANT_PUSH_PREVIEWS) == 1;
     }
+    /* The client shows no threads during this session, so it must keep all replies in the timeline after finalize. */
+    if (mesh_ring_level(core->ring) < STORE_GROUP_LEVEL_V1_2) {
+        s->features &= ~(unsigned)EDGE_FEATURE_THREADS;
+    }
     Client__Event event = CLIENT__EVENT__INIT;
     event.id = s->hello_id;
     event.body_case = CLIENT__EVENT__BODY_WELCOME;

@@ -108,6 +108,34 @@ TEST(upgraded_cluster_keeps_its_level_until_it_is_finalized)
     scenario_end(&s);
 }
 
+static void note_replies(void *counts, const Client__Event *e)
+{
+    if (e->body_case == CLIENT__EVENT__BODY_MESSAGE && e->message->thread != 0) {
+        ((unsigned *)counts)[e->message->thread_only]++;
+    }
+}
+
+/* Its client offers no way to open a thread, so a reply outside the timeline would be invisible. */
+TEST(session_from_before_finalize_gets_thread_replies_in_the_timeline)
+{
+    sim *s = upgraded_cluster();
+    sim_client *ann = sim_client_new(s, "ann", "phone");
+    unsigned replies[2] = { 0 }; /* by thread_only */
+    ann->observe = note_replies;
+    ann->observer = replies;
+    ann->threads = true;
+    sim_hello(ann, "edge1");
+    sim_op *root = sim_send(ann, "bob", "root");
+    scenario_acked(s, root, 3000);
+    sim_finalize(s, 0);
+    WITHIN(s, 1000, all_at(s, STORE_GROUP_LEVEL));
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_thread_reply(bob, root->answer->ack->chat, root->answer->ack->seq, "", "reply");
+    WITHIN(s, 3000, replies[false] + replies[true] > 0);
+    assert_int_equal(replies[true], 0);
+    sim_destroy(&s);
+}
+
 TEST(one_old_node_of_any_role_prevents_finalize)
 {
     const char *const nodes[] = { "edge2", "router2", "store2", "store6", "push1" };
