@@ -1,10 +1,13 @@
 // Runs seeded random operations against a real server. At each checkpoint, two clients are compared field by field with
 // a newly logged-in client: one that was connected throughout, and one that was offline. All three must show the same
 // chats and messages, on the plain and on the offline client. Even seeds include encrypted chats, and each device has its user's recovery key. Odd seeds also run
-// an encrypted group through late first logins, full mailboxes, logouts and stops at any write.
+// an encrypted group through late first logins, full mailboxes, logouts and stops at any write. Half of the seeds, from
+// seed 2 on, have threads, and all devices must then show the server's list of followed threads.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { isMessage } from '../../web/client/chats.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
+import { threads } from '../../web/client/threads/index.js';
 import { sleep, until } from '../lib/cluster.mjs';
 import { sized } from '../lib/size.mjs';
 import { CLIENTS, OFFLINE, PLAIN } from './lib/clients.mjs';
@@ -34,15 +37,27 @@ async function backend(type, fields) {
   return frame;
 }
 
+const bySeq = (messages) => Object.fromEntries(messages.map((message) => [message.seq, message]));
+
 // Returns everything that a client shows: the chat list in order, each chat, and each chat's messages.
 async function viewOf(client) {
-  const view = { order: client.chats.map(({ id }) => id).join(), unread: client.unread };
+  const view = { order: client.chats.map(({ id }) => id).join(), unread: client.unread, threads: client.threads };
+  for (const { chat, thread } of client.threads) view[`${chat} ${thread}`] = await client.threadRoot(chat, thread);
   for (const { id } of client.chats) {
-    const { messages } = await client.history(id, { limit: 200 });
-    const chat = client.chat(id);
-    view[chat.id] = { ...chat, messages: Object.fromEntries(messages.map((message) => [message.seq, message])) };
+    const timeline = client.threadsEnabled ? (await client.history(id, { limit: 200 })).messages : [];
+    const { messages } = await client.history(id, { limit: 200, main: false });
+    view[id] = { ...client.chat(id), timeline: bySeq(timeline.filter(isMessage)), messages: bySeq(messages) };
   }
   return view;
+}
+
+// Compares a client's followed threads and their totals with the server's.
+async function threadDifferences(client) {
+  if (!client.threadsEnabled) return [];
+  const { threads: list } = await client.request('threads', { limit: 500 });
+  const totals = await client.unreadTotals();
+  const server = { list, threads: totals.threads, mentions: totals.threadMentions };
+  return differences(server, { list: client.threads, ...client.threadUnread }, `${client.user}, server: `);
 }
 
 // Lists the fields that differ. As in the protocol, an absent field equals 0, false, "" and []. `inboxSeq` and
@@ -68,8 +83,7 @@ async function compare(user, options, devices, log) {
   for (let delay = 10; ; delay *= 2) {
     const fresh = await enter(user, options);
     await sleep(delay); // `state` frames follow the `live` frame
-    const expected = await viewOf(fresh).finally(() => fresh.close());
-    const found = [];
+    const [found, expected] = await Promise.all([threadDifferences(fresh), viewOf(fresh)]).finally(() => fresh.close());
     for (const [name, client] of Object.entries(devices))
       found.push(...differences(await viewOf(client), expected, `${user}, ${name}: `));
     if (found.length === 0) return;
@@ -198,7 +212,8 @@ test('no device sends plaintext to a chat that was converted during a block', as
 for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => i + 1)) {
   test(`connected, offline and new devices agree after random operations (seed ${seed})`, async (t) => {
     const encrypts = seed % 2 === 0;
-    const optionsOf = (user) => (encrypts ? withRecoveryKey(user) : {});
+    const hasThreads = seed % 4 >= 2;
+    const optionsOf = (user) => ({ ...(encrypts && withRecoveryKey(user)), ...(hasThreads && { threads }) });
     const clients = new Map();
     const offline = new Map();
     t.after(() => Promise.all([...clients.values()].map((client) => client.close())));
@@ -211,7 +226,7 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
       offline.set(user, deviceWithStorage(user, optionsOf(user), second));
       await whileConnected(offline.get(user));
     }
-    const workload = new Workload(seed, clients, backend, encrypts);
+    const workload = new Workload(seed, clients, backend, { encrypts, hasThreads });
     for (let i = 1; i <= CHECKPOINTS; i++) {
       for (let n = 0; n < OPERATIONS; n++) await workload.step();
       if (i === CHECKPOINTS - 1) await workload.erase();

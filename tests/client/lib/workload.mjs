@@ -27,12 +27,12 @@ const WEIGHTS = {
   import: 1,
   block: 3,
 };
-const OPERATIONS = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name));
-const WITH_ENCRYPTION = [...OPERATIONS, ...Array(4).fill('encrypt')];
+const THREAD_WEIGHTS = { threadReply: 14, follow: 3, readThread: 3 };
 
 export class Workload {
   log = []; // one line per operation, for the failure message
-  #chats = []; // { id, owner, messages: [{ seq, sender }] }
+  #chats = []; // { id, owner, messages: [{ seq, sender, thread }] }
+  #operations; // each name is repeated by its weight
   #random;
   #clients;
   #backend;
@@ -40,7 +40,9 @@ export class Workload {
 
   // `clients` maps user IDs to connected clients. `backend(type, fields)` sends a request with an API key. With
   // `encrypts`, the first group is encrypted and gets half of the operations, and some other chats are converted.
-  constructor(seed, clients, backend, encrypts) {
+  constructor(seed, clients, backend, { encrypts, hasThreads }) {
+    const weights = { ...WEIGHTS, ...(encrypts && { encrypt: 4 }), ...(hasThreads && THREAD_WEIGHTS) };
+    this.#operations = Object.entries(weights).flatMap(([name, weight]) => Array(weight).fill(name));
     this.#encrypts = encrypts;
     this.#random = randomFrom(seed);
     this.#clients = clients;
@@ -55,7 +57,7 @@ export class Workload {
   }
 
   async step() {
-    const name = this.#chats.length < 2 ? 'create' : this.#pick(this.#encrypts ? WITH_ENCRYPTION : OPERATIONS);
+    const name = this.#chats.length < 2 ? 'create' : this.#pick(this.#operations);
     const chat = this.#encrypts && this.#random() < 0.5 ? this.#chats[0] : this.#pick(this.#chats);
     const message = this.#pick(chat?.messages.slice(-6) ?? []) ?? { seq: 1 };
     const byAuthor = name === 'edit' || (name === 'delete' && this.#random() < 0.8);
@@ -63,14 +65,14 @@ export class Workload {
     const wanted = byAuthor ? message.sender : byOwner ? chat.owner : undefined;
     const user = this.#clients.has(wanted) ? wanted : this.#user();
     const other = this.#user();
-    const result = await this.#run(name, this.#clients.get(user), chat, message.seq, other).catch((error) => {
+    const result = await this.#run(name, this.#clients.get(user), chat, message, other).catch((error) => {
       if (!EXPECTED_ERRORS.has(error.name)) throw error;
       return { seq: error.name };
     });
     this.log.push(`${user} ${name} ${result?.chat ?? chat?.id} seq=${message.seq} other=${other} -> ${result?.seq}`);
   }
 
-  async #run(name, client, chat, seq, other) {
+  async #run(name, client, chat, { seq, thread = seq }, other) {
     const id = chat?.id;
     const body = this.#pick(TEXTS);
     const coin = this.#random() < 0.7;
@@ -78,7 +80,13 @@ export class Workload {
       create: () => this.#create(client, coin ? 'all' : 'from_join', other),
       import: () => this.#import(client.user, other),
       send: () => this.#send(client, { chat: id, body }),
-      reply: () => this.#send(client, { chat: id, body, replyTo: seq }),
+      reply: () => this.#send(client, { chat: id, body, replyTo: seq }, thread),
+      threadReply: () => {
+        const mentions = this.#random() < 0.5 ? [other] : [];
+        return this.#send(client, { chat: id, body, replyTo: seq, thread, alsoToChat: !coin, mentions }, thread);
+      },
+      follow: () => client.followThread(id, thread, coin),
+      readThread: () => client.readThread(id, thread, coin ? undefined : seq),
       mention: () => this.#send(client, { chat: id, body, mentions: [other] }),
       direct: () => this.#send(client, { to: other, body }),
       edit: () => client.edit(id, seq, body, coin ? undefined : { mentions: [other] }),
@@ -107,10 +115,10 @@ export class Workload {
     return sent;
   }
 
-  async #send(client, fields) {
-    const sent = await client.send(fields);
+  async #send(client, fields, thread) {
+    const sent = await (fields.thread ? client.replyInThread(fields) : client.send(fields));
     if (!this.#chats.some(({ id }) => id === sent.chat)) this.#chats.push({ id: sent.chat, messages: [] });
-    this.#chats.find(({ id }) => id === sent.chat).messages.push({ seq: sent.seq, sender: client.user });
+    this.#chats.find(({ id }) => id === sent.chat).messages.push({ seq: sent.seq, sender: client.user, thread });
     return sent;
   }
 
