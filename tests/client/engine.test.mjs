@@ -568,6 +568,19 @@ test('a confirmed message stays pending through a resync until it arrives, or fo
   }
 });
 
+test('a repeated thread-only reply leaves the outbox although a resync has skipped its entry', async () => {
+  const reply = { chat: 'd:ann.bob', body: 'mine', replyTo: 1, threadOnly: true };
+  const { world, engine } = await begin((server) => {
+    server.store('bob', { type: 'send', chat: reply.chat, client_msg_id: 'own', body: reply.body });
+    const summaries = server.summaries.bind(server);
+    server.summaries = (user) =>
+      summaries(user).map((summary) => ({ ...summary, last: server.chats.get(summary.chat).entries.at(-2) }));
+  });
+  assert.ok((await world.during(engine.write('send', reply, 'own'))).dup);
+  await world.run(15000);
+  assert.deepEqual(engine.snapshot().pending, []);
+});
+
 test('history includes a message that the chat list has reported ahead of the inbox', async () => {
   const { world, server, engine, page } = await begin();
   await page({ limit: 5 });

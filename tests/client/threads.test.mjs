@@ -1,5 +1,6 @@
 // What the conformance scenarios cannot show about the option `threads`, against a real server.
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -7,7 +8,7 @@ import { MemoryRows } from '../../web/client/storage/memory.js';
 import { threads } from '../../web/client/threads/index.js';
 import { tempDir, until } from '../lib/cluster.mjs';
 import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
-import { CLIENTS, OFFLINE } from './lib/clients.mjs';
+import { CLIENTS, OFFLINE, PLAIN } from './lib/clients.mjs';
 import { encryption } from './lib/encryption/devices.mjs';
 import { Real } from './lib/real.mjs';
 
@@ -94,6 +95,96 @@ test("a notification's content has the unread replies of followed threads", asyn
   assert.deepEqual(ann.threads, []);
 });
 
+test("a root that the device has only as the chat's last message reports its changes", async () => {
+  const bob = await connect();
+  const { chat, thread } = await threadOf(bob, { user: 'late' });
+  await bob.replyInThread({ chat, thread, body: 'one', mentions: ['late'] });
+  await eventually(async () => (await real.call(real.token('late'), 'unread', {})).frame.threads === 1);
+  const ann = await connect({}, PLAIN.Client, 'late');
+  let root = await ann.threadRoot(chat, thread);
+  ann.on('changed', (message) => void (message.seq === thread && (root = message)));
+  await bob.remove(chat, thread);
+  await eventually(() => root.deleted);
+});
+
+test('a reply counts once if a summary has included it before its entry arrives', async () => {
+  const [ann, bob] = [await connect(), await connect({}, PLAIN.Client)];
+  const { chat } = await ann.createChannel('News', [bob.user]);
+  const { seq: thread } = await ann.send({ chat, body: 'root' });
+  await eventually(() => bob.chat(chat)?.role === 'member');
+  const counts = async () => [(await bob.threadRoot(chat, thread)).replies, bob.chat(chat).last.replies];
+  const reply = () => ann.replyInThread({ chat, thread, body: 'reply' }).then(() => bob.heads([chat]));
+  await bob.history(chat, { limit: 1, before: thread }); // the device's copy of the channel starts after the root
+  await reply();
+  assert.deepEqual(await counts(), [1, 1]);
+  await reply();
+  assert.deepEqual(await counts(), [2, 2]);
+});
+
+test('a chat that the user cannot read has no root', async () => {
+  const [ann, bob, eve] = [await connect(), await connect(), await connect()];
+  const { chat, thread } = await threadOf(ann, bob);
+  assert.equal(await eve.threadRoot(chat, thread), undefined);
+});
+
+test('an unfollow waits for a reply that slow mode delays', async () => {
+  const [ann, bob] = [await connect(), await connect()];
+  const { chat, thread } = await threadOf(ann, bob);
+  await ann.setRules(chat, { slowS: 3600 });
+  await bob.send({ chat, body: 'first' });
+  const reply = bob.replyInThread({ chat, thread, body: 'delayed' });
+  await eventually(() => bob.pending.some(({ delay }) => delay));
+  const unfollow = bob.followThread(chat, thread, false);
+  await bob.react(chat, thread, 'x', true); // other requests overtake the reply
+  await ann.setRules(chat, { slowS: 0 });
+  await Promise.all([reply, unfollow]);
+  await bob.replyInThread({ chat, thread: (await bob.send({ chat, body: 'other' })).seq, body: 'followed' });
+  await eventually(() => bob.threads.length === 1 && bob.threads[0].thread > thread);
+});
+
+test('the offline client stores the timeline of a chat of which it has received only replies', async () => {
+  const bob = await connect();
+  const { chat, thread } = await threadOf(bob, { user: 'prefetch' });
+  const options = { file: join(tempDir('threads'), 'storage'), keep: 4 };
+  await eventually(async () => (await real.call(real.token('prefetch'), 'unread', {})).frame.unread === 1);
+  const first = await connect({ ...options, prefetchChats: 0 }, OFFLINE.Client, 'prefetch');
+  for (const body of '1234') await bob.replyInThread({ chat, thread, body });
+  await eventually(() => first.told.includes('4'));
+  await first.close();
+  const again = await connect(options, OFFLINE.Client, 'prefetch');
+  await eventually(async () => (await again.search('root')).length === 1);
+});
+
+test("without the option, the user's reply in a thread does not empty a notification", async () => {
+  const [ann, bob] = [await connect({ threads: undefined }, OFFLINE.Client), await connect()];
+  const { chat, thread } = await threadOf(bob, ann);
+  await ann.send({ chat, body: 'reply', replyTo: thread, threadOnly: true });
+  assert.deepEqual(bodiesOf(await ann.fetchPush({ chat_id: chat })), ['root']);
+});
+
+test('a restore during a session without the option leaves no read position behind', async (t) => {
+  const server = await Real.up();
+  const [folder, own] = [tempDir('threads'), []];
+  t.after(() => Promise.all(own.map((client) => client.close())).then(() => server.stop()));
+  const enter = async (user, options) => own[own.push(await server.enter(user, options)) - 1];
+  const file = join(folder, 'storage');
+  const [ann, bob] = [await enter('ann', { file, threads }), await enter('bob')];
+  const { chat, thread } = await threadOf(ann, bob);
+  server.command('backup', '--to', join(folder, 'backup'));
+  await bob.send({ chat, body: 'lost', replyTo: thread, threadOnly: true });
+  await eventually(() => ann.threadUnread.threads === 1);
+  await ann.readThread(chat, thread);
+  await Promise.all([ann.close(), bob.close()]);
+  await server.kill('SIGTERM');
+  rmSync(server.data, { recursive: true });
+  server.command('restore', join(folder, 'backup'));
+  await server.start();
+  await (await enter('ann', { file })).close();
+  await (await enter('bob')).send({ chat, body: 'new', replyTo: thread, threadOnly: true });
+  const again = await enter('ann', { file, threads });
+  await eventually(() => again.threadUnread.threads === 1);
+});
+
 const commit = RELEASES['1.1.0'];
 test('one storage file serves release 1.1.0 and the option in turns', needs(commit), async () => {
   const { Client: Old } = await import(pathToFileURL(join(oldClient(commit), 'node.js')));
@@ -118,4 +209,13 @@ test('one storage file serves release 1.1.0 and the option in turns', needs(comm
   const again = await connect({ file }, undefined, user);
   await eventually(() => again.thread(chat, thread)?.unread === 2 && again.chat(chat).last?.body === 'room');
   assert.deepEqual(bodiesOf(await again.history(chat)), ['root', 'room']);
+});
+
+test('the rule `mentionAll` lets a post mention the subscribers of a channel', async () => {
+  const [ann, bob] = [await connect(), await connect({ threads: undefined })];
+  const { chat } = await ann.createChannel('News');
+  await ann.setRules(chat, { mentionAll: 'admin' });
+  await ann.addMembers(chat, [bob.user]);
+  await ann.send({ chat, body: 'all', mentionAll: true });
+  await eventually(() => bob.chat(chat)?.mentions === 1 && bob.chat(chat).rules.mentionAll === 'admin');
 });

@@ -205,6 +205,9 @@ export class Messages {
     const ended = entry.endsStream && (await changes.get(rowOf(chat.id, entry.refSeq ?? 0)));
     if (ended) changes.changed.set(rowOf(chat.id, ended.seq), ended);
     const { last } = chat;
+    // A summary that is ahead of the entries has counted this reply already. The root's row counts each one once.
+    if (last && last.seq === entry.thread)
+      this.#cache.edit(chat.id).last = (await changes.get(rowOf(chat.id, last.seq))) ?? last;
     if (entry.kind === 'edited' && entry.off && last && last.quote?.seq === entry.refSeq)
       changes.stale.set(rowOf(chat.id, last.seq), { chat: chat.id, seq: last.seq });
   }

@@ -554,6 +554,8 @@ export class Mutations {
     const rows = this.#endRows({ ...item, sent: /** @type {any} */ (answer) }, changes?.confirmed(item));
     persist({ put: [...rows, ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });
     this.#context.channels.confirmed(item, answer);
+    // A resync may have skipped the entry, and the chat list does not show that for a thread-only reply.
+    if (answer.dup && item.fields.threadOnly) this.reset();
     this.#settle(item, ({ done }) => done(answer));
     // Mark the affected chats as changed. No `changed` event is emitted for the message, because the optimistic
     // update has already shown the result.

@@ -100,7 +100,8 @@ export class Notifications {
     if (!chat && isCurrent()) return null;
     if (!chat) throw new ParleyError({ name: 'offline', message: `no response within ${HANDLER_MS} ms` });
     const summary = await query('chat.get', { chat }, HANDLER_MS); // tells whether the page is encrypted
-    const fields = { chat, limit: FETCH_MAX, messagesOnly: true, ...(threads && { main: true }) };
+    // Even without the option, the user's own thread-only reply must not pass for a read position.
+    const fields = { chat, limit: FETCH_MAX, messagesOnly: true, main: true };
     const content = unreadIn(summary, await query('history', fields, HANDLER_MS), user);
     if (!threads?.list) return content;
     const bySeq = new Map([...content.messages, ...(await this.#unreadReplies(chat))].map((one) => [one.seq, one]));

@@ -50,9 +50,12 @@ export class Prefetch {
 
   /** @param {string} id */
   #isNeeded(id) {
-    const chat = this.#engine.context.cache.get(id);
+    const { cache, threads } = this.#engine.context;
+    const chat = cache.get(id);
     if (!chat?.last || this.#fetched.has(id) || chat.outdated || chat.role === 'none') return false;
     const { head, from, atStart, channel, last } = chat;
-    return head === 0 || (!atStart && head - from + 1 < this.#size) || (channel && head < last.seq);
+    // With threads, the entries may all be replies. history() then fetches only what the timeline lacks.
+    const mayBeShort = head - from + 1 < this.#size || (threads && !channel);
+    return head === 0 || (!atStart && mayBeShort) || (channel && head < last.seq);
   }
 }

@@ -70,10 +70,10 @@ export class Followed {
     if (changesItems(request)) this.#replace(afterRequest(this.#items, request, this.#context.expiry.skewMs));
   }
 
-  /** Has the list loaded again, and discards the response to a running request. @param {boolean} keepsItems */
-  outdate(keepsItems) {
+  /** Discards the items and the response to a running request. After a restore, their positions may be too high. */
+  outdate() {
     this.#since = this.#noticed = undefined;
-    this.#replace(keepsItems ? this.#items : new Map(), [[SINCE, undefined]]);
+    this.#replace(new Map(), [[SINCE, undefined]]);
     this.setLive(this.#isLive);
   }
 

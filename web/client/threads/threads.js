@@ -2,7 +2,7 @@
 //
 // The row `k/threads` exists if the last `welcome` listed threads. It repeats `k/attempt` for as long as every session has
 // had them, so a difference shows that the option was off, or that an earlier release has used the storage.
-import { toPublicMessage } from '../chats.js';
+import { isNoAccess } from '../errors.js';
 import { History } from '../history.js';
 import { withChanges } from '../optimistic.js';
 import { Followed } from './followed.js';
@@ -60,7 +60,7 @@ export class Threads {
     this.#isUnbroken &&= this.#isAvailable;
     if (this.#isUnbroken || !(this.#isAvailable || wasAvailable)) return;
     persist({ put: [[KEY, this.#isAvailable ? 0 : undefined]] });
-    this.#followed.outdate(this.#isAvailable);
+    this.#followed.outdate();
     if (this.#isAvailable) await this.#discardOldReplies().catch(failed);
   }
 
@@ -94,16 +94,34 @@ export class Threads {
   }
 
   resynced() {
-    this.#followed.outdate(false);
+    this.#followed.outdate();
   }
 
   /** @param {string} chat @param {number} seq */
   async root(chat, seq) {
-    const { cache, channels, confirmed, mutations, find } = this.#context;
-    await channels.sync(chat);
-    const last = cache.get(chat)?.last;
-    const found = last?.seq === seq ? toPublicMessage(last) : await find(chat, seq);
-    return found && withChanges([found], [...confirmed.items, ...mutations.items])[0];
+    const { channels, mutations, find, show } = this.#context;
+    try {
+      await channels.sync(chat);
+      await this.#storeLast(chat, seq);
+      const found = await find(chat, seq);
+      show(); // a page may have updated the chat's last message
+      return found && withChanges([found], mutations.items)[0];
+    } catch (error) {
+      if (!isNoAccess(error)) throw error;
+    }
+  }
+
+  /**
+   * Stores the message if the device has it only from the chat list, because `changed` reports only stored messages.
+   * @param {string} chat @param {number} seq
+   */
+  async #storeLast(chat, seq) {
+    const { cache, messages, isOnline } = this.#context;
+    const [stored] = await messages.get([{ chat, seq }]);
+    const { last, noted = 0, channel } = cache.get(chat) ?? {};
+    // A channel's summary is often ahead of its entries, which then count the same replies again.
+    if (stored || last?.seq !== seq || (channel && isOnline())) return;
+    await messages.storePage({ chat, messages: [last], lastSeq: Math.max(noted, seq) });
   }
 
   /** @param {import('../index.js').Connection} connection */
