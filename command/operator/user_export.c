@@ -54,12 +54,9 @@ static void put_state(export_file *e, Client__Exported *part)
         event.user_bans = &list;
         put(e, &event);
     }
-    if (part->n_threads > 0) {
-        Client__ThreadList list = CLIENT__THREAD_LIST__INIT;
-        list.n_threads = part->n_threads;
-        list.threads = part->threads;
+    if (part->threads != NULL) {
         event.body_case = CLIENT__EVENT__BODY_THREADS;
-        event.threads = &list;
+        event.threads = part->threads;
         put(e, &event);
     }
 }

@@ -71,10 +71,7 @@ static bool add(struct edge_export_page *to, const Client__Exported *part)
     to->page.state = from->state != NULL ? from->state : to->page.state;
     to->page.ban = from->ban != NULL ? from->ban : to->page.ban;
     to->page.profile = from->profile != NULL ? from->profile : to->page.profile;
-    if (from->n_threads > 0) {
-        to->page.threads = from->threads;
-        to->page.n_threads = from->n_threads;
-    }
+    to->page.threads = from->threads != NULL ? from->threads : to->page.threads;
     return true;
 }
 

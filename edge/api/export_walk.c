@@ -119,8 +119,12 @@ static void take_state(mesh_arena *arena, const Mesh__StatePage *page, edge_expo
     state->state_seq = page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
     part->state = state;
     part->ban = edge_user_ban_event(arena, page->ban);
-    part->n_threads = page->n_threads;
-    part->threads = edge_client_event_threads(arena, page->threads, page->n_threads);
+    if (page->n_threads > 0) { /* in an object, because the SDK of release 1.1.0 iterates over a page's first array */
+        part->threads = mesh_arena_alloc(arena, sizeof *part->threads);
+        client__thread_list__init(part->threads);
+        part->threads->n_threads = page->n_threads;
+        part->threads->threads = edge_client_event_threads(arena, page->threads, page->n_threads);
+    }
     if (page->profile != NULL) {
         part->profile = mesh_arena_alloc(arena, sizeof *part->profile);
         *part->profile = edge_client_event_card(page->profile);

@@ -79,8 +79,7 @@ function describe(types, { type, post }) {
   const [request, response] = [post.requestBody, post.responses[200]].map(jsonOf);
   const [given, returned] = [request, response].map((schema) => flatten(types.schemas, schema).properties);
   const isPaginated = (given.after || given.before) && (returned.has_more || returned.next);
-  const lists = Object.keys(returned).filter((key) => returned[key].items && key !== 'ignored_fields');
-  const list = isPaginated && (type === 'user.export' ? 'messages' : lists.at(-1));
+  const list = isPaginated && Object.keys(returned).findLast((key) => returned[key].items && key !== 'ignored_fields');
   const qualified = (name) => (types.declarations.has(name) ? `types.${name}` : name);
   return {
     type,

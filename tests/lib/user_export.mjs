@@ -54,9 +54,9 @@ export class Backend {
     const pages = [];
     do pages.push(await this.call('user.export', { user, after: pages.at(-1)?.next }));
     while (pages.at(-1).next);
-    const { profile, ban } = pages.findLast(({ state }) => state);
+    const { profile, ban, threads } = pages.findLast(({ state }) => state);
     const all = (field) => pages.flatMap((page) => page[field] ?? []);
-    return { state: all('state'), profile, ban, threads: all('threads'), messages: all('messages') };
+    return { state: all('state'), profile, ban, threads: threads?.threads ?? [], messages: all('messages') };
   }
 
   // Returns a new file name, and the arguments of the command that exports to it.

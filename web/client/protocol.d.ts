@@ -1352,8 +1352,8 @@ export interface Exported<M = Metadata> {
   ban?: TenantBan;
   /** the user's profile and metadata, on a page that has `state` */
   profile?: CardShown<M>;
-  /** the threads that the user follows, on a page that has `state` */
-  threads?: ThreadState[];
+  /** the threads that the user follows, if any, on the last page that has `state` */
+  threads?: ThreadList;
 }
 
 export interface Imported {

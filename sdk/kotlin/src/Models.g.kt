@@ -3196,7 +3196,7 @@ class Exported(json: Json) : Model(json) {
         next: String? = null,
         ban: TenantBan? = null,
         profile: CardShown? = null,
-        threads: List<ThreadState>? = null,
+        threads: ThreadList? = null,
     ) : this(jsonOf(
         Field("user", user),
         Field("state", state),
@@ -3231,8 +3231,8 @@ class Exported(json: Json) : Model(json) {
     val ban: TenantBan? get() = json.childOrNull("ban")?.let { TenantBan(it) }
     /** the user's profile and metadata, on a page that has `state` */
     val profile: CardShown? get() = json.childOrNull("profile")?.let { CardShown(it) }
-    /** the threads that the user follows, on a page that has `state` */
-    val threads: List<ThreadState> get() = json.list<Json>("threads").map { ThreadState(it) }
+    /** the threads that the user follows, if any, on the last page that has `state` */
+    val threads: ThreadList? get() = json.childOrNull("threads")?.let { ThreadList(it) }
 }
 
 /**

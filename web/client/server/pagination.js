@@ -42,10 +42,8 @@ export const firstRequestOf = (type, fields) =>
  * @param {Fields} fields
  * @param {Fields} page
  */
-export function itemsOf(type, fields, page) {
-  if (type === 'user.export') return page.messages ?? []; // a page can also list followed threads
-  return type === 'history' && !isForward(fields) ? [...listOf(page)].reverse() : listOf(page);
-}
+export const itemsOf = (type, fields, page) =>
+  type === 'history' && !isForward(fields) ? [...listOf(page)].reverse() : listOf(page);
 
 /**
  * Returns the fields to change in the request for the next page, or null after the last page.
@@ -55,7 +53,6 @@ export function itemsOf(type, fields, page) {
  * @returns {Fields | null}
  */
 export function cursorOf(type, fields, page) {
-  if (page.next && type === 'threads') return { before: page.next };
   if (page.next && type === 'threads') return { before: page.next };
   if (page.next) return type === 'chats' ? NUMERIC_CURSORS.chats(page, fields) : { after: page.next };
   if (type === 'keys.sync') return page.messages ? { after: page.last } : null;

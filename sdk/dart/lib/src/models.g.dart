@@ -2270,7 +2270,7 @@ final class Exported extends Model {
       String? next,
       TenantBan? ban,
       CardShown? profile,
-      List<ThreadState>? threads,
+      ThreadList? threads,
   })
     : super(writeFields({
       'user': user,
@@ -2292,8 +2292,8 @@ final class Exported extends Model {
   TenantBan? get ban => readModel(json['ban'], TenantBan.fromJson);
   /// the user's profile and metadata, on a page that has `state`
   CardShown? get profile => readModel(json['profile'], CardShown.fromJson);
-  /// the threads that the user follows, on a page that has `state`
-  List<ThreadState> get threads => readModels(json['threads'], ThreadState.fromJson);
+  /// the threads that the user follows, if any, on the last page that has `state`
+  ThreadList? get threads => readModel(json['threads'], ThreadList.fromJson);
 }
 
 /// A message to import from another system. Messages are stored in order. If a message is rejected, the import

@@ -2700,8 +2700,8 @@ class Exported(TypedDict, total=False):
     """The user's current ban from the tenant, on a page that has `state`."""
     profile: CardShown
     """The user's profile and metadata, on a page that has `state`."""
-    threads: list[ThreadState]
-    """The threads that the user follows, on a page that has `state`."""
+    threads: ThreadList
+    """The threads that the user follows, if any, on the last page that has `state`."""
 
 
 class UserListArguments(TypedDict, total=False):

@@ -2634,7 +2634,7 @@ public struct Exported: ParleyModel {
     next: String? = nil,
     ban: TenantBan? = nil,
     profile: CardShown? = nil,
-    threads: [ThreadState]? = nil
+    threads: ThreadList? = nil
   ) {
     json = JSONObject()
     json.set("user", user)
@@ -2655,8 +2655,8 @@ public struct Exported: ParleyModel {
   public var ban: TenantBan? { json.get("ban") }
   /// the user's profile and metadata, on a page that has `state`
   public var profile: CardShown? { json.get("profile") }
-  /// the threads that the user follows, on a page that has `state`
-  public var threads: [ThreadState] { json.get("threads", or: []) }
+  /// the threads that the user follows, if any, on the last page that has `state`
+  public var threads: ThreadList? { json.get("threads") }
 }
 
 /// A message to import from another system. Messages are stored in order. If a message is rejected, the import
