@@ -48,10 +48,11 @@ void talk_unread_summary(const talk_chat *chat, talk_room *room, const Client__S
     room->seen = mesh_max(room->seen, is_open(chat, room) ? count : count - mesh_min(count, summary->unread));
 }
 
-/* Returns true if the entry is the user's own message or adds the user to the chat. */
+/* Returns true if the entry is the user's own message outside a thread, or adds the user to the chat. */
 static bool clears_unread(const talk_chat *chat, const Client__Message *m)
 {
-    bool clears = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(m->sender, chat->user) == 0;
+    bool clears =
+        m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && !m->thread_only && strcmp(m->sender, chat->user) == 0;
     for (size_t i = 0; i < m->n_users && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && !clears; i++) {
         clears = strcmp(m->users[i], chat->user) == 0;
     }
@@ -64,7 +65,8 @@ static void count(const talk_chat *chat, talk_room *room, const Client__Message 
         room->last_inbox_seq = m->inbox_seq;
     }
     if (room->count == 0 && m->count > 0) {
-        room->assumed_seen = m->count - (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && !m->silent ? 1 : 0);
+        bool counts = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && !m->silent && !m->thread_only;
+        room->assumed_seen = m->count - (counts ? 1 : 0);
     }
     room->count = mesh_max(room->count, m->count);
     if (is_open(chat, room) || clears_unread(chat, m)) {

@@ -14,7 +14,7 @@
  * than the previous one. The config therefore starts above the last number saved in the state file or the lock file. */
 static client_session_conf session_conf(const talk_state_file *saved, const char *token, const char *device)
 {
-    static const char *const features[] = { "edits", "state", "requests", "channels", NULL };
+    static const char *const features[] = { "edits", "state", "requests", "channels", "threads", NULL };
     uint64_t wall = (uint64_t)mesh_clock_now().wall;
     return (client_session_conf){ .token = token,
                                   .device = device,

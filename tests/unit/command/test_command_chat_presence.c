@@ -157,6 +157,22 @@ TEST_WITH(other_chats_appear_as_unread_counts, terminal_setup_tty, terminal_tear
     assert_recorded(&d->f, "(no unread messages)\n");
 }
 
+TEST_WITH(a_reply_in_a_thread_leaves_the_unread_count_as_it_is, terminal_setup_tty, terminal_teardown)
+{
+    terminal *d = *state;
+    terminal_open_with_a_message(d);
+    Client__Message reply = elsewhere("g:trip", 8, "in a thread");
+    reply.thread_only = true;
+    terminal_receive(d, reply);
+    bar_is(d, "");
+    terminal_receive(d, elsewhere("g:trip", 9, "news"));
+    reply.seq = 10;
+    reply.count = 9;
+    reply.sender = "ann";
+    terminal_receive(d, reply);
+    bar_is(d, "unread: g:trip 1");
+}
+
 TEST_WITH(unread_count_follows_the_read_count_of_the_server, terminal_setup_tty, terminal_teardown)
 {
     terminal *d = *state;
