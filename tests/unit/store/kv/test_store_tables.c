@@ -1,5 +1,5 @@
 /* Pins the lists that are derived from store/kv/tables.h. Replicas of different releases must move and delete the same
- * tables in the same order. */
+ * tables in the same order. The tables with digits are empty until all replicas know them. */
 #include <string.h>
 
 #include "store/kv/tables.h"
@@ -16,13 +16,13 @@ static void assert_tables(store_tables_set set, const char *expected)
 
 TEST(slot_moves_and_deletes_its_tables_in_key_order)
 {
-    assert_tables(STORE_TABLES_MOVED, "ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz");
-    assert_tables(STORE_TABLES_SLOT_DELETED, "ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz~");
+    assert_tables(STORE_TABLES_MOVED, "12345ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz");
+    assert_tables(STORE_TABLES_SLOT_DELETED, "12345ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz~");
 }
 
 TEST(chat_deletion_keeps_its_order)
 {
-    assert_tables(STORE_TABLES_CHAT_DELETED, "SmdnrtWRBPUCD_");
+    assert_tables(STORE_TABLES_CHAT_DELETED, "2SmdnrtWRBPUCD_1");
 }
 
 TEST(purge_covers_the_tables_with_text)
