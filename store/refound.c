@@ -84,13 +84,15 @@ static mesh_err apply(store_fsm *fsm, const store_raft_summary *summary, bool cu
 /* Writes the state of the new Raft group in one batch. The group starts from the highest term that the old replica
  * knew. This matters if a replica of the old group returns. The new leader must inform that replica that it is no
  * longer a member, and a replica ignores a leader whose term is lower than its own. */
-static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *summary, store_fsm *fsm)
+static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *summary,
+                          store_refound_repair *repair, store_fsm *fsm)
 {
     char address[STORE_GROUP_ADDRESS];
     uint64_t index = mesh_max(fsm->applied, STORE_FOUND_INDEX_MIN);
     store_consensus_conf founder = { .raft_id = mesh_rand_seed() | 1, .cluster = mesh_conf_str(conf, "cluster.name") };
     founder.address = store_group_address(node, founder.raft_id, address);
     store_kv_batch *batch = store_kv_batch_new();
+    mesh_err err = repair != NULL ? repair(fsm->kv, batch, &index) : MESH_OK;
     Store__AppliedRow applied = STORE__APPLIED_ROW__INIT;
     mesh_buf value = { 0 };
     store_key key;
@@ -106,14 +108,14 @@ static mesh_err put_group(const mesh_conf *conf, const char *node, const store_r
     consensus_log_clear(fsm->kv, batch);
     consensus_ahead_put(batch, false);
     store_consensus_found_put(&founder, index, summary->term, batch);
-    mesh_err err = store_kv_wait(fsm->kv, store_kv_write(fsm->kv, batch, true));
+    err = err == MESH_OK ? store_kv_wait(fsm->kv, store_kv_write(fsm->kv, batch, true)) : err;
     mesh_buf_fini(&value);
     store_kv_batch_destroy(&batch);
     return err;
 }
 
-mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_summary *summary, bool cut, store_kv *kv,
-                       store_refounded *n, char *why, size_t why_size)
+mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_summary *summary, bool cut,
+                       store_refound_repair *repair, store_kv *kv, store_refounded *n, char *why, size_t why_size)
 {
     const mesh_node_conf *node = mesh_conf_node(conf, self);
     mesh_stats *stats = store_metrics_new();
@@ -123,7 +125,7 @@ mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_s
     err = err == MESH_OK ? apply(fsm, summary, cut, n, why, why_size) : err;
     if (err == MESH_OK) {
         n->index = fsm->applied;
-        err = put_group(conf, node->name, summary, fsm);
+        err = put_group(conf, node->name, summary, repair, fsm);
         if (err != MESH_OK) {
             snprintf(why, why_size, "the new group cannot be written: %s", mesh_err_name(err));
         }
@@ -160,7 +162,7 @@ mesh_err store_refound_damaged_log(const mesh_conf *conf, mesh_peer self, const 
     err = err == MESH_OK && (!damage.found || damage.at_end) ? MESH_CORRUPT : err;
     err = err == MESH_OK ? store_refound_inspect(kv, &summary, why, sizeof why) : err;
     err = err == MESH_OK && !is_own(conf, kv, &summary) ? MESH_CORRUPT : err;
-    err = err == MESH_OK ? store_refound(conf, self, &summary, false, kv, &n, why, sizeof why) : err;
+    err = err == MESH_OK ? store_refound(conf, self, &summary, false, NULL, kv, &n, why, sizeof why) : err;
     store_kv_close(&kv);
     if (err == MESH_OK) {
         mesh_log(MESH_WARN, "log_replaced", "path=%s reason=%s next=%s", path, damage.why,

@@ -23,6 +23,7 @@
 #include "edge/session/core_state.h"
 #include "edge/session/user_ban.h"
 #include "edge/upstream/pending.h"
+#include "edge/upstream/target.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
@@ -245,8 +246,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_REACTIONS,
           "reaction: the limit is 3 reactions per member and 20 different reactions per message" },
         { FAULT_DETAIL_PINS, "seq: the chat has 50 pinned messages, which is the limit" },
-        { FAULT_DETAIL_TARGET,
-          "The chat has no message with this seq and this ID. A restore from backup may have lost the message." },
+        { FAULT_DETAIL_TARGET, edge_target_mismatch },
         { FAULT_DETAIL_OLD_REF, edge_media_ref_expired },
         { FAULT_DETAIL_PAST, "until_ms: must be a future Unix time in milliseconds, or 0 for no limit" },
         { FAULT_DETAIL_BEGUN, "ts_ms: history cannot be imported into a chat that already has new messages" },

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "edge/handler/handle_message.h"
 #include "edge/session/client_event.h"
@@ -13,6 +14,36 @@
 #include "mesh/version.h"
 
 #define POSITION_MAX (2 * 21 + MESH_ID_MAX + 1) /* LAST_MS:THREAD:CHAT */
+
+static bool on_checked(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    (void)saved;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    edge_ctx_error(ctx, FAULT_NOT_FOUND, edge_target_mismatch);
+    return true;
+}
+
+/* A salvaged chat may have lost the message that the user's state names, and every attempt to read the thread would
+ * then fail. Asks the chat for the current state before it reports that error. `saved` has the thread and the chat. */
+static bool on_submitted(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case != MESH__MSG__BODY_FAULT || strcmp(response->fault->detail, FAULT_DETAIL_TARGET) != 0) {
+        return false;
+    }
+    Mesh__ThreadRequest check = MESH__THREAD_REQUEST__INIT;
+    memcpy(&check.thread, saved.data, sizeof check.thread);
+    check.chat = mesh_arena_strdup(ctx->turn->arena, (const char *)saved.data + sizeof check.thread);
+    check.user = ctx->session->user;
+    MESH_MSG(msg, THREAD_REQUEST, thread_request, &check);
+    msg.follow_up = true;
+    edge_request *r = edge_upstream_send(ctx, &msg, check.chat, MESH__MSG__BODY_DONE);
+    if (r != NULL) {
+        r->on_response = on_checked;
+    }
+    return true;
+}
 
 /* Sends a request about one thread. `target` is the seq of the message that message_id identifies. */
 static void submit(const edge_ctx *ctx, const char *chat, Mesh__ThreadRequest *to, uint64_t target, uint64_t message_id)
@@ -27,7 +58,12 @@ static void submit(const edge_ctx *ctx, const char *chat, Mesh__ThreadRequest *t
     }
     MESH_MSG(msg, THREAD_REQUEST, thread_request, to);
     edge_target_add(ctx, &msg, to->chat, target, message_id);
-    edge_upstream(ctx, &msg, to->chat, MESH__MSG__BODY_DONE);
+    edge_request *r = edge_upstream(ctx, &msg, to->chat, MESH__MSG__BODY_DONE);
+    if (r != NULL && message_id != 0) {
+        r->on_response = on_submitted;
+        mesh_buf_put(&r->saved, &to->thread, sizeof to->thread);
+        mesh_buf_put(&r->saved, to->chat, strlen(to->chat) + 1);
+    }
 }
 
 void edge_handle_thread_follow(const edge_ctx *ctx, const Client__ThreadFollow *follow)

@@ -3,6 +3,9 @@
 
 #include "mesh/fault.h"
 
+const char edge_target_mismatch[] =
+    "The chat has no message with this seq and this ID. A restore from backup may have lost the message.";
+
 void edge_target_add(const edge_ctx *ctx, Mesh__Msg *msg, char *chat, uint64_t seq, uint64_t id)
 {
     if (seq == 0 || id == 0) {

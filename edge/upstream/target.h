@@ -6,6 +6,9 @@
 
 #include "edge/session/ctx.h"
 
+/* The error message for FAULT_DETAIL_TARGET. */
+extern const char edge_target_mismatch[];
+
 /* Makes the store reject msg unless the entry `seq` of the chat has this ID. Does nothing if seq or id is 0. Borrows
  * `chat`, which includes the tenant. */
 void edge_target_add(const edge_ctx *ctx, Mesh__Msg *msg, char *chat, uint64_t seq, uint64_t id);

@@ -513,31 +513,25 @@ static void add_end(repairer *m, uint64_t end)
     m->n_ends++;
 }
 
-static void queue_marks(void *ctx, Mesh__Marks *marks)
-{
-    repairer *m = ctx;
-    Mesh__Entry envelope = MESH__ENTRY__INIT;
-    envelope.chat = marks->to;
-    envelope.n_marks = 1;
-    envelope.marks = &marks;
-    mesh_buf_clear(&m->value);
-    mesh_wire_pack(&envelope, &m->value);
-    Store__OutboxItem *item = add_item(m);
-    item->marks.len = m->value.size;
-    item->marks.data = memcpy(mesh_arena_alloc(m->redelivery_arena, m->value.size), m->value.data, m->value.size);
-}
-
 /* Queues an outbox item that reports the member's read position from the chat's shard to the user's shard, as a `read`
  * request does. */
 static void queue_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member, bool authored)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
-    marks.to = (char *)(uintptr_t)user;
+    Mesh__Marks *list[1] = { &marks };
+    Mesh__Entry envelope = MESH__ENTRY__INIT;
+    envelope.chat = marks.to = (char *)(uintptr_t)user;
+    envelope.n_marks = 1;
+    envelope.marks = list;
     marks.chat = (char *)(uintptr_t)chat;
     marks.read_seq = member->read_seq;
     marks.read_count = member->read_count;
     marks.authored = authored; /* restores the row of an imported author instead of the read position */
-    queue_marks(m, &marks);
+    mesh_buf_clear(&m->value);
+    mesh_wire_pack(&envelope, &m->value);
+    Store__OutboxItem *item = add_item(m);
+    item->marks.len = m->value.size;
+    item->marks.data = memcpy(mesh_arena_alloc(m->redelivery_arena, m->value.size), m->value.data, m->value.size);
 }
 
 /* Advances the read position in the chat's member row to `seq`, the position in the user's state feed. Does nothing if
@@ -627,7 +621,6 @@ static mesh_err repair_shard(repairer *m)
     err = err == MESH_OK ? each_row(m, STORE_TABLE_MEMBER, &store__member_row__descriptor, on_member) : err;
     if (err == MESH_OK) {
         end_chat(m);
-        err = restore_threads_repair(m->ring, m->shards, m->at, queue_marks, m);
         flush_redeliveries(m);
     }
     return err;
@@ -646,6 +639,7 @@ mesh_err restore_repair_shards(const mesh_ring *ring, restore_shard *shards, siz
     for (m->at = 0; m->at < n && n > 1 && err == MESH_OK; m->at++) {
         err = repair_shard(m);
         err = err == MESH_OK ? restore_channels_rescan(shards[m->at].kv, shards[m->at].extra) : err;
+        err = err == MESH_OK ? restore_threads_repair(ring, shards, m->at) : err;
         err = err == MESH_OK ? restore_copies_repair(ring, shards, m->at) : err;
     }
     mesh_arena_destroy(&m->arena);

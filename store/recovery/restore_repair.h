@@ -1,5 +1,5 @@
 /* Reconciles shards that were backed up at different times, as explained in store/recovery/restore.h. Private to
- * restore. */
+ * store/recovery. */
 #ifndef STORE_RESTORE_REPAIR_H
 #define STORE_RESTORE_REPAIR_H
 

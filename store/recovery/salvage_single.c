@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "store/recovery/restore_threads.h"
 #include "store/refound.h"
 
 static void report_all(const store_salvage_replica *r, const char *node, uint32_t shard,
@@ -28,6 +29,14 @@ static void report_all(const store_salvage_replica *r, const char *node, uint32_
             node, n->index, node, shard);
 }
 
+static mesh_err check_threads(store_kv *kv, store_kv_batch *batch, uint64_t *index_p)
+{
+    restore_shard shard = { .kv = kv, .extra = batch, .index = *index_p };
+    mesh_err err = restore_threads_rejoin(&shard);
+    *index_p = shard.index;
+    return err;
+}
+
 mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, const store_raft_summary *summary,
                               store_kv *kv, char *why, size_t why_size)
 {
@@ -37,7 +46,8 @@ mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, co
         snprintf(why, why_size, "this replica had just joined its group and had not received any data yet");
         return MESH_CORRUPT;
     }
-    mesh_err err = store_refound(r->conf, self, summary, r->cut, kv, &n, why, why_size);
+    store_refound_repair *repair = mesh_conf_shards(r->conf) > 1 ? check_threads : NULL;
+    mesh_err err = store_refound(r->conf, self, summary, r->cut, repair, kv, &n, why, why_size);
     if (err == MESH_OK && !summary->alone) {
         report_all(r, node->name, node->shard, summary, &n);
     }
