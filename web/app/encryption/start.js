@@ -10,7 +10,9 @@ import { t } from '../texts.js';
 /** @param {Model} model */
 export function startEncryption(model) {
   const load = () => model.encryption.value || model.encryption.load().then((ui) => ui && model.changed());
-  model.listen('keysDropped', ({ chats, reset }) => !reset && chats.length > 0 && showToast(model, t.keysDropped));
+  try {
+    model.listen('keysDropped', ({ chats, reset }) => !reset && chats.length > 0 && showToast(model, t.keysDropped));
+  } catch {} // a page's own client of release 1.0.0 rejects this event
   model.onChange(() => model.hasEncryptedChat && load());
 }
 
