@@ -72,8 +72,9 @@ test('a reply stays in its thread, unless it is also sent to the chat or is a qu
 
 test('a thread is read only when the user sees its end', async () => {
   const { chat, root } = await room('Release');
-  for (const body of numbered('step', 60)) await reply(chat, root, body);
-  await see('.thread-link .badge', '60');
+  for (const body of numbered('step', 105)) await reply(chat, root, body);
+  await see('.thread-link', '105 replies');
+  await see('.thread-link .badge', '99+');
   await see('#filter-threads .badge', '1');
   assert.deepEqual([await page.title(), await bodies(page)], ['(1) parley', ['Plan']]);
   await page.click('#filter-threads');
@@ -81,8 +82,10 @@ test('a thread is read only when the user sees its end', async () => {
   assert.deepEqual(await findings(page), []);
   await page.press('#threads button', 'Enter');
   await see('#panel .first-new + .bubble', 'step 1');
-  await page.click('#thread-later');
-  await see('#panel .bubble', 'step 60');
+  for (const last of ['step 99', 'step 105']) {
+    await page.click('#thread-later');
+    await see('#panel .bubble', last);
+  }
   assert.equal(await inApp((model) => model.client.threadUnread.threads), 1);
   await page.locator('#thread-messages').evaluate((list) => list.scrollTo(0, list.scrollHeight));
   await gone('#filter-threads .badge');
@@ -94,6 +97,48 @@ test('a thread is read only when the user sees its end', async () => {
   assert.equal(await unreadOf(chat), 1);
   await page.keyboard.press('Escape');
   await until('the thread is read', async () => (await unreadOf(chat)) === 0);
+  await page.click('#panel-close');
+});
+
+test('replies from before a thread had followers are not shown as unread', async () => {
+  const { chat, root } = await room('Quotes');
+  for (const body of ['Old', 'Older']) await send('bob', { chat, body, reply_to: root });
+  for (const body of ['Fresh', 'Fresher']) await reply(chat, root, body);
+  await page.locator('.thread-link:has(.badge:text-is("2"))').click();
+  assert.equal(await page.textContent('#panel .first-new + .bubble .body'), 'Fresh');
+  await page.click('#panel-close');
+});
+
+test('a long thread keeps the reading position while it loads earlier replies, or replaces stored ones', async () => {
+  const { chat, root } = await room('Incident');
+  const seqs = [];
+  for (const body of numbered('step', 55)) seqs.push(await reply(chat, root, body));
+  await see('.thread-link .badge', '55');
+  await as('ann', 'read.all', {});
+  await gone('.thread-link .badge');
+  await page.click('.thread-link');
+  await see('#thread-earlier');
+  await page.locator('#thread-messages').evaluate((list) => list.scrollTo(0, 0));
+  const topOf = (seq) => page.locator(`#panel [data-seq="${seq}"]`).evaluate((row) => row.getBoundingClientRect().top);
+  const top = await topOf(seqs[5]);
+
+  // The next page comes from the device, although the connection is live by the time that it arrives.
+  await inApp(({ client }) => {
+    client.history = async (...request) => {
+      delete client.history;
+      const { messages } = await client.history(...request);
+      return { messages: messages.map((one) => ({ ...one, body: 'outdated' })), hasMore: false, from: 'device' };
+    };
+  });
+  await page.click('#thread-earlier');
+  await shows('#panel', 'Plan', ...numbered('step', 55));
+  await until('the reply is in its place', async () => Math.abs((await topOf(seqs[5])) - top) <= 1);
+  await page.click('#panel-close');
+  await gone('#panel');
+
+  await inApp((model, seq) => model.goTo(seq), seqs[0]);
+  await page.click('#thread-latest');
+  await see('#panel .bubble', 'step 55');
   await page.click('#panel-close');
 });
 

@@ -16,7 +16,9 @@ const endOf = (/** @type {HTMLElement} */ box) => box.scrollHeight - box.clientH
  */
 function rowsInView(box) {
   const top = box.scrollTop + box.offsetTop;
-  const all = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('[data-seq]')]);
+  // A thread's earlier replies load below its root, which must then give way.
+  const scope = box.querySelector(':scope > #thread-earlier') ? '#thread-earlier ~ *' : '';
+  const all = /** @type {HTMLElement[]} */ ([...box.querySelectorAll(`${scope} [data-seq]`)]);
   const rows = all.filter((row) => row.offsetHeight); // a page can hide rows through their parts
   const first = rows.findIndex((row) => {
     const isRead = row.offsetTop >= top || row.hasAttribute('aria-busy') || row === rows.at(-1);

@@ -5,6 +5,8 @@ import { PAGE, Timeline } from '../timeline.js';
 /** @typedef {import('../../client/index.js').Message} Message */
 
 const RETRY_MS = 5000; // retry delay for a page that failed while online
+const UNREAD_MAX = 100; // the server counts no further
+const UNREAD_PAGES_MAX = 2; // earlier pages to load in search of the first unread reply
 
 export class Replies {
   chat = '';
@@ -14,8 +16,12 @@ export class Replies {
   /** @type {number | 'new' | 'end' | ''} Where to scroll on the next render: a reply, the first unread one, or the end. */
   place = '';
   isMissing = false; // the server did not respond, and the device may lack replies
+  /** @type {'earlier' | 'later' | 'latest' | ''} The page that the user has asked for. It loads after the running request. */
+  wanted = '';
   /** Returns true while the list follows its end. */
   isPinned = () => true;
+  /** Returns the seq of the message that the user is reading, or 0. */
+  inView = () => 0;
   #newest = 0; // the seq of the newest reply that is known to exist
   #checked = 0; // the server has sent all replies up to this seq that still exist
   #marked = 0; // the seq of the last read request
@@ -33,7 +39,7 @@ export class Replies {
       model.thread.add(message, this.isPinned());
     });
     model.listen('changed', (message) => void (this.#has(message) && model.thread.change(message)));
-    model.listen('connection', ({ live }) => void (live && (this.#isCached || this.isMissing) && this.#outdate()));
+    model.listen('connection', ({ live }) => void (live && this.#isUnconfirmed && this.#outdate()));
     model.listen('gap', ({ chat }) => void (chat === this.chat && this.#outdate()));
     model.listen('reset', () => this.#outdate());
   }
@@ -44,6 +50,9 @@ export class Replies {
   }
   get isBusy() {
     return this.#isMoving || this.#model.thread.isLoading;
+  }
+  get #isUnconfirmed() {
+    return this.#isCached || this.isMissing;
   }
 
   /** @param {Message} message */
@@ -68,7 +77,7 @@ export class Replies {
     const chat = root ? model.openId : '';
     const isOther = root !== this.root || chat !== this.chat;
     if (isOther) {
-      Object.assign(this, { chat, root, place: '', isMissing: false });
+      Object.assign(this, { chat, root, place: '', wanted: '', isMissing: false });
       this.readSeq = Infinity;
       this.#newest = this.#checked = this.#marked = 0;
       this.#isMoving = this.#isCached = false;
@@ -83,11 +92,25 @@ export class Replies {
     const { thread, threadPlace } = model;
     model.threadPlace = 0;
     // A notice can precede its reply, which a channel's viewer may not receive at all.
-    const isBehind = thread.atEnd && this.#isUnseenAfter(thread.last) && !this.isMissing && !this.#isCached;
+    const isBehind = thread.atEnd && this.#isUnseenAfter(thread.last) && !this.#isUnconfirmed;
     if (threadPlace || isOther) this.#goTo(threadPlace || 'new', isOther);
-    else if (this.#isStale) this.load();
-    else if (isBehind) this.load({ after: thread.last || root });
+    else if (this.#isStale) this.#reload();
+    else if (this.wanted || isBehind) this.#loadMore();
     return isOther;
+  }
+
+  /** Replaces the loaded replies, and keeps the reading position. */
+  #reload() {
+    const around = this.#model.thread.atEnd && this.isPinned() ? 0 : this.inView();
+    this.#isStale = false;
+    this.#load(around ? { around, limit: 4 * PAGE } : {});
+  }
+
+  #loadMore() {
+    const { first, last } = this.#model.thread;
+    if (this.wanted === 'latest') this.#goTo('end');
+    else this.#load(this.wanted === 'earlier' ? { before: first } : { after: last || this.root });
+    this.wanted = '';
   }
 
   /** @param {number} seq */
@@ -96,10 +119,10 @@ export class Replies {
     return Boolean(unread) && lastSeq > Math.max(seq, this.#checked);
   }
 
-  /** Shows the user's own new reply, which also removes the unread divider. */
+  /** Shows the newest replies, without the unread divider. */
   goToEnd() {
     this.readSeq = Infinity;
-    if (!this.#model.thread.atEnd) this.#goTo('end');
+    if (!this.#model.thread.atEnd) this.wanted = 'latest';
   }
 
   /** @param {number | 'new' | 'end'} place */
@@ -107,35 +130,58 @@ export class Replies {
     const { thread } = this.#model;
     const isLeft = () => thread !== this.#model.thread;
     this.#isMoving = true;
-    if (this.#isStale || (!thread.atEnd && !thread.find(Number(place)))) await this.load();
+    if (this.#isStale || (!thread.atEnd && !thread.find(Number(place)))) await this.#load();
     if (isLeft()) return;
-    if (isOpening && this.item?.unread) this.readSeq = this.item.readSeq;
+    const readSeq = isOpening ? await this.#findReadSeq() : this.readSeq;
+    if (isLeft()) return;
+    this.readSeq = readSeq;
     const seq = place === 'new' ? this.readSeq : place === 'end' ? Infinity : place;
-    if (seq < thread.first && !thread.atStart) await this.load({ around: seq });
+    if (seq < thread.first && !thread.atStart) await this.#load({ around: seq });
     if (isLeft()) return;
     this.#isMoving = false;
     this.place = place === 'new' && seq === Infinity ? '' : place;
     this.#model.changed();
   }
 
-  /** @param {{before?: number, after?: number, around?: number}} [where] The newest replies by default. */
-  async load(where = {}) {
+  /**
+   * Returns the seq after which the replies are unread. Imported replies, and quotes from before the thread had
+   * followers, are never unread and leave the server's position at the root. So this counts back from the newest reply.
+   */
+  async #findReadSeq() {
+    const { thread } = this.#model;
+    const { unread = 0, readSeq = 0, lastSeq = 0 } = this.item ?? {};
+    if (!unread) return Infinity;
+    if (readSeq > this.root || unread >= UNREAD_MAX) return readSeq;
+    const isCounted = (/** @type {Message} */ { seq, deleted, hidden, silent }) =>
+      seq > readSeq && seq <= lastSeq && !(deleted || hidden || silent);
+    for (let i = 0; ; i++) {
+      const first = thread.lines.filter(isCounted).at(-unread);
+      if (first) return first.seq - 1;
+      if (i === UNREAD_PAGES_MAX || thread.atStart || thread !== this.#model.thread) return readSeq;
+      await this.#load({ before: thread.first });
+    }
+  }
+
+  /** @param {{before?: number, after?: number, around?: number, limit?: number}} [where] The newest replies by default. */
+  async #load(where = {}) {
     const model = this.#model;
     const { thread, client } = model;
-    const { before, after, around } = where;
+    const { before, after, around, limit = PAGE } = where;
     const isNewest = !(before || after || around);
     const { lastSeq = 0 } = this.item ?? {};
     if (thread.isLoading) return;
     if (isNewest) this.#isStale = false;
     thread.startLoad(isNewest ? 0 : this.#newest);
-    const page = await client.history(this.chat, { thread: this.root, limit: PAGE, ...where }).catch((error) => {
+    const page = await client.history(this.chat, { thread: this.root, limit, ...where }).catch((error) => {
       const isGone = ['not_found', 'denied'].includes(error.name);
       return isGone ? { messages: [], hasMore: false, from: 'server' } : undefined;
     });
     if (thread !== model.thread) return;
     this.#isCached = page?.from === 'device';
     this.isMissing = !page || (this.#isCached && page.hasMore);
-    if (this.isMissing && client.connection.live) model.after(RETRY_MS, () => this.isMissing && this.#outdate());
+    // The connection may have returned while the client was reading from the device.
+    if (this.#isUnconfirmed && client.connection.live)
+      model.after(RETRY_MS, () => this.#isUnconfirmed && this.#outdate());
     model.changed();
     if (!page) return thread.failLoad();
     const { messages, hasMore } = page;
@@ -143,7 +189,7 @@ export class Replies {
     if (before) thread.prependPage(messages, hasMore);
     else if (after) thread.appendPage(messages, hasMore);
     else thread.replace(messages, hasMore);
-    if (after && hasMore) thread.atEnd = false;
+    if (after ? hasMore : around && messages.length >= limit) thread.atEnd = false;
     this.#newest = thread.atEnd ? thread.last : Math.max(this.#newest, thread.last);
     if (!this.#isCached && (isNewest || (after && !hasMore))) this.#checked = lastSeq;
   }

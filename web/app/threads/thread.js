@@ -29,6 +29,7 @@ class State {
   constructor(model) {
     this.replies = new Replies(model);
     this.replies.isPinned = () => threadAnchor(model).isPinned;
+    this.replies.inView = () => Number(threadAnchor(model).rows[0]?.row.dataset.seq ?? 0);
     addEventListener('beforeunload', (e) => hasThreadDraft(model) && e.preventDefault(), { signal: model.signal });
     model.onChange(() => {
       if (!model.chat || !openRoot(model)) return void this.replies.show(0); // releases the messages
@@ -80,12 +81,15 @@ function onClick(/** @type {Model} */ model, /** @type {Event} */ e) {
 function showLatest(model) {
   repliesOf(model).goToEnd();
   threadAnchor(model).pin();
+  model.changed();
 }
 
-/** @param {Model} model @param {{before?: number, after?: number}} where */
-function showMore(model, where) {
+/** @param {Model} model @param {'earlier' | 'later' | 'latest'} page */
+function showMore(model, page) {
   model.dom.byId('thread-messages').focus(); // the button may disappear
-  repliesOf(model).load(where);
+  if (page === 'latest') return showLatest(model);
+  repliesOf(model).wanted = page;
+  model.changed();
 }
 
 // ---- view ----
@@ -134,19 +138,19 @@ export function threadPanel(model, chat) {
   if (replies.show(openRoot(model))) threadAnchor(model).pin();
   else if (!state.hadEnd) threadAnchor(model).isPinned = false; // the next page is no new reply
   const { thread } = model;
-  const { atStart, atEnd, first, last } = thread;
+  const { atStart, atEnd } = thread;
   state.hadEnd = atEnd;
   const root = thread.find(replies.root) ?? model.messageAt(chat.id, replies.root) ?? undefined;
   const isGone = !root && atStart && !replies.isBusy && !replies.isMissing;
-  /** @type {(id: string, label: string, where: {before?: number, after?: number}) => unknown} */
-  const button = (id, label, where) =>
-    html`<button id=${id} class="plain wide" type="button" @click=${() => showMore(model, where)}>${label}</button>`;
+  /** @type {(page: 'earlier' | 'later' | 'latest', label: string) => unknown} */
+  const button = (page, label) =>
+    html`<button id="thread-${page}" class="plain wide" type="button" @click=${() => showMore(model, page)}>${label}</button>`;
   return html`<div class="thread" data-drop=${t.dropHere}><div id="thread-messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0"
     aria-label=${t.replies} aria-busy=${replies.isBusy} @scroll=${() => onScroll(model)} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
     ${root ? rootRows(model, chat, root) : nothing}${isGone ? html`<p class="event">${t.rootGone}</p>` : nothing}
-    ${atStart ? nothing : button('thread-earlier', t.earlierReplies, { before: first })}
+    ${atStart ? nothing : button('earlier', t.earlierReplies)}
     ${messageRows(model, chat, replyLines(model, root), replies.root)}
     ${replies.isMissing ? html`<p class="event">${t.repliesLater}</p>` : nothing}
-    ${atEnd ? nothing : button('thread-later', t.laterReplies, { after: last })}
+    ${atEnd ? nothing : [button('later', t.laterReplies), button('latest', t.latest)]}
     </div>${isWide(model) ? nothing : model.encryption.value?.chatNotices(chat)}${threadComposer(model, chat, replies.root, () => showLatest(model))}</div>`;
 }
