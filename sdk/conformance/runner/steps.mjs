@@ -71,6 +71,7 @@ export class Steps {
 
   /** @param {Json} change */
   server({ texts = 0, replies = {}, entries = [], ...change }) {
+    /** @type {Json[]} */
     const generated = Array.from({ length: texts }, (_, i) => ({ seq: i + 1, body: `${i + 1}` }));
     for (let seq = replies.from; seq <= replies.to; seq++)
       generated.push({ seq, thread: replies.thread, thread_only: true, count: replies.thread });
