@@ -2,13 +2,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import http from 'node:http';
 import net from 'node:net';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, test } from 'node:test';
 import { callApi } from '../lib/api.mjs';
-import { Cluster, environment, freePort, parley, run, sleep, tempDir, until } from '../lib/cluster.mjs';
+import { Cluster, environment, freePort, parley, tempDir, until, within } from '../lib/cluster.mjs';
 import { longId } from '../lib/long_id.mjs';
 import { checkMultipart } from '../lib/multipart.mjs';
 import { startServer } from '../lib/server.mjs';
@@ -241,34 +243,30 @@ test('an interrupted upload leaves no file behind', async () => {
 test('a large upload neither delays other requests nor is buffered in memory', async () => {
   const size = 256 << 20;
   const memory = () => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${disk.child.pid}/status`, 'utf8'))[1]) / 1024;
-  const path = join(disk.data, 'large');
-  writeFileSync(path, Buffer.alloc(size, 7));
   const up = await call(disk, 'ann', 'upload', { to: 'bob', content_type: 'video/mp4', size });
   const start = memory();
   let most = 0;
-  const upload = run('curl', ['-s', '-f', '-T', path, new URL(up.url, disk.url).href], { stdio: 'ignore' });
-  const beginning = performance.now();
-  let slowest = 0;
-  let pings = 0;
-  for (let over = false; !over; pings++) {
-    const began = performance.now();
-    await call(disk, 'bob', 'ping', {});
-    slowest = Math.max(slowest, performance.now() - began);
-    most = Math.max(most, memory());
-    over = await Promise.race([upload.ended.then(() => true), sleep(5).then(() => false)]);
+  let sent = 0;
+  function* pieces() {
+    for (const piece = Buffer.alloc(1 << 20, 7); sent < size; sent += piece.length) yield piece;
   }
+  const put = http.request(new URL(up.url, disk.url), { method: 'PUT', headers: { 'Content-Length': size } });
+  Readable.from(pieces(), { objectMode: false }).pipe(put);
+  const uploaded = once(put, 'response').then(([response]) => response.resume());
+  do {
+    const [began, sentBefore] = [performance.now(), sent];
+    await call(disk, 'bob', 'ping', {});
+    const [ms, bytes] = [performance.now() - began, sent - sentBefore];
+    // A pause of the machine delays a ping too, but it also stops the transfer.
+    assert.ok(ms < 1000 || bytes < size / 2, `a ping waited ${ms} ms for the transfer of ${bytes} bytes`);
+    most = Math.max(most, memory());
+  } while (!(await within(uploaded, 5)));
   assert.ok(
     files(disk).some(
       (name) => up.ref.includes(name.slice(-32)) && statSync(join(disk.data, 'media', name)).size === size,
     ),
   );
   assert.ok(most - start < 64, `memory grew by ${most - start} MiB`);
-  const all = performance.now() - beginning;
-  // The transfer of the large file must not have blocked the pings.
-  assert.ok(slowest < Math.max(1000, all / 2), `a ping took ${slowest} of ${all} ms`);
-  console.log(
-    `# 256 MiB during ${pings} pings, the slowest ${slowest.toFixed(0)} ms; ${(most - start).toFixed(0)} MiB more memory`,
-  );
 });
 
 test('an upload to a full disk fails with disk_full', async () => {

@@ -147,7 +147,7 @@ test('config check validates the settings, and only warns about the environment'
 });
 
 test('credentials are renewed with the current token, and are used until they expire', async () => {
-  provider.seconds = 9;
+  provider.seconds = 15; // renewed after a third, which leaves 10 s for the steps before an expiry
   await server.restart();
   const first = await upload();
   provider.rotateToken();

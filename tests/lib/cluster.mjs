@@ -1,7 +1,7 @@
 // Runs a cluster of real processes in a temporary directory and cleans up when the test ends. Also has the basic
 // helpers of all Node tests: until(), run() and freePort(). For a single `parley serve` process, see server.mjs.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, connect } from 'node:net';
@@ -233,6 +233,19 @@ export class Cluster {
     if (code !== 0) throw new Error(`the cluster did not deliver the probe message\n${this.tails()}`);
   }
 
+  // Waits until `parley cluster status` finds no problem. After wait(), some nodes may still be starting or joining.
+  async green() {
+    let report;
+    const isGreen = () =>
+      new Promise((done) => {
+        execFile(this.binary, ['cluster', 'status', '--data', this.data], (error, out, err) => {
+          report = out + err;
+          done(!error);
+        });
+      });
+    await until('the cluster is green', isGreen, undefined, () => report);
+  }
+
   // Sends a signal that does not terminate the node, such as SIGSTOP or SIGCONT.
   signal(name, what) {
     signal(this.nodes[name].child, what);
@@ -307,6 +320,11 @@ export class Cluster {
   // Returns the metrics of all reachable nodes in Prometheus text format.
   metrics() {
     return execFileSync(this.binary, ['status', '--metrics', '--data', this.data], { encoding: 'utf8' });
+  }
+
+  // Waits until the metrics match `pattern`, and resolves with the match. metrics() omits a node that responds late.
+  metric(pattern) {
+    return until(`the metrics match ${pattern}`, () => pattern.exec(this.metrics()));
   }
 
   // Stops all nodes and removes the data. Fails if a node exits with a nonzero status, exited unexpectedly or logged a

@@ -184,6 +184,10 @@ static int wait_for(char **words)
 {
     const parley_event *e;
     waiting = open_as(words, "wait");
+    /* A slow login must not end the loop below, because its events would then end the wait for the signal. */
+    while ((e = parley_next(waiting, 20000)) && e->type != PARLEY_RESYNC) {
+    }
+    assert(e);
     while ((e = parley_next(waiting, 500))) {
     }
     signal(SIGALRM, on_alarm);

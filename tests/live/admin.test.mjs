@@ -142,7 +142,8 @@ test('a stalled node fails the liveness check, and an edge without a router fail
   await ready('store1');
 
   cluster.signal('router1', 'SIGTERM');
-  await until('the edge has no router', () => curl(`${adminUrls.edge1}/health/ready`).code === 503);
+  for (const edge of cluster.names('edge'))
+    await until(`${edge} has no router`, () => curl(`${adminUrls[edge]}/health/ready`).code === 503);
   assert.equal(curl(`http://127.0.0.1:${cluster.port}/healthz`).code, 503);
 });
 

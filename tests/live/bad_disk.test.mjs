@@ -26,6 +26,7 @@ let cluster, load;
 
 before(async () => {
   cluster = await Cluster.up({ edges: 1, routers: 1, replicas: 3 });
+  await cluster.green();
   load = await Load.start(cluster, { users: 4, seed: 11, pause: 20 });
 });
 
@@ -278,8 +279,7 @@ test('the leader recovers from a corrupt LevelDB log', async () => {
   await corruptAndRecover(name, () => flipRecord(name, 1 / 3), /checksum mismatch/);
   await talk(50);
   await load.check();
-  const counts = cluster.metrics();
-  assert.match(counts, new RegExp(`parley_store_quarantines_total\\{node="${name}"\\} 1`));
+  await cluster.metric(new RegExp(`parley_store_quarantines_total\\{node="${name}"\\} 1`));
   load.stop();
   await cluster.stop();
 });
@@ -287,6 +287,7 @@ test('the leader recovers from a corrupt LevelDB log', async () => {
 test('a store with three quarantine directories refuses to start and changes nothing', async () => {
   await cluster.stop({ quiet: true }); // in case the previous test failed
   cluster = await Cluster.up({ edges: 1, routers: 1, replicas: 3 });
+  await cluster.green();
   const name = 'store3';
   await cluster.kill(name);
   for (const n of [1, 2, 3]) cpSync(dirOf(name), join(cluster.data, `${name}.quarantine-${n}`), { recursive: true });

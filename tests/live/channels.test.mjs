@@ -58,6 +58,7 @@ async function watch(user, options, focused = chat) {
 
 before(async () => {
   cluster = await Cluster.up({ edges: 2, routers: 2, shards: 2 });
+  await cluster.green();
   ({ chat } = await call('ann', 'chat.create', { name: 'news', channel: true, members: ['bob', 'cat', 'dan', 'eve'] }));
   bob = await watch('bob', { edge: 'edge1' });
   cat = await watch('cat', { edge: 'edge2' });
@@ -75,7 +76,7 @@ test('viewers on both edges receive every post once and in order', async () => {
     await receives(client, bodies.at(-1));
     assert.deepEqual(bodiesOf(client), bodies);
   }
-  assert.match(cluster.metrics(), /^parley_router_follows\S* 2$/m);
+  await cluster.metric(/^parley_router_follows\S* 2$/m);
 });
 
 test('the viewer count covers both edges, but not a user who may not read the channel', async () => {
@@ -110,7 +111,8 @@ test('a protobuf viewer receives the same post as a JSON viewer on its edge', as
   assert.deepEqual([String(first[1]), first[2], first[3], first[4]], [id, undefined, 1, 3]);
   const json = await Promise.all(['edge1', 'edge2'].map((edge, n) => watch(['ann', 'hal'][n], { edge }, id)));
   const { seq } = await post('grüße', id);
-  const posts = await binary.next(170);
+  let posts = await binary.next(170);
+  while (!posts[2]) posts = await binary.next(170); // an event without messages updates the viewer count
   const message = decode(posts[2]);
   assert.deepEqual([posts[3], message[2], String(message[6]), String(message[10])], [seq, seq, 'ann', 'grüße']);
   for (const client of json) await receives(client, 'grüße');
@@ -285,7 +287,7 @@ test('an old client pages past the channels in its chat list', async () => {
 });
 
 test('after a router crash, posts continue and a removed viewer receives none', async () => {
-  const [, router] = /^parley_router_follows\{[^}]*node="(\w+)"[^}]*\} [2-9]$/m.exec(cluster.metrics());
+  const [, router] = await cluster.metric(/^parley_router_follows\{[^}]*node="(\w+)"[^}]*\} [2-9]$/m);
   await cluster.kill(router);
   await call('ann', 'chat.remove', { chat, members: ['cat'] });
   await post('after the removal');

@@ -10,6 +10,7 @@ let cluster, stop, origin, key;
 
 before(async () => {
   cluster = await Cluster.up({ edges: 2, routers: 2 });
+  await cluster.green();
   ({ origin, key, stop } = await startConsole(cluster.data));
 });
 after(async () => {

@@ -22,6 +22,7 @@ before(async () => {
   writeFileSync(conf, `${text}\ntenant\n    shop\n        encrypt_chats = anyone\n`);
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
+  await cluster.green();
   shop = await Backend.create(cluster, 'shop');
   moderator = await startConsole(cluster.data, '--moderate');
 });

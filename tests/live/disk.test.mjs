@@ -313,10 +313,10 @@ describe('a slow disk', () => {
       await talk.send();
       assert.ok(now() - begin >= SYNC_MS, `acked after ${now() - begin} ms, but a sync takes ${SYNC_MS} ms`);
     }
-    const syncs = () => Number(/^parley_store_kv_syncs_total\{node="store1"[^}]*\} (\d+)$/m.exec(cluster.metrics())[1]);
-    const before = syncs();
+    const syncs = async () => Number((await cluster.metric(/^parley_store_kv_syncs_total\S* (\d+)$/m))[1]);
+    const before = await syncs();
     await Promise.all(Array.from({ length: 50 }, () => talk.send()));
-    const all = syncs() - before;
+    const all = (await syncs()) - before;
     console.log(`# 50 sends at once: ${all} syncs`);
     assert.ok(all > 0 && all < 25, `${all} syncs`);
     await talk.checkAcks();

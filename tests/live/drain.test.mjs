@@ -11,6 +11,7 @@ let cluster, load;
 
 before(async () => {
   cluster = await Cluster.up({ env: { edge: { EDGE_DRAIN_MS: DRAIN_MS } } });
+  await cluster.green();
   load = await Load.start(cluster, { users: 6, devices: [2, 2, 2, 2, 2, 2], seed: 11, pause: 60 });
 });
 

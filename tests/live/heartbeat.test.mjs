@@ -1,13 +1,13 @@
-// Tests the idle timeout of WebSocket sessions with a heartbeat of two seconds. Any incoming frame keeps a session
-// alive.
+// Tests the idle timeout of WebSocket sessions with a short heartbeat. Any incoming frame keeps a session alive.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { now, within } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { frame, handshake, OP, Raw } from '../lib/ws.mjs';
 
-const BEAT = 2000;
-const LIFE = 6 * BEAT;
+// The timeout is 2.5 heartbeats. The slowest client has half a heartbeat to spare, which must outlast a pause.
+const BEAT = 7000;
+const LIFE = 3.5 * BEAT;
 let server;
 
 before(async () => {
@@ -22,10 +22,10 @@ async function live(device, own, every, answers) {
   const token = server.token(device);
   raw.send(handshake(`127.0.0.1:${server.port}`));
   assert.equal((await raw.head()).status, 101);
+  const since = now(); // the timeout counts from hello, however long the login takes
+  const timer = own && setInterval(() => raw.send(own()), every).unref();
   raw.send(frame(OP.text, JSON.stringify({ type: 'hello', id: 1, device, token })));
   assert.equal((await raw.event('live')).type, 'live');
-  const since = now();
-  const timer = own && setInterval(() => raw.send(own()), every);
   let code;
   while (now() - since < LIFE && code === undefined) {
     const m = await within(raw.message(LIFE * 2), LIFE - (now() - since));

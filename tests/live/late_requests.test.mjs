@@ -30,17 +30,17 @@ function post(edge, user, type, fields) {
   return request(ports[edge], `/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) });
 }
 
-function polls() {
-  return Number(cluster.metrics().match(/^parley_edge_polls_total\{[^}]*edge1[^}]*\} (\d+)/m)[1]);
+async function polls() {
+  return Number((await cluster.metric(/^parley_edge_polls_total\{[^}]*edge1[^}]*\} (\d+)/m))[1]);
 }
 
 test('a late poll at another edge does not end a newer poll', async () => {
   const poller = new Poller(cluster, 'bob');
   await poller.poll();
   const late = poller.hello();
-  const count = polls();
+  const count = await polls();
   const newer = poller.poll();
-  await until('the newer poll is waiting', () => polls() > count);
+  await until('the newer poll is waiting', async () => (await polls()) > count);
   await post('edge2', 'bob', 'poll', late);
   await post('edge1', 'ann', 'send', { to: 'bob', client_msg_id: 'm', body: 'hi' });
   assert.equal((await newer).status, 200);

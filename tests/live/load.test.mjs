@@ -213,7 +213,8 @@ test('the mix loses nothing while edges, a router and the store are killed', asy
     await cluster.kill(name);
     cluster.start(name);
   }
-  const args = ['load', '--data', cluster.data, ...'--users 10 --rate 40 --duration 4s --json'.split(' ')];
+  // The load must outlast the last kill even after a pause, and leave time for typing indicators and presence.
+  const args = ['load', '--data', cluster.data, ...'--users 10 --rate 40 --duration 10s --json'.split(' ')];
   const job = start('scripts/cluster.sh', args, { PARLEY: parley });
   for (const [second, names] of [
     [1, ['edge1', 'edge2']],
@@ -230,7 +231,7 @@ test('the mix loses nothing while edges, a router and the store are killed', asy
   assert.equal(code, 0, err + out);
   assert.match(err, /stores this test's users and messages, and the messages trigger webhooks/);
   const { counts, latency } = result;
-  assert.deepEqual([result.scenario, counts.acknowledged], ['mix', 160]);
+  assert.deepEqual([result.scenario, counts.acknowledged], ['mix', 400]);
   assert.ok(counts.disconnects >= 20 && counts.receipts > 0 && counts.presence_events > 0, out);
   assert.ok(counts.typing_events > 0 && latency.history.count > 0, out);
 });

@@ -277,6 +277,7 @@ test('nodes are killed while they handle a canary', async () => {
     cluster.start(name);
     await sent;
   }
+  await cluster.green();
 });
 
 test('operator commands run on data with canaries', async () => {

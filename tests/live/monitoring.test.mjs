@@ -63,6 +63,7 @@ before(async () => {
   const targets = await addAdmins();
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
+  await cluster.green();
   const probePort = await freePort(0);
   probe = run(parley, ['probe', '--data', cluster.data, '--admin', probePort, '--interval', 3], { stdio: 'ignore' });
   targets.push(`127.0.0.1:${probePort}`);
@@ -122,10 +123,18 @@ test('every alert query has data, and no alert fires on a healthy cluster', { sk
   // An alert's query returns nothing while its condition is false. Adding `bool` makes each comparison return 0 or 1
   // instead.
   await expectData(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
-  assert.deepEqual(
-    (await get('alerts')).alerts.map(({ labels }) => labels),
-    [],
-  );
+  // A busy machine makes alerts pending: briefly after a missed scrape, and for minutes if they measure latency.
+  const isLatency = ({ labels }) => ['ParleyAnswersSlowly', 'ParleyProbeSlow'].includes(labels.alertname);
+  let alerts;
+  const isQuiet = async () => {
+    ({ alerts } = await get('alerts'));
+    assert.deepEqual(
+      alerts.filter(({ state }) => state === 'firing'),
+      [],
+    );
+    return alerts.every(isLatency);
+  };
+  await until('no alert about a fault is pending', isQuiet, undefined, () => JSON.stringify(alerts));
 });
 
 // The metrics of release 0.1.0 without base units. Do not add to this list.

@@ -78,6 +78,7 @@ test('nodes wait for their names, follow a new address, and outlast a silent nam
 
 test('of two processes with one name, both sides log it, and the one that remains serves', { skip }, async (t) => {
   const cluster = await Cluster.up({ edges: 1, routers: 1, replicas: 3, push: 1 });
+  await cluster.green();
   t.after(() => cluster.stop());
   const files = ['--conf', join(cluster.data, 'cluster.conf'), '--keys', join(cluster.data, 'keys')];
   const env = environment({ CLUSTER_LISTEN_HOST: '127.0.0.2', EDGE_HOST: '127.0.0.2' });

@@ -145,5 +145,5 @@ test('having no edge is a problem', async () => {
   await expect('cluster status', 1, /^! no edge is up$/m);
   await expect('status', 1, /^edge2 +edge +down/m);
   await expect('probe --once --timeout 1', 1, /^pool shard 0: connect failed/m);
-  assert.match(cluster.metrics(), /^parley_router_edges\S+ 0$/m);
+  await cluster.metric(/^parley_router_edges\S+ 0$/m);
 });

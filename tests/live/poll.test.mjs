@@ -11,6 +11,7 @@ let cluster;
 
 before(async () => {
   cluster = await Cluster.up({ env: { all: { EDGE_RATE: 2000, EDGE_BURST: 4000 } } });
+  await cluster.green();
 });
 
 after(async () => {
@@ -19,6 +20,11 @@ after(async () => {
 
 const post = (user, type, fields, retry = true) =>
   callApi(cluster, cluster.token(user), type, fields, { retry, headers: { connection: 'close' } });
+
+async function polls() {
+  const ofEdge = (edge) => cluster.metric(new RegExp(`^parley_edge_polls_total\\{node="${edge}"\\} (\\d+)`, 'm'));
+  return Number((await ofEdge('edge1'))[1]) + Number((await ofEdge('edge2'))[1]);
+}
 
 test('a session continues across polls, and a lost response is repeated', async () => {
   const agent = new http.Agent({ keepAlive: true, maxSockets: 1 }); // one connection, so always the same edge
@@ -71,8 +77,9 @@ test('a newer poll of the same device replaces the older one', async () => {
   const { last } = fay;
   const other = new Poller(cluster, 'fay');
   Object.assign(other, { cursor: fay.cursor, attempt: 100 });
+  const before = await polls();
   const earlier = fay.poll();
-  await sleep(200);
+  await until('the earlier poll is waiting', async () => (await polls()) > before);
   const later = other.poll(); // may reach the other edge
   const replaced = await earlier;
   assert.equal(replaced.status, 409);

@@ -20,6 +20,7 @@ async function startCluster(t) {
   [cluster.port] = ports;
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
+  await cluster.green();
   const gateway = await Gateway.up(ports, 403);
   t.after(async () => {
     await gateway.stop();
@@ -36,28 +37,33 @@ async function write(cluster, to, n) {
   assert.equal(status, 200, text);
 }
 
-const attaches = (cluster) =>
-  [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
+async function attaches(cluster) {
+  const samples = await until('every edge reports its attaches', () => {
+    const found = [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)];
+    return found.length === cluster.names('edge').length && found;
+  });
+  return samples.reduce((sum, [, n]) => sum + Number(n), 0);
+}
 
 // Checks how many polls and attaches (session registrations) an idle client causes. Then checks the latency and order
 // of messages. `received` is the caller's list of the numbers of the messages that the user `to` has received.
 async function check({ cluster, gateway }, to, received) {
   await until('the requests of the login have ended', async () => {
-    const earlier = attaches(cluster);
+    const earlier = await attaches(cluster);
     await sleep(2000);
-    return attaches(cluster) === earlier;
+    return (await attaches(cluster)) === earlier;
   });
   let begun = now();
-  let before = { polls: gateway.polls, attaches: attaches(cluster) };
+  let before = { polls: gateway.polls, attaches: await attaches(cluster) };
   await sleep(10000);
   const seconds = (now() - begun) / 1000;
-  const idle = { polls: gateway.polls - before.polls, attaches: attaches(cluster) - before.attaches };
+  const idle = { polls: gateway.polls - before.polls, attaches: (await attaches(cluster)) - before.attaches };
   assert.ok(
     idle.polls <= 1 + seconds / 5 && idle.attaches <= 2 + seconds / 5,
     `idle for ${seconds} s: ${JSON.stringify(idle)}`,
   );
 
-  before = { polls: gateway.polls, attaches: attaches(cluster) };
+  before = { polls: gateway.polls, attaches: await attaches(cluster) };
   const took = [];
   const details = () => `received:  ${received.join()}; ms: ${took.join()}`;
   for (let n = 0; n < 10; n++) {
@@ -67,7 +73,7 @@ async function check({ cluster, gateway }, to, received) {
     took.push(Math.round(now() - begun));
     await sleep(500);
   }
-  const each = { polls: gateway.polls - before.polls, attaches: attaches(cluster) - before.attaches };
+  const each = { polls: gateway.polls - before.polls, attaches: (await attaches(cluster)) - before.attaches };
   for (let n = 10; n < 60; n++) await write(cluster, to, n);
   await until(`${to} has all messages`, () => received.length >= 60, 60000, details);
   assert.deepEqual(

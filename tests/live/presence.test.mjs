@@ -22,6 +22,7 @@ class Fixture {
 
   async start() {
     this.cluster = await Cluster.up({ routers: 2, ...this.size, env: { router: { ROUTER_AWAY_S: AWAY_S } } });
+    await this.cluster.green();
     this.bob = await this.deviceAt('edge2', 'bob');
     await this.deviceAt('edge2', 'cyd');
     // Each user writes to bob, which allows bob to see that user's presence. They use HTTP, which does not bring the

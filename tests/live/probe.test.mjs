@@ -24,6 +24,7 @@ hook
   );
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
+  await cluster.green();
 });
 after(() => cluster?.stop());
 

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import { Cluster, freePort, run, sleep, until } from '../lib/cluster.mjs';
+import { Cluster, freePort, LONG_MS, run, sleep, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { frame, handshake, OP } from '../lib/ws.mjs';
 
@@ -52,7 +52,7 @@ function shown(language, edges, changes) {
 
 // Sends `bytes` over TLS and returns the response, once it contains `wanted` or the connection ends. The optional
 // argument `then` is more data, sent when the response begins to arrive.
-function talk(to, bytes, wanted, then, ms = 5000) {
+function talk(to, bytes, wanted, then) {
   return new Promise((done) => {
     let got = '';
     const socket = connect({ host: '127.0.0.1', port: to, rejectUnauthorized: false }, () => socket.write(bytes));
@@ -60,7 +60,7 @@ function talk(to, bytes, wanted, then, ms = 5000) {
       socket.destroy();
       done(got);
     };
-    socket.setTimeout(ms, end);
+    socket.setTimeout(LONG_MS, end);
     if (then) socket.once('data', () => socket.write(then));
     socket
       .on('data', (data) => {
@@ -273,7 +273,7 @@ test('behind each proxy, a shard that is down affects only its own users', async
     const host = `chat.example:${to}`;
     const statusOf = async (user) => {
       const head = `GET /v1/chats HTTP/1.1\r\nHost: ${host}\r\nAuthorization: Bearer ${cluster.token(user)}\r\n\r\n`;
-      return (await talk(to, head, '\r\n\r\n', undefined, 60000)).slice(9, 12);
+      return (await talk(to, head, '\r\n\r\n')).slice(9, 12);
     };
     await until(`${name} responds`, async () =>
       (await talk(to, `GET /healthz HTTP/1.1\r\nHost: ${host}\r\n\r\n`, '\r\n\r\n')).startsWith('HTTP/1.1 200'),

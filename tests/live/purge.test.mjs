@@ -17,6 +17,7 @@ let cluster, ann, bob;
 
 before(async () => {
   cluster = await Cluster.up({ edges: 1, routers: 1, replicas: 3, env: { all: { STORE_FORGET_S: FORGET_S } } });
+  await cluster.green();
   ann = new Client(cluster, 'ann', { name: NAME });
   bob = new Client(cluster, 'bob');
   await Promise.all([ann.start(), bob.start()]);
@@ -44,6 +45,9 @@ function files(text, data = cluster.data) {
     .map((file) => file.slice(data.length + 1));
 }
 const of = (store, text) => files(text).filter((file) => file.includes(`${store}/`));
+// One replica may lag behind the ack, and a search can miss a text that a compaction is moving to another file.
+const onEveryStore = (text) =>
+  until(`every store has "${text}"`, () => cluster.names('store').every((store) => of(store, text).length > 0));
 const gone = (text, data) =>
   until(
     `no file contains "${text}"`,
@@ -57,10 +61,10 @@ describe('purging', { concurrency: true }, () => {
     test('a deleted message is purged from disk, and other messages stay', async () => {
       const { chat, seq } = await ann.send({ to: 'bob' }, `${CANARY} 1`);
       await ann.send({ to: 'bob' }, 'this stays');
-      assert.ok(['store1', 'store2', 'store3'].every((store) => of(store, CANARY).length > 0));
+      await onEveryStore(CANARY);
       await ann.request('message.delete', { chat, seq, client_msg_id: 'd1' });
       await gone(CANARY);
-      assert.ok(['store1', 'store2', 'store3'].every((store) => of(store, 'this stays').length > 0));
+      await onEveryStore('this stays');
     });
 
     test('the data of an erased user is purged, also on a store that was down or crashes', async () => {

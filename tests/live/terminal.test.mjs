@@ -52,6 +52,9 @@ function startChat(user) {
   person.rows = () => screenOf(person.out);
   person.count = (text) => person.rows().filter((row) => row.includes(text)).length;
   person.sees = (text) => until(`${user} sees ${text}`, () => person.count(text) > 0, 60000, details);
+  // The client redraws the input line after the output above it, so the line can appear later than that output.
+  person.hasInput = (row) =>
+    until(`the input line of ${user} is ${row}`, () => person.rows().at(-1) === row, 60000, details);
   people.push(person);
   return person;
 }
@@ -85,7 +88,7 @@ test('presence and unread counts of other chats appear above the input line', as
   await cat.send({ chat }, 'second secret');
   await ann.sees('unread: @cat 2');
   assert.equal(ann.count('secret'), 0, details()); // only the open chat is shown
-  assert.equal(ann.rows().at(-1), '@bob> half', details());
+  await ann.hasInput('@bob> half');
   ann.type('\x15/open\r'); // opens the most recent unread chat
   await ann.sees('cat: second secret');
   assert.equal(ann.count('---- new ----'), 1, details());
@@ -97,24 +100,19 @@ test('the input line shows text in any writing system correctly', async () => {
   const [ann, bob] = people;
   const text = 'क्षि می‌خواهم Andre\u0301 👨‍👩‍👧 x';
   ann.type('/open @bob\r');
-  await until('ann has reopened the chat', () => ann.rows().at(-1) === '@bob> ', 60000, details);
+  await ann.hasInput('@bob> ');
   ann.type(text);
-  await until('the whole text is shown', () => ann.rows().at(-1) === `@bob> ${text}`, 60000, details);
+  await ann.hasInput(`@bob> ${text}`);
   ann.type('\x1b[D\x1b[Dy'); // cursor left twice
-  await until(
-    'the inserted character is shown',
-    () => ann.rows().at(-1) === `@bob> ${text.replace(' x', 'y x')}`,
-    60000,
-    details,
-  );
+  await ann.hasInput(`@bob> ${text.replace(' x', 'y x')}`);
   ann.type('\x1b[D\x1b[D'); // Left twice: moves the cursor before the emoji, which is several code points
   bob.type('first\r');
   await ann.sees('bob: first');
-  assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, details());
+  await ann.hasInput(`@bob> ${text.replace(' x', 'y x')}`);
   ann.type('\x1b[C\x1b[C'); // Right twice; the emoji counts as one step
   bob.type('meanwhile\r');
   await ann.sees('bob: meanwhile');
-  assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, details());
+  await ann.hasInput(`@bob> ${text.replace(' x', 'y x')}`);
   ann.type(` ${'long '.repeat(30)}\r`);
   await bob.sees('👨‍👩‍👧y long');
   await ann.sees('✓');
@@ -125,6 +123,7 @@ test('the input line shows text in any writing system correctly', async () => {
   await bob.sees('      three!'); // several pasted lines are one message
   bob.type('after that\r');
   await ann.sees('bob: after that');
+  await ann.hasInput('@bob> ');
   assert.equal(ann.count('bob: meanwhile'), 1, details()); // redrawing removed no message
   assert.equal(ann.count('you: busy'), 1, details()); // redrawing left no stale status row
   // bob has just sent a message, so he must not be shown as offline
@@ -133,7 +132,7 @@ test('the input line shows text in any writing system correctly', async () => {
 
 test('special keys do not corrupt the input line, and Ctrl+R searches earlier lines', async () => {
   const [ann, bob] = people;
-  const line = async (text) => until(text, () => ann.rows().at(-1) === `@bob> ${text}`, 60000, details);
+  const line = (text) => ann.hasInput(`@bob> ${text}`);
   await line('');
   ann.type('one two\x1b[6~\x1b[15~\x1b[24~\x1b[2~\x1bOP\x1b[1;5A'); // page down, F5, F12, insert, F1, Ctrl+up
   ann.type('\x15one two\x1b[1;5D'); // Ctrl+left moves by a word
@@ -156,11 +155,11 @@ test('Tab lists completions, and Ctrl+C clears the line without exiting', async 
   await gus.sees('(logged in as');
   gus.type('/re\t');
   await gus.sees('  reply  react  remove  rename  report');
-  assert.equal(gus.rows().at(-1), '> /re', details());
+  await gus.hasInput('> /re');
   gus.type('\x03');
-  await until('the line is cleared', () => gus.rows().at(-1) === '> ', 60000, details);
+  await gus.hasInput('> ');
   gus.type('\x1b[A'); // cursor up
-  await until('the line is restored', () => gus.rows().at(-1) === '> /re', 60000, details);
+  await gus.hasInput('> /re');
 });
 
 test('a second client of the same user does not disturb the first', async () => {
@@ -174,7 +173,7 @@ test('a second client of the same user does not disturb the first', async () => 
   await bob.sees('job done');
   assert.equal((await job.ended).code, 0);
   await again.sees('(logged in as');
-  assert.equal(ann.rows().at(-1), '@bob> half a line', details());
+  await ann.hasInput('@bob> half a line');
   ann.type('\x15');
   again.type('/quit\r');
   await again.child.ended;
@@ -223,7 +222,7 @@ test('Page Up loads the history back to the first message', async () => {
     await until('another page is shown', () => eve.count('| (') > pages, 60000, details);
   }
   for (let i = 1; i <= 70; i++) assert.equal(eve.count(`#${i} eve: line ${i}.`), 1, `line ${i}\n${details()}`);
-  assert.equal(eve.rows().at(-1), '@dan> half', details());
+  await eve.hasInput('@dan> half');
 });
 
 test('all clients exit cleanly', async () => {

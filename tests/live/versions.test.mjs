@@ -120,7 +120,7 @@ test('a router with an incompatible link version is rejected, both sides log it,
     );
   }
   assert.match(operate(parley, 'status').stdout, /^! router2 is down$/m);
-  assert.match(cluster.metrics(), /^parley_link_refused_total\{node="store1",reason="version"\} [1-9]/m);
+  await cluster.metric(/^parley_link_refused_total\{node="store1",reason="version"\} [1-9]/m);
   await expectAcks();
   await restart('router2', parley);
   await green();
@@ -168,15 +168,15 @@ test('a store exits at an unknown log entry type, and resumes after an upgrade',
 });
 
 test('the next release runs alongside this one, and can be undone until it is finalized', async () => {
-  const level = () => metric(cluster.metrics(), leader(), 'store_level');
-  const current = level();
+  const level = () => until('the leader reports its level', () => metric(cluster.metrics(), leader(), 'store_level'));
+  const current = await level();
   assert.match(operate(parley, 'finalize').stdout, /^already finalized/, 'a new cluster starts at the highest level');
   for (const name of cluster.names()) {
     await restart(name, later);
     await green();
   }
   await expectAcks();
-  assert.equal(level(), current);
+  assert.equal(await level(), current);
   assert.match(operate(later, 'status').stdout, /^upgraded, not finalized/m);
 
   const [store] = followers();
@@ -185,14 +185,14 @@ test('the next release runs alongside this one, and can be undone until it is fi
   assert.match(operate(later, 'finalize').stderr, new RegExp(`${store} runs .*, not later`));
   await cluster.term(store);
   assert.match(operate(later, 'finalize').stderr, new RegExp(`${store} is down`));
-  assert.equal(level(), current);
+  assert.equal(await level(), current);
 
   await restart(store, later);
   await green();
   const { status, stdout, stderr } = operate(later, 'finalize');
   assert.equal(status, 0, stderr);
   assert.match(stdout, /cannot be undone/);
-  assert.equal(level(), current + 1);
+  assert.equal(await level(), current + 1);
   assert.match(cluster.log(leader()), /event=audit .*finalize/);
   await expectAcks();
 });

@@ -19,6 +19,7 @@ const STYLE = {
     fr: { title: '{text}', body: 'x{text}{text}' },
   },
 };
+const held = new Map(); // path -> promise that the gateway awaits before it responds
 let gateway, cluster, ann, settings;
 
 /** @param {object} styles */
@@ -55,9 +56,10 @@ const create = async (fields) => (await ann.request('chat.create', { client_msg_
 
 describe('notification content', { concurrency: true }, () => {
   before(async () => {
-    gateway = await Gateway.open(({ path, body }) =>
-      body.length > 4096 ? { status: 413 } : { body: path === '/token' ? { access_token: 'a' } : {} },
-    );
+    gateway = await Gateway.open(async ({ path, body }) => {
+      await held.get(path);
+      return body.length > 4096 ? { status: 413 } : { body: path === '/token' ? { access_token: 'a' } : {} };
+    });
     settings = {
       ...apns(gateway),
       ...fcm(gateway),
@@ -152,6 +154,11 @@ describe('notification content', { concurrency: true }, () => {
 
   test('a channel preview shows an edit, and never a deleted post', async () => {
     const { user, received } = await newPhone();
+    // A user has one job at a time. While the gateway holds this one, no post is sent before its change.
+    let release;
+    held.set(`/3/device/${user}`, new Promise((done) => (release = done)));
+    await ann.send({ to: user }, 'first');
+    await received();
     for (const [type, change] of [
       ['edit', { body: 'corrected' }],
       ['delete', {}],
@@ -160,9 +167,9 @@ describe('notification content', { concurrency: true }, () => {
       await ann.request(`message.${type}`, { chat: post.chat, seq: post.seq, client_msg_id: randomUUID(), ...change });
     }
     await ann.send({ to: user }, 'last');
+    release();
     const text = async () => JSON.stringify(await received());
-    await until('the last notification', async () => /"last"/.test(await text()), 40000);
-    assert.match(await text(), /ann: corrected/);
+    for (const body of ['"last"', 'ann: corrected']) await until(body, async () => (await text()).includes(body));
     assert.doesNotMatch(await text(), /canary/);
   });
 
