@@ -52,6 +52,12 @@ void store_pusher_destroy(store_pusher **p_p)
 
 /* ---- state transitions ---- */
 
+/* Returns true if the user has a job whose results have not been applied yet. `user` may be NULL. */
+static bool is_in_flight(const push_user *user)
+{
+    return user != NULL && (user->state == PUSH_OUT || user->state == PUSH_LOGGED);
+}
+
 /* Starts the delay between a new message and the user's push notification. Also queues a query that asks the user's
  * router whether the user has an active session. */
 static void begin(store_pusher *p, push_user *user, mesh_time now)
@@ -99,7 +105,7 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
         memcpy(user->id, id, size);
         mesh_table_put(p->users, mesh_table_str(user->id), user);
         begin(p, user, now);
-    } else if (user->state == PUSH_OUT || user->state == PUSH_LOGGED) {
+    } else if (is_in_flight(user)) {
         user->again = true;
     } else if (user->state == PUSH_WAITS && user->due > now.mono + STORE_PUSH_ACTIVE_MS) {
         /* The user is in a long wait because a notification to one device was postponed. The other devices need not
@@ -113,7 +119,9 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
 void store_pusher_noted(store_pusher *p, mesh_time now)
 {
     for (const store_push_candidate *ring = p->fsm->entry.push_candidates; ring != NULL; ring = ring->next) {
-        store_pusher_add(p, ring->id, now);
+        if (!ring->only_if_in_flight || is_in_flight(mesh_table_get(p->users, mesh_table_str(ring->id)))) {
+            store_pusher_add(p, ring->id, now);
+        }
     }
 }
 

@@ -12,17 +12,22 @@
 
 /* ---- users who may need a push notification ---- */
 
-void store_push_schedule(store_fsm *fsm, store_user *user)
+static void add_candidate(store_fsm *fsm, store_user *user, bool only_if_in_flight)
 {
-    if (user->push_scheduled) {
-        return;
-    }
     store_push_candidate *ring = mesh_arena_alloc(fsm->arena, sizeof *ring);
-    user->push_scheduled = true;
     ring->user = user;
     ring->id = mesh_arena_strdup(fsm->arena, user->id);
+    ring->only_if_in_flight = only_if_in_flight;
     ring->next = fsm->entry.push_candidates;
     fsm->entry.push_candidates = ring;
+}
+
+void store_push_schedule(store_fsm *fsm, store_user *user)
+{
+    if (!user->push_scheduled) {
+        user->push_scheduled = true;
+        add_candidate(fsm, user, false);
+    }
 }
 
 void store_push_read(store_fsm *fsm, store_user *user)
@@ -39,6 +44,11 @@ void store_push_read(store_fsm *fsm, store_user *user)
         if (push != NULL && push->unseen > 0 && push->cleared_ms + STORE_PUSH_CLEAR_MS <= fsm->stamp) {
             store_push_schedule(fsm, user);
         }
+    }
+    /* A phone may already show a notification whose result is not in the rows yet. Only the leader knows of it. */
+    const store_push_candidate *last = fsm->entry.push_candidates;
+    if (!user->push_scheduled && (last == NULL || last->user != user)) {
+        add_candidate(fsm, user, true);
     }
 }
 

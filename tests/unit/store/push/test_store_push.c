@@ -101,6 +101,17 @@ TEST(notification_is_cleared_when_read_on_another_device)
     fixture_destroy(r);
 }
 
+TEST(notification_is_cleared_when_read_before_its_result_arrives)
+{
+    harness *r = fixture_with_phone();
+    fixture_send_direct(r, "ann", "bob", "one");
+    const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
+    ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "ann", "bob"), 1), DONE);
+    fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
+    assert_true(fixture_wait_job(r, SOON, NULL)->push_job->clear);
+    fixture_destroy(r);
+}
+
 TEST(seen_read_or_answered_message_is_not_pushed)
 {
     harness *r = fixture_with_phone();
