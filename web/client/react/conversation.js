@@ -86,11 +86,10 @@ export class Conversation {
     const client = this.#client;
     this.#changed = changed;
     const removers = [
-      client.on('message', (message) => this.#take({ message, isNew: true })),
-      client.on(
-        'message',
-        ({ chat, chatDeleted }) => void (this.#thread && chatDeleted && chat === this.#chat && this.#load()),
-      ),
+      client.on('message', (message) => {
+        this.#take({ message, isNew: true });
+        if (this.#thread && message.chatDeleted && message.chat === this.#chat) this.#load();
+      }),
       client.on('changed', (message) => this.#take({ message, isNew: false })),
       client.on('reset', () => void this.#load()),
       client.on('gap', ({ chat }) => void (chat === this.#chat && this.#load())),
