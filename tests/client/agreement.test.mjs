@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { isMessage } from '../../web/client/chats.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { threads } from '../../web/client/threads/index.js';
-import { sleep, until } from '../lib/cluster.mjs';
+import { LONG_MS, sleep, until } from '../lib/cluster.mjs';
 import { sized } from '../lib/size.mjs';
 import { CLIENTS, OFFLINE, PLAIN } from './lib/clients.mjs';
 import { encryption } from './lib/encryption/devices.mjs';
@@ -20,7 +20,6 @@ import { Real } from './lib/real.mjs';
 const { SEED, SEEDS = sized(2, 8) } = process.env;
 const CHECKPOINTS = 3;
 const OPERATIONS = 40; // between two checkpoints
-const SETTLE_MS = 10000;
 
 let real;
 let key;
@@ -79,7 +78,7 @@ async function enter(user, options, kind = PLAIN) {
 
 // Entries, read positions and receipts arrive asynchronously, so the comparison is repeated until it succeeds.
 async function compare(user, options, devices, log) {
-  const end = performance.now() + SETTLE_MS;
+  const end = performance.now() + LONG_MS;
   for (let delay = 10; ; delay *= 2) {
     const fresh = await enter(user, options);
     await sleep(delay); // `state` frames follow the `live` frame

@@ -98,6 +98,7 @@ test('an edit of the metadata alone keeps the text and the mentions', async () =
   for (const attachments of [undefined, [{ ref: 'photo' }]]) {
     const { seq } = await bob.send({ chat, body: 'Offer', mentions: ['ann'], attachments });
     await bob.editMetadata(chat, seq, { offer: 'accepted' });
+    await until('the SDK has the edit', () => bob.chat(chat)?.last?.seq === seq && bob.chat(chat).last.metadata);
     for (const messages of [await entries('ann', chat), (await bob.history(chat)).messages]) {
       const { body, mentions, metadata } = messages.find((one) => one.seq === seq);
       assert.deepEqual([body, mentions, metadata], ['Offer', ['ann'], { offer: 'accepted' }]);

@@ -1,5 +1,5 @@
 // Disappearing messages on a real server: over HTTP, on the server's disk, and in the SDK. The tests run concurrently,
-// because each waits for the shortest timer.
+// because each waits for a timer.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -78,10 +78,10 @@ describe('disappearing messages', { concurrency: true }, () => {
 
   test('a report keeps the text for the moderator', async () => {
     const { chat } = await call('mal', 'chat.create', { members: ['sue'] });
-    await call('mal', 'chat.rules', { chat, disappear_s: 5 });
+    await call('mal', 'chat.rules', { chat, disappear_s: TIMER_S });
     const { seq } = await call('mal', 'send', { chat, body: 'an insult' });
     await call('sue', 'report', { chat, seq });
-    await sleep(5000);
+    await sleep(TIMER_S * 1000);
     await until('it disappears', async () => (await call('sue', 'chat.get', { chat })).last.deleted);
     assert.match(real.command('reports'), /an insult/);
   });
@@ -105,7 +105,7 @@ describe('disappearing messages', { concurrency: true }, () => {
     t.after(() => Promise.all(clients.map((client) => client.close())).then(() => server.stop()));
     const [ann] = clients;
     const { chat } = await ann.createGroup('brief', ['bob']);
-    await ann.setRules(chat, { disappearS: 5 });
+    await ann.setRules(chat, { disappearS: TIMER_S });
     const { seq } = await ann.send({ chat, body: SECRET });
     await ann.edit(chat, seq, `${SECRET} again`);
     await ann.pin(chat, seq);

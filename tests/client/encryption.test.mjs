@@ -202,7 +202,8 @@ test('a lazy client creates its keys for the first encrypted chat, whose message
   const { chat } = await bob.send({ to: ann.user, body: 'plain' });
   assert.equal((await bob.request('keys.query')).members[0].identity, undefined);
   await ann.encryptChat(chat);
-  await ann.setRules(chat, { disappearS: 5 });
+  await read(bob, await ann.send({ chat, body: 'first' })); // loading the keys could outlast the timer
+  await ann.setRules(chat, { disappearS: 10 });
   const file = await ann.upload({ chat }, Buffer.from('file'));
   const sent = await ann.send({ chat, body: 'fleeting', attachments: [file] });
   await eventually(async () => (await bob.search('fleeting')).length === 1);

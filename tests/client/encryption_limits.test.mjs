@@ -81,10 +81,15 @@ test('a session that began during a block is readable after it, and groups are u
   const site = await Site.up(t);
   const [ann, bob] = await site.logins(['ann', 'bob']);
   const { chat } = await ann.createDirect('bob', { encrypted: true });
-  await bob.block('ann');
+  // A block reaches the chat after its response.
+  const block = async (on) => {
+    await bob.block('ann', on);
+    await until('the chat has the change', async () => ((await bob.getChat(chat)).role === 'member') !== on);
+  };
+  await block(true);
   await deliver(ann, chat, 'hidden');
   await deliver(ann, await createGroup(ann, bob), 'in a group', bob);
-  await bob.block('ann', false);
+  await block(false);
   await deliver(ann, chat, 'visible', bob);
 });
 

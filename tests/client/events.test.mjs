@@ -158,6 +158,7 @@ test('each connection state is emitted once, and online includes the welcome dat
 test('an own edit is emitted optimistically and again when its entry arrives', async () => {
   const nia = await enter('nia');
   const { chat, seq } = await nia.send({ to: 'ora', body: 'helo' });
+  await until('the message arrives', () => nia.told.includes('helo'));
   const told = [];
   nia.on('changed', ({ body }) => told.push(body));
   await nia.edit(chat, seq, 'hello');

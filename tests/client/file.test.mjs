@@ -77,7 +77,7 @@ test('a file in another format is rejected and left unchanged', async () => {
   }
 });
 
-test('a second process waits for the file lock and then sees all writes', async () => {
+test('a second process waits for the file lock and then sees all writes', async (t) => {
   rmSync(path);
   const program = `import { FileRows } from './web/client/storage/file.js';
     const rows = await FileRows.open(${JSON.stringify(path)});
@@ -114,9 +114,16 @@ test('a second process waits for the file lock and then sees all writes', async 
   // The lock is held by a process in another container, whose PID cannot be checked from here. The holder shows that it
   // is alive by updating the lock file's modification time.
   writeFileSync(`${path}.lock`, `${process.pid} 5 elsewhere pid:[1]`);
-  const beat = setInterval(() => utimesSync(`${path}.lock`, new Date(), new Date()), 100);
+  // The clock advances only with the heartbeat, so that a pause of this process is no silence.
+  let now = Date.now();
+  const clock = t.mock.method(Date, 'now', () => now);
+  const beat = setInterval(() => {
+    now += 100;
+    utimesSync(`${path}.lock`, new Date(now), new Date(now));
+  }, 100);
   await assert.rejects(claim(path, 1500, 1000), /is used by process \d+ of elsewhere/);
   clearInterval(beat);
+  clock.mock.restore();
   await (await claim(path, 60000, 1000))();
   await assert.rejects(FileRows.open(join(folder, 'no folder', 'ann.log')), { code: 'ENOENT' });
   await (await FileRows.open(path)).erase();

@@ -70,7 +70,7 @@ test('a direct chat has unread counts, receipts, edits, typing indicators and pr
   const ann = await enter('ann');
   const bob = await enter('bob');
   const { chat } = await ann.send({ to: 'bob', body: 'hello' });
-  await until('the message arrives', () => bob.unread === 1);
+  await until('the message arrives', () => bob.unread === 1 && ann.told.includes('hello'));
   assert.equal(bob.directWith('ann').id, chat);
   assert.equal(ann.chat(chat).title, 'bob');
   assert.equal(ann.connection.server.limits.textCodePoints, 100000);

@@ -1,7 +1,7 @@
 // Runs examples/marketplace in Chromium, with the SDK installed from its tarball. The example uses React's development
 // build and strict mode, so this test also covers the SDK's React hooks. Any warning from React fails the test.
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -20,6 +20,9 @@ function install() {
   const project = join(tempDir('marketplace'), 'examples/marketplace');
   cpSync(path('../../examples/lib'), join(project, '../lib'), { recursive: true });
   cpSync(path('../../examples/marketplace'), project, { recursive: true, filter: (f) => !f.endsWith('node_modules') });
+  // The assistant's whole reply takes 0.6 s, which a page on a busy machine could miss.
+  const backend = join(project, 'backend.mjs');
+  writeFileSync(backend, readFileSync(backend, 'utf8').replace(/(?<=const WORD_MS = )\d+/, '700'));
   installPacked(project);
   for (const name of ['react', 'react-dom', 'scheduler'])
     symlinkSync(path(`node_modules/${name}`), join(project, 'node_modules', name));
