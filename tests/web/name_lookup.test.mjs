@@ -92,13 +92,16 @@ test('members beyond the first page of 200 can be mentioned', async () => {
   await done(...people);
 });
 
-test('clicking a sender in a group opens their menu', async () => {
+test('clicking a sender in a group opens their menu, even while its code is loading', async () => {
   const people = await Promise.all([login('fay', 'Fay'), login('gus', 'Gus')]);
   const [{ page: fay }, { page: gus }] = people;
   await startChat(fay, 'gus, hal');
   await say(fay, 'hello team');
+  const held = [];
+  await gus.route('**/app/group-*.js', (route) => held.push(route));
   await openChat(gus, 'Fay, gus, hal');
   await gus.locator('.bubble .sender', { hasText: 'Fay' }).click();
+  await (await until('the code is requested', () => held[0])).continue();
   await gus.locator('#popup').getByRole('menuitem', { name: 'Send message' }).click();
   await gus.locator('#chat-title', { hasText: /^Fay$/ }).waitFor();
   await done(...people);

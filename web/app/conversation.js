@@ -171,10 +171,11 @@ function onScroll(model) {
 async function onClick(model, e) {
   const target = /** @type {HTMLElement} */ (e.target);
   const writer = target.closest('.sender, .bubble > .avatar');
-  if (writer && model.chat)
-    return groupModule.value?.openMember(
+  const { chat } = model;
+  if (writer && chat)
+    return (await groupModule.load())?.openMember(
       model,
-      model.chat,
+      chat,
       writer.parentElement?.querySelector('.sender')?.getAttribute('title') ?? '',
       writer,
     );
