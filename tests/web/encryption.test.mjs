@@ -290,7 +290,7 @@ test('encrypted chats', async (t) => {
     await pick(bob, 'Log out');
     await bob.locator('#login-form').waitFor();
     assert.equal(await popup(bob).textContent(), '');
-    assert.equal(await countDevices(), before - 1);
+    await until('the device is removed', async () => (await countDevices()) === before - 1);
     await until(
       'all databases are deleted',
       async () => (await bob.evaluate(() => indexedDB.databases())).length === 0,

@@ -37,6 +37,7 @@ test('a hidden tab shows a notification, and clicking it opens the chat', async 
   await context.grantPermissions(['notifications'], { origin: base });
   const page = await context.newPage();
   await page.goto(`${base}/#token=${token('bob', 'Bob')}`);
+  await page.locator('#state:not(.off)').waitFor();
   await startChat(page, 'cat');
   await chooseSetting(page, 'notifications', 'Notifications on this device');
   await closeSettings(page);

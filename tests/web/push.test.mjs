@@ -119,6 +119,7 @@ after(async () => {
 test('permission is requested only on a click, and clicking a push notification opens its chat', async () => {
   const page = await context.newPage();
   await page.goto(`${base}/#token=${token('bob', 'Bob')}`);
+  await page.locator('#state:not(.off)').waitFor();
   await startChat(page, 'cat');
   assert.deepEqual(await page.evaluate(() => window.asked), []);
   await chooseSetting(page, 'notifications', 'Notifications on this device');
