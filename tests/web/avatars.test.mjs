@@ -140,7 +140,7 @@ test('bidi overrides in a file name cannot disguise its extension', async () => 
     await model.client.send({ chat: model.openId, body: '', attachments: [file] });
   }, name);
   await openChat(ida.page, 'Hal');
-  await bubble(ida.page, 'see').waitFor();
+  await ida.page.locator('.bubble .name').nth(1).waitFor();
   const shown = [ida.page.locator('.bubble .name').first(), ida.page.locator('.chats .preview')];
   for (const one of shown) assert.equal(await one.textContent(), 'holidaygpj.exe');
   const saved = ida.page.waitForEvent('download');

@@ -54,7 +54,8 @@ test('photos fill their bubbles, a lone emoji has none, a file is a card, and a 
   for (const [name, open, options] of views) {
     const page = await open(t, 'ann', chat, { ...options, bypassCSP: true });
     const lone = page.locator(`[data-seq="${seq}"]`);
-    assert.deepEqual(await lone.locator('img').boundingBox(), await lone.boundingBox());
+    const boxes = (node) => [node.querySelector('img'), node].map((one) => one.getBoundingClientRect().toJSON());
+    assert.deepEqual(...(await lone.evaluate(boxes)));
     const captioned = bubble(page, 'new page');
     assert.equal((await captioned.locator('img').boundingBox()).width, (await captioned.boundingBox()).width);
     assert.equal(await styleOf(bubble(page, '🎉'), 'backgroundColor'), 'rgba(0, 0, 0, 0)');

@@ -82,7 +82,7 @@ async function checkKeys(box, code) {
   await holds(box, '東京 :tada:');
   await box.fill('```');
   await box.pressSequentially(`\n${code}\n\`\`\`\n`);
-  await page.locator('.messages pre', { hasText: code }).first().waitFor();
+  await page.locator('.messages [data-seq] pre', { hasText: code }).first().waitFor();
 }
 
 async function checkMentions(box) {

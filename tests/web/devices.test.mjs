@@ -1,7 +1,7 @@
 // Delivery and read receipts, sync of badges, drafts and chat settings between a user's devices, and touch menus.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bubble, chooseForChat, login, openChat, say, startChat, until } from './lib.mjs';
+import { bubble, chooseForChat, closeChat, login, openChat, say, startChat, until } from './lib.mjs';
 
 const mark = (page, text, word) => bubble(page, text).getByRole('img', { name: word, exact: true }).waitFor();
 
@@ -69,7 +69,7 @@ test('read state, drafts and chat settings sync to another device', async () => 
   await soon('chat pinned', laptop.locator('.chats').getByRole('img', { name: 'pinned' }));
   await chooseForChat(phone, 'Mute');
   await soon('chat muted', laptop.getByRole('img', { name: 'muted' }));
-  await laptop.evaluate(() => deep.one('#back').click());
+  await closeChat(laptop);
   await chooseForChat(phone, 'Mark as unread');
   await soon('chat marked as unread', laptop.getByRole('img', { name: 'marked as unread' }));
   await openChat(phone, 'Pia');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PAGE, Timeline } from '../../web/app/timeline.js';
-import { chooseForChat, login, openChat, pick, startChat } from './lib.mjs';
+import { chooseForChat, login, openChat, pick, say, startChat } from './lib.mjs';
 
 test('a message shows its timer, and then leaves the conversation and the chat list', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('bob', 'Bob')]);
@@ -11,6 +11,9 @@ test('a message shows its timer, and then leaves the conversation and the chat l
   await chooseForChat(bob, 'Disappearing messages…');
   await pick(bob, '1 hour');
   await bob.locator('.event', { hasText: 'new messages disappear after 1 hour' }).waitFor();
+  await say(bob, 'Gone in an hour');
+  await openChat(ann, 'Gone in an hour');
+  for (const page of [ann, bob]) await page.locator('.bubble .expires').waitFor();
   await chooseForChat(bob, 'Disappearing messages…');
   await pick(bob, 'Off');
   await bob.locator('.event', { hasText: 'new messages no longer disappear' }).waitFor();
@@ -23,10 +26,9 @@ test('a message shows its timer, and then leaves the conversation and the chat l
   await bob.locator('#timer-note', { hasText: '5 seconds' }).waitFor();
   await bob.locator('#conversation textarea').fill('The door code is 4711');
   await bob.keyboard.press('Enter');
-  await Promise.all([ann, bob].map((page) => page.locator('.bubble .expires').waitFor()));
   for (const page of [ann, bob]) {
-    await page.locator('.bubble').waitFor({ state: 'detached' });
     await page.getByText('This message has disappeared').waitFor();
+    await page.locator('.bubble').waitFor({ state: 'detached' });
     assert.doesNotMatch((await page.locator('body, .frame').allTextContents()).join(), /4711/);
     assert.deepEqual(page.problems, []);
   }

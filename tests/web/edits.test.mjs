@@ -1,7 +1,7 @@
 // Replies, edits, reactions, pins, forwarding and deletion, as both users see them live and after a reload.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bubble, choose, confirm, login, numbered, openChat, say, startChat, until } from './lib.mjs';
+import { bubble, choose, confirm, confirmed, login, numbered, openChat, say, startChat, until } from './lib.mjs';
 
 const stored = (page, text) => bubble(page, text).locator('.mark:not(.sending)').waitFor();
 
@@ -67,6 +67,7 @@ test('offline changes show immediately, and are rolled back with a toast if the 
   await waits('at nine?').waitFor();
   await choose(two, 'fine', 'Delete…', 'Delete for everyone');
   await two.locator('.bubble.deleted').waitFor();
+  await confirmed(two);
   await one.context().setOffline(false);
   await one.locator('#notice', { hasText: 'Couldn’t update your reaction' }).waitFor();
   await one.locator('.bubble.deleted').waitFor();

@@ -126,6 +126,7 @@ test("the focus stays in the page's form when a chat opens, a file has been read
   await say(page, 'Hello');
   await page.setInputFiles('#file', 'web/app/settings/icon-192.png');
   await page.fill('#email', 'abe@');
+  await until('the file is being read, and the chat created', () => run(() => Boolean(window.finish && window.fail)));
   await run(() => finish());
   await see('#chosen');
   await run(() => fail(new Error('the shop is down')));
@@ -153,6 +154,7 @@ test('createChat runs once for several messages, and loses no text if it fails o
   await say(page, 'two');
   await page.fill('#text', 'three');
   assert.deepEqual(await findings(page), []);
+  await until('createChat was called again', () => run(() => calls.length > 1));
   await run(async () => finish((await peer.createGroup('ticket', ['abe'])).chat));
   await see('.mine[data-seq]', 'two');
   await see('.mine[data-seq]', 'one');
@@ -180,6 +182,7 @@ test('without an opt-in, only the user makes the element call createChat again',
   await run(() => delete navigator.onLine);
   await page.press('#text', 'Enter');
   await see('.mark.sending');
+  await until('createChat was called again', () => run(() => calls.length > 1));
   await run(async () => {
     a.remove();
     await new Promise((done) => setTimeout(done));

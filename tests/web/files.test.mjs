@@ -242,7 +242,7 @@ test('a failed message keeps its files, whether or not they were uploaded', asyn
   await page.locator('.bubble', { hasText: 'The hall' }).locator('.mark:not(.sending)').waitFor();
   assert.equal(puts, before, 'the file is not uploaded again');
   await page.reload();
-  await page.locator('.bubble img.picture').waitFor();
+  await page.locator('.bubble img.picture[src*="/v1/media/"]').waitFor(); // replaces the placeholder
   assert.ok(
     await page
       .locator('.bubble img.picture')

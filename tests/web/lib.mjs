@@ -54,6 +54,16 @@ export async function call(credential, type, fields) {
   return frame;
 }
 
+/** Runs in the page. Sets `isGoingBack` from the app's request to go back until the browser has done so. */
+function trackHistory() {
+  for (const name of ['go', 'back'])
+    history[name] = (...steps) => {
+      window.isGoingBack = true;
+      History.prototype[name].apply(history, steps);
+    };
+  addEventListener('popstate', () => (window.isGoingBack = false));
+}
+
 /**
  * Logs a user in, in a new browser context, and waits until the app is online. `prepare` runs before the app loads.
  * The service worker downloads all parts of the app, so it is blocked unless `options` allows it.
@@ -62,6 +72,7 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   const context = await browser.newContext({ serviceWorkers: 'block', ...options });
   context.setDefaultTimeout(LONG_MS);
   await context.addInitScript(defineDeep);
+  await context.addInitScript(trackHistory);
   const page = await context.newPage();
   await prepare(page);
   page.problems = [];
@@ -104,6 +115,7 @@ export async function startChat(page, who) {
     page.evaluate(async () => Boolean((await import('/app/model.js')).model.chat?.last)),
   );
   await page.locator('#text').waitFor();
+  await focusHasMoved(page);
 }
 /** Types `text` into a people picker and presses Enter. Waits until the picker accepts it and clears its input. */
 export async function enterPerson(page, text, input = '#new-who') {
@@ -136,7 +148,31 @@ export const warnsBeforeUnload = (page) =>
 /** Returns ["line 1", "line 2", ...] for the word "line". */
 export const numbered = (word, count) => Array.from({ length: count }, (_, i) => `${word} ${i + 1}`);
 export const bodies = (page) => page.locator('.bubble .body').allTextContents();
-export const openChat = (page, title) => page.locator('.chats button', { hasText: title }).first().click();
+/** Waits until the server has confirmed all changes. The app shows messages, deletions and settings before that. */
+export const confirmed = (page) =>
+  until('the server has confirmed all changes', () =>
+    page.evaluate(async () => {
+      const { client, unsent } = (await import('/app/model.js')).model;
+      return client.pending.length + unsent.items.length === 0;
+    }),
+  );
+
+// The app moves the focus in a timer after a chat has opened. A busy browser would run it during the test's next step.
+const focusHasMoved = (page) => page.evaluate(() => new Promise((done) => setTimeout(done)));
+
+// The app closes a chat at once, but the browser goes back later, which would close a chat that has opened meanwhile.
+const historyHasFollowed = (page) => until('the browser has gone back', () => page.evaluate(() => !window.isGoingBack));
+
+export async function openChat(page, title) {
+  await historyHasFollowed(page);
+  await page.locator('.chats button', { hasText: title }).first().click();
+  await focusHasMoved(page);
+}
+/** Presses the chat's Back button, which is visible only on phones. */
+export async function closeChat(page) {
+  await page.locator('#back').evaluate((button) => button.click());
+  await historyHasFollowed(page);
+}
 
 // Finds a message bubble by its body text only. The whole bubble includes the timestamp, so 'note 2' sent at 03:02
 // would match a search for 'note 20'.

@@ -19,6 +19,9 @@ const link = (user, name) =>
   `${base}/#code=${execFileSync(parley, ['token', user, '--name', name, '--once', '--data', data], { encoding: 'utf8' }).trim()}`;
 const problem = (page, text) => page.locator('#login-error', { hasText: text }).waitFor();
 
+/** Opens a link in a tab that shows the app. Only the fragment changes, and the app then reloads itself. */
+const follow = (page, address) => Promise.all([page.waitForEvent('load'), page.goto(address)]);
+
 test('a login link works only once', async () => {
   const context = await browser.newContext({ serviceWorkers: 'block' });
   const page = await context.newPage();
@@ -26,7 +29,7 @@ test('a login link works only once', async () => {
   await page.goto(address);
   await online(page, 'Ann');
   assert.equal(page.url(), `${base}/`, 'the code is removed from the URL');
-  await page.goto(address); // the same user reopens the link
+  await follow(page, address); // the same user reopens the link
   await online(page, 'Ann');
 
   const stranger = await browser.newContext({ serviceWorkers: 'block' });
@@ -42,11 +45,11 @@ test('a login link works only once', async () => {
     return dialog.dismiss();
   });
   const other = link('cat', 'Cat');
-  await page.goto(other);
+  await follow(page, other);
   await online(page, 'Ann');
   assert.deepEqual(asked, ['You’re logged in as ann. Log out and switch to cat?']);
   page.once('dialog', (dialog) => dialog.accept());
-  await page.goto(other); // dismissing the prompt did not use up the link
+  await follow(page, other); // dismissing the prompt did not use up the link
   await online(page, 'Cat');
   for (const one of [context, stranger]) await one.close();
 });
@@ -147,9 +150,19 @@ test('sign-up is retried while the server is busy', async () => {
   await page.click('#other-way');
   await page.fill('#user', 'eve');
   await page.fill('#password', 'correct horse');
+  // The countdown changes every second, so the page records it.
+  const texts = await page.locator('#login-error').evaluateHandle((node) => {
+    const all = [];
+    new MutationObserver(() => all.push(node.textContent)).observe(node, {
+      subtree: true,
+      childList: true,
+      characterData: true,
+    });
+    return all;
+  });
   await page.press('#password', 'Enter');
-  await problem(page, 'The server is busy. Retrying in 2 s');
   await online(page, 'eve');
+  assert.match((await texts.jsonValue()).join(), /The server is busy\. Retrying in 2 s/);
   await until('the request was sent twice', () => n === 2);
   await context.close();
 });

@@ -205,6 +205,7 @@ test('audio and video play in the message, one at a time', async () => {
   await press(ann, 'Play song.wav');
   await ann.locator('.player', { hasText: '/ 0:30' }).waitFor();
   const audio = await audioOf(ann);
+  await audio.evaluate((element) => (element.loop = true)); // the next steps can outlast the song
   await choose(ann, 'Listen', 'Reply');
   await say(ann, 'Still playing');
   await bubble(ann, 'Listen').locator('.thread-link').waitFor();

@@ -7,6 +7,7 @@ import {
   bubble,
   choose,
   chooseForChat,
+  closeChat,
   confirm,
   enterPerson,
   login,
@@ -68,7 +69,7 @@ test('Back returns from a chat to the list, and a reload keeps the chat open', a
   await page.getByText('Select a chat').waitFor();
   await page.goForward();
   await bubble(page, 'two').waitFor();
-  await page.evaluate(() => deep.one('#back').click()); // the button is visible only on phones
+  await closeChat(page);
   await page.getByText('Select a chat').waitFor();
   await openChat(page, 'dov');
   assert.equal(await title(page), 'dov');
@@ -206,8 +207,12 @@ test('a message that arrives while the chat is covered is not marked as read', a
     };
   });
   const viewer = (what) => max.page.evaluate((name) => deep.one('#viewer')[name](), what);
+  const search = async () => {
+    await chooseForChat(max.page, 'Search');
+    await max.page.locator('#find').waitFor(); // the panel loads on demand
+  };
   const covers = [
-    ['search', () => chooseForChat(max.page, 'Search'), () => max.page.click('#panel-close')],
+    ['search', search, () => max.page.click('#panel-close')],
     ['picture', () => viewer('showModal'), () => viewer('close')],
   ];
   for (const [name, cover, uncover] of covers) {
@@ -242,6 +247,7 @@ test('URLs become links, and the send button keeps the focus in the composer', a
   await page.click('#text');
   assert.equal(await focused(), 'text');
   const links = page.locator('.bubble a');
+  await links.first().waitFor(); // the parser loads on demand
   assert.deepEqual(await links.evaluateAll((all) => all.map((a) => a.getAttribute('href'))), [
     'https://example.org/a_(b)',
     'http://example.org/?q=',

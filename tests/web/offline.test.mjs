@@ -3,7 +3,20 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { afterEach, test } from 'node:test';
-import { base, bodies, bubble, choose, hang, login, openChat, say, sayAll, startChat, until } from './lib.mjs';
+import {
+  base,
+  bodies,
+  bubble,
+  choose,
+  confirmed,
+  hang,
+  login,
+  openChat,
+  say,
+  sayAll,
+  startChat,
+  until,
+} from './lib.mjs';
 
 afterEach(() => hang(false));
 
@@ -37,9 +50,7 @@ test('a later visit shows the chats without a network, and the cache holds no me
   await bubble(page, 'kept').locator('.mark:not(.sending)').waitFor();
   await choose(page, 'secret', 'Delete…', 'Delete for everyone');
   await bubble(page, 'secret').waitFor({ state: 'detached' });
-  await until('the deletion is confirmed', () =>
-    page.evaluate(async () => (await import('/app/model.js')).model.client.pending.length === 0),
-  );
+  await confirmed(page);
   await until('the worker controls the page', () => page.evaluate(() => navigator.serviceWorker.controller !== null));
   await page.close();
 

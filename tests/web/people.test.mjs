@@ -7,8 +7,10 @@ import {
   choose,
   chooseForChat,
   chooseSetting,
+  closeChat,
   closeSettings,
   confirm,
+  confirmed,
   login,
   openChat,
   openSettings,
@@ -33,6 +35,7 @@ test('message requests can be accepted, declined or blocked', async () => {
   const uma = await login('uma', 'Uma');
   await chooseSetting(uma.page, 'privacy', 'Message requests');
   await closeSettings(uma.page);
+  await confirmed(uma.page);
   const strangers = await Promise.all([login('vic', 'Vic'), login('wim', 'Wim'), login('xan', 'Xan')]);
   for (const { page } of strangers) {
     await startChat(page, 'uma');
@@ -55,6 +58,7 @@ test('message requests can be accepted, declined or blocked', async () => {
   await press(uma.page, 'Block');
   await confirm(uma.page);
   await row(uma.page, 'Xan').waitFor({ state: 'detached' });
+  await confirmed(uma.page);
   await say(xan, 'are you there?');
   await say(wim, 'are you there?');
   await bubble(xan, 'are you there?').getByRole('img', { name: 'sent', exact: true }).waitFor();
@@ -77,10 +81,12 @@ test('messages sent while blocked are not delivered, even after unblocking', asy
   await chooseForChat(zoe.page, 'Block Yan…');
   await confirm(zoe.page);
   await zoe.page.locator('#answer', { hasText: 'You blocked Yan.' }).waitFor();
+  await confirmed(zoe.page);
   await say(yan.page, 'two');
   await bubble(yan.page, 'two').getByRole('img', { name: 'sent', exact: true }).waitFor();
   await press(zoe.page, 'Unblock');
   await zoe.page.locator('#composer').waitFor();
+  await confirmed(zoe.page);
   await bubble(yan.page, 'two').locator('.mark.sent').waitFor();
   await say(yan.page, 'three');
   await bubble(zoe.page, 'three').waitFor();
@@ -107,7 +113,7 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
     'both messages have arrived',
     async () => (await ava.locator('.bubble', { hasText: 'here' }).count()) === 2,
   );
-  await cid.evaluate(() => deep.one('#back').click());
+  await closeChat(cid);
   await ava.locator('#members [data-user=ben]').click();
   await pick(ava, 'Make admin');
   await ben.locator('.event', { hasText: 'Ava made you an admin' }).waitFor();
@@ -115,7 +121,7 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
   await ben.selectOption('[data-rule=post]', 'admin');
   await openChat(cid, 'Lunch');
   await cid.getByText('Ben changed the chat settings: admins can send messages', { exact: true }).waitFor();
-  await cid.evaluate(() => deep.one('#back').click());
+  await closeChat(cid);
   await cid.reload(); // After a reload, the app must get the group's permissions from the chat list.
   await openChat(cid, 'Lunch');
   await cid.locator('#answer', { hasText: 'Only admins can send messages.' }).waitFor();
@@ -124,7 +130,7 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
   assert.equal(await cid.locator('#add-people:visible, #group select:visible').count(), 0);
   await cid.keyboard.press('Escape');
   await cid.locator('#panel').waitFor({ state: 'detached' });
-  await cid.evaluate(() => deep.one('#back').click());
+  await closeChat(cid);
 
   await ava.locator('#text').pressSequentially('now @ci');
   await ava.locator('#names').getByRole('option', { name: 'Cid' }).waitFor();

@@ -37,8 +37,18 @@ export async function inElement(t, user, chat, options = {}) {
   return page;
 }
 
+/** Runs in the page. On a busy machine, the finger's first move can come so late that the drag becomes a long press. */
+function postponeLongPress() {
+  const PRESS_MS = 500; // as in web/app/menus.js
+  const { setTimeout } = window;
+  const postponed = (run, ms, ...rest) => setTimeout(run, ms === PRESS_MS ? 60000 : ms, ...rest);
+  addEventListener('pointerdown', () => (window.setTimeout = postponed), { capture: true });
+  addEventListener('pointerdown', () => (window.setTimeout = setTimeout));
+}
+
 /** Returns a function that drags a finger from a point in equal steps, calling `each` after every step. */
 export async function fingerOf(page) {
+  await page.evaluate(postponeLongPress);
   const session = await page.context().newCDPSession(page);
   const touch = (type, ...touchPoints) => session.send('Input.dispatchTouchEvent', { type, touchPoints });
   return async ({ x, y }, [dx, dy], steps, each = () => {}) => {

@@ -1,7 +1,7 @@
 // Unread badges after deletions, the order of the chat list, and restoring the scroll position of a chat.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bubble, choose, login, numbered, openChat, say, sayAll, startChat, until } from './lib.mjs';
+import { bubble, choose, closeChat, login, numbered, openChat, say, sayAll, startChat, until } from './lib.mjs';
 
 const titles = (page) => page.locator('.chats .title').allTextContents();
 const badge = (page, title) => page.locator('.chats button', { hasText: title }).locator('.badge');
@@ -18,6 +18,7 @@ test('messages deleted before they were read do not count as unread or reorder t
   const [ann, bob, cat] = people.map(({ page }) => page);
   await startChat(cat, 'bob');
   await say(cat, 'hello from Cat');
+  await badge(bob, 'Cat').waitFor();
   await startChat(ann, 'bob');
   for (const text of ['for somebody else', 'hello Bob', 'one more mistake']) await say(ann, text);
   await badge(bob, 'Ann').getByText('3', { exact: true }).waitFor();
@@ -101,8 +102,9 @@ test('the sticky date label does not cover the unread divider', async () => {
   await say(ida, 'hello');
   await openChat(jan, 'Ida');
   await bubble(ida, 'hello').getByRole('img', { name: 'read', exact: true }).waitFor();
-  await jan.evaluate(() => deep.one('#back').click());
+  await closeChat(jan);
   await sayAll(ida, numbered('news', 60));
+  await badge(jan, 'Ida').getByText('60', { exact: true }).waitFor();
   await openChat(jan, 'Ida');
   await jan.locator('#newer', { hasText: 'New messages' }).waitFor();
   const [day, line] = await jan.evaluate(() =>
@@ -126,6 +128,7 @@ test('the chat list is one tab stop, and the arrow keys move within it', async (
   await page.keyboard.press('End');
   await page.keyboard.press('Enter');
   await page.locator('#chat-title', { hasText: 'lou' }).waitFor();
+  await page.locator('#text:focus').waitFor();
   await page.focus('#filter-threads');
   await page.keyboard.press('Tab');
   assert.equal(await focused(), 'lou');

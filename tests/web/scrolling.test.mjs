@@ -41,6 +41,7 @@ async function streaming(t, open, { options, history = 30, isThread = false } = 
 async function assertScrollsUp({ page, list, grow }, px, gesture) {
   const before = await topOf(list);
   await gesture();
+  await until(`the list has moved up by ${px} px`, async () => before - (await topOf(list)) >= px);
   await rests(list);
   const after = await topOf(list);
   assert.ok(before - after >= px, `moved up by ${before - after} px`);

@@ -83,6 +83,7 @@ test('the sidebar', async (t) => {
     for (const key of ['ArrowUp', 'Enter']) await page.keyboard.press(key);
     await page.locator('#find-count', { hasText: '7 messages' }).waitFor();
     await page.click('#panel-close');
+    await page.locator('#find').waitFor({ state: 'detached' });
     await enterPerson(page, 'wheelb'); // only the server has this message
     await bubble(page, 'wheelbarrow').waitFor();
     await badge(8);
