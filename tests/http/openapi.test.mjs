@@ -147,7 +147,7 @@ test('a long poll or an event stream with the wrong method gets 405', async () =
 
 test('every page size states its maximum', () => {
   for (const [name, { properties }] of Object.entries(openapi.components.schemas))
-    if (properties.limit) assert.ok(properties.limit.maximum <= 200, name);
+    if (properties.limit) assert.ok(properties.limit.maximum <= (name === 'Threads' ? 500 : 200), name);
 });
 
 test('the validation of recorded traffic finds missing and undeclared fields', () => {

@@ -14,7 +14,8 @@ import { Server } from './authorization/server.mjs';
 import { AUTH_ID, longPoll, transports, webSocket } from './authorization/transports.mjs';
 
 const SSE = transports.find(({ name }) => name === 'SSE').exchange;
-const FEATURES = ['state', 'edits', 'requests', 'channels', 'events', 'streams', 'previews']; // HTTP always has them
+// HTTP always has these features.
+const FEATURES = ['state', 'edits', 'requests', 'channels', 'events', 'streams', 'previews', 'threads'];
 const TEXT = 'a "b" \\ & c=d+e%20 / é \u2028 \u007f 👩‍👩‍👧\n\tend';
 const METADATA = { z: [1, 19.99, null, {}], a: { text: TEXT }, safe: 2 ** 53 - 1 };
 const server = new Server();
