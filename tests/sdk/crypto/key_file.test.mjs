@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { until } from '../../lib/cluster.mjs';
 import { Host } from './lib/host.mjs';
 import { KeyFile, STORE_KEY } from './lib/key_file.mjs';
+import { LibraryProcess } from './lib/process.mjs';
 import { Bot, Site } from './lib/site.mjs';
 
 const SAVED = 'tests/data/sdk/key_files';
@@ -87,6 +88,38 @@ test('a file with a damaged row keeps its secrets, pins and keys', async (t) => 
     assert.deepEqual(await bob.read(chat), ['hello']);
     assert.equal((await bob.host.call('identity', who)).verified, true);
   }
+});
+
+test('a read error loses no row, also while a damaged file is rebuilt', async (t) => {
+  const { bob } = await pair(t, { recovery: 'disabled' });
+  await bob.host.close();
+  bob.file.sql("UPDATE rows SET value = randomblob(99) WHERE name GLOB 'olm/*/account';");
+  const damaged = new KeyFile().copyFrom(bob.file);
+  const names = () => bob.file.sql("SELECT name FROM rows WHERE name NOT GLOB 'olm/*' UNION SELECT name FROM megolm;");
+  const before = names();
+  // SQLite tolerates some failed reads, so one success does not show that the fault is beyond the last read.
+  let failures = 0;
+  for (let read = 1, successes = 0; successes < 10; read++) {
+    bob.file.copyFrom(damaged);
+    const library = new LibraryProcess(`read ${read}`);
+    const output = JSON.parse(await library.step(JSON.stringify({ id: 1, call: 'open', args: bob.options })));
+    await library.close();
+    const hasOpened = output.some(({ result }) => result);
+    [successes, failures] = hasOpened ? [successes + 1, failures] : [0, failures + 1];
+    const kept = new Set(names().map(({ name }) => name));
+    const lost = before.filter(({ name }) => !kept.has(name));
+    assert.deepEqual(lost, [], `read ${read} has failed`);
+  }
+  assert.ok(failures > 0, 'no read has failed');
+});
+
+test('a damaged file that also lacks a table keeps its other rows', async (t) => {
+  const { bob } = await pair(t, { recovery: 'generated' });
+  const key = await bob.host.call('recovery_key');
+  await bob.host.close();
+  bob.file.sql("DROP TABLE megolm; UPDATE rows SET value = randomblob(99) WHERE name GLOB 'olm/*/account';");
+  await bob.start();
+  assert.deepEqual(await bob.host.call('recovery_key'), key);
 });
 
 test('a file that is no database is replaced, and the recovery key restores the history', async (t) => {

@@ -3,7 +3,7 @@ use super::{Attempt, Failure, Store};
 use crate::encoding::{Cipher, Key, random};
 use crate::error::{Error, Result};
 use rusqlite::types::Value;
-use rusqlite::{Connection, OpenFlags, params_from_iter};
+use rusqlite::{Connection, ErrorCode, OpenFlags, params_from_iter};
 use std::io::ErrorKind;
 use zeroize::Zeroizing;
 
@@ -112,12 +112,16 @@ impl Location {
 }
 
 fn copy_rows(old: &Connection, new: &Connection, cipher: &Cipher, table: &str, order: &str) -> Attempt<()> {
-    let Ok(mut select) = old.prepare(&format!("SELECT * FROM {table} ORDER BY rowid {order}")) else { return Ok(()) };
+    let Some(mut select) = unless_damaged(old.prepare(&format!("SELECT * FROM {table} ORDER BY rowid {order}")))?
+    else {
+        return Ok(());
+    };
     let columns = select.column_count();
     let mut insert = new.prepare(&format!("REPLACE INTO {table} VALUES ({})", vec!["?"; columns].join(", ")))?;
     let rows =
         select.query_map([], |row| (0..columns).map(|i| row.get(i)).collect::<rusqlite::Result<Vec<Value>>>())?;
-    for row in rows.flatten() {
+    for row in rows {
+        let Some(row) = unless_damaged(row)? else { continue };
         if let [Value::Text(name), Value::Blob(sealed), ..] = &row[..]
             && !name.starts_with("olm/")
             && cipher.open(name, sealed).is_some()
@@ -126,6 +130,16 @@ fn copy_rows(old: &Connection, new: &Connection, cipher: &Cipher, table: &str, o
         }
     }
     Ok(())
+}
+
+/// Any other failure may be temporary, so it must end the rebuild instead of leaving out rows.
+fn unless_damaged<T>(result: rusqlite::Result<T>) -> Attempt<Option<T>> {
+    // A damaged schema may lack a table, for which SQLite has no code of its own.
+    let lacks_table = result.as_ref().is_err_and(|error| error.sqlite_error_code() == Some(ErrorCode::Unknown));
+    match result.map_err(Failure::from) {
+        Err(failure) if !failure.is_damage && !lacks_table => Err(failure),
+        other => Ok(other.ok()),
+    }
 }
 
 /// Deletes a key file that is not open, and the files that belong to it.

@@ -18,6 +18,9 @@ use serde::de::DeserializeOwned;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use zeroize::Zeroizing;
 
+const EIO: i32 = 5;
+const ENXIO: i32 = 6;
+
 type Plain = Zeroizing<Vec<u8>>;
 
 #[derive(Clone)]
@@ -40,8 +43,15 @@ type Attempt<T> = std::result::Result<T, Failure>;
 
 impl From<rusqlite::Error> for Failure {
     fn from(error: rusqlite::Error) -> Self {
-        let is_damage = matches!(error, rusqlite::Error::InvalidColumnType(..) | rusqlite::Error::Utf8Error(..))
-            || matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase));
+        // SQLite also reports a read that has failed with EIO or ENXIO as corruption. Only `errno` tells them apart.
+        let cause = std::io::Error::last_os_error();
+        let is_corrupt =
+            matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase));
+        if is_corrupt && matches!(cause.raw_os_error(), Some(EIO | ENXIO)) {
+            return Self { message: cause.to_string(), is_damage: false };
+        }
+        let is_damage =
+            is_corrupt || matches!(error, rusqlite::Error::InvalidColumnType(..) | rusqlite::Error::Utf8Error(..));
         Self { message: error.to_string(), is_damage }
     }
 }

@@ -4,7 +4,9 @@
  * FAULT="KIND N" breaks the Nth commit, by replacing the functions with which SQLite writes:
  *   kill   the process dies when the commit is written, but before it returns
  *   torn   the process dies after the commit's first write
- *   full   after the commit's first write, the next three fail with ENOSPC */
+ *   full   after the commit's first write, the next three fail with ENOSPC
+ *
+ * With FAULT="read N", SQLite's Nth read and the next one fail with EIO. */
 #include "sdk/crypto/include/parley_crypto.h"
 
 #include <errno.h>
@@ -17,11 +19,13 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { STACK_BYTES = 256 * 1024, FAILED_WRITES = 3 }; /* the header promises this stack size */
+enum { STACK_BYTES = 256 * 1024 }; /* the header promises this stack size */
+enum { FAILED_WRITES = 3, FAILED_READS = 2 };
 
 static const char *fault = "";
 static long commits_left; /* the current commit is the broken one if this is 1 */
 static long writes;       /* within the broken commit */
+static long reads_left;   /* including the first one that fails */
 static long clock_offset;
 
 static int has_fault(const char *kind)
@@ -40,6 +44,15 @@ ssize_t pwrite64(int fd, const void *bytes, size_t size, off64_t offset)
         return -1;
     }
     return syscall(SYS_pwrite64, fd, bytes, size, offset);
+}
+
+ssize_t pread64(int fd, void *bytes, size_t size, off64_t offset)
+{
+    if (strncmp(fault, "read", strlen("read")) == 0 && --reads_left <= 0 && reads_left > -FAILED_READS) {
+        errno = EIO;
+        return -1;
+    }
+    return syscall(SYS_pread64, fd, bytes, size, offset);
 }
 
 /* No test cuts the power, so nothing needs to reach the disk. */
@@ -86,7 +99,7 @@ int main(void)
     const char *setting = getenv("FAULT");
     if (setting) {
         fault = setting;
-        commits_left = strtol(setting + strcspn(setting, " "), NULL, 10);
+        commits_left = reads_left = strtol(setting + strcspn(setting, " "), NULL, 10);
     }
     void *core = parley_crypto_new();
     pthread_attr_t attributes;
