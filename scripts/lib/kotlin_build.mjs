@@ -24,8 +24,8 @@ export const readFiles = (root, path) =>
     : { [path]: readFileSync(join(root, path)) };
 
 /** Returns a folder that contains the files. Equal files get the same folder. @param {Files} files */
-export function project(files) {
-  const [folder, partial] = [join(OUTPUT, digest(files)), join(OUTPUT, `partial-${process.pid}`)];
+export function project(files, parent = OUTPUT) {
+  const [folder, partial] = [join(parent, digest(files)), join(parent, `partial-${process.pid}`)];
   for (const [name, content] of Object.entries(files)) {
     const path = join(folder, name);
     if (existsSync(path)) continue;

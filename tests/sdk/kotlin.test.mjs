@@ -1,8 +1,8 @@
 // The Kotlin package with a real server: its own checks, the README, the terminal chat and the Android guide.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { copyFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { KOTLIN_ENCRYPTION, KOTLIN_SDK, POM, readFiles } from '../../scripts/lib/kotlin_build.mjs';
 import { library } from './lib/crypto.mjs';
@@ -59,7 +59,7 @@ for (const [release, commit] of Object.entries({ 'this release': null, ...RELEAS
 
     const examples = examplesIn(read('README.md'));
     const sources = { 'src/Main.kt': examples.join(''), 'src/Chat.kt': read('example/Chat.kt'), 'src/Group.kt': GROUP };
-    const java = app({ ...sources, ...readFiles(folder, 'repository') }, LIBRARIES);
+    const java = app(folder, sources, LIBRARIES);
     const output = async (main) => (await run([...java(main), server.url, server.token('ann')])).stdout;
     assert.equal(await output('MainKt'), 'ann: Hello from Kotlin\n');
     assert.equal(await output('group.GroupKt'), 'ann bob cat\n');
@@ -78,9 +78,10 @@ test('the installed parley-encryption runs its README, and passes its checks', a
   const [, jar] = install('--encryption', join(folder, 'repository')).split('\n');
   assert.match(execFileSync('jar', ['tf', jar], { encoding: 'utf8' }), /^META-INF\/proguard\/.+\.pro$/m);
   const files = { 'src/Main.kt': examplesIn(ENCRYPTION_README)[0], ...readFiles(KOTLIN_ENCRYPTION, 'test') };
-  const java = app({ ...files, ...readFiles(folder, 'repository') }, librariesIn(ENCRYPTION_README));
+  const java = app(folder, files, librariesIn(ENCRYPTION_README));
+  copyFileSync(library(), join(folder, 'libparley_crypto.so'));
   const output = async (main, ...users) => {
-    const command = java(main, [`-Djava.library.path=${dirname(library())}`]);
+    const command = java(main, [`-Djava.library.path=${folder}`]);
     return (await run([...command, server.url, ...users.map((user) => server.token(user))])).stdout;
   };
   assert.equal(await output('MainKt', 'ann', 'bob'), ENCRYPTION_README.match(/^```text\n(.*?)^```/ms)[1]);
@@ -111,7 +112,7 @@ test('the guides for Android compile, and their screens work', async (t) => {
   const files = Object.fromEntries(sources.map(([path, code]) => [`test/${path}`, code]));
   const plugin = `\${settings.localRepository}/org/jetbrains/kotlin/${PLUGIN}/${KOTLIN}/${PLUGIN}-${KOTLIN}.jar`;
   const libraries = [librariesIn(ENCRYPTION_README)[0], ...GUIDE_LIBRARIES];
-  const java = app({ ...files, ...readFiles(folder, 'repository') }, libraries, `-Xplugin=${plugin}`);
+  const java = app(folder, files, libraries, `-Xplugin=${plugin}`);
   const { stdout } = await run([...java('ScreensKt'), server.url, server.token('ann'), server.token('bob')]);
   assert.match(stdout, /^the screens work$/m);
 });

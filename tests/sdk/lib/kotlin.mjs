@@ -104,13 +104,14 @@ const toXml = (coordinates) =>
 
 /**
  * Compiles an app with Maven, and returns a function that gives the command for one of its classes.
- * @param {import('../../../scripts/lib/kotlin_build.mjs').Files} files The SDK in `repository`, and sources in `src`,
- *   or in `test` if they also use the libraries' runtime dependencies.
+ * @param {string} sandbox A folder outside the checkout, with the SDK in `repository`. The project is created there.
+ * @param {import('../../../scripts/lib/kotlin_build.mjs').Files} files The sources in `src`, or in `test` if they also
+ *   use the libraries' runtime dependencies.
  * @param {string[]} libraries The coordinates of its dependencies.
  * @param {string} [compilerOption]
  * @returns {(main: string, options?: string[]) => string[]} `options` are for the JVM.
  */
-export function app(files, libraries, compilerOption) {
+export function app(sandbox, files, libraries, compilerOption) {
   const plugins = POM.match(/<build>.*<\/build>/s)[0];
   const pom = `<project>
     <modelVersion>4.0.0</modelVersion>
@@ -119,10 +120,10 @@ export function app(files, libraries, compilerOption) {
     <dependencies>${libraries.map((library) => `<dependency>${toXml(library)}</dependency>`).join('')}</dependencies>
     ${compilerOption ? plugins.replace('-Xjdk-release=1.8', () => compilerOption) : plugins}
   </project>`;
-  const folder = project({ 'pom.xml': pom, ...files });
+  const folder = project({ 'pom.xml': pom, ...files }, sandbox);
   // The app has a local repository of its own, to keep this SDK out of the user's. It shares all other downloads.
   const [shared] = classPathOf(build())[2].split('/org/jetbrains/kotlin/');
-  const own = join(folder, 'repository');
+  const own = join(sandbox, 'repository');
   for (const name of readdirSync(shared))
     if (!existsSync(join(own, name))) symlinkSync(join(shared, name), join(own, name));
   const goals = ['kotlin:compile', 'kotlin:test-compile'];
