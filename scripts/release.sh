@@ -99,7 +99,7 @@ part_chart() {
 
 [ $# -gt 0 ] || set -- source archive deb javascript dart kotlin python chart library-sources
 for part in "$@"; do
-    declare -F -- "part_$part" >/dev/null || die "$(sed -n 's/^# \(usage:\|parts:\)/\1/p' scripts/release.sh)"
+    declare -F -- "part_$part" >/dev/null || die "$(sed -n '/^# usage:/,/^[^#]/s/^# //p' scripts/release.sh)"
 done
 [ -z "$(git status --porcelain)" ] || echo 'release.sh: warning: the source and Dart archives omit uncommitted changes' >&2
 rm -rf "$out"
