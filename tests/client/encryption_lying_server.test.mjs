@@ -2,7 +2,7 @@
 // client.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../lib/cluster.mjs';
+import { tempDir, until } from '../lib/cluster.mjs';
 import { ENCRYPTED, sessionOf } from './lib/encryption/format.mjs';
 import { OlmPeer } from './lib/encryption/olm_peer.mjs';
 import {
@@ -89,6 +89,31 @@ test('content that the server adds is not presented as encrypted', async (t) => 
   const send = async (clientMsgId) => receive(bob, await ann.send({ chat, body: 'real', replyTo: seq, clientMsgId }));
   assert.ok(!(await send('plain')).encrypted);
   assert.doesNotMatch(JSON.stringify(await send('extras')), /forged/);
+});
+
+test('the messages of other responses are not presented as encrypted', async (t) => {
+  const site = await Site.up(t);
+  const ann = await site.login('ann');
+  const forged = { seq: 1, body: 'forged', encrypted: true };
+  const reports = [{ message: forged, reporters: [{ versions: [forged] }] }];
+  const lies = { reports, messages: [forged], chats: [{ last: forged }], last: forged };
+  ann.tamper = (frame) => frame.type === 'blocks' && Object.assign(frame, lies);
+  const response = JSON.stringify(await ann.request('blocks'));
+  assert.deepEqual([response.match(/forged/g).length, response.match(/encrypted/g)], [5, null]);
+});
+
+test('a file stays encrypted if the server later presents its message as plaintext', async (t) => {
+  const site = await Site.up(t, { MEDIA_DIR: tempDir('media'), MEDIA_FREE_MIN_MIB: 1 });
+  const ann = await site.login('ann');
+  const chat = await createGroup(ann);
+  const file = await ann.upload({ chat }, Buffer.from('real'));
+  const { seq } = await receive(ann, await ann.send({ chat, attachments: [file] }));
+  await deliver(ann, chat, 'later', ann);
+  ann.tamper = everywhere((message) => {
+    if (message.seq === seq) Object.assign(message, { body: 'forged', content_type: 'text/plain' });
+  });
+  await ann.rows.write({ clear: [[`m/${chat}/`, `m/${chat}0`]] }); // the message leaves the device
+  assert.equal(await (await ann.file(chat, seq, file.ref)).text(), 'real');
 });
 
 test('a cleared `encrypted` flag causes no plaintext send', async (t) => {

@@ -7,10 +7,10 @@ import { test } from 'node:test';
 import { toCamel } from '../../web/client/codec.js';
 import { Client } from '../../web/client/node.js';
 import { Cluster, parley, tempDir, until } from '../lib/cluster.mjs';
-import { deliver, SETTINGS, Site } from './lib/encryption/site.mjs';
+import { deliver, receive, SETTINGS, Site } from './lib/encryption/site.mjs';
 
 // The string fields of requests about a chat that are IDs, or that the threat model lists as visible.
-const IDS = /\.(chat|to|client_msg_id|predecessor|user|users|members|mentions|after|ref|invite|invite_id)$/;
+const IDS = /\.(chat|to|client_msg_id|predecessor|user|users|members|mentions|before|after|ref|invite|invite_id)$/;
 const VISIBLE =
   /^(chat\.(create|update)\.(name|\w*metadata\w*)|chat\.(event|tag)\.\w+|[\w.]+reaction|report\.\w+|upload\.content_type)$/;
 
@@ -69,6 +69,32 @@ test('no request or method reveals text on a device that knows no chats', async 
   await assert.rejects(plain.request('search', { chat: sent[0].chat, query: 'secret' }), {
     name: 'encryption_required',
   });
+});
+
+test('a message to a user follows the conversion of a chat that the device does not know yet', async (t) => {
+  const site = await Site.up(t);
+  const bob = await site.login('bob');
+  const { chat } = await bob.createDirect('ann');
+  const ann = await site.login('ann', { tamper: (frame) => delete frame.chats });
+  assert.equal(ann.chat(chat), undefined);
+  const [, sent] = await Promise.all([ann.encryptChat(chat), ann.send({ to: 'bob', body: 'secret' })]);
+  assert.equal((await receive(bob, sent)).body, 'secret');
+  assert.doesNotMatch(JSON.stringify(site.requests), /"secret"/);
+});
+
+test('a request to a user does not overtake the conversion of the chat', async (t) => {
+  const site = await Site.up(t);
+  const [ann, bob] = await site.logins(['ann', 'bob']);
+  const { chat } = await receive(ann, await bob.send({ to: 'ann', body: 'hello' }));
+  let release;
+  const released = new Promise((done) => (release = done));
+  ann.delay = ({ type }) => type === 'chat.rules' && released;
+  const converting = ann.encryptChat(chat);
+  await until('the conversion is queued', () => site.requests.some(({ type }) => type === 'chat.rules'));
+  const fields = { to: 'bob', body: 'secret', clientMsgId: 'one' };
+  await assert.rejects(ann.request('send', fields), { name: 'encryption_required' });
+  release();
+  await converting;
 });
 
 test('devices repeat a conversion that a restore has undone', async (t) => {

@@ -41,8 +41,18 @@ for (const sdk of PHONE_SDKS)
     const texts = [];
     let theirs;
 
-    await t.test('it converts the chat, and exchanges texts and files', async () => {
-      await ann.call('encrypt_chat', { chat });
+    await t.test('a reply to a notification follows a conversion that is still queued', async () => {
+      const resume = site.stall();
+      ann.begin('encrypt_chat', { chat });
+      await ann.call('clear_file_cache'); // ends once the conversion is stored
+      await ann.call('push_reply', { payload: { chat_id: chat }, body: `${CANARY} early reply` });
+      resume();
+      assert.ok(!site.hasSeen(CANARY));
+      texts.push(`${CANARY} early reply`);
+      await reads(bob, chat, texts);
+    });
+
+    await t.test('it exchanges texts and files', async () => {
       await say(ann, chat, 'from the phone 🙂', texts);
       await reads(bob, chat, texts);
       theirs = await say(bob, chat, 'from JavaScript', texts);

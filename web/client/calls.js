@@ -54,6 +54,7 @@ export class Calls {
       /** @type {OnResponse} */
       const settle = ({ type, id: _, ...answer }) => {
         this.#context.clock.clear(timer);
+        this.#context.cipher.responded?.(answer);
         if (type === 'error') fail(new ParleyError(answer));
         else done(answer);
       };

@@ -348,7 +348,7 @@ export interface Parts {
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again' | 'restOf'>;
   listing: Pick<Listing, 'complete'>;
-  mutations: Pick<Mutations, 'isConverting' | 'items' | 'reset' | 'resume' | 'rulesChanged'>;
+  mutations: Pick<Mutations, 'items' | 'reset' | 'resume' | 'rulesChanged'>;
 }
 
 /** The parts that only the offline client has. The plain client must not import them. Each can be an `Observer`. */

@@ -129,10 +129,6 @@ export class Mutations {
     for (const identity of this.#results.keys()) if (isSoon(identity)) return false;
     return !this.items.some((item) => !item.sent && !item.error && isSoon(identityOf(item)));
   }
-  /** Returns true if the outbox has a request to encrypt this chat. @param {string} chat */
-  isConverting(chat) {
-    return this.items.some(({ fields, error }) => fields.chat === chat && fields.encrypted && !error);
-  }
   /** @returns {Promise<void>} */
   settled() {
     return new Promise((done) => {
@@ -279,7 +275,10 @@ export class Mutations {
   send() {
     const mode = this.#context.sendMode();
     if (this.#isClosed || mode === 'none') return;
-    for (const item of this.outbox.next(({ fields }) => mode === 'early' && this.#context.cache.isEncrypted(fields))) {
+    const { cache, cipher } = this.#context;
+    const mustWait = (/** @type {OutboxItem} */ item) =>
+      (mode === 'early' && cache.isEncrypted(item.fields)) || cipher.mustWait?.(item);
+    for (const item of this.outbox.next(mustWait)) {
       if (item.fields.keepMentions) this.#sendWithMentions(item);
       else this.#request(item);
     }

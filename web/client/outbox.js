@@ -212,7 +212,7 @@ export class Outbox {
 
   /**
    * Returns the items whose turn it is. Each item is returned once.
-   * @param {(item: OutboxItem) => boolean} [mustWait]
+   * @param {(item: OutboxItem) => boolean | undefined} [mustWait]
    */
   next(mustWait) {
     /** @type {Set<string>} */

@@ -70,18 +70,6 @@ Future<void> checkDownloads(String folder, String url, String token) async {
     await [for (var i = 0; i < 2; i++) client.send(chat: chat, body: 'later')].wait;
     expect([await all, ...copies.listSync()], [bytes]);
   });
-  await check('a download that fails offline evicts nothing', () async {
-    final [a, b, c] = await [upload(), upload(), upload()].wait;
-    final seq = (await client.send(chat: chat, attachments: [a, b, c])).seq;
-    await client.chats.firstWhere((_) => client.chat(chat)?.last?.seq == seq);
-    await [load(seq, a.ref), load(seq, b.ref)].wait;
-    client.disconnect();
-    final errors = [
-      for (final file in [c, a, b]) await failure(load(seq, file.ref)),
-    ];
-    client.connect();
-    expect(errors, [ErrorKind.offline, null, null]);
-  });
   await check("a chat's picture is cached without its message", () async {
     final file = await upload();
     final seq = (await client.enqueue(ChatUpdateRequest(chat: chat, picture: file))).seq;

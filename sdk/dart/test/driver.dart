@@ -259,6 +259,8 @@ class App {
         return client.forward(given('from')!, seq, chat: given('chat'), to: given('to'));
       case 'report':
         await client.enqueue(ReportRequest(chat: chat, seq: seq));
+      case 'reports':
+        return client.request(ReportsRequest());
       case 'leave':
         await client.enqueue(ChatLeaveRequest(chat: chat));
       case 'search_local':

@@ -111,7 +111,7 @@ internal class Downloads(private val shell: Shell) {
         var failures = 0
         var wasDenied = false
         while (true) {
-            url = url ?: files.server.resolve(shell.call<FileLink> { links.request(holder, ref, it) })
+            url = url ?: newUrl(holder, ref)
             val status = attempt(url, sink) ?: return
             if (sink.position > most) {
                 most = sink.position
@@ -127,6 +127,12 @@ internal class Downloads(private val shell: Shell) {
             }
             wasDenied = status == 403
         }
+    }
+
+    private suspend fun newUrl(holder: Holder, ref: String): String {
+        val request = DownloadRequest(chat = holder.chat, seq = holder.seq, ref = ref)
+        val link = shell.call<FileLink> { session.requests.ask(request, QUERY_TIMEOUT_MS, it.fail, done = it.done) }
+        return files.server.resolve(link)
     }
 
     /** Returns the status of a failure, or null if the file is complete. */

@@ -80,25 +80,26 @@ suspend fun ParleyClient.fileUrl(chat: String, seq: Long, ref: String): String =
 
 /**
  * Writes an attachment to [output], and leaves that open. A file that the device has downloaded or sent comes from the
- * cache, also offline. Any other fails with `offline` without a connection. An interrupted download resumes. An
- * encrypted file is written once it is complete.
+ * cache, also offline. Any other waits up to 30 s for a connection. An interrupted download resumes. An encrypted
+ * file is written once it is complete.
  */
 suspend fun ParleyClient.download(chat: String, seq: Long, ref: String, output: OutputStream) {
     shell.ensureRunning()
     val holder = Holder(chat, seq)
-    val file = attachmentOf(holder, ref)
-    if (file == null || file.key == "") return shell.downloads.download(holder, ref, output)
-    (shell.encryptedFiles ?: throw cannotEncrypt()).download(holder, file, output)
+    val key = keyOf(holder, ref)
+    if (key == "") return shell.downloads.download(holder, ref, output)
+    (shell.encryptedFiles ?: throw cannotEncrypt()).download(holder, ref, key, output)
 }
 
-/** In an encrypted chat, it fetches a message that is not cached, because only that has the file's key. */
-private suspend fun ParleyClient.attachmentOf(holder: Holder, ref: String): Attachment? {
-    val cached = shell.read { fileCache.attachment(holder, ref) }
-    if (cached != null || shell.read { holder.chat !in cache.encrypted.chats }) return cached
-    val message = shell.call<Message?> {
-        if (session.isDown) it.fail(notOnDevice()) else history.find(holder.chat, holder.seq, it)
-    }
-    return message?.attachments?.find { it.ref == ref } ?: throw noSuchFile(ref)
+/** Empty unless the file is encrypted. Only the readable message has the key, so it may have to be fetched. */
+private suspend fun ParleyClient.keyOf(holder: Holder, ref: String): String {
+    val chat = holder.chat
+    val known = shell.read { cache.encrypted.fileKey(holder, ref) ?: fileCache.attachment(holder, ref)?.key }
+    if (known != null) return known
+    if (!shell.read { context.encrypts && (cache.isEncrypted(chat) || cache[chat]?.listed != true) }) return ""
+    val file = shell.call<Message?> { history.find(chat, holder.seq, it) }?.attachments?.find { it.ref == ref }
+    return (file ?: shell.read { fileCache.attachment(holder, ref) })?.key
+        ?: if (shell.read { cache.isEncrypted(chat) }) throw noSuchFile(ref) else ""
 }
 
 /** Deletes the cached files. The files of unsent messages stay. */

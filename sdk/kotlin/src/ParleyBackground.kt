@@ -70,7 +70,7 @@ class ParleyBackground internal constructor(
         val id = clientMsgId.orEmpty().ifEmpty(::newId)
         val action = actionOn(api, payload, "send", clock.wallMs, "body" to body, "client_msg_id" to id)
         return deliver(api, action, keepsRejected = true) { file ->
-            if (api.account.encrypted.any { action.subject.names(it, api::hashOf) }) throw cannotEncrypt()
+            if (api.account.secretChats.any { action.subject.names(it, api::hashOf) }) throw cannotEncrypt()
             send(api, action.message(chatOf(api, action.subject)), file)
         }
     }
@@ -180,7 +180,7 @@ class ParleyBackground internal constructor(
     }
 
     private suspend fun send(api: Api, message: SendRequest, file: File): Sent {
-        if (api.account.requiresEncryption || message.chat in api.account.encrypted) throw cannotEncrypt()
+        if (api.account.requiresEncryption || message.chat in api.account.secretChats) throw cannotEncrypt()
         val summary = api.request(ChatGetRequest(chat = message.chat))
         if (summary.encrypted) throw cannotEncrypt()
         if (summary.unavailable) throw ClientException(ErrorKind.OFFLINE, "the chat is unavailable")

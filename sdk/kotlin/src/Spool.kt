@@ -22,7 +22,11 @@ internal data class SpoolAccount(
     val encrypts: Boolean,
     val requiresEncryption: Boolean,
     val hasThreads: Boolean,
-)
+    val converting: Set<String>,
+) {
+    /** The encrypted chats, and those whose conversion is in the client's outbox. */
+    val secretChats get() = encrypted + converting
+}
 
 /**
  * The files that a client shares with push handlers. The client writes the account, and handlers add one file per
@@ -35,16 +39,19 @@ internal class Spool(directory: File) {
     /** Null before the first client, and after a logout. */
     fun readAccount() = read(accountFile)?.let {
         val (url, user, device) = listOf("url", "user", "device").map(it::string)
-        val encrypted = it.list<String>("encrypted").toSet()
+        val (encrypted, converting) = listOf("encrypted", "converting").map { key -> it.list<String>(key).toSet() }
         val (encrypts, required, hasThreads) = listOf("encrypts", "required", "threads").map(it::bool)
-        SpoolAccount(url, user, device, encrypted, it.long("skew_ms"), encrypts, required, hasThreads)
+        SpoolAccount(url, user, device, encrypted, it.long("skew_ms"), encrypts, required, hasThreads, converting)
     }
 
     fun writeAccount(account: SpoolAccount) = with(account) {
         folder.mkdirs()
         val login = jsonOf("url" to url, "user" to user, "device" to device, "skew_ms" to skewMs)
         val options = jsonOf("encrypts" to encrypts, "required" to requiresEncryption, "threads" to hasThreads)
-        write(accountFile, login.patch("encrypted" to encrypted.toList()) + options)
+        write(
+            accountFile,
+            login.patch("encrypted" to encrypted.toList(), "converting" to converting.toList()) + options,
+        )
     }
 
     fun add(work: Model): File {

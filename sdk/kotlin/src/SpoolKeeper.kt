@@ -21,19 +21,22 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
         }
         val cached = engine.cache.all.filter { it.summary.encrypted }.map { it.id }
         val encrypted = old?.encrypted.orEmpty() + engine.cache.encrypted.chats + cached
+        val (device, converting) = engine.session.device to engine.outbox.conversions.chats
         account = with(engine.context) {
-            SpoolAccount(url, user, engine.session.device, encrypted, skewMs, encrypts, requiresEncryption, hasThreads)
+            SpoolAccount(url, user, device, encrypted, skewMs, encrypts, requiresEncryption, hasThreads, converting)
         }
         spool.writeAccount(account)
     }
 
-    /** Records the clock's skew, and which [changed] chats have become encrypted. A failure is retried later. */
+    /** Records the clock's skew, the conversions, and which [changed] chats are encrypted. A failure is retried. */
     suspend fun update(shell: Shell, changed: Set<String>) = logFailure(shell) {
-        val found = shell.read { changed.filter { cache.isEncrypted(it) } } - account.encrypted
+        val converting = shell.read { outbox.conversions.chats }
+        // A conversion may have ended since the step.
+        val found = shell.read { (changed + account.converting).filter { cache.isEncrypted(it) } } - account.encrypted
         val skewMs = shell.read { context.skewMs }
-        if (found.isEmpty() && skewMs == account.skewMs) return@logFailure
+        if (found.isEmpty() && skewMs == account.skewMs && converting == account.converting) return@logFailure
         account = account.copy(skewMs = skewMs) // not worth a retry in each step
-        account = account.copy(encrypted = account.encrypted + found)
+        account = account.copy(encrypted = account.encrypted + found, converting = converting)
             .also { usingFiles(shell.files.io) { spool.writeAccount(it) } }
     }
 

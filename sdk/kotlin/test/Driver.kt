@@ -137,6 +137,7 @@ private class App(
             "encrypt_chat" -> return client.encryptChat(chat).json
             "forward" -> return forward(args).json
             "report" -> client.enqueue(ReportRequest(args))
+            "reports" -> return client.request(ReportsRequest()).json
             "leave" -> client.enqueue(ChatLeaveRequest(args))
             "stream" -> client.sendStream(flowOf(args.string("text")), chat)
             "search_local" -> return searchLocal(SearchRequest(args))

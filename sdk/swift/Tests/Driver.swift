@@ -198,6 +198,7 @@ private final class App {
     case "encrypt_chat": try await client.encryptChat(chat)
     case "forward": return try await client.forward(seq, from: args.get("from", or: ""), to: recipient).json
     case "report": try await client.enqueue(ReportRequest(json: args))
+    case "reports": return try await client.request(ReportsRequest()).json
     case "leave": try await client.enqueue(ChatLeaveRequest(chat: chat))
     case "search_local":
       return JSONObject(fields: ["messages": client.searchLocal(args.get("query", or: ""), in: args.get("chat"))])

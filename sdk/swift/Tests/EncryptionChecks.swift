@@ -43,6 +43,19 @@ func runEncryptionChecks(url: String, tokens: [String: String], library: String)
       try expect(stored.map { try Data(contentsOf: file("secret/bob.db.cache/\($0)")) == bytes }, [false])
     }
   }
+  await check("a direct upload keeps its copies where the next start deletes them, and none as plaintext") {
+    try await withChat { ann, _, chat in
+      let bytes = Data("directions".utf8)
+      let (copies, report) = AsyncStream<[Data]>.makeStream()
+      _ = try await ann.upload(OutgoingFile(.data(bytes)), to: .chat(chat)) { _ in
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: "secret/ann.db.files")) ?? []
+        report.yield(names.compactMap { FileManager.default.contents(atPath: "secret/ann.db.files/\($0)") })
+      }
+      report.finish()
+      let first = await copies.first { @Sendable _ in true }
+      try expect(first?.map { $0 == bytes }, [false])
+    }
+  }
   await check("a sender's deeply nested metadata does not block the recipient") {
     try await withChat { ann, bob, chat in
       let deep = (0..<90).reduce(JSONObject()) { inner, _ in ["a": .object(inner)] }

@@ -45,6 +45,12 @@ export async function wiretap(t, server) {
     port,
     url: `http://127.0.0.1:${port}`,
     token: (user) => server.token(user),
+    /** Delays what clients send on their current connections. Returns the function that ends this. */
+    stall() {
+      const stalled = [...connections.keys()];
+      for (const socket of stalled) socket.pause();
+      return () => stalled.forEach((socket) => void socket.resume());
+    },
     /** @param {string | Buffer} text */
     hasSeen: (text) => [...connections.values()].some((chunks) => readable(Buffer.concat(chunks)).includes(text)),
   };

@@ -215,7 +215,7 @@ const ENGINES = {
       ['early_requests', 'Session.swift', 'claims?["sub"] == .string(context.user)', 'true'],
       ['encrypted', 'EncryptedChats.swift', 'target(frame)?.summary.encrypted == true', 'false'],
       ['encryption/reading', 'Entries.swift', 'endToEnd || entry.endToEnd', 'false'],
-      ['encryption/sending', 'Outbox.swift', 'item.hasText && isConverting(item.frame)', 'false'],
+      ['encryption/sending', 'Outbox.swift', 'item.hasText && conversions.cover(item.frame)', 'false'],
       ['file_cache', 'FileCache.swift', 'chat.role != .none', 'true'],
       ['files', 'Upload.swift', 'status == 403', 'false'],
       ['gaps', 'Session.swift', 'entry.inboxSeq > inbox.next', 'false'],

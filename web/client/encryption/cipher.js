@@ -1,5 +1,6 @@
 // Connects end-to-end encryption to the engine: reacts to its frames, and routes its calls.
 import { BackupCleaner } from './backup_cleaner.js';
+import { FileKeys, removeForgedFields } from './forgeries.js';
 import { Incoming } from './incoming.js';
 import { Keyring } from './keyring.js';
 import { Outgoing } from './outgoing.js';
@@ -20,6 +21,7 @@ export class Cipher {
   #sealer;
   #outgoing;
   #cleaner;
+  #fileKeys = new FileKeys();
   #prepared = { chat: '', atMs: 0 };
 
   /** @param {import('./internal.js').CipherContext} context */
@@ -67,8 +69,16 @@ export class Cipher {
   }
 
   /** @type {Interface['decrypt']} */
-  decrypt(entries) {
-    return this.#incoming.decrypt(entries);
+  async decrypt(entries) {
+    return this.#fileKeys.apply(await this.#incoming.decrypt(entries));
+  }
+  /** @param {import('../internal.js').OutboxItem} item */
+  mustWait(item) {
+    return this.#outgoing.mustWait(item);
+  }
+  /** @param {Record<string, any>} response */
+  responded(response) {
+    removeForgedFields(response);
   }
   /** @type {Interface['prepare']} */
   prepare(item, rewrite) {

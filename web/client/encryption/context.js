@@ -8,12 +8,14 @@
  */
 export function cipherContext(context, login, options) {
   const { rows, mutations } = context;
+  const conversions = () => mutations.items.filter(({ fields, error }) => fields.encrypted && !error);
   return {
     ...context,
     options,
     login,
     store: rows.database && `${rows.database} keys `,
-    isConverting: (chat) => mutations.isConverting(chat),
+    conversions,
+    isConverting: (chat) => conversions().some(({ fields }) => fields.chat === chat),
     resume: () => mutations.resume(),
   };
 }

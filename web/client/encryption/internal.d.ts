@@ -30,6 +30,10 @@ export interface Cipher {
   recover?(fields: Fields, error: string): boolean;
   /** Decides whether a request's text must stay on the device. It asks the server about a chat that it does not know. */
   isSecret?(type: string, fields: Fields): false | Promise<boolean>;
+  /** True while an item must not start, although no earlier one is known to be for the same chat. */
+  mustWait?(item: OutboxItem): boolean;
+  /** Sees the response to each query before its caller does, and may modify it. */
+  responded?(response: Fields): void;
   /** Sees `welcome` and each inbox frame on arrival, before it is stored. */
   received?(frame: Frame): void;
   /** Shares the chat's key ahead of the message. */
@@ -54,6 +58,8 @@ export interface CipherContext
   login: string;
   /** The prefix of the library's IndexedDB names. Without it, the keys stay in memory. */
   store?: string;
+  /** The outbox's requests to encrypt or to create an encrypted chat. Absent before release 1.2. */
+  conversions?(): OutboxItem[];
   /** True if the outbox has a request to encrypt this chat. */
   isConverting(chat: string): boolean;
   /** Retries the outbox items that wait for keys. */

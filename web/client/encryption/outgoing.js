@@ -73,9 +73,42 @@ export class Outgoing {
     if (type === 'message.edit') return this.#edit(fields);
     if (type === 'report') return this.#report(fields);
     if (type === 'draft') return this.#draft(fields);
+    if (type === 'chat.rules' && fields.encrypted && this.#lacksPeer(fields.chat))
+      return this.#findPeer(fields.chat).then(() => fields);
     if (type === 'chat.leave' && this.#context.cache.isEncrypted(fields))
       return this.#sealer.flush(fields.chat).then(() => fields);
     return undefined;
+  }
+
+  /** @param {string} [chat] */
+  #lacksPeer(chat) {
+    return Boolean(chat?.startsWith('d:') && !this.#context.cache.get(chat)?.peer);
+  }
+
+  /** Lets a conversion also apply to the content that names the other user. @param {string} chat */
+  async #findPeer(chat) {
+    const { cache, ask, user } = this.#context;
+    const { peer = user } = await ask('chat.get', { chat });
+    cache.setPeer(chat, peer);
+  }
+
+  /**
+   * Returns true if one of the outbox's items before the number `before` may encrypt the direct chat with a user.
+   * @param {string} user
+   */
+  #mayConvert(user, before = Infinity) {
+    const { cache, conversions } = this.#context;
+    const id = cache.directWith(user);
+    return (conversions?.() ?? []).some(({ n, fields: { chat, kind, members } }) => {
+      if (n >= before) return false;
+      if (kind === 'direct') return members?.[0] === user;
+      return id ? chat === id : this.#lacksPeer(chat);
+    });
+  }
+
+  /** A message to a user shares no queue with a conversion until the chat's other user is known. @param {OutboxItem} item */
+  mustWait({ n, type, fields: { to } }) {
+    return type === 'send' && Boolean(to) && this.#mayConvert(to, n);
   }
 
   /** @param {Record<string, any>} fields */
@@ -90,7 +123,7 @@ export class Outgoing {
   async isSecret(type, where) {
     const { options, isConverting, cache } = this.#context;
     if ((options.required && type !== 'search') || cache.isEncrypted(where)) return true;
-    if (where.chat && isConverting(where.chat)) return true;
+    if (where.chat ? isConverting(where.chat) : this.#mayConvert(where.to ?? '')) return true;
     if (type === 'stream.append' && cache.get(where.chat ?? '')?.memberCount) return false; // its start was checked
     return Boolean(await this.#encryptedChat(where));
   }
@@ -155,6 +188,7 @@ export class Outgoing {
 
   /** @param {OutboxItem} item @param {import('./internal.js').Rewrite} rewrite */
   async #send(item, rewrite) {
+    if (this.mustWait(item)) throw new ParleyError({ name: 'waiting' }); // a follower returns to the queue
     const chat = await this.destination(item.fields);
     const { forward } = item.fields;
     // The copy is stored first, because a retry must have the same attachments.

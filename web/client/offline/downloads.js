@@ -7,8 +7,6 @@ import { CHUNK_BYTES, fromChunks, toChunks } from './copies.js';
 
 /** @typedef {import('../internal.js').CachedFile} CachedFile */
 
-const CONNECT_MS = 5000; // how long an uncached file waits for a connection that is being opened
-
 const notFound = (/** @type {string} */ ref) =>
   new ParleyError({ name: 'not_found', message: `the message has no readable file ${ref}` });
 
@@ -80,21 +78,12 @@ export class Downloads {
   #options;
   /** @type {Map<CachedFile, {result: Promise<{bytes: Uint8Array, type: string}>, control: AbortController}>} */
   #running = new Map();
-  /** @type {Set<() => void>} Each function fails a request for a URL. */
-  #waiting = new Set();
-  #isUnreachable = false;
   #isClosed = false;
 
   /** @param {import('../internal.js').OfflineContext} context @param {import('../internal.js').OfflineOptions} options */
   constructor(context, options) {
     this.#context = context;
     this.#options = options;
-  }
-
-  /** @param {import('../index.js').Connection} connection */
-  connected({ state }) {
-    this.#isUnreachable = state === 'offline' || state === 'closed';
-    if (this.#isUnreachable) for (const giveUp of this.#waiting) giveUp();
   }
 
   close() {
@@ -155,16 +144,10 @@ export class Downloads {
   }
 
   /** @param {CachedFile} file @returns {Promise<string>} */
-  #url({ ref, holders }) {
-    const { ask, isOnline, url } = this.#context;
+  async #url({ ref, holders }) {
+    const { ask, url } = this.#context;
     const { chat, seq } = holders.at(-1) ?? {};
-    return new Promise((done, fail) => {
-      const giveUp = () => fail(new ParleyError({ name: 'offline', message: 'the file is not on this device' }));
-      if (this.#isUnreachable || !chat) return giveUp();
-      this.#waiting.add(giveUp);
-      ask('download', { chat, seq, ref }, isOnline() ? undefined : CONNECT_MS)
-        .then((link) => done(httpUrlOf(url, link.url)), fail)
-        .finally(() => this.#waiting.delete(giveUp));
-    });
+    if (!chat) throw notFound(ref);
+    return httpUrlOf(url, (await ask('download', { chat, seq, ref })).url);
   }
 }

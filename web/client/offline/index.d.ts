@@ -100,7 +100,7 @@ export declare class Client<M extends Metadata = Metadata> extends PlainClient<M
   /** Returns one of `Pending.files` as a `data:` URL, for a preview. */
   pendingFileUrl(id: string): Promise<string>;
   /**
-   * Returns an attachment from the cache, or downloads it. Unless the client is connected or connects within 5 s, an
+   * Returns an attachment from the cache, or downloads it. Unless the client is connected or connects within 30 s, an
    * uncached file fails with `offline`. The next call continues an interrupted download.
    */
   file(chat: string, seq: number, ref: string): Promise<Blob>;

@@ -63,7 +63,7 @@ final class ParleyBackground {
     final id = clientMsgId == null || clientMsgId.isEmpty ? newId() : clientMsgId;
     final action = PushAction.reply(_subjectOf(api, payload), body, id, _clock.wallMs);
     return _deliver(action, keepsRejected: true, (file) async {
-      final isKnown = api.account.encrypted.any((chat) => api.names(action.subject, chat));
+      final isKnown = api.secretChats.any((chat) => api.names(action.subject, chat));
       if (isKnown || api.account.requiresEncryption) throw api.noPlaintext;
       final chat = await _chatOf(api, action);
       return _send(api, chat, action.replyIn(chat.chat), file);
@@ -93,7 +93,7 @@ final class ParleyBackground {
     if (api.account.encrypted.contains(chat) && !api.account.encrypts) throw cannotEncrypt;
     final message = SendRequest(chat: chat, body: body, replyTo: replyTo, replyToId: replyToId, clientMsgId: newId());
     return _deliver(message, (file) async {
-      if (api.account.encrypted.contains(chat) || api.account.requiresEncryption) throw api.noPlaintext;
+      if (api.secretChats.contains(chat) || api.account.requiresEncryption) throw api.noPlaintext;
       return _send(api, await api.request(ChatGetRequest(chat: chat)), message, file);
     });
   });
@@ -170,7 +170,7 @@ final class ParleyBackground {
 
   /// Sends the chat's earlier replies first.
   Future<Sent> _send(_Api api, ChatSummary chat, SendRequest message, File own) async {
-    if (chat.encrypted || api.account.encrypted.contains(chat.chat)) throw api.noPlaintext;
+    if (chat.encrypted || api.secretChats.contains(chat.chat)) throw api.noPlaintext;
     if (chat.unavailable) throw const ClientException(ErrorKind.offline, 'the chat is unavailable');
     for (final (:file, :content) in _spool.list().where((one) => one.file.path.compareTo(own.path) < 0)) {
       final earlier = switch (content) {
@@ -203,6 +203,9 @@ final class _Api extends HttpApi {
     : super(http, account.url, account.user, token);
 
   final SpoolAccount account;
+
+  /// The encrypted chats, and those whose conversion is in the client's outbox.
+  Set<String> get secretChats => {...account.encrypted, ...account.converting};
 
   /// The reason for a reply to an encrypted chat. Only the client can encrypt, because it has the key file.
   ParleyException get noPlaintext => account.encrypts ? _leftForClient : cannotEncrypt;

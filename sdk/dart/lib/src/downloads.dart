@@ -3,7 +3,6 @@ import 'dart:io';
 import 'dart:typed_data';
 
 import 'download.dart';
-import 'engine/context.dart';
 import 'engine/engine.dart';
 import 'engine/file_cache.dart';
 import 'engine/requests.dart';
@@ -12,11 +11,9 @@ import 'file_transport.dart';
 import 'models.g.dart';
 import 'shell.dart';
 
-const _connectingMs = 5000; // how long an uncached file waits for a connection that is being opened
 const _chunkBytes = 65536;
 const _gone = ClientException(ErrorKind.notFound, 'the message no longer has this file');
 const _lostCopy = FileSystemException('the file has left the cache');
-const notOnDevice = ClientException(ErrorKind.offline, 'the file is not on this device');
 
 /// Serves attachments from the file cache, and downloads what it lacks. The readers of a file share one download, and
 /// follow the cached file as it grows.
@@ -28,7 +25,6 @@ final class Downloads {
   final FileTransport _transport;
   final _filling = <CachedFile, _Filling>{};
   final _direct = <Download, DownloadRequest>{};
-  final _links = <Call, Reply<FileLink>>{};
 
   Engine get _engine => _shell.engine;
 
@@ -52,14 +48,6 @@ final class Downloads {
     for (final MapEntry(key: download, value: source) in _direct.entries) {
       if (_problemOf(source) case final problem?) download.abort(problem);
     }
-    if (_links.isEmpty || !_engine.session.isDown) return;
-    _shell.run(() {
-      _links.keys.forEach(_engine.session.requests.forget);
-      for (final reply in _links.values) {
-        reply.fail(notOnDevice);
-      }
-    });
-    _links.clear();
   }
 
   CachedFile? _use(DownloadRequest source, {int? size}) {
@@ -87,12 +75,10 @@ final class Downloads {
       Download(_transport, _shell.clock, () => _newUrl(source), _engine.files.sizeOf(source), offset);
 
   Future<Uri> _newUrl(DownloadRequest source) async {
-    Call? call;
-    final link = _shell.call<FileLink>((reply) {
-      final timeoutMs = _engine.session.online ? queryTimeoutMs : _connectingMs;
-      _links[call = _engine.session.requests.ask(source, reply.done, reply.fail, timeoutMs: timeoutMs)] = reply;
-    });
-    return resolveLink(_server, await link.whenComplete(() => _links.remove(call)));
+    final link = await _shell.call<FileLink>(
+      (reply) => _engine.session.requests.ask(source, reply.done, reply.fail, timeoutMs: queryTimeoutMs),
+    );
+    return resolveLink(_server, link);
   }
 
   Stream<List<int>> _readDirectly(DownloadRequest source, [int offset = 0]) async* {

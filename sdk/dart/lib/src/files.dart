@@ -38,13 +38,11 @@ extension Files on ParleyClient {
       resolveLink(url, await request(DownloadRequest(chat: chat, seq: seq, ref: ref)));
 
   /// Reads an attachment from the file cache, or downloads it and resumes after failures. An uncached file fails with
-  /// `offline` unless the client is connected, or connects within 5 s. An encrypted file starts once it is complete.
+  /// `offline` unless the client is connected, or connects within 30 s. An encrypted file starts once it is complete.
   Stream<List<int>> download(String chat, int seq, String ref) async* {
-    final message = _engine.cache.isEncrypted({'chat': chat}) ? await _messageWith(chat, seq, ref) : null;
-    final file = message?.attachments.where((file) => file.ref == ref && file.key.isNotEmpty).firstOrNull;
-    yield* file == null
-        ? _downloads.read(DownloadRequest(chat: chat, seq: seq, ref: ref))
-        : (_shell.encryptedFiles ?? (throw cannotEncrypt)).read(message!.patch({'chat': chat}), file);
+    final source = DownloadRequest(chat: chat, seq: seq, ref: ref);
+    final key = await _keyOf(source);
+    yield* key.isEmpty ? _downloads.read(source) : (_shell.encryptedFiles ?? (throw cannotEncrypt)).read(source, key);
   }
 
   /// Deletes the cached files, except those of pending messages and running downloads.
@@ -68,15 +66,16 @@ extension Files on ParleyClient {
     }
   }
 
-  /// Only the readable message has the key of its file.
-  Future<Message?> _messageWith(String chat, int seq, String ref) async {
-    final source = DownloadRequest(chat: chat, seq: seq, ref: ref);
-    if (!encryption.enabled || _engine.files.isPicture(source)) return _engine.files.messageOf(chat, seq);
-    final message = await _shell.call<Message?>(hurries: false, (reply) {
-      final isMissing = _engine.cache[chat]?.current(seq) == null && _engine.session.isDown;
-      isMissing ? reply.fail(notOnDevice) : _engine.history.find(chat, seq, reply);
-    });
-    if (message?.encrypted != true) return message;
-    throw const ClientException(ErrorKind.notFound, 'this device cannot decrypt the message');
+  /// Empty unless the file is encrypted. Only the readable message has the key.
+  Future<String> _keyOf(DownloadRequest source) async {
+    final DownloadRequest(:chat, :seq, :ref) = source;
+    Attachment? fileIn(Message? message) => message?.attachments.where((file) => file.ref == ref).firstOrNull;
+    bool isEncrypted() => _engine.cache.isEncrypted({'chat': chat});
+    if (_engine.cache.encrypted.fileKey(chat, seq, ref) case final key?) return key;
+    final mayHaveKey = encryption.enabled && (isEncrypted() || _engine.cache[chat]?.listed != true);
+    if (!mayHaveKey || _engine.files.isPicture(source)) return fileIn(_engine.files.messageOf(chat, seq))?.key ?? '';
+    final file = fileIn(await _shell.call<Message?>((reply) => _engine.history.find(chat, seq, reply)));
+    if (file != null || !isEncrypted() || _engine.files.isPicture(source)) return file?.key ?? '';
+    throw const ClientException(ErrorKind.notFound, 'the message has no readable file with this ref');
   }
 }

@@ -17,6 +17,7 @@ typedef SpoolAccount = ({
   String device,
   int skewMs,
   Set<String> encrypted,
+  Set<String> converting,
   bool encrypts,
   bool requiresEncryption,
   bool hasThreads,
@@ -43,6 +44,7 @@ final class Spool {
       device: device,
       skewMs: row['skew_ms'] as int? ?? 0,
       encrypted: readList<String>(row['encrypted']).toSet(),
+      converting: readList<String>(row['converting']).toSet(),
       encrypts: row['encrypts'] == true,
       requiresEncryption: row['required'] == true,
       hasThreads: row['threads'] == true,
@@ -51,7 +53,8 @@ final class Spool {
   };
 
   void writeAccount(SpoolAccount account) {
-    final (:url, :user, :device, :skewMs, :encrypted, :encrypts, :requiresEncryption, :hasThreads) = account;
+    final (:url, :user, :device, :skewMs, :encrypted, :converting, :encrypts, :requiresEncryption, :hasThreads) =
+        account;
     _folder.createSync(recursive: true);
     _write(_account, {
       'url': '$url',
@@ -59,6 +62,7 @@ final class Spool {
       'device': device,
       'skew_ms': skewMs,
       'encrypted': encrypted.toList(),
+      'converting': converting.toList(),
       'encrypts': encrypts,
       'required': requiresEncryption,
       'threads': hasThreads,

@@ -38,9 +38,10 @@ final class SpoolKeeper {
     final session = _shell.engine.session;
     if (session.connection != _connection || session.isActive != (_cancelPoll != null)) poll();
     _connection = session.connection;
-    final found = changed.where(_isNew).toList();
+    final found = changed.followedBy(_account!.converting).where(_isNew).toList();
     final isSkewed = session.online && (_shell.engine.context.skewMs - _account!.skewMs).abs() >= _skewMs;
-    if (found.isEmpty && !isSkewed) return;
+    final (converting, written) = (_shell.engine.outbox.conversions.chats, _account!.converting);
+    if (found.isEmpty && !isSkewed && converting.length == written.length && converting.containsAll(written)) return;
     try {
       _write({..._account!.encrypted, ...found});
     } on Exception catch (error) {
@@ -76,6 +77,7 @@ final class SpoolKeeper {
       device: device,
       skewMs: context.skewMs,
       encrypted: encrypted,
+      converting: _shell.engine.outbox.conversions.chats,
       encrypts: context.encrypts,
       requiresEncryption: context.requiresEncryption,
       hasThreads: context.hasThreads,

@@ -33,9 +33,9 @@ internal class EncryptedFiles(private val shell: Shell, private val library: Cry
         }
     }
 
-    suspend fun download(holder: Holder, file: Attachment, output: OutputStream): Unit = whileRunning {
+    suspend fun download(holder: Holder, ref: String, key: String, output: OutputStream): Unit = whileRunning {
         withNewFiles(1) { (plaintext) ->
-            decrypt(holder, file, plaintext)
+            decrypt(holder, ref, key, plaintext)
             usingFiles(files.io) { plaintext.inputStream().use { locally(ErrorKind.TRANSFER) { it.copyTo(output) } } }
         }
     }
@@ -60,15 +60,15 @@ internal class EncryptedFiles(private val shell: Shell, private val library: Cry
         library.callOnce("encrypt_file", "from" to from.path, "to" to to.path).string("key")
 
     /** The library creates [to] only if the file's hash is right. */
-    private suspend fun decrypt(holder: Holder, file: Attachment, to: File) = withNewFiles(1) { (from) ->
-        write(from, FILE_BYTES) { shell.downloads.download(holder, file.ref, it) }
-        library.callOnce("decrypt_file", "from" to from.path, "to" to to.path, "key" to file.key)
+    private suspend fun decrypt(holder: Holder, ref: String, key: String, to: File) = withNewFiles(1) { (from) ->
+        write(from, FILE_BYTES) { shell.downloads.download(holder, ref, it) }
+        library.callOnce("decrypt_file", "from" to from.path, "to" to to.path, "key" to key)
     }
 
     private suspend fun copy(holder: Holder, file: Attachment, path: File): StoredFile {
         when (file.key) {
             "" -> write(path, NEVER) { shell.downloads.download(holder, file.ref, it) }
-            else -> decrypt(holder, file, path)
+            else -> decrypt(holder, file.ref, file.key, path)
         }
         return usingFiles(files.io) {
             FileOutputStream(path, true).use { it.fd.sync() }

@@ -31,7 +31,6 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     val session: Session = Session(context, rows, this, { decryption.add(it) }, ::handle, ::lost)
     val cache = Cache(context, options.limits, rows)
     val fileCache = FileCache(context, cache, options.fileCacheBytes, rows)
-    val links = DownloadLinks(session)
     val history = HistoryLoader(context, session, cache)
     private val decryption: Decryption = Decryption(context, session, cache)
     val libraryRequests = LibraryRequests(session, cache, history)
@@ -73,7 +72,6 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
             channels.step()
         }
         if (session.live && list.isComplete) prefetch.step(chats.sorted, hints.open)
-        links.step()
         session.requests.step()
         outbox.saveAttempts()
         screens.forEach { it.updateStatus() }
@@ -88,10 +86,14 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         else -> session.requests.add(frame, reply, timeoutMs, origin)
     }
 
-    /** Content waits until the device knows whether its chat is encrypted, which can change while it is offline. */
+    /**
+     * Content waits until the device knows whether its chat is encrypted, which can change while it is offline. A
+     * conversion waits as long, so that it is still open when the messages behind it are matched with their chats.
+     */
     override fun mustWait(frame: Json): Boolean {
         if (frame["type"] == "device.push" && "secret" in frame) return !session.live
-        if ((sendBeforeSync && !context.encrypts) || !hasContent(frame)) return false
+        val isHeld = hasContent(frame) || (context.encrypts && frame["encrypted"] == "on")
+        if (!isHeld || (sendBeforeSync && !context.encrypts)) return false
         if (!session.live) return true
         if (cache.encrypted.has(frame)) return false
         val chat = cache.target(frame)
@@ -111,7 +113,8 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     }
 
     /** Whether a request that bypasses the outbox would overtake the conversion of its chat. */
-    fun overtakesConversion(frame: Json) = hasContent(frame) && outbox.isConverting(frame)
+    fun overtakesConversion(frame: Json) =
+        hasContent(frame) && outbox.conversions.run { cover(frame) || mayCover(frame) }
 
     /** Applies the effects of a successful request that no inbox entry reports, or none in time. */
     fun confirmed(request: Json, response: Json, calledMs: Long) {
@@ -120,6 +123,8 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         val peer = if (request["kind"] == "direct") request.list<String>("members").singleOrNull() else request["to"]
         // The request decides what is encrypted now, because a malicious response could name another chat.
         if (encrypts) cache.markEncrypted(request.string("chat"), peer as? String ?: "")
+        // Content for a user then waits for the chat's summary.
+        if (encrypts && cache.lacksPeer(request.string("chat"))) cache.record(request.string("chat")).outdate()
         val id = (response["chat"] ?: request["chat"]) as? String ?: return
         val type = request["type"]
         if (type == "draft") cache.encrypted.setDraft(id, null)

@@ -4,7 +4,7 @@ import parley.*
 
 internal const val PAGE_SIZE = 50L
 internal const val PAGE_MAX = 200L
-internal const val CONNECTING_MS = 5_000L // how long a page or a file waits for a connection that is being opened
+private const val CONNECTING_MS = 5_000L // how long a page waits for a connection that is being opened
 private const val RETRY_MS = 2_000L
 
 internal val HistoryRequest.isForward get() = after > 0 || fromStart
@@ -61,7 +61,11 @@ internal class HistoryLoader(private val context: Context, private val session: 
     fun find(chat: String, seq: Long, reply: Reply<Message?>) {
         cache[chat]?.current(seq)?.let { return reply.done(it) }
         val request = HistoryRequest(chat = chat, around = seq, limit = 1)
-        gather(request, Reply(reply.fail) { page -> reply.done(page.messages.find { it.seq == seq }) })
+        fetch(request, QUERY_TIMEOUT_MS, reply.fail) { page ->
+            val record = cache.record(chat)
+            val entry = page.messages.find { it.seq == seq && it.isDisplayed }
+            reply.done(entry?.let { record.timeline[seq] ?: record.redact(it) })
+        }
     }
 
     /** Replaces the cached copies of a page's messages. */

@@ -21,7 +21,7 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
     val shared = row.bool("shared")
 
     /** The item was queued behind a conversion of its chat. It must not leave as plaintext, even if that fails. */
-    val secret = row.bool("secret")
+    var secret = row.bool("secret")
 
     /** The last attempt took the path for encrypted chats. */
     var isSealed = false

@@ -150,17 +150,26 @@ internal class Outbox(
         confirm(item, entry.json.filterKeys { it in keys }.patch("state" to SentState.SENT))
     }
 
-    /** Whether the outbox is about to encrypt the chat that [frame] addresses. */
-    fun isConverting(frame: Json): Boolean {
-        if (!context.encrypts) return false
-        val chat = cache.target(frame)
-        val id = frame.string("chat").ifEmpty { chat?.id }
-        val peer = frame.string("to").ifEmpty { chat?.summary?.peer }
-        return items.filter { it.isOpen }.map { it.frame }.filter { it.bool("encrypted") || it["encrypted"] == "on" }
-            .any { if (it["kind"] == "direct") it["members"] == listOf(peer) else id != null && it["chat"] == id }
-    }
+    /** Empty without the option `encryption`. */
+    val conversions: Conversions
+        get() = Conversions(cache, items.filter { context.encrypts && it.isOpen && isConversion(it.frame) })
 
-    private fun followsConversion(frame: Json) = frame.string("type") in WITH_TEXT && isConverting(frame)
+    private fun followsConversion(frame: Json) = frame.string("type") in WITH_TEXT && conversions.cover(frame)
+
+    /**
+     * A message and a conversion may name one chat differently, and turn out to match only later. Returns the messages
+     * that have to wait because this is still unknown.
+     */
+    private fun matchConversions(): Set<Item> {
+        val all = conversions
+        if (all.isEmpty) return emptySet()
+        val waiting = items.filter { it.isOpen && it.type == "send" && !it.secret && !it.started }
+        for (item in waiting.filter { all.before(it).cover(it.frame) }) {
+            item.secret = true
+            save(item)
+        }
+        return waiting.filter { all.before(it).mayCover(it.frame) }.toSet()
+    }
 
     /** Retries the items that wait for keys. */
     fun resume() = sealings.values.toList().forEach { it.resume() }
@@ -174,6 +183,7 @@ internal class Outbox(
 
     fun step() {
         removeSettled()
+        val undecided = matchConversions()
         val followers = items.filter { it.follows && it.isOpen }
         val pipelined = followers.map(::laneOf).toSet()
         val taken = mutableSetOf<Any>()
@@ -183,10 +193,10 @@ internal class Outbox(
             if (isBlocked) continue
             // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
             if (item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
-            if (!item.started && lane !in pipelined) advance(item)
+            if (!item.started && lane !in pipelined && item !in undecided) advance(item)
         }
         uploads.values.toList().forEach { it.step() }
-        if (session.canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight })
+        if (session.canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight }, undecided)
     }
 
     /** A confirmed item stays until the cache has its effect, so that the views do not flicker. */
@@ -212,14 +222,14 @@ internal class Outbox(
     private fun laneOf(item: Item): Any =
         Pair(item.id == null && !item.isAmongMessages, chatOf(item) ?: item.frame["to"])
 
-    private fun sendFollowers(free: Int) {
+    private fun sendFollowers(free: Int, undecided: Set<Item>) {
         var room = free
         val last = mutableMapOf<Any, Item>()
         for (item in items.filter { it.isOpen }) {
             val previous = last.put(laneOf(item), item) ?: continue
             if (!previous.followable || previous.call?.delay != null || previous.id == item.id) continue
             if (item.started || item.type != "send" || item.returns >= RETURNS_MAX || item.weight > room) continue
-            if (item.files.isNotEmpty() || needsSealing(item)) continue
+            if (item.files.isNotEmpty() || needsSealing(item) || item in undecided) continue
             // The server would accept the follower of a stored message ahead of the messages before it.
             val stored = chatOf(item)?.let { cache[it] }?.timeline?.all.orEmpty()
             if (stored.any { it.clientMsgId == item.id && it.sender == context.user }) continue

@@ -31,7 +31,7 @@ public final class ParleyClient {
     }
     let rows = try Rows(storage)
     do {
-      let files = LocalFiles(storage, directory: options.directory)
+      let files = LocalFiles(storage, directory: options.directory, keyFile: options.encryption?.keyFile)
       var stored = try await rows.load()
       stored.cachedFiles = await files.cachedSizes()
       let context = Context(user: user, random: options.random)

@@ -71,14 +71,11 @@ final class Shell {
   func settle() async throws { try await call(hurries: false) { _, reply in reply(.success(())) }.value() as Void }
 
   /// Sends a request without storing it. Cancelling the task withdraws it.
-  func request(_ frame: JSONObject, timeoutMs: Int, failsOffline: Bool = false, isExempt: Bool = false) async throws
-    -> JSONObject
-  {
+  func request(_ frame: JSONObject, timeoutMs: Int, isExempt: Bool = false) async throws -> JSONObject {
     try Task.checkCancellation()
     var sent: Call?
     let response = call {
       sent = $0.request(frame, timeoutMs: timeoutMs, reply: $1)
-      sent?.failsOffline = failsOffline
       if isExempt { sent?.gate = .exempt }
     }
     defer {

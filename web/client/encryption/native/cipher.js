@@ -2,6 +2,7 @@
 // backup_cleaner.js and device/.
 import { toCamel } from '../../codec.js';
 import { ParleyError } from '../../errors.js';
+import { FileKeys, removeForgedFields } from '../forgeries.js';
 import { Outgoing } from '../outgoing.js';
 import { callOnce, Library } from './library.js';
 import { decryptSome, storageRequests, toLibrary } from './storage.js';
@@ -21,6 +22,7 @@ export class NativeCipher {
   #options;
   #library;
   #outgoing;
+  #fileKeys = new FileKeys();
   /** @type {Promise<unknown> | undefined} Unset after a failure, so that the next use tries again. */
   #opening;
   /** @type {any} */
@@ -126,11 +128,20 @@ export class NativeCipher {
   }
 
   /** @type {Interface['decrypt']} */
-  decrypt(all) {
-    return decryptSome(this.#context, all, async (entries) => {
+  async decrypt(all) {
+    const messages = await decryptSome(this.#context, all, async (entries) => {
       await this.#open().catch(() => {}); // the entries become placeholders
       return (await this.#library.call('decrypt', { entries })).entries;
     });
+    return this.#fileKeys.apply(messages);
+  }
+  /** @param {import('../../internal.js').OutboxItem} item */
+  mustWait(item) {
+    return this.#outgoing.mustWait(item);
+  }
+  /** @param {Record<string, any>} response */
+  responded(response) {
+    removeForgedFields(response);
   }
   /** @type {Interface['prepare']} */
   prepare(item, rewrite) {

@@ -29,10 +29,8 @@ final class EncryptedFiles {
   };
 
   /// Releases no byte before the library has checked the file's hash.
-  Stream<List<int>> read(Message message, Attachment file) {
-    final source = _downloads.read(DownloadRequest(chat: message.chat, seq: message.seq, ref: file.ref));
-    return file.key.isEmpty ? source : _decrypt(source, file.key);
-  }
+  Stream<List<int>> read(DownloadRequest source, String key) =>
+      key.isEmpty ? _downloads.read(source) : _decrypt(_downloads.read(source), key);
 
   Stream<List<int>> _decrypt(Stream<List<int>> source, String key) async* {
     final (from, to) = (await _store(source, limit: _fileBytes), newId());
@@ -80,7 +78,8 @@ final class EncryptedFiles {
     final copies = <StoredFile>[];
     try {
       for (final file in message.attachments.where((file) => !isExternal(file))) {
-        final id = await _store(read(message, file), isDurable: true);
+        final source = DownloadRequest(chat: message.chat, seq: message.seq, ref: file.ref);
+        final id = await _store(read(source, file.key), isDurable: true);
         final attachment = {...file.json, 'ref': null, 'key': null, 'size': File(_pathOf(id)).lengthSync()};
         copies.add(StoredFile({'id': id, 'attachment': writeFields(attachment)}));
       }

@@ -72,6 +72,9 @@ final class Cache {
     _ => this[frame['chat']],
   };
 
+  /// Whether [chat] is a direct chat whose other user is unknown.
+  bool lacksPeer(Object? chat) => chat is String && chat.startsWith('d:') && (this[chat]?.summary.peer ?? '').isEmpty;
+
   /// Whether a request addresses a chat that is known to be encrypted.
   bool isEncrypted(Json frame) => target(frame)?.summary.encrypted == true || encrypted.has(frame);
 

@@ -26,6 +26,14 @@ void removeForgedFields(Json entry) {
 
 Iterable<Json> _objectsIn(Object? list) => list is List<Object?> ? list.whereType() : const [];
 
+/// The copies of messages in a list of reports. They are never decrypted.
+Iterable<Json> _reportedIn(Json frame) => [
+  for (final report in _objectsIn(frame['reports'])) ...[
+    if (report['message'] case final Json message) message,
+    for (final reporter in _objectsIn(report['reporters'])) ..._objectsIn(reporter['versions']),
+  ],
+];
+
 /// Stands between the socket and the session. It holds frames until their entries are decrypted, so that the other
 /// parts, the storage and the acks deal only with readable messages and placeholders.
 final class Decryption {
@@ -41,9 +49,7 @@ final class Decryption {
     final request = _session.requests[frame['id']];
     if (request?.isForLibrary == true && _session.requests.respond(frame)) return; // `decrypt` may be waiting for it
     final entries = _entriesIn(frame, request?.chat);
-    for (final entry in entries) {
-      removeForgedFields(entry.json);
-    }
+    [for (final entry in entries) entry.json, ..._reportedIn(frame)].forEach(removeForgedFields);
     if (!_context.encrypts) return _session.handle(frame);
     _notice(frame);
     final secret = entries.where(_isSecret).toList();
@@ -99,6 +105,7 @@ final class Decryption {
   void _replace(Json entry, Message result) {
     final isEndToEnd = result.json['end_to_end'] == true;
     if (isEndToEnd && !result.encrypted) _mark(result.chat);
+    if (isEndToEnd) _cache.encrypted.addFileKeys(result);
     entry
       ..clear()
       ..addAll(result.json);

@@ -1,5 +1,9 @@
+import '../encryption/types.dart';
 import '../model.dart';
+import '../models.g.dart';
 import 'context.dart';
+
+const _fileKeysMax = 10000;
 
 /// What a client with encryption never forgets, whatever the server says: which chats are encrypted, and their drafts.
 /// A later client without encryption adds no chat, but still refuses plaintext for these.
@@ -16,6 +20,7 @@ final class EncryptedChats {
   final chats = <String>{};
   final Json _peers = {}; // user ID -> the direct chat's ID, which is empty until it is known
   final Json _drafts = {}; // by chat
+  final _fileKeys = <(String chat, int seq, String ref), String>{}; // oldest first; not stored
 
   Json toJson() => {'chats': chats.toList(), 'peers': _peers};
 
@@ -39,6 +44,18 @@ final class EncryptedChats {
     _peers[peer] = chat;
     _context.save('encrypted', this);
   }
+
+  /// Remembers the keys of a decrypted message's files. If a download had to fetch the message again, the server could
+  /// return a plaintext one with the same `ref`.
+  void addFileKeys(Message message) {
+    for (final file in message.attachments.where((file) => file.key.isNotEmpty)) {
+      final id = (message.chat, message.seq, file.ref);
+      if (!message.unverifiedSender || !_fileKeys.containsKey(id)) _fileKeys[id] = file.key;
+      if (_fileKeys.length > _fileKeysMax) _fileKeys.remove(_fileKeys.keys.first);
+    }
+  }
+
+  String? fileKey(String chat, int seq, String ref) => _fileKeys[(chat, seq, ref)];
 
   /// The fields of the chat's state for a draft that stays on the device.
   Json? draftOf(String chat) => _drafts[chat] as Json?;

@@ -124,11 +124,13 @@ final class Engine implements Gate {
   }
 
   /// Content waits until the device knows whether its chat is encrypted, which may have changed while it was offline.
+  /// A conversion waits as long, so that it is still open when the messages behind it are matched with their chats.
   /// A push registration waits until the device knows whether the server accepts its secret.
   @override
   bool mustWait(Json frame) {
     if (isRegistration(frame)) return !session.live;
-    if ((sendBeforeSync && !context.encrypts) || !_hasContent(frame)) return false;
+    final isHeld = _hasContent(frame) || (context.encrypts && frame['encrypted'] == 'on');
+    if (!isHeld || (sendBeforeSync && !context.encrypts)) return false;
     if (!session.live) return true;
     if (cache.encrypted.has(frame)) return false;
     if (cache.target(frame) case final chat? when chat.listed) {
@@ -149,7 +151,8 @@ final class Engine implements Gate {
   }
 
   /// Whether a request that bypasses the outbox would overtake the conversion of its chat.
-  bool overtakesConversion(Json frame) => _hasContent(frame) && outbox.isConverting(frame);
+  bool overtakesConversion(Json frame) =>
+      _hasContent(frame) && (outbox.conversions.cover(frame) || outbox.conversions.mayCover(frame));
 
   /// The app has returned from a suspension, which has stopped the library's timer.
   void wakeLibrary() => _tellLibrary('wake');
@@ -170,6 +173,8 @@ final class Engine implements Gate {
     };
     // The request decides what is encrypted now, because a malicious response could name another chat.
     if (encrypts) cache.markEncrypted(request['chat'] as String? ?? '', peer ?? '');
+    // Content for a user then waits for the chat's summary.
+    if (encrypts && cache.lacksPeer(request['chat'])) cache.record(request['chat'] as String).outdate();
     if (id is! String || (!request.containsKey('client_msg_id') && type != 'chat.notify')) return;
     final chat = cache.record(id);
     if (encrypts) chat.patch({'encrypted': true});

@@ -63,8 +63,12 @@ final class HistoryLoader {
   /// Finds a message in the cache, or else on the server.
   void find(String chat, int seq, Reply<Message?> reply) {
     if (_cache[chat]?.current(seq) case final message?) return reply.done(message);
-    void done(History page) => reply.done(page.messages.where((one) => one.seq == seq).firstOrNull);
-    _collect(HistoryRequest(chat: chat, around: seq, limit: 1), 1, const [], (done: done, fail: reply.fail));
+    void done(MessagePage page) {
+      final entry = page.messages.where((one) => one.seq == seq && one.isDisplayed).firstOrNull;
+      reply.done(entry == null ? null : _cache.record(chat).timeline[seq] ?? _cache.record(chat).redact(entry));
+    }
+
+    _fetch(HistoryRequest(chat: chat, around: seq, limit: 1), (done: done, fail: reply.fail), queryTimeoutMs);
   }
 
   /// Replaces the cached copies of a page's messages.

@@ -6,6 +6,7 @@ import '../models.g.dart';
 import '../views.dart';
 import 'cache.dart';
 import 'context.dart';
+import 'conversions.dart';
 import 'file_cache.dart';
 import 'history.dart';
 import 'outbox_item.dart';
@@ -201,23 +202,24 @@ final class Outbox {
     _confirm(item, sent.json);
   }
 
-  /// Whether the outbox is about to encrypt the chat that [frame] addresses.
-  bool isConverting(Json frame) {
-    if (!_context.encrypts) return false;
-    final chat = _cache.target(frame);
-    return _items.any(
-      (item) =>
-          item.isOpen &&
-          switch (item.frame) {
-            {'encrypted': true, 'kind': 'direct', 'members': [final peer]} =>
-              peer == (frame['to'] ?? chat?.summary.peer),
-            {'encrypted': true || 'on', 'chat': final id} => id == (frame['chat'] ?? chat?.id),
-            _ => false,
-          },
-    );
-  }
+  /// Empty without the option `encryption`.
+  Conversions get conversions =>
+      Conversions(_cache, [if (_context.encrypts) ...open.where((it) => isConversion(it.frame))]);
 
-  bool _followsConversion(Json frame) => _withText.contains(frame['type']) && isConverting(frame);
+  bool _followsConversion(Json frame) => _withText.contains(frame['type']) && conversions.cover(frame);
+
+  /// A message and a conversion may name one chat differently, and turn out to match only later. Returns the messages
+  /// that have to wait because this is still unknown.
+  Set<Item> _matchConversions() {
+    final (all, undecided) = (conversions, <Item>{});
+    if (all.isEmpty) return undecided;
+    for (final item in open.where((item) => item.type == 'send' && !item.secret && !item.started)) {
+      final earlier = all.before(item);
+      if (earlier.cover(item.frame)) _save(item..secret = true, item);
+      if (earlier.mayCover(item.frame)) undecided.add(item);
+    }
+    return undecided;
+  }
 
   /// Retries the items that wait for keys.
   void resume() {
@@ -235,6 +237,7 @@ final class Outbox {
 
   void step() {
     _removeSettled();
+    final undecided = _matchConversions();
     final followers = _items.where((item) => item.follows && item.isOpen).toList();
     final pipelined = followers.map(_laneOf).toSet();
     final taken = <Object>{};
@@ -243,12 +246,13 @@ final class Outbox {
       if (!taken.add((lane, item.seq, item.isAmongMessages)) || taken.contains(lane)) continue;
       // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
       if (item.call?.delay?.chatLimit.isEmpty ?? true) taken.add(lane);
-      if (!item.started && !pipelined.contains(lane)) _advance(item);
+      if (!item.started && !pipelined.contains(lane) && !undecided.contains(item)) _advance(item);
     }
     for (final upload in _uploads.values.toList()) {
       upload.step();
     }
-    if (_session.canPipeline) _sendFollowers(followers.fold(_followersMax, (room, item) => room - item.weight));
+    if (!_session.canPipeline) return;
+    _sendFollowers(followers.fold(_followersMax, (room, item) => room - item.weight), undecided);
   }
 
   /// A confirmed item stays until the cache has its effect, so that the views do not flicker.
@@ -332,7 +336,7 @@ final class Outbox {
 
   Object _laneOf(Item item) => (item.id == null && !item.isAmongMessages, _chatOf(item) ?? item.frame['to']);
 
-  void _sendFollowers(int room) {
+  void _sendFollowers(int room, Set<Item> undecided) {
     final last = <Object, Item>{};
     for (final item in open) {
       final lane = _laneOf(item);
@@ -341,7 +345,7 @@ final class Outbox {
       if (previous == null || !previous.followable || previous.call?.delay != null || previous.id == item.id) continue;
       if (item.started || item.type != 'send' || item.returns >= _returnsMax || item.weight > room) continue;
       // The server would accept the follower of a stored message ahead of the messages before it.
-      if (_isStored(item) || item.files.isNotEmpty || _needsSealing(item)) continue;
+      if (_isStored(item) || item.files.isNotEmpty || _needsSealing(item) || undecided.contains(item)) continue;
       room -= item.weight;
       item.started = item.follows = item.followable = true;
       final wasInDoubt = item.inDoubt;

@@ -31,7 +31,7 @@ final class Item {
   final bool shared;
 
   /// The item was queued behind a conversion of its chat. It must not leave as plaintext, even if that fails.
-  final bool secret;
+  bool secret;
   Json frame;
 
   /// An edit that still needs the message's current mentions, because the server would otherwise remove them.

@@ -19,6 +19,12 @@ private fun Json.mapChild(key: String, change: (Json) -> Json) =
 private fun Json.mapEach(key: String, change: (Json) -> Json) =
     (this[key] as? List<*>)?.let { list -> this + (key to list.map { asObject(it)?.let(change) ?: it }) } ?: this
 
+/** The copies of messages in a list of reports are never decrypted. */
+private fun Json.withoutForgedReports() = mapEach("reports") { report ->
+    report.mapChild("message") { it.withoutForgedFields() }
+        .mapEach("reporters") { reporter -> reporter.mapEach("versions") { it.withoutForgedFields() } }
+}
+
 /** Replaces each entry of a frame. [change] also gets the chat in which the entry will be shown. */
 private fun Json.mapEntries(requestedChat: String?, change: (entry: Json, chat: String) -> Json): Json {
     if (this["type"] == "message") return change(this, string("chat"))
@@ -49,7 +55,8 @@ internal class Decryption(private val context: Context, private val session: Ses
     private var held = mutableListOf<Held>()
     private var isRunning = false
 
-    fun add(received: Json) {
+    fun add(raw: Json) {
+        val received = raw.withoutForgedReports()
         val call = session.requests[received.long("id")]
         // `decrypt` may be waiting for this response.
         if (call?.origin == Origin.LIBRARY && session.requests.respond(received)) return
@@ -108,6 +115,7 @@ internal class Decryption(private val context: Context, private val session: Ses
     private fun accepted(result: Message): Message {
         if (!result.endToEnd) return result
         if (!result.encrypted) cache.markEncrypted(result.chat)
+        cache.encrypted.addFileKeys(result)
         return result.patch("stream" to null) // or the server could append text
     }
 

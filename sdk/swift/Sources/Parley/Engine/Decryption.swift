@@ -68,6 +68,7 @@ final class Decryption {
       let readable = frame.mappingEntries(in: requested) { entry, chat in
         guard flags.popFirst() == true, let result = results.popFirst() else { return entry }
         if result.endToEnd, !result.encrypted { cache.markEncrypted(chat) }
+        if result.endToEnd { cache.encrypted.addFileKeys(of: result, in: chat) }
         return result.endToEnd ? result.patched(["stream": nil]) : result  // the server could append text to a stream
       }
       if !isOrphan(frame) { session.handle(readable) }
@@ -114,6 +115,21 @@ final class Decryption {
 }
 
 extension JSONObject {
+  /// The copies of messages in a list of reports are never decrypted.
+  func withoutForgedReports() -> JSONObject {
+    mapping("reports") { report in
+      let message: Message? = report.get("message")
+      return report.patched(["message": message?.withoutForgedFields()]).mapping("reporters") { reporter in
+        reporter.mapping("versions") { Message(json: $0).withoutForgedFields().json }
+      }
+    }
+  }
+
+  private func mapping(_ key: String, _ change: (JSONObject) -> JSONObject) -> JSONObject {
+    guard let list: [JSONObject] = self.get(key), !list.isEmpty else { return self }
+    return patched([key: list.map(change)])
+  }
+
   /// Replaces each entry of a frame. `change` also receives the chat in which the entry will be shown.
   func mappingEntries(in requested: String?, _ change: (Message, _ chat: String) -> Message) -> JSONObject {
     func withLast(_ summary: JSONObject) -> JSONObject {
@@ -125,9 +141,6 @@ extension JSONObject {
     if let entries: [Message] = self.get("messages"), !entries.isEmpty {
       frame.set("messages", entries.map { change($0, requested ?? chat ?? $0.chat) })
     }
-    if let summaries: [JSONObject] = self.get("chats"), !summaries.isEmpty {
-      frame.set("chats", summaries.map(withLast))
-    }
-    return frame
+    return frame.mapping("chats", withLast)
   }
 }

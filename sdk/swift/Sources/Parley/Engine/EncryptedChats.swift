@@ -1,3 +1,5 @@
+private let fileKeysMax = 10_000
+
 /// What a client with encryption never forgets, whatever the server says: its encrypted chats, and their drafts.
 final class EncryptedChats {
   private(set) var chats: Set<String>
@@ -6,6 +8,8 @@ final class EncryptedChats {
   private(set) var peers: JSONObject
   private let context: Context
   private var drafts: JSONObject
+  private var fileKeys: [String: String] = [:]  // by message and ref; not stored
+  private var fileOrder: ArraySlice<String> = []  // oldest first
 
   init(_ context: Context, _ stored: Stored) {
     self.context = context
@@ -24,6 +28,19 @@ final class EncryptedChats {
     guard isNewChat || isNewPeer else { return }
     context.save("encrypted") { JSONObject(fields: ["chats": self.chats.sorted(), "peers": self.peers]) }
   }
+
+  /// Remembers the keys of a decrypted message's files. If a download had to fetch the message again, the server could
+  /// return a plaintext one with the same `ref`.
+  func addFileKeys(of message: Message, in chat: String) {
+    for file in message.attachments where !file.key.isEmpty {
+      let id = "\(chat) \(message.seq) \(file.ref)"
+      if fileKeys[id] == nil { fileOrder.append(id) }
+      if fileKeys[id] == nil || !message.unverifiedSender { fileKeys[id] = file.key }
+      if fileOrder.count > fileKeysMax { fileKeys[fileOrder.removeFirst()] = nil }
+    }
+  }
+
+  func fileKey(_ ref: String, of place: MessageAt) -> String? { fileKeys["\(place.chat) \(place.seq) \(ref)"] }
 
   /// The fields of the chat's state.
   func draft(in chat: String) -> JSONObject? { drafts.get(chat) }
@@ -46,6 +63,9 @@ extension Cache {
     target(frame)?.summary.encrypted == true || isEncrypted(frame.chat)
       || encrypted.peers[frame.get("to", or: "")] != nil
   }
+
+  /// Whether `chat` is a direct chat whose other user is unknown.
+  func lacksPeer(_ chat: String?) -> Bool { chat?.hasPrefix("d:") == true && self[chat]?.summary.peer.isEmpty != false }
 
   /// The ID of that chat, if it is known.
   func encryptedChat(for frame: JSONObject) -> String? {

@@ -115,7 +115,7 @@ final class Engine: SessionDelegate {
       if case .success(let response) = $0 { confirmed(frame, response, calledMs: calledMs) }
       reply($0)
     }
-    if hasContent(frame), outbox.isConverting(frame) { call.gate = .refused }
+    if hasContent(frame), outbox.conversions.cover(frame) || outbox.conversions.mayCover(frame) { call.gate = .refused }
     return call
   }
 
@@ -133,9 +133,10 @@ final class Engine: SessionDelegate {
   }
 
   /// Content waits until the device knows whether its chat is encrypted, which may have changed while it was offline.
+  /// A conversion waits as long, so that it is still open when the messages behind it are matched with their chats.
   func mustWait(_ frame: JSONObject) -> Bool {
     if frame.isRegistration { return !session.live }  // its secret is stored with the tenant of `welcome`
-    guard !sendsBeforeSync, hasContent(frame) else { return false }
+    guard !sendsBeforeSync, hasContent(frame) || (cipher != nil && frame["encrypted"] == "on") else { return false }
     guard session.live else { return true }
     if cipher != nil, cache.isEncrypted(target: frame) { return false }
     if let chat = cache.target(frame), chat.listed {
@@ -162,7 +163,7 @@ final class Engine: SessionDelegate {
   func admit(_ frame: JSONObject) {
     let call = session.requests.call(for: frame)
     if call?.gate == .library, session.requests.respond(frame) { return }  // `decrypt` may be waiting for it
-    let checked = frame.mappingEntries(in: nil) { entry, _ in entry.withoutForgedFields() }
+    let checked = frame.withoutForgedReports().mappingEntries(in: nil) { entry, _ in entry.withoutForgedFields() }
     if let decryption { decryption.add(checked, for: call) } else { session.handle(checked) }
   }
 
@@ -226,6 +227,8 @@ final class Engine: SessionDelegate {
     let encrypts = creation.encrypted || ChatRulesRequest(json: request).encrypted == .on
     // The request decides, because a lying server could name another chat, or none.
     if encrypts, cipher != nil { cache.markEncrypted(request.chat ?? "", peer: peer ?? "") }
+    // Content for a user then waits for the chat's summary.
+    if encrypts, let chat = request.chat, cache.lacksPeer(chat) { cache.record(chat).outdate() }
     guard let id = response.chat ?? request.chat, request["client_msg_id"] != nil || type == "chat.notify" else {
       return
     }

@@ -81,8 +81,10 @@ final class HistoryLoader {
   func find(_ place: MessageAt, reply: @escaping Reply<Message?>) {
     if let cached = cache[place.chat]?.current(place.seq) { return reply(.success(cached)) }
     let request = HistoryRequest(chat: place.chat, around: place.seq, limit: 1)
-    fetch(request, timeoutMs: session.online ? queryTimeoutMs : connectingMs) { [cache] in
-      reply($0.map { _ in cache[place.chat]?.current(place.seq) })
+    fetch(request, timeoutMs: queryTimeoutMs) { [cache] result in
+      let chat = cache.record(place.chat)
+      let entry = result.map { page in page.messages.first { $0.seq == place.seq && $0.isDisplayed } }
+      reply(entry.map { chat.current(place.seq) ?? $0.map(chat.redact) })
     }
   }
 

@@ -175,6 +175,7 @@ final class Outbox {
   func step() {
     removeSettled()
     keepDrafts()
+    let undecided = matchConversions()
     let followers = items.filter { $0.follows && $0.isOpen }
     var blocked = Set(followers.map(lane))
     var delayed: [Lane: [OutboxItem]] = [:]
@@ -189,10 +190,11 @@ final class Outbox {
       } else {
         blocked.insert(lane)
       }
-      if !item.started { start(item) }
+      if !item.started, !undecided.contains(item) { start(item) }
     }
     for (_, upload) in uploads.sorted(by: { $0.key.number < $1.key.number }) { upload.step() }
-    if session.canPipeline { sendFollowers(room: followers.reduce(followersMax) { $0 - $1.weight }) }
+    guard session.canPipeline else { return }
+    sendFollowers(room: followers.reduce(followersMax) { $0 - $1.weight }, except: undecided)
   }
 
   /// Stores which items the server may have executed, so that `cancel` also knows it after a restart.
@@ -248,13 +250,13 @@ final class Outbox {
     }
   }
 
-  private func sendFollowers(room: Int) {
+  private func sendFollowers(room: Int, except undecided: Set<OutboxItem>) {
     var (room, last) = (room, [Lane: OutboxItem]())
     for item in items where room > 0 && item.isOpen {
       guard let previous = last.updateValue(item, forKey: lane(of: item)), previous.followable,
         previous.call?.delay == nil,
         previous.id != item.id, !item.started, item.isMessage, item.files.isEmpty, item.returns < returnsMax,
-        item.weight <= room, !needsSealing(item)
+        item.weight <= room, !needsSealing(item), !undecided.contains(item)
       else { continue }
       // The server would accept the follower of a stored message ahead of the messages before it.
       let cached = cache[chat(of: item)]?.timeline.all ?? []
@@ -278,19 +280,20 @@ final class Outbox {
 
   // MARK: Encryption
 
-  /// Whether an open item is going to encrypt the chat that `frame` addresses. False without the option `encryption`.
-  func isConverting(_ frame: JSONObject, before number: Int = .max) -> Bool {
-    guard cipher != nil else { return false }
-    let target = cache.target(frame)
-    let (chat, peer) = (target?.id ?? frame.chat, frame.get("to") ?? target?.summary.peer ?? "")
-    return items.contains { item in
-      guard item.type == "chat.rules" || item.type == "chat.create", item.isOpen, item.number < number else {
-        return false
-      }
-      if item.frame["encrypted"] == "on" { return item.chat == chat }
-      let creation = ChatCreateRequest(json: item.frame)
-      return creation.encrypted && creation.kind == .direct && creation.members.contains(peer)
+  /// Empty without the option `encryption`.
+  var conversions: Conversions { Conversions(cache, among: cipher == nil ? [] : items) }
+
+  /// A message and a conversion may name one chat differently, and turn out to match only later. Returns the messages
+  /// that have to wait because this is still unknown.
+  private func matchConversions() -> Set<OutboxItem> {
+    let all = conversions
+    if all.isEmpty { return [] }
+    let waiting = items.filter { $0.isOpen && $0.isMessage && !$0.isSecret && !$0.started }
+    for item in waiting where all.before(item).cover(item.frame) {
+      item.isSecret = true
+      save(item)
     }
+    return Set(waiting.filter { all.before($0).mayCover($0.frame) })
   }
 
   /// Ends the pauses of the items that wait for keys.
@@ -327,7 +330,7 @@ final class Outbox {
 
   private func seal(_ item: OutboxItem) {
     guard let cipher else { return sealed(item, .failed(.cannotEncrypt)) }
-    guard session.live, !session.delegate.mustWait(item.frame), !isConverting(item.frame, before: item.number) else {
+    guard session.live, !session.delegate.mustWait(item.frame), !conversions.before(item).cover(item.frame) else {
       return
     }
     let edits = items.filter { $0.type == "message.edit" && $0.sent != nil && $0.chat == item.chat }
@@ -444,7 +447,7 @@ final class Outbox {
   private func newItem(_ fields: Fields) -> OutboxItem {
     lastNumber += 1
     let item = OutboxItem(lastNumber, JSONObject(fields: fields))
-    item.isSecret = item.hasText && isConverting(item.frame)
+    item.isSecret = item.hasText && conversions.cover(item.frame)
     return item
   }
 

@@ -37,9 +37,6 @@ final class Call {
   /// The last temporary error.
   fileprivate(set) var delay: ErrorFrame?
 
-  /// The call fails while the session is down, instead of waiting for the next connection.
-  var failsOffline = false
-
   fileprivate let id: Int
   fileprivate let text: String
   fileprivate let deadline: Int?
@@ -221,7 +218,6 @@ final class Requests {
     if let deadline = call.deadline, deadline <= context.now {
       return ParleyError(.offline, "the server did not respond in time")
     }
-    if call.failsOffline, session.isDown { return ParleyError(.offline, "there is no connection") }
     if call.inFlight, call.nextAt > context.now { return nil }
     if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
       return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")

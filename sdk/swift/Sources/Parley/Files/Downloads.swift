@@ -1,6 +1,5 @@
 import Foundation
 
-private let connectingMs = 5000  // how long a missing file waits for a connection that is being opened
 private let retryMs = 1000  // doubles with each failure
 private let retriesMax = 4  // without progress
 
@@ -25,21 +24,27 @@ final class Downloads {
   init(_ shell: Shell) { self.shell = shell }
 
   func load(_ ref: String, of place: MessageAt) async throws -> Data {
-    let key = try await message(at: place, with: ref)?.attachments.first { $0.ref == ref }?.key ?? ""
+    let key = try await findKey(of: ref, at: place)
     if key.isEmpty { return try await loadStored(ref, of: place) }
     guard let keyring = shell.keyring else { throw ParleyError.noEncryption }
     return try await keyring.decrypt(loadStored(ref, of: place), key: key, at: shell.files.newScratchFile())
   }
 
-  /// Fetches the message if it may have the file's key.
-  private func message(at place: MessageAt, with ref: String) async throws -> Message? {
+  /// Empty unless the file is encrypted. Only the readable message has the key, so it may have to be fetched.
+  private func findKey(of ref: String, at place: MessageAt) async throws -> String {
     let (engine, chat) = (shell.engine, shell.engine.cache[place.chat])
-    if let cached = chat?.timeline[place.seq] ?? chat?.current(place.seq) { return cached }
+    func fileKey(in message: Message?) -> String? { message?.attachments.first { $0.ref == ref }?.key }
+    if let known = engine.cache.encrypted.fileKey(ref, of: place) { return known }
+    if let cached = chat?.timeline[place.seq] ?? chat?.current(place.seq) { return fileKey(in: cached) ?? "" }
     guard shell.keyring != nil, engine.cache.isEncrypted(place.chat) || chat?.listed != true,
       case .unknown = engine.files.access(to: ref, of: place)
-    else { return nil }
-    if engine.session.isDown { throw ParleyError(.offline, "there is no connection") }
-    return try await shell.call { $0.history.find(place, reply: $1) }.value()
+    else { return "" }
+    let message: Message? = try await shell.call { $0.history.find(place, reply: $1) }.value()
+    if let found = fileKey(in: message) { return found }
+    if engine.cache.isEncrypted(place.chat), case .unknown = engine.files.access(to: ref, of: place) {
+      throw ParleyError.noFile
+    }
+    return ""
   }
 
   /// Returns the bytes as the server has them.
@@ -126,8 +131,7 @@ final class Downloads {
   }
 
   private func link(_ request: DownloadRequest) async throws -> URL {
-    let timeoutMs = shell.engine.session.online ? queryTimeoutMs : connectingMs
-    let link = try await shell.request(request.frame, timeoutMs: timeoutMs, failsOffline: true)
+    let link = try await shell.request(request.frame, timeoutMs: queryTimeoutMs)
     return try shell.address.resolve(FileLink(json: link).url)
   }
 

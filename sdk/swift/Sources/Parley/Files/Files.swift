@@ -108,7 +108,7 @@ extension ParleyClient {
     _ file: OutgoingFile, to recipient: Recipient, encrypt: Bool = true,
     progress: @escaping @Sendable (Int) -> Void = { _ in }
   ) async throws -> Attachment {
-    let copy = FileManager.default.temporaryDirectory.appendingPathComponent("parley-\(newId())")
+    let copy = shell.files.newScratchFile()
     let sealed = copy.appendingPathExtension("sealed")
     defer { for url in [copy, sealed] { try? url.remove() } }
     do {
@@ -122,6 +122,7 @@ extension ParleyClient {
         guard let keyring = shell.keyring else { throw error }
         if !file.stripMetadata { try await file.store(at: copy) }
         let key = try await keyring.encrypt(copy, to: sealed)
+        try copy.remove()
         let ref = try await upload(.file(sealed), as: attachment.asCiphertext, to: recipient, isExempt: true, progress)
         return attachment.patched(["ref": ref, "key": key])
       }

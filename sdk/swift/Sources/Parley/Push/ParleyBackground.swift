@@ -61,7 +61,7 @@ public struct ParleyBackground: Sendable {
       let action = try self.action(on: payload, SendRequest(clientMsgId: id, body: body), atMs: nil, api)
       return try await deliver(action.json, keepsRejected: true) { file in
         let account = api.account
-        try account.checkPlaintext(isEncrypted: account.encrypted.contains { payload.names($0, on: account.device) })
+        try account.checkPlaintext(isEncrypted: account.secretChats.contains { payload.names($0, on: account.device) })
         guard let chat = try await api.find(payload) else { throw ParleyError.noChat }
         return try await send(action.message(in: chat.chat), to: chat, spooledAs: file, api)
       }
@@ -78,7 +78,7 @@ public struct ParleyBackground: Sendable {
       if api.account.encrypted.contains(chat), !api.account.encrypts { throw ParleyError.cannotEncrypt }
       let message = SendRequest(chat: chat, clientMsgId: newId(), body: body, replyTo: replyTo, replyToId: replyToId)
       return try await deliver(message.frame) { file in
-        try api.account.checkPlaintext(isEncrypted: api.account.encrypted.contains(chat))
+        try api.account.checkPlaintext(isEncrypted: api.account.secretChats.contains(chat))
         return try await send(message, to: api.request(ChatGetRequest(chat: chat)), spooledAs: file, api)
       }
     }
@@ -166,7 +166,7 @@ public struct ParleyBackground: Sendable {
   private func send(_ message: SendRequest, to chat: ChatSummary, spooledAs own: URL, _ api: HandlerAPI) async throws
     -> Sent
   {
-    try api.account.checkPlaintext(isEncrypted: chat.encrypted || api.account.encrypted.contains(chat.chat))
+    try api.account.checkPlaintext(isEncrypted: chat.encrypted || api.account.secretChats.contains(chat.chat))
     if chat.unavailable { throw ParleyError(.offline, "the chat is unavailable") }
     for (file, spooled) in try spool.list() where file.lastPathComponent < own.lastPathComponent {
       let action = PushAction(json: spooled)

@@ -20,6 +20,12 @@ struct Spool: Sendable {
 
     /// The client has the option `threads`.
     var hasThreads = false
+
+    /// The chats whose conversion is in the client's outbox.
+    var converting: Set<String> = []
+
+    /// The chats to which a handler sends no text.
+    var secretChats: Set<String> { encrypted.union(converting) }
   }
 
   let folder: URL
@@ -36,14 +42,14 @@ struct Spool: Sendable {
     return Account(
       address: address, user: user, device: device, encrypted: Set(encrypted), skewMs: json.get("skew_ms", or: 0),
       encrypts: json.get("encrypts", or: false), isRequired: json.get("required", or: false),
-      hasThreads: json.get("threads", or: false))
+      hasThreads: json.get("threads", or: false), converting: Set(json.get("converting", or: [String]())))
   }
 
   func write(_ account: Account) throws {
     let json = JSONObject(fields: [
       "url": account.address.base.absoluteString, "user": account.user, "device": account.device,
       "encrypted": Array(account.encrypted), "skew_ms": account.skewMs, "encrypts": account.encrypts,
-      "required": account.isRequired, "threads": account.hasThreads,
+      "required": account.isRequired, "threads": account.hasThreads, "converting": Array(account.converting),
     ])
     try folder.createFolder()
     try accountFile.store(object: json)

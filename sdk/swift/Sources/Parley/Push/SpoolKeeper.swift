@@ -32,20 +32,20 @@ final class SpoolKeeper {
     account = Spool.Account(
       address: shell.address, user: engine.context.user, device: engine.session.device, encrypted: encrypted,
       skewMs: engine.context.skewMs, encrypts: engine.cipher != nil, isRequired: engine.cipher?.isRequired == true,
-      hasThreads: engine.context.hasThreads)
+      hasThreads: engine.context.hasThreads, converting: engine.outbox.conversions.chats)
     try spool.write(account)
     Self.running[spool.folder.path] = self
   }
 
-  /// Records the clock's offset, and which of the changed chats have become encrypted. After a failure, the chat's next
-  /// change retries.
+  /// Records the clock's offset, the conversions, and which of the changed chats have become encrypted. After a
+  /// failure, the chat's next change retries.
   func update(_ changed: Set<String>) {
     var next = account
-    next.encrypted.formUnion(changed.filter { shell.engine.cache.isEncrypted($0) })
+    next.encrypted.formUnion(changed.union(account.converting).filter { shell.engine.cache.isEncrypted($0) })
     next.skewMs = shell.engine.context.skewMs
-    guard next.encrypted.count > account.encrypted.count || abs(next.skewMs - account.skewMs) > skewToleranceMs else {
-      return
-    }
+    next.converting = shell.engine.outbox.conversions.chats
+    let hasNews = next.encrypted.count > account.encrypted.count || next.converting != account.converting
+    guard hasNews || abs(next.skewMs - account.skewMs) > skewToleranceMs else { return }
     do {
       try spool.write(next)
       account = next

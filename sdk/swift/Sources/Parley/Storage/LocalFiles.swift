@@ -5,10 +5,10 @@ struct LocalFiles: Sendable {
   let folder: URL?
   let cacheFolder: URL?
 
-  init(_ storage: any ParleyStorage, directory: URL?) {
+  init(_ storage: any ParleyStorage, directory: URL?, keyFile: URL?) {
     func folder(_ name: String) -> URL? {
       (storage as? SQLiteStorage)?.file.appendingPathExtension(name)
-        ?? directory?.appendingPathComponent("parley-\(name)")
+        ?? directory?.appendingPathComponent("parley-\(name)") ?? keyFile?.appendingPathExtension(name)
     }
     (self.folder, cacheFolder) = (folder("files"), folder("cache"))
   }
