@@ -226,7 +226,8 @@ node_files() { # DIRECTORY…
     done
     [ "$SDKS" != python ] || found=$(sed '\|^tests/sdk/|{/python/!d}' <<<"$found") # the others test client SDKs
     [ "$SDKS" != crypto ] || found=$(sed '\|^tests/sdk/|{\|^tests/sdk/crypto/|!d}' <<<"$found")
-    [ -n "$SDKS" ] || found=$(grep -vxE 'tests/sdk/(live|lifecycle|encryption|react_native/app).test.mjs' <<<"$found") # for phones
+    # These files test only the SDKs for phones.
+    [ -n "$SDKS" ] || found=$(grep -vxE 'tests/sdk/(live|lifecycle|encryption|threads_phones|react_native/app).test.mjs' <<<"$found")
     slow=$(sed '/^#/d; s|.*|tests/&.test.mjs|' scripts/slow-node-tests.txt)
     [ "$SLOW" = 0 ] || grep -Fx "$found" <<<"$slow"
     grep -Fxv "$slow" <<<"$found"
