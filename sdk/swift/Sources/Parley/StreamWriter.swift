@@ -6,10 +6,10 @@ extension ParleyClient {
   ///
   /// If a reader stops the stream, the iteration of `text` is cancelled. If `text` fails or the task is cancelled, the
   /// message is marked as interrupted and the error is rethrown. Unlike `send`, this needs a connection. A server
-  /// without streams gets one ordinary message at the end.
+  /// without streams gets one ordinary message at the end. With `threadOnly`, a reply stays in its thread.
   @discardableResult
   public func sendStream<Text: AsyncSequence & Sendable>(
-    _ text: Text, to recipient: Recipient, replyTo: Int? = nil, threadOnly: Bool = false
+    _ text: Text, to recipient: Recipient, replyTo: Int? = nil, threadOnly: Bool
   ) async throws -> (sent: Sent, state: StreamState) where Text.Element == String {
     let sent: Sent
     let start = SendRequest(

@@ -105,7 +105,7 @@ extension ParleyClient {
   ///
   /// A file for an encrypted chat is encrypted. That chat's picture needs `encrypt: false`.
   public func upload(
-    _ file: OutgoingFile, to recipient: Recipient, encrypt: Bool = true,
+    _ file: OutgoingFile, to recipient: Recipient, encrypt: Bool,
     progress: @escaping @Sendable (Int) -> Void = { _ in }
   ) async throws -> Attachment {
     let copy = shell.files.newScratchFile()
