@@ -48,7 +48,7 @@ internal class DeviceFiles(
     }
 
     /** Returns the lengths of the remaining files. */
-    private suspend fun keepOnly(folder: File?, ids: Set<String>): Map<String, Long> = usingFiles(io) {
+    suspend fun keepOnly(folder: File?, ids: Set<String>): Map<String, Long> = usingFiles(io) {
         val (kept, others) = folder?.listFiles().orEmpty().partition { it.name in ids }
         others.forEach(File::delete)
         kept.associate { it.name to it.length() }

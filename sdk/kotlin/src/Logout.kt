@@ -65,7 +65,7 @@ internal class Logouts(
         else -> patch("token" to "", "stuck" to true)
     }
 
-    private suspend fun unregister(row: Json, newerToken: String?): LogoutResult {
+    suspend fun unregister(row: Json, newerToken: String?): LogoutResult {
         val bySecret = if (row.string("secret") == "") null else removeBySecret(row)
         if (bySecret == LogoutResult.DONE && row.bool("covered")) return bySecret
         val byToken = removeByToken(row) // an application's own transport may work where HTTP does not

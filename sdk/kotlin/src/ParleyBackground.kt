@@ -19,7 +19,8 @@ data class PushContent(val chat: ChatSummary, val messages: List<Message>)
  * Acts on push notifications from any thread or process. It uses neither a session nor the client's storage.
  * `directory` is the one that the app passes to [ParleyClient.start]. [token] is called once per operation.
  */
-class ParleyBackground internal constructor(
+class ParleyBackground
+internal constructor(
     directory: File,
     private val token: suspend () -> String,
     private val http: OkHttpClient,
