@@ -66,6 +66,19 @@ Future<void> checkThreads(String url, String token, ParleyClient bob) async {
     expect(await Stream.fromFutures(calls.indexed.map((it) => it.$2.then((_) => it.$1))).toList(), [0, 1, 2]);
     await ann.close();
   });
+  await check('a new member can answer in a thread that began before they joined', () async {
+    final group = await bob.enqueue(ChatCreateRequest(name: 'Late', history: HistoryRule.fromJoin));
+    final root = await bob.send(chat: group.chat, body: 'root');
+    await bob.enqueue(ChatAddRequest(chat: root.chat, members: ['ann']));
+    await post(root, 1);
+    final ann = await start();
+    final screen = ann.openThread(root.chat, root.seq);
+    await screen.view.firstWhere((view) => !view.loading && view.messages.isNotEmpty);
+    await screen.send(body: '2');
+    final view = await screen.view.firstWhere((view) => view.messages.length == 2);
+    expect([view.root, view.messages.last.threadOnly], [null, true]);
+    await ann.close();
+  });
   await check('a streamed reply stays in its thread', () async {
     final root = await newRoot();
     final ann = await start();

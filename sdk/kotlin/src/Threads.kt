@@ -16,10 +16,12 @@ fun ParleyClient.openThread(chat: String, thread: Long, around: Long? = null): T
     return shell.read { ThreadConversation(this@openThread, ThreadScreen(this, window)) }.also { shell.update {} }
 }
 
-/** Returns a thread's first message from the cache, or else from the server. Returns null if it is gone. */
+/** Returns a thread's first message from the cache or the server. Returns null if it is gone or inaccessible. */
 suspend fun ParleyClient.threadRoot(chat: String, thread: Long): Message? = shell.call<Message?> { reply ->
     fun done(root: Message?) = reply.done(root?.let(outbox.overlay(chat)::message))
-    history.find(chat, thread, Reply(reply.fail, ::done))
+    fun fail(error: ParleyException) =
+        if (error.kind == ErrorKind.NOT_FOUND || error.kind == ErrorKind.DENIED) done(null) else reply.fail(error)
+    history.findCurrent(chat, thread, Reply(::fail, ::done))
 }
 
 suspend fun ParleyClient.followThread(chat: String, thread: Long, off: Boolean = false) {
@@ -35,7 +37,7 @@ suspend fun ParleyClient.readThread(chat: String, thread: Long, seq: Long? = nul
 }
 
 /** A thread that is on screen. Its view has the `root`, and the replies as `messages`. */
-class ThreadConversation internal constructor(private val client: ParleyClient, screen: ThreadScreen) :
+class ThreadConversation internal constructor(private val client: ParleyClient, private val screen: ThreadScreen) :
     Conversation(client, client.shell, screen) {
     /** The seq of the root. */
     val thread: Long = screen.thread
@@ -57,7 +59,7 @@ class ThreadConversation internal constructor(private val client: ParleyClient, 
         val message = SendRequest(
             chat = chat,
             body = body,
-            replyTo = replyTo ?: thread,
+            replyTo = replyTo ?: client.shell.read { screen.replyTarget },
             mentions = mentions,
             attachments = attachments,
             metadata = metadata,

@@ -70,6 +70,18 @@ internal suspend fun checkThreads(url: String, token: String, bob: ParleyClient)
         assertNull(ann.pending.value.find { !it.sent })
         ann.close()
     }
+    test("a new member can answer in a thread that began before they joined") {
+        val root = bob.send(bob.enqueue(ChatCreateRequest(name = "Late", history = HistoryRule.FROM_JOIN)).chat, "root")
+        bob.enqueue(ChatAddRequest(chat = root.chat, members = listOf("ann")))
+        bob.sendNumbers(root, 1, threadOnly = true)
+        val ann = start()
+        val screen = ann.openThread(root.chat, root.seq)
+        screen.view.first { !it.loading && it.messages.isNotEmpty() }
+        screen.send("2")
+        val view = screen.view.first { it.messages.size == 2 }
+        assertEquals(null to true, view.root to view.messages.last().threadOnly)
+        ann.close()
+    }
     test("a streamed reply stays in its thread") {
         val root = bob.newRoot()
         val ann = start()

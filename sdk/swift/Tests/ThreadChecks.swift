@@ -81,6 +81,20 @@ func runThreadChecks(url: String, tokens: [String: String]) async {
       try expect(room.ann.pending.value.allSatisfy { $0.sent }, true)
     }
   }
+  await check("a new member can answer in a thread that began before they joined") {
+    let bob = try await start("bob")
+    let chat = try await bob.enqueue(ChatCreateRequest(name: "Late", history: .fromJoin)).chat
+    let root = try await bob.send("root", to: .chat(chat)).seq
+    try await bob.enqueue(ChatAddRequest(chat: chat, members: ["ann"]))
+    try await bob.send("1", to: .chat(chat), replyTo: root, threadOnly: true)
+    let ann = try await start("ann")
+    let screen = ann.openThread(root, in: chat)
+    try await until { !screen.value.loading && !screen.value.messages.isEmpty }
+    try await screen.send("2")
+    try await until { screen.value.messages.count == 2 }
+    try expect(screen.value.root == nil && screen.value.messages[1].threadOnly, true)
+    for client in [ann, bob] { await client.close() }
+  }
   await check("a streamed reply stays in its thread") {
     try await withRoom { room in
       let (pieces, input) = AsyncStream<String>.makeStream()

@@ -20,10 +20,12 @@ extension Threads on ParleyClient {
     return ThreadConversation._(this, ThreadWindow(chat, thread, around != null && around > 0 ? around : null));
   }
 
-  /// Returns a thread's first message from the cache, or else from the server. Returns null if it is gone.
+  /// Returns a thread's first message from the cache or the server. Returns null if it is gone or inaccessible.
   Future<Message?> threadRoot(String chat, int thread) => _shell.call((reply) {
     void done(Message? root) => reply.done(root == null ? null : _engine.outbox.overlay(chat).message(root));
-    _engine.history.find(chat, thread, (done: done, fail: reply.fail));
+    void fail(ParleyException error) =>
+        error.kind == ErrorKind.notFound || error.kind == ErrorKind.denied ? done(null) : reply.fail(error);
+    _engine.history.findCurrent(chat, thread, (done: done, fail: fail));
   });
 
   /// The future may be ignored, because [changes] shows a rejection.
@@ -68,7 +70,7 @@ final class ThreadConversation extends Conversation {
     return _client.send(
       chat: chat,
       body: body,
-      replyTo: replyTo ?? thread,
+      replyTo: replyTo ?? _replyTarget,
       threadOnly: !alsoToChat,
       mentions: mentions,
       attachments: attachments,
@@ -96,6 +98,9 @@ final class ThreadConversation extends Conversation {
 
   bool get _isComplete => _timeline?.hasAllOf(thread) ?? false;
   bool get _hasPage => _timeline != null && _loaded.isIn(_timeline!);
+
+  /// The server rejects a reply to a root that has expired or predates the user, but accepts one to any of its replies.
+  int get _replyTarget => _hasPage && _root == null ? _messages.lastOrNull?.seq ?? thread : thread;
 
   /// Without a page, as when offline, the view has all cached replies.
   bool get _isPartial => _hasPage && !_isComplete;

@@ -143,7 +143,12 @@ internal class ChatRecord(
         last = last?.let { old -> timeline[old.seq]?.takeIf { it.asOf >= old.asOf } ?: old }
     }
 
-    fun countAt(seq: Long) = (if (seq >= lastSeq) last else timeline[seq])?.count
+    /** Without the option `threads`, a thread-only reply is silent, and lacks the count that it repeats. */
+    fun countAt(seq: Long): Long? = when {
+        seq < lastSeq -> timeline[seq]?.count
+        last?.silent == true && !(readsLog && outdated) -> count
+        else -> last?.count
+    }
 
     fun applyRead(mark: ReadMark) {
         readSeq = maxOf(readSeq, mark.seq)
@@ -180,6 +185,7 @@ internal class ChatRecord(
         if (joins || reads) seen = maxOf(seen, entry.count)
         val isLast = entry.canBeLast && entry.seq >= lastSeq
         last = if (isLast) timeline[entry.seq] else last?.after(entry, me, context.hasThreads)
+        if (entry.thread == last?.seq) refreshLast() // a summary may have counted this reply already
         if (isRare(entry) || (last?.stale == true && !outdated)) outdate()
         save()
         return true

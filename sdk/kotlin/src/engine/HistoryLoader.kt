@@ -60,6 +60,17 @@ internal class HistoryLoader(private val context: Context, private val session: 
     /** Finds a message in the cache, or else on the server. */
     fun find(chat: String, seq: Long, reply: Reply<Message?>) {
         cache[chat]?.current(seq)?.let { return reply.done(it) }
+        findOnServer(chat, seq, reply)
+    }
+
+    /** Like [find], but prefers the server if the inbox does not report the changes to the message. */
+    fun findCurrent(chat: String, seq: Long, reply: Reply<Message?>) {
+        val cached = cache[chat]?.takeIf { it.readsLog && !session.isDown }?.current(seq)
+        if (cached == null) return find(chat, seq, reply)
+        findOnServer(chat, seq, Reply({ if (it.isTemporary) reply.done(cached) else reply.fail(it) }, reply.done))
+    }
+
+    private fun findOnServer(chat: String, seq: Long, reply: Reply<Message?>) {
         val request = HistoryRequest(chat = chat, around = seq, limit = 1)
         fetch(request, QUERY_TIMEOUT_MS, reply.fail) { page ->
             val record = cache.record(chat)

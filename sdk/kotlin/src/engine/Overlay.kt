@@ -29,9 +29,12 @@ internal val Item.stateFields: List<Field>
 internal fun Item.isIn(chat: ChatRecord) = when {
     type == "message.react" && chat.summary.channel -> false
     type == "message.pin" && chat.outdated -> false
-    stateFields.isEmpty() -> chat.has(checkNotNull(sent).seq)
+    stateFields.isEmpty() -> chat.has(checkNotNull(sent).seq) || isUnreportedIn(chat)
     else -> stateFields.all { (key, value) -> value == chat.state?.json?.get(key).takeIf { it !in DEFAULTS } }
 }
+
+/** Without cached messages, the device learns only of a chat's `last`, which is never a thread-only reply. */
+private fun Item.isUnreportedIn(chat: ChatRecord) = frame.bool("thread_only") && chat.timeline.head == 0L
 
 /**
  * Applies the outbox's changes to the views of one chat. The result is never stored, so a rejected change is rolled

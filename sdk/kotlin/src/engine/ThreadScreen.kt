@@ -18,6 +18,9 @@ internal class ThreadScreen(private val engine: Engine, private val window: Thre
     override val error: ParleyException? get() = window.error
     override val hasOlder: Boolean get() = !isComplete && (!hasPage || window.from > thread)
 
+    /** The server rejects a reply to a root that has expired or predates the user, but accepts one to its replies. */
+    val replyTarget: Long get() = if (hasPage && root == null) messages().lastOrNull()?.seq ?: thread else thread
+
     override val older: HistoryRequest?
         get() = HistoryRequest(chat = chat, thread = thread, before = window.from.takeIf { hasPage }, limit = PAGE_SIZE)
             .takeIf { hasOlder }

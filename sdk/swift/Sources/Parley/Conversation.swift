@@ -77,7 +77,7 @@ public final class Conversation: LiveValue<ConversationState> {
     let threadOnly: Bool? = thread != nil && !alsoToChat ? true : nil
     let message = SendRequest(
       chat: recipient.chat, to: recipient.user, clientMsgId: clientMsgId, body: body, attachments: attachments,
-      replyTo: replyTo ?? thread, mentions: mentions, metadata: metadata, threadOnly: threadOnly)
+      replyTo: replyTo ?? screen.replyTarget, mentions: mentions, metadata: metadata, threadOnly: threadOnly)
     // In a thread that no user follows, the server takes a reply in the chat for a mere quote.
     let follow = thread != nil && alsoToChat ? ThreadFollowRequest(chat: chat, thread: thread) : nil
     return try await client.post(message, files: files, follow: follow)
@@ -133,7 +133,6 @@ final class Screen {
     let id = chat ?? ""
     let (overlay, focus) = (engine.outbox.overlay(id), engine.hints.focused[id])
     let (messages, hasOlder, hasNewer) = page
-    let root = thread.flatMap { record?.timeline[$0.thread] ?? record?.current($0.thread) }
     return ConversationState(
       chat: engine.chats[id],
       messages: overlay.messages(messages),
@@ -148,6 +147,14 @@ final class Screen {
       error: thread == nil ? engine.history.errors[id] : thread?.error,
       cached: overlay.messages(record?.timeline.all ?? []))
   }
+
+  /// The server rejects a reply to a root that has expired or predates the user, but accepts one to its replies.
+  var replyTarget: Int? {
+    guard let thread, let record, thread.isIn(record.timeline), root == nil else { return thread?.thread }
+    return page.messages.last?.seq ?? thread.thread
+  }
+
+  private var root: Message? { thread.flatMap { record?.timeline[$0.thread] ?? record?.current($0.thread) } }
 
   private var page: (messages: [Message], hasOlder: Bool, hasNewer: Bool) {
     guard let record else { return ([], chat != nil, false) }

@@ -18,11 +18,15 @@ extension ParleyClient {
     return Conversation(self, Screen(shell, .chat(chat), thread: root > 0 ? window : nil))
   }
 
-  /// Returns a thread's first message from the cache, or else from the server. Returns nil if it is gone.
+  /// Returns a thread's first message from the cache or the server. Returns nil if it is gone or inaccessible.
   public func threadRoot(_ root: Int, in chat: String) async throws -> Message? {
-    let found: Promise<Message?> = shell.call { $0.history.find(MessageAt(chat: chat, seq: root), reply: $1) }
-    guard let message = try await found.value() else { return nil }
-    return shell.engine.outbox.overlay(chat).message(message)
+    let found: Promise<Message?> = shell.call { $0.history.findCurrent(MessageAt(chat: chat, seq: root), reply: $1) }
+    do {
+      guard let message = try await found.value() else { return nil }
+      return shell.engine.outbox.overlay(chat).message(message)
+    } catch let error as ParleyError where error.kind == .notFound || error.kind == .denied {
+      return nil
+    }
   }
 
   public func followThread(_ root: Int, in chat: String, off: Bool = false) async throws {

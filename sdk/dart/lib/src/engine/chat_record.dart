@@ -181,8 +181,10 @@ final class ChatRecord {
   }
 
   ReadMark markAt(int seq) {
-    final message = seq >= (last?.seq ?? 0) ? last : timeline[seq];
-    return (seq: seq, count: message?.count ?? 0);
+    if (seq < (last?.seq ?? 0)) return (seq: seq, count: timeline[seq]?.count ?? 0);
+    // Without the option `threads`, a thread-only reply is silent, and lacks the count that it repeats.
+    final repeats = last?.silent == true && !(readsLog && outdated);
+    return (seq: seq, count: repeats ? _count : last?.count ?? 0);
   }
 
   void applyRead(ReadMark mark) {
@@ -221,6 +223,7 @@ final class ChatRecord {
     if (joins || reads) _seen = max(_seen, entry.count);
     final isLast = entry.canBeLast && entry.seq >= (last?.seq ?? 0);
     _setLast(isLast ? timeline[entry.seq] : last?.apply(entry, me, hasThreads: _context.hasThreads));
+    if (entry.thread == last?.seq) refreshLast(); // a summary may have counted this reply already
     if (_isRare(entry) || (last?.stale == true && !outdated)) outdate();
     _save();
     return true;

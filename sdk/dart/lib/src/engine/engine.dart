@@ -66,11 +66,8 @@ final class Engine implements Gate {
     threads = FollowedThreads(context, session, cache, outbox, rows);
     chats = ChatRows(context, cache, outbox);
     _prefetch = Prefetch(context, cache, history, prefetchChats, limits);
-    cache.step(
-      const [],
-      threads.rootsIn,
-      isActive: false,
-    ); // messages may have disappeared while the app was not running
+    // Messages may have disappeared while the app was not running.
+    cache.step(const [], threads.rootsIn, isActive: false);
     files.trim();
   }
 

@@ -63,6 +63,18 @@ final class HistoryLoader {
   /// Finds a message in the cache, or else on the server.
   void find(String chat, int seq, Reply<Message?> reply) {
     if (_cache[chat]?.current(seq) case final message?) return reply.done(message);
+    _findOnServer(chat, seq, reply);
+  }
+
+  /// Like [find], but prefers the server if the inbox does not report the changes to the message.
+  void findCurrent(String chat, int seq, Reply<Message?> reply) {
+    final cached = _cache[chat]?.current(seq);
+    if (cached == null || _session.isDown || !_cache[chat]!.readsLog) return find(chat, seq, reply);
+    void fail(ParleyException error) => _isTemporary(error) ? reply.done(cached) : reply.fail(error);
+    _findOnServer(chat, seq, (done: reply.done, fail: fail));
+  }
+
+  void _findOnServer(String chat, int seq, Reply<Message?> reply) {
     void done(MessagePage page) {
       final entry = page.messages.where((one) => one.seq == seq && one.isDisplayed).firstOrNull;
       reply.done(entry == null ? null : _cache.record(chat).timeline[seq] ?? _cache.record(chat).redact(entry));

@@ -32,6 +32,7 @@ extension Effects on Item {
   bool isIn(ChatRecord chat) => switch (type) {
     'message.react' when chat.summary.channel => false, // it has no entry
     'message.pin' when chat.outdated => false,
+    'send' when frame['thread_only'] == true && chat.timeline.head == 0 => true, // `last` will not report it
     _ when stateFields.isEmpty => chat.has(sent!.seq),
     _ => stateFields.entries.every(
       (field) => _unlessDefault(field.value) == _unlessDefault(chat.state?.json[field.key]),

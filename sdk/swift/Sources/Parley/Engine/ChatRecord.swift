@@ -67,7 +67,13 @@ final class ChatRecord: Unique {
   var followsInbox: Bool { !summary.channel && role != .none }
 
   func has(_ seq: Int) -> Bool { seq <= max(applied, timeline.head > 0 ? timeline.head : lastSeq) }
-  func mark(at seq: Int) -> ReadMark { (seq, (seq >= lastSeq ? last : timeline[seq])?.count ?? 0) }
+
+  func mark(at seq: Int) -> ReadMark {
+    if seq < lastSeq { return (seq, timeline[seq]?.count ?? 0) }
+    // Without the option `threads`, a thread-only reply is silent, and lacks the count that it repeats.
+    let repeats = last?.silent == true && !(readsLog && outdated)
+    return (seq, repeats ? count : last?.count ?? 0)
+  }
 
   /// The message, unless it must be fetched.
   func current(_ seq: Int) -> Message? {
@@ -183,6 +189,7 @@ final class ChatRecord: Unique {
     let joins = entry.adds(me) || entry.kind == .created
     if joins || (entry.kind == .text && entry.sender == me && !entry.threadOnly) { seen = max(seen, entry.count) }
     setLast(entry.canBeLast && seq >= lastSeq ? timeline[seq] : last?.applying(entry, me: me) ?? last)
+    if entry.thread == last?.seq { refreshLast() }  // a summary may have counted this reply already
     if isRare(entry) || (last?.isStale == true && !outdated) { outdate() }
     save()
     return true

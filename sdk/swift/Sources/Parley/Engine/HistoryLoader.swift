@@ -80,6 +80,21 @@ final class HistoryLoader {
   /// Returns a message from the cache, or else from the server.
   func find(_ place: MessageAt, reply: @escaping Reply<Message?>) {
     if let cached = cache[place.chat]?.current(place.seq) { return reply(.success(cached)) }
+    findOnServer(place, reply: reply)
+  }
+
+  /// Like `find`, but prefers the server if the inbox does not report the changes to the message.
+  func findCurrent(_ place: MessageAt, reply: @escaping Reply<Message?>) {
+    guard let chat = cache[place.chat], chat.readsLog, !session.isDown, let cached = chat.current(place.seq) else {
+      return find(place, reply: reply)
+    }
+    findOnServer(place) {
+      if case .failure(let error) = $0, error.isTemporary { return reply(.success(cached)) }
+      reply($0)
+    }
+  }
+
+  private func findOnServer(_ place: MessageAt, reply: @escaping Reply<Message?>) {
     let request = HistoryRequest(chat: place.chat, around: place.seq, limit: 1)
     fetch(request, timeoutMs: queryTimeoutMs) { [cache] result in
       let chat = cache.record(place.chat)

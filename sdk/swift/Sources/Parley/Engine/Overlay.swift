@@ -25,6 +25,7 @@ extension OutboxItem {
     func unlessDefault(_ value: JSON?) -> JSON? { [.bool(false), .int(0), .string("")].contains(value) ? nil : value }
     if type == "message.react", chat.summary.channel { return false }  // it has no entry
     if type == "message.pin", chat.outdated { return false }
+    if frame["thread_only"] == true, chat.timeline.head == 0 { return true }  // `last` will not report it
     if stateFields.isEmpty { return chat.has(sent?.seq ?? 0) }
     return stateFields.allSatisfy { unlessDefault($1?.jsonValue) == unlessDefault(chat.state?.json[$0]) }
   }
