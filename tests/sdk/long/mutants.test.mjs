@@ -76,7 +76,7 @@ const ENGINES = {
       ['file_cache', 'offline/file_cache.js', "record?.role === 'none'", 'false'],
       ['file_cache', 'offline/file_cache.js', 'bytes > this.#bytesMax', 'false'],
       ['prefetch', 'offline/prefetch.js', 'this.#engine.heads(channels)', 'Promise.resolve()'],
-      ['prefetch', 'offline/prefetch.js', 'head === 0 || (!atStart && head - from + 1 < this.#size)', 'false'],
+      ['prefetch', 'offline/prefetch.js', 'head === 0 || (!atStart && mayBeShort)', 'false'],
       ['prefetch', 'offline/client.js', 'prefetchChats ?? PREFETCH_CHATS', '99'],
       ['phone', 'offline/pages.js', 'isMissing && last', 'false'],
       ['phone', 'offline/engine.js', 'error instanceof SessionEnded', 'false'],
