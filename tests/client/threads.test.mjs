@@ -52,7 +52,70 @@ for (const { name, Client } of CLIENTS) {
     await ann.readThread(chat, thread);
     await eventually(async () => !(await ann.unreadTotals()).threads);
   });
+
+  for (const encrypted of [false, true]) {
+    const kind = encrypted ? 'an encrypted' : 'a plain';
+    test(`a new member of ${kind} group replies in an older thread with the ${name} client`, async () => {
+      const join = () => connect({ encryption: encrypted ? encryption() : undefined }, Client);
+      const [ann, bob] = await Promise.all([join(), join()]);
+      if (encrypted) await Promise.all([ann, bob].map((client) => client.encryption.loaded()));
+      const { chat } = await ann.createGroup('Late', [], { encrypted, history: 'from_join' });
+      const { seq: thread } = await ann.send({ chat, body: 'root' });
+      await ann.addMembers(chat, [bob.user]);
+      await eventually(() => bob.chat(chat)?.memberCount === 2);
+      await assert.rejects(bob.replyInThread({ chat, thread, body: 'nothing to quote' }), { name: 'not_found' });
+      await ann.replyInThread({ chat, thread, body: 'question', mentions: [bob.user] });
+      await Promise.all([
+        bob.replyInThread({ chat, thread, body: 'one' }),
+        bob.replyInThread({ chat, thread, body: 'two', alsoToChat: true }),
+        bob.send({ chat, body: 'room' }),
+      ]);
+      await eventually(() => ann.told.includes('room'));
+      assert.deepEqual(bodiesOf(await ann.history(chat, { thread })), ['root', 'question', 'one', 'two']);
+      assert.deepEqual(bodiesOf(await ann.history(chat)), ['root', 'two', 'room']);
+    });
+  }
 }
+
+test('a new member can reply in an older thread whose last reply is deleted', async () => {
+  const [ann, bob] = [await connect(), await connect()];
+  const { chat } = await ann.createGroup('Late', [], { history: 'from_join' });
+  const { seq: thread } = await ann.send({ chat, body: 'root' });
+  await ann.addMembers(chat, [bob.user]);
+  await ann.remove(chat, (await ann.replyInThread({ chat, thread, body: 'mistake' })).seq);
+  await bob.replyInThread({ chat, thread, body: 'answer' });
+  assert.equal(bodiesOf(await bob.history(chat, { thread })).at(-1), 'answer');
+});
+
+test('a rejected reply to a visible root does not quote another message instead', async () => {
+  const [ann, bob] = [await connect(), await connect()];
+  const { chat, thread } = await threadOf(ann, bob);
+  await ann.replyInThread({ chat, thread, body: 'one' });
+  const reply = bob.replyInThread({ chat, thread, body: 'from before a restore', cursorEra: '1' });
+  await assert.rejects(reply, { name: 'not_found' });
+  assert.equal(bob.pending.find(({ error }) => error).fields.replyTo, thread);
+});
+
+test('searchOlder finds the older replies, and repeats no match that the device has', async () => {
+  const [ann, bob] = [await connect({}, PLAIN.Client), await connect()];
+  const { chat } = await bob.createGroup('Team', []);
+  const { seq: thread } = await bob.send({ chat, body: 'root' });
+  await bob.send({ chat, body: 'needle in the room' });
+  await bob.replyInThread({ chat, thread, body: 'needle in an old reply' });
+  await Promise.all(Array.from({ length: 200 }, () => bob.replyInThread({ chat, thread, body: 'hay' })));
+  await bob.replyInThread({ chat, thread, body: 'needle in a new reply' });
+  await bob.replyInThread({ chat, thread, body: 'needle in a loaded reply' });
+  await bob.addMembers(chat, [ann.user]);
+  await eventually(() => ann.told.includes('added'));
+  await ann.history(chat);
+  await ann.history(chat, { thread, limit: 1 });
+  const messages = await ann.search('needle', { chat });
+  assert.deepEqual(bodiesOf({ messages }), ['needle in a loaded reply', 'needle in the room']);
+  const first = await ann.searchOlder('needle', chat);
+  assert.deepEqual(bodiesOf(first), ['needle in a new reply']);
+  const second = await ann.searchOlder('needle', chat, first.before);
+  assert.deepEqual([bodiesOf(second), second.hasMore], [['needle in an old reply'], false]);
+});
 
 test('a streamed reply stays in its thread', async () => {
   const [ann, bot] = [await connect(), await connect({ threads: undefined })];

@@ -61,6 +61,20 @@ test('with the attribute threads, the list, the bar and the attribute thread ope
   assert.equal(await count('#chat[thread]'), 0);
 });
 
+test('without the option, a new member replies in a thread that began before they joined', async () => {
+  await run(async () => {
+    const { chat } = await peer.createGroup('Late', [], { history: 'from_join' });
+    const { seq } = await peer.send({ chat, body: 'Root' });
+    await peer.addMembers(chat, ['abe']);
+    await peer.send({ chat, body: 'Question', replyTo: seq });
+    add('chat', { chat, client: own }).setAttribute('thread', seq);
+  });
+  await see('#thread-messages[aria-busy=false] .body', 'Question');
+  await page.fill('#thread-text', 'Answer');
+  await page.press('#thread-text', 'Enter');
+  await see('#panel .bubble[data-seq]', 'Answer');
+});
+
 test('an element accepts a client of release 1.0.0, which lacks the later events', async () => {
   await run(async () => {
     const chat = await group('Earlier');

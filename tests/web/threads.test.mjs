@@ -189,6 +189,22 @@ test('a rejected reply is shown in the chat, and returns to the composer of its 
   await page.click('#panel-close');
 });
 
+test('a new member replies in a thread that began before they joined', async () => {
+  await room('Earlier');
+  const { chat } = await as('bob', 'chat.create', { name: 'Late', history: 'from_join', client_msg_id: randomUUID() });
+  const root = await send('bob', { chat, body: 'Hidden' });
+  await as('bob', 'chat.add', { chat, members: ['ann'], client_msg_id: randomUUID() });
+  await reply(chat, root, 'Question', { mentions: ['ann'] });
+  await page.locator('#filter-threads:has(.badge)').click();
+  await page.click('#threads button:has(.badge)');
+  await shows('#panel', 'Question');
+  await see('#thread-messages[aria-busy=false]');
+  await sayInThread('Answer');
+  const { thread, thread_only } = (await as('bob', 'history', { chat })).messages.at(-1);
+  assert.deepEqual([thread, thread_only], [root, true]);
+  await page.click('#panel-close');
+});
+
 test('a channel has the rule for @all, and a subscriber can follow a thread', async () => {
   await room('Own channel', 'createChannel');
   await page.click('#about-group');

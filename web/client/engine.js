@@ -701,7 +701,7 @@ export class Engine {
   /** @param {string} words @param {string} chat @param {number} [before] */
   async searchOlder(words, chat, before) {
     await this.#channels.sync(chat);
-    return this.#history.search(words, chat, before);
+    return this.#history.search(words, chat, before, await this.context.threads?.localMatches(words, chat, before));
   }
   /** @param {string[]} chats */
   heads(chats) {

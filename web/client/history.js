@@ -147,9 +147,10 @@ export class History {
    * @param {string} words
    * @param {string} chat
    * @param {number} [before]
+   * @param {Set<number>} [skipped] The seqs of matches to omit.
    * @returns {Promise<import('./index.js').Older>}
    */
-  async search(words, chat, before) {
+  async search(words, chat, before, skipped) {
     const record = this.#context.cache.get(chat);
     let edge = before || (record?.head ? record.from : undefined);
     for (let i = 1; ; i++) {
@@ -157,7 +158,7 @@ export class History {
       if (messages.length === 0 && hasMore)
         throw new ParleyError({ name: 'offline', message: 'the server did not respond' });
       const search = new Search();
-      for (const message of messages) if (message.kind === 'text') search.put(message);
+      for (const message of messages) if (message.kind === 'text' && !skipped?.has(message.seq)) search.put(message);
       const found = new Set(search.find(words, { limit: SEARCH_PAGE }).map(({ seq }) => seq));
       edge = messages[0]?.seq ?? 0;
       if (found.size > 0 || !hasMore || i === SEARCH_PAGES) {

@@ -700,7 +700,10 @@ export declare class Client<M extends Metadata = Metadata> {
    * phrase as a whole. Returns the newest first.
    */
   search(words: string, options?: { chat?: string; limit?: number }): Promise<Message<M>[]>;
-  /** Searches a chat's older messages on the server, until a page has matches or 2,000 messages have been scanned. */
+  /**
+   * Searches a chat's older messages on the server, until a page has matches or 2,000 messages have been scanned. With
+   * the option `threads`, it omits the matches that were on the device at the call without `before`.
+   */
   searchOlder(words: string, chat: string, before?: number): Promise<Older<M>>;
   /**
    * Searches texts and file names on the server, in one chat or in all. A page may be empty although more follow. Pass

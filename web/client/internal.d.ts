@@ -346,7 +346,7 @@ export interface Parts {
   channels: Pick<Channels, 'confirmed' | 'expire' | 'focusFields' | 'sync'>;
   confirmed: Pick<Confirmed, 'drop' | 'items'>;
   hints: Pick<Hints, 'refocus' | 'written'>;
-  history: Pick<History, 'again' | 'restOf'>;
+  history: Pick<History, 'again' | 'page' | 'restOf'>;
   listing: Pick<Listing, 'complete'>;
   mutations: Pick<Mutations, 'items' | 'reset' | 'resume' | 'rulesChanged'>;
 }

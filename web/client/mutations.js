@@ -380,7 +380,7 @@ export class Mutations {
 
   /** @param {OutboxItem} item @param {Record<string, any>} fields @param {number} attempt */
   #transmit(item, fields, attempt) {
-    const { calls, cipher, uploads } = this.#context;
+    const { calls, cipher, uploads, threads } = this.#context;
     const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
     const predecessor = this.outbox.predecessorOf(item);
     let key = 0;
@@ -392,9 +392,11 @@ export class Mutations {
       const hasText = item.type === 'send' || item.type === 'message.edit' || item.type === 'draft';
       const needsKeys = hasText && (cipher.recover?.(fields, frame.name) || uploads?.recover(fields, frame.name));
       const isTemporary = frame.type === 'error' && (frame.retry ?? 'no') !== 'no';
-      if (predecessor && (needsKeys || isTemporary)) return this.#putBack(item);
-      if (needsKeys) this.outbox.stopFollowers(item);
+      const mayLackRoot = threads?.mayLackRoot(item, frame);
+      if (predecessor && (needsKeys || mayLackRoot || isTemporary)) return this.#putBack(item);
+      if (needsKeys || mayLackRoot) this.outbox.stopFollowers(item);
       if (needsKeys) this.#hold(item, attempt);
+      else if (mayLackRoot) this.#redirect(item, frame, attempt);
       else this.#finish(item, frame);
     };
     const request = { ...fields, type: item.type, ...id, ...(predecessor && { predecessor }) };
@@ -407,6 +409,24 @@ export class Mutations {
     if (item.type !== 'send' || fields.epoch || this.#intervals.get(key)) return;
     this.outbox.allowFollower(item);
     this.#sendFollower();
+  }
+
+  /**
+   * Sends a reply again if its thread has another message to name, and otherwise rejects it.
+   * @param {OutboxItem} item @param {Frame} rejection @param {number} attempt
+   */
+  async #redirect(item, rejection, attempt) {
+    const { threads, persist } = this.#context;
+    try {
+      const replyTo = await threads?.substituteForRoot(item.fields);
+      if (!this.#isWanted(item)) return;
+      if (!replyTo) return this.#finish(item, rejection);
+      item.fields = { ...item.fields, replyTo };
+      await persist({ put: [rowOf(item, item)] });
+      if (this.#isWanted(item)) this.#request(item, attempt);
+    } catch (error) {
+      if (this.#isWanted(item)) this.#notPrepared(item, /** @type {ErrorData} */ (error), attempt);
+    }
   }
 
   /** @param {number} key @param {OutboxItem} item */

@@ -115,6 +115,17 @@ export function resizeThreadComposer(/** @type {Model} */ model) {
 }
 
 /**
+ * Returns the seq that a reply names by default. The server rejects a reply to a root that has expired or predates the
+ * user, but accepts one to any of its replies.
+ * @param {Model} model @param {Chat} chat @param {number} root
+ */
+function replyTarget(model, chat, root) {
+  const { thread } = model;
+  const hasRoot = thread.find(root) ?? model.messageAt(chat.id, root);
+  return hasRoot || thread.isLoading ? root : thread.last || root;
+}
+
+/**
  * @param {Model} model
  * @param {Chat} chat
  * @param {number} root
@@ -135,7 +146,8 @@ function submit(model, chat, root, onSent) {
   closeSuggestions(model);
   const threadOnly = isThreadOnly(model, key);
   const mentions = mentionsIn(model, chat, body, threadOnly);
-  const message = { chat: chat.id, body, replyTo: replyTo || root, ...(threadOnly && { threadOnly }), ...mentions };
+  const target = replyTo || replyTarget(model, chat, root);
+  const message = { chat: chat.id, body, replyTo: target, ...(threadOnly && { threadOnly }), ...mentions };
   setAlsoToChat(model, key, false);
   // In a thread that no user follows, the server takes a reply that is also in the chat for a mere quote.
   if (model.hasThreads && !threadOnly && !model.followed(root))

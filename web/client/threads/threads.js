@@ -20,6 +20,8 @@ export class Threads {
   #attempt = 0;
   /** @type {import('../index.js').Thread[] | undefined} */
   #reported;
+  /** @type {Map<string, {words: string, seqs: Set<number>}>} The last result of localMatches() in each chat. */
+  #matches = new Map();
 
   /** @param {import('../internal.js').Context} context */
   constructor(context) {
@@ -94,6 +96,7 @@ export class Threads {
   }
 
   resynced() {
+    this.#matches.clear();
     this.#followed.outdate();
   }
 
@@ -122,6 +125,43 @@ export class Threads {
     // A channel's summary is often ahead of its entries, which then count the same replies again.
     if (stored || last?.seq !== seq || (channel && isOnline())) return;
     await messages.storePage({ chat, messages: [last], lastSeq: Math.max(noted, seq) });
+  }
+
+  /**
+   * Returns true if the server has rejected a reply to a message that the device did not have.
+   * @param {import('../internal.js').OutboxItem} item @param {import('../internal.js').Frame} response
+   */
+  mayLackRoot({ type, fields: { chat, replyTo, replyToId } }, { name }) {
+    return this.#isAvailable && name === 'not_found' && type === 'send' && Boolean(chat && replyTo && !replyToId);
+  }
+
+  /**
+   * The server rejects a reply to a root that has expired or predates the user, but accepts one to any of its replies.
+   * Returns the seq of the last reply in that case.
+   * @param {Record<string, any>} fields Those of the rejected `send`.
+   */
+  async substituteForRoot({ chat, replyTo: thread }) {
+    try {
+      const { messages } = await this.#context.history.page(chat, { thread, limit: 1 });
+      const reply = messages.find((one) => one.thread === thread);
+      if (reply && !(await this.root(chat, thread))) return reply.seq;
+    } catch (error) {
+      if (!isNoAccess(error)) throw error;
+    }
+  }
+
+  /**
+   * Returns the seqs that searchOlder() must skip. It starts at the chat's complete range, but the stored timeline and
+   * threads reach further back. Its own pages are stored too, so later calls use the result of the first one.
+   * @param {string} words @param {string} chat @param {number} [before]
+   */
+  async localMatches(words, chat, before) {
+    if (!before) {
+      const found = await this.#context.messages.search(words, { chat, limit: Infinity });
+      this.#matches.set(chat, { words, seqs: new Set(found.map(({ seq }) => seq)) });
+    }
+    const matches = this.#matches.get(chat);
+    return matches?.words === words ? matches.seqs : undefined;
   }
 
   /** @param {import('../index.js').Connection} connection */
