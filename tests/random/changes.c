@@ -334,6 +334,9 @@ static void step(const workload *w)
 void plan_changes(plan *p)
 {
     workload w = { .p = p, .threads = plan_pick(p, 4) ? 10 + plan_pick(p, 40) : 0 };
+    if (w.threads > 0 && p->upgrades) {
+        sim_run(p->s, 6000); /* a session that starts before `finalize` has no threads */
+    }
     populate(&w);
     plan_stream stream = { 0 };
     bool streams = plan_pick(p, 2);
