@@ -20,7 +20,7 @@ function run(program, ...args) {
 rmSync(STAGE, { recursive: true, force: true });
 stagePages(`${STAGE}/pages`);
 cpSync('web/app/icon.svg', `${STAGE}/pages/icon.svg`);
-cpSync('scripts/docs/site.css', `${STAGE}/pages/site.css`);
+for (const name of ['site.css', 'tabs.js']) cpSync(`scripts/docs/${name}`, `${STAGE}/pages/${name}`);
 const nav = [...navigation(), { 'JavaScript reference': 'javascript/index.html' }];
 const config = { INHERIT: '../../scripts/docs/mkdocs.yml', docs_dir: 'pages', site_dir: `../../${SITE}`, nav };
 writeFileSync(`${STAGE}/mkdocs.yml`, JSON.stringify(config));

@@ -9,6 +9,7 @@ theme:
   favicon: icon.svg
   features: [navigation.tabs, navigation.sections, toc.integrate, search.highlight]
 extra_css: [site.css]
+extra_javascript: [tabs.js]
 markdown_extensions:
   - pymdownx.highlight
   - pymdownx.superfences
