@@ -6,6 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { tempDir } from '../lib/cluster.mjs';
+import { guideSamples } from '../lib/guide_samples.mjs';
 import { library } from './lib/crypto.mjs';
 import { compiled, DART_ENCRYPTION, DART_SDK, dart } from './lib/dart.mjs';
 import { setUp } from './lib/sandbox.mjs';
@@ -77,13 +78,14 @@ test('the installed package parley_encryption runs its README', async (t) => {
   assert.equal((await run(['env', `LD_LIBRARY_PATH=${dirname(library())}`, ...command], app)).stdout, output);
 });
 
-test('the code of the Flutter and encryption guides passes the analyzer, with stubs for Flutter and its plugins', () => {
+test('the Dart code of the guides passes the analyzer, with stubs for Flutter and its plugins', () => {
   const app = tempDir('flutter');
   const blocks = codeIn('docs/clients/flutter.md');
   const [storage, main] = [blocks.pop(), blocks.join('\n')];
   const [, encryption] = /^```dart\n([^]*?)^```/m.exec(readFileSync('docs/clients/phone-encryption.md', 'utf8'));
   writeFileSync(join(app, 'storage.dart'), storage);
   writeFileSync(join(app, 'encryption.dart'), encryption);
+  writeFileSync(join(app, 'samples.dart'), `import 'package:parley/parley.dart';\n${guideSamples('Dart')}`);
   writeFileSync(join(app, 'main.dart'), main.replace("'dart:ui'", "'package:flutter/ui.dart'"));
   cpSync(join(STUBS, 'account.dart'), join(app, 'account.dart'));
   cpSync(join(DART_SDK, 'analysis_options.yaml'), join(app, 'analysis_options.yaml'));

@@ -5,6 +5,7 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { KOTLIN_ENCRYPTION, KOTLIN_SDK, POM, readFiles } from '../../scripts/lib/kotlin_build.mjs';
+import { guideSamples } from '../lib/guide_samples.mjs';
 import { library } from './lib/crypto.mjs';
 import { app, OKHTTP, program } from './lib/kotlin.mjs';
 import { needs, RELEASES } from './lib/releases.mjs';
@@ -107,6 +108,7 @@ test('the guides for Android compile, and their screens work', async (t) => {
   const examples = pages.flatMap(examplesIn);
   const sources = [
     ...examples.map((code, i) => [`Example${i}.kt`, code]),
+    ['Samples.kt', `package samples\nimport parley.*\n${guideSamples('Kotlin')}`],
     ...Object.entries(readFiles(KOTLIN_SDK, 'guide')),
   ];
   const files = Object.fromEntries(sources.map(([path, code]) => [`test/${path}`, code]));

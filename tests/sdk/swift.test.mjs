@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
+import { guideSamples } from '../lib/guide_samples.mjs';
 import { BINDING, compileForIos, librarySymbols, sdkFiles } from './lib/apple.mjs';
 import { library } from './lib/crypto.mjs';
 import { setUp } from './lib/sandbox.mjs';
@@ -63,7 +64,8 @@ test("the SDK and the iOS guides compile against stubs of Apple's frameworks", a
   const folder = tempDir('ios');
   const control = 'import Parley\nimport SwiftUI\nlet circle: PresenceCircle = .known\nlet clock = ContinuousClock()\n';
   const guides = ['docs/clients/ios.md', 'docs/clients/phone-encryption.md'];
-  const files = [control, ...guides.flatMap(examplesOf)].map((code, i) => {
+  const samples = `import Foundation\nimport Parley\n${guideSamples('Swift')}`;
+  const files = [control, samples, ...guides.flatMap(examplesOf)].map((code, i) => {
     writeFileSync(join(folder, `Example${i}.swift`), code);
     return join(folder, `Example${i}.swift`);
   });

@@ -1,4 +1,7 @@
-"""Follows the README outside the checkout: both installations, the first program and the bot."""
+"""Follows the README outside the checkout: both installations, the first program and the bot.
+
+Also runs the Python samples of the guides.
+"""
 
 import base64
 import os
@@ -18,6 +21,8 @@ from parley_server import Backend
 README = (ROOT / "sdk/python/README.md").read_text(encoding="utf-8")
 PROGRAM, _, BOT, CONFIG, ENCRYPTED_BOT = re.findall(r"(?ms)^```\w+\n(.*?)^```", README)
 WHEEL, GIT_URL, _ = (shlex.split(line)[0] for line in re.findall(r"pip install (.*)", README))
+GUIDES = "".join(page.read_text(encoding="utf-8") for page in sorted(ROOT.glob("docs/guides/*.md")))
+SAMPLES = "from parley_server import Backend\n" + "".join(re.findall(r"(?s)\*Python\*\*\n\n```python(.*?)```", GUIDES))
 
 
 def run(folder, *command, status=0, **variables):
@@ -55,10 +60,29 @@ def test_the_types_accept_the_readme_and_find_mistakes(tmp_path):
     mistakes = ["send(bdoy='a')", "history()", "send(body=1)", "send(to='a')['sqe']", "chats(kind='room')"]
     keys = "import uuid; from backend import parley; parley.chat_create(as_=uuid.uuid4(), members={1, 2})"
     wrong = keys + "".join(f"\nparley.{call}" for call in mistakes)
-    for name, text in {"backend": PROGRAM, "bot": BOT, "encrypted": ENCRYPTED_BOT, "wrong": wrong}.items():
+    programs = {"backend": PROGRAM, "bot": BOT, "encrypted": ENCRYPTED_BOT, "samples": SAMPLES, "wrong": wrong}
+    for name, text in programs.items():
         (tmp_path / f"{name}.py").write_text(text)
     output = run(tmp_path, sys.executable, "-m", "mypy", "--strict", ".", status=1, PYTHONPATH=os.environ["PYTHONPATH"])
     assert re.findall(r"(?m)^(\S+): error", output) == [f"wrong.py:{line + 2}" for line in range(len(mistakes))], output
+
+
+def test_the_samples_of_the_guides_work(start_server, capsys):
+    server, samples = start_server(), {}
+    exec(SAMPLES, samples)
+    with Backend(server.url, server.key, strict=True) as parley:
+        samples["suggest_lunch"](parley)
+        chat = parley.send(as_="bob", to="ann", body="Fine.")["chat"]
+        assert samples["print_page"](parley, chat) is None
+        assert capsys.readouterr().out == "ann: Lunch at noon?\nann: Or at one.\nbob: Fine.\n"
+
+        samples["send_document"](parley, chat, b"%PDF")
+        message = parley.history(as_="bob", chat=chat)["messages"][-1]
+        assert samples["load_document"](parley, chat, message["seq"], message["attachments"][0]["ref"]) == b"%PDF"
+
+        members = parley.members(as_="dan", chat=samples["set_up_group"](parley))["members"]
+        assert [member["role"] for member in members] == ["owner", "admin", "member", "member"]
+        assert parley.chat_join(as_="sue", invite=samples["start_channel"](parley))["name"] == "news"
 
 
 @pytest.fixture
