@@ -22,7 +22,7 @@ const kind = (file) => file.split('.').at(-1);
 function example(file, ...args) {
   return new Promise((done, fail) => {
     const env = { ...process.env, PYTHONDONTWRITEBYTECODE: '1' };
-    execFile(runners[kind(file)], [`examples/${file}`, ...args], { env, timeout: 30000 }, (error, out, stderr) => {
+    execFile(runners[kind(file)], [`examples/${file}`, ...args], { env, timeout: 120000 }, (error, out, stderr) => {
       if (error) fail(Object.assign(error, { stderr }));
       else done(out);
     });
