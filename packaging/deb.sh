@@ -35,8 +35,8 @@ move libparley-dev /usr/include/parley.h /usr/share/man/man3 /usr/share/parley/c
 move libparley0 "$libdir"
 find "$stage/all" -type d -empty -delete
 mv "$stage/all" "$stage/parley"
-install -d -m 0755 "$stage/parley/etc/parley" "$stage/parley/usr/share/doc/parley"
-cp -R --no-preserve=mode,ownership README.md docs monitoring "$stage/parley/usr/share/doc/parley/"
+install -d -m 0755 "$stage/parley/etc/parley"
+packaging/copy-docs.sh "$stage/parley/usr/share/doc/parley"
 
 strip --strip-unneeded "$stage/parley/usr/bin/parley" "$stage/libparley0$libdir"/libparley.so.*.*
 strip --strip-debug "$stage/libparley-dev$libdir/libparley.a"

@@ -47,7 +47,8 @@ while read -r package _; do
     cp "/usr/share/doc/$package/copyright" "$doc/licenses/$package.txt"
 done <"$doc/packages.txt"
 cp -RL /usr/share/common-licenses "$doc/licenses/"
-cp -R --no-preserve=mode LICENSE README.md CHANGELOG.md docs monitoring packaging/archive/NOTICE "$doc/"
+packaging/copy-docs.sh "$doc"
+cp --no-preserve=mode LICENSE packaging/archive/NOTICE "$doc/"
 ln -s share/doc/parley/{LICENSE,NOTICE} "$top/"
 
 tar -C "$out" -czf "$top.tar.gz" --sort=name --owner=0 --group=0 --numeric-owner \
