@@ -12,6 +12,7 @@
 #include "edge/auth/key_files.h"
 #include "edge/core/key_wait.h"
 #include "edge/handler/app_user.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
@@ -31,7 +32,16 @@ struct edge_reload {
     /* True if the last check saw a change to the API key file, and the new contents are not loaded yet. */
     bool api_changed;
     mesh_ms check_at;
+    /* The API key file as of the last request with an unknown key. `latest` is empty if the file was invalid. */
+    mesh_file_stamp latest_file;
+    edge_api_keys latest;
 };
+
+static void apply_api_keys(edge_reload *r, const edge_api_keys *keys)
+{
+    edge_app_user_expire_sessions(r->core, keys);
+    edge_core_set_api_keys(r->core, keys);
+}
 
 mesh_err edge_reload_api_keys(edge_reload *r)
 {
@@ -40,10 +50,24 @@ mesh_err edge_reload_api_keys(edge_reload *r)
     r->api_changed = false;
     mesh_err err = edge_key_files_read_api(r->conf, &keys);
     if (err == MESH_OK) {
-        edge_app_user_expire_sessions(r->core, &keys);
-        edge_core_set_api_keys(r->core, &keys);
+        apply_api_keys(r, &keys);
     }
     return err;
+}
+
+void edge_reload_new_api_key(edge_reload *r, mesh_slice token)
+{
+    if (!edge_api_key_has_prefix(token) || edge_api_keys_find(&r->core->api_keys, token) != NULL) {
+        return;
+    }
+    const char *path = mesh_conf_str(r->conf, "edge.api_key_file");
+    unsigned line;
+    if (mesh_file_changed(path, &r->latest_file) && edge_api_keys_read(path, &r->latest, &line) != MESH_OK) {
+        r->latest.n = 0; /* the periodic check logs the error */
+    }
+    if (edge_api_keys_find(&r->latest, token) != NULL) {
+        apply_api_keys(r, &r->latest);
+    }
 }
 
 /* Reloads the API keys. On failure, keeps the current keys and returns false. */

@@ -211,10 +211,12 @@ static size_t body_max(void *arg, const edge_http_head *head)
     const serve *s = arg;
     /* A valid token only raises the limit, so skip the token check if the body fits the lower limit. `length` is 0 if
      * the client did not declare a length. */
-    bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX;
-    return !small && edge_api_request_has_valid_token(s->core, head->token, head->address, mesh_clock_now())
-               ? EDGE_FRAME_MAX
-               : EDGE_HELLO_FRAME_MAX;
+    if (head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX) {
+        return EDGE_HELLO_FRAME_MAX;
+    }
+    edge_reload_new_api_key(s->reload, head->token);
+    bool valid = edge_api_request_has_valid_token(s->core, head->token, head->address, mesh_clock_now());
+    return valid ? EDGE_FRAME_MAX : EDGE_HELLO_FRAME_MAX;
 }
 
 static mesh_err on_api_request(void *arg, uint64_t caller, const edge_http_head *head, mesh_slice body)
@@ -231,6 +233,7 @@ static mesh_err on_api_request(void *arg, uint64_t caller, const edge_http_head 
                               .codec = edge_http_head_is(head->content_type, "application/x-protobuf") ? EDGE_PROTOBUF
                                                                                                        : EDGE_JSON,
                               .body = body };
+    edge_reload_new_api_key(s->reload, head->token);
     return edge_api_request_take(s->core, &call, mesh_clock_now(), s->out);
 }
 

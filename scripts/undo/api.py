@@ -13,7 +13,7 @@ Json = dict[str, Any]
 
 TIMEOUT_S = 60
 RETRY_S = 120  # for a request that the cluster asks to repeat
-NEW_KEY_S = 6  # an edge loads a new key within 4 seconds
+NEW_KEY_S = 6  # an edge of release 1.1.0 takes up to 4 seconds to load a new key
 
 
 class Failure(Exception):

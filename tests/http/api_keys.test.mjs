@@ -227,11 +227,37 @@ test('the secret of an API key appears in no file or log', () => {
 
 test('new and revoked keys take effect without SIGHUP', async () => {
   const short = command('make', 'short', '--rights', 'read');
-  const status = async () => (await call(short, 'chats')).status;
-  await until('the new key is accepted', async () => (await status()) === 200);
+  await callOk(short, 'chats');
   command('revoke', 'short');
-  await until('the revoked key is rejected', async () => (await status()) === 401);
-  assert.match(server.log, / event=audit by=file action=key-gone on=key:short /);
+  await until('the revoked key is rejected', async () => (await call(short, 'chats')).status === 401);
+  await server.logged(/ event=audit by=file action=key-gone on=key:short /);
+});
+
+test('a new key works at once, also with a large body, a reused name, or after an unknown key', async () => {
+  const make = () => command('make', 'fresh', '--rights', 'send');
+  const send = (key, id, body = 'x') => call(key, 'send', { to: 'dan', client_msg_id: id, body });
+  const first = make();
+  assert.equal((await send(first, 'n-1', 'x'.repeat(50000))).status, 200);
+  command('revoke', 'fresh');
+  const second = make();
+  assert.equal((await send(`${second}0`, 'n-2')).status, 401);
+  assert.equal((await send(second, 'n-2')).status, 200);
+  assert.equal((await send(first, 'n-3')).status, 401);
+  command('revoke', 'fresh');
+  await reload();
+  assert.equal((await send(second, 'n-3')).status, 401);
+});
+
+test('unknown keys do not make the edge read an unchanged key file again', async () => {
+  const [requests, padding] = [20, 120000];
+  const bytesRead = () => Number(/^rchar: (\d+)/m.exec(readFileSync(`/proc/${server.child.pid}/io`, 'utf8'))[1]);
+  const text = readFileSync(file, 'utf8');
+  writeFileSync(file, text + '\n'.repeat(padding));
+  const before = bytesRead();
+  for (let i = 0; i < requests; i++) assert.equal((await call(`parley_unknown_${i}`, 'chats')).status, 401);
+  const reads = (bytesRead() - before) / padding;
+  writeFileSync(file, text);
+  assert.ok(reads < requests / 2, `the edge read ${reads} times the size of the file`);
 });
 
 test('SIGHUP applies a revocation, and an invalid key file is ignored', async () => {
