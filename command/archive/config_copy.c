@@ -273,6 +273,9 @@ mesh_conf *cmd_config_copy_extract(mesh_slice rows, const char *dir, FILE *conte
     if (mesh_conf_load_known(conf, text, ignore, NULL, why, sizeof why) != MESH_OK) {
         cmd_args_fail("the archived config is invalid: %s", why);
         mesh_conf_destroy(&conf);
+    } else if (mesh_conf_shards(conf) == 0) {
+        cmd_args_fail("the archived config is invalid: it has no store");
+        mesh_conf_destroy(&conf);
     }
     return conf;
 }
