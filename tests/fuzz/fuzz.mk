@@ -20,8 +20,7 @@ fuzz-run:
 	tests/fuzz/run.sh build/fuzz $(FUZZ_SECONDS) $(FUZZ_T)
 
 # The library comes last, so that the helpers can replace its disk and its clock.
-FUZZ_O := $(patsubst %,$(B)/tests/%.o,fuzz/fuzz fuzz/response fixtures/mesh/wire_reference fixtures/edge/json_reference \
-    simulator/kv_mem)
+FUZZ_O := $(patsubst %,$(B)/tests/%.o,fuzz/fuzz fuzz/response fixtures/mesh/wire_reference fixtures/edge/json_reference)
 FUZZ_LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) $(LTO) -o $@ $(filter %.o,$^) $(B)/libparley.a $(LDLIBS)
 
 FUZZ_CLUSTER := $(foreach t,edge http socket,$(B)/tests/fuzz/fuzz_$(t) $(B)/tests/fuzz/replay_$(t))
@@ -29,13 +28,19 @@ $(FUZZ_CLUSTER): $(B)/tests/fuzz/cluster.o
 $(FUZZ_CLUSTER): private LDLIBS += -Wl,--wrap=mesh_log_audit
 $(B)/tests/fuzz/fuzz_edge $(B)/tests/fuzz/replay_edge: $(B)/tests/fuzz/alter.o
 
+# A restore copies the files of a database, so that target uses LevelDB. The others keep their rows in memory.
+FUZZ_KV_MEM := $(B)/tests/simulator/kv_mem.o
+$(foreach t,$(filter-out archive,$(FUZZ_T)),$(B)/tests/fuzz/fuzz_$(t) $(B)/tests/fuzz/replay_$(t)): $(FUZZ_KV_MEM)
+$(B)/tests/fuzz/fuzz_archive $(B)/tests/fuzz/replay_archive: private LDLIBS += -Wl,--wrap=cmd_workers_run
+
 $(B)/tests/fuzz/fuzz_%: $(B)/tests/fuzz/fuzz_%.o $(FUZZ_O) $(B)/libparley.a
 	$(FUZZ_LINK) -fsanitize=fuzzer
 
 $(B)/tests/fuzz/replay_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/replay.o $(FUZZ_O) $(B)/libparley.a
 	$(FUZZ_LINK)
 
-$(B)/tests/fuzz/seeds: $(patsubst %.c,$(B)/%.o,$(wildcard tests/fuzz/seeds*.c)) $(B)/libparley.a
+$(B)/tests/fuzz/seeds: $(patsubst %.c,$(B)/%.o,$(wildcard tests/fuzz/seeds*.c)) $(B)/tests/fuzz/fuzz.o $(FUZZ_KV_MEM) \
+    $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
 fuzz-seeds: $(B)/tests/fuzz/seeds

@@ -1,10 +1,11 @@
-/* Fuzzes the parser of S3 listings, the cleanup decisions that are derived from the object names, and the steps of a
- * multipart upload. */
+/* Fuzzes the parser of S3 listings, the cleanup decisions that are derived from the object names, the steps of a
+ * multipart upload, and the parser of temporary credentials. */
 #include <assert.h>
 #include <string.h>
 
 #include "edge/media/media_multipart.h"
 #include "edge/media/media_s3_list.h"
+#include "mesh/s3/s3_provider.h"
 #include "tests/fuzz/fuzz.h"
 
 #define WALL 1900000000000
@@ -44,6 +45,15 @@ static void advance(edge_media_multipart_step step, mesh_slice response)
     mesh_buf_fini(&job.body);
 }
 
+/* Credentials become part of request headers, so they must not contain a line break. */
+static void read_credentials(mesh_s3_source source, mesh_slice response)
+{
+    mesh_s3 s3 = { 0 };
+    if (mesh_s3_provider_parse(source, response, &s3)) {
+        assert(s3.id[0] != '\0' && strpbrk(s3.id, "\r\n") == NULL && strpbrk(s3.token, "\r\n") == NULL);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     mesh_slice xml = { data, size };
@@ -57,6 +67,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     advance(EDGE_MULTIPART_CREATE, xml);
     advance(EDGE_MULTIPART_READ_RECORD, xml);
     advance(EDGE_MULTIPART_LIST_PARTS, xml);
+    read_credentials(MESH_S3_WEB_IDENTITY, xml);
+    read_credentials(MESH_S3_CONTAINER, xml);
     uint64_t object_size;
     for (mesh_slice rest = xml; mesh_s3_list_next_sized(&rest, name, &object_size);) {
         assert(rest.data + rest.size == data + size);

@@ -378,6 +378,37 @@ static void fill_rest(mesh_samples *m, const char *direct)
     SAMPLE(live, LIVE, live, &live);
 }
 
+static void chunk_entry(void *out, const Mesh__Msg *msg)
+{
+    mesh_buf entry = { 0 };
+    seeds_log_entry(UINT64_C(1) << 32, msg, &entry);
+    seeds_chunk(out, NULL, entry.data, entry.size);
+    mesh_buf_fini(&entry);
+}
+
+static void chunk_from_router(void *out, const Mesh__Msg *msg)
+{
+    seeds_chunk_msg(out, "\40", msg);
+}
+
+static void put_store_thread(const mesh_samples *m, mesh_buf *out)
+{
+    Mesh__Threads threads = MESH__THREADS__INIT;
+    threads.user = "default/ann";
+    threads.limit = 10;
+    MESH_MSG(list, THREADS, threads, &threads);
+    list.corr = 11;
+    list.epoch = 1;
+    list.key = threads.user;
+    seeds_empty_stores(out);
+    chunk_from_router(out, &m->lease);
+    chunk_from_router(out, &m->attach);
+    seeds_log_group(chunk_from_router, out);
+    seeds_log_thread(chunk_from_router, out);
+    chunk_from_router(out, &list);
+    seeds_put_buf(out);
+}
+
 static void put_mesh(const char *dir, mesh_buf *out)
 {
     mesh_samples m;
@@ -412,25 +443,25 @@ static void put_mesh(const char *dir, mesh_buf *out)
     seeds_begin(dir, "store");
     seeds_empty_stores(out);
     for (size_t i = 0; i < n; i++) {
-        seeds_chunk_msg(out, "\40", to_store[i]);
+        chunk_from_router(out, to_store[i]);
     }
     seeds_put_buf(out);
     seeds_replicas(out);
     seeds_followers(out);
+    put_store_thread(&m, out);
 
     seeds_begin(dir, "log_entry");
     const Mesh__Msg *logged[] = { &m.genesis, &m.attach, &m.send, &m.append, &m.create, &m.edit, &m.ack, &m.read };
     for (size_t i = 0; i < sizeof logged / sizeof *logged; i++) {
-        mesh_buf entry = { 0 }, frame = { 0 };
-        mesh_frame_put(&frame, logged[i]);
-        mesh_buf_put(&entry, "\0\0\0\0\1\0\0\0", 8);
-        mesh_buf_put(&entry, frame.data, frame.size);
-        seeds_chunk(out, NULL, entry.data, entry.size);
-        mesh_buf_fini(&entry);
-        mesh_buf_fini(&frame);
+        chunk_entry(out, logged[i]);
         seeds_put(out->data, out->size);
     }
     mesh_buf_clear(out);
+    chunk_entry(out, &m.genesis);
+    seeds_log_group(chunk_entry, out);
+    seeds_log_thread(chunk_entry, out);
+    seeds_log_removals(chunk_entry, out);
+    seeds_put_buf(out);
 
     seeds_begin(dir, "router");
     seeds_chunk_msg(out, "\1", &m.ring);
@@ -473,6 +504,8 @@ int main(int argc, char **argv)
     put_mesh(argv[1], &out);
     seeds_requests(argv[1], &out);
     seeds_formats(argv[1]);
+    seeds_times(argv[1]);
+    seeds_archives(argv[1]);
     seeds_http(argv[1]);
     seeds_wals(argv[1]);
     seeds_cold_blocks(argv[1]);

@@ -16,7 +16,16 @@ void seeds_put_buf(mesh_buf *b); /* also empties the buffer */
 void seeds_chunk(mesh_buf *out, const char *head, const void *bytes, size_t n);
 void seeds_chunk_msg(mesh_buf *out, const char *head, const Mesh__Msg *msg);
 
+/* Each of these three visits the requests of one stage in the life of a group, and needs the stages before it. */
+typedef void seeds_visit(void *arg, const Mesh__Msg *msg);
+void seeds_log_group(seeds_visit *visit, void *arg);
+void seeds_log_thread(seeds_visit *visit, void *arg);
+void seeds_log_removals(seeds_visit *visit, void *arg);
+void seeds_log_entry(uint64_t stamp, const Mesh__Msg *msg, mesh_buf *entry); /* replaces the contents of `entry` */
+
 void seeds_texts(const char *dir);
+void seeds_times(const char *dir);
+void seeds_archives(const char *dir);
 void seeds_formats(const char *dir);
 void seeds_http(const char *dir);
 void seeds_wals(const char *dir);

@@ -100,6 +100,10 @@ static void put_listings(const char *dir)
     SEED("<UploadId>a+b</UploadId><Part><PartNumber>1</PartNumber><ETag>&quot;a&quot;</ETag><Size>5</Size></Part>"
          "<Part><PartNumber>2</PartNumber><ETag>b</ETag><Size>2</Size></Part><IsTruncated>true</IsTruncated>");
     SEED("5 upload-id");
+    SEED("<AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey><SessionToken>c</SessionToken>"
+         "<Expiration>2030-01-31T14:04:30.5Z</Expiration>");
+    SEED("{\"AccessKeyId\":\"a\",\"SecretAccessKey\":\"b\",\"Token\":\"c\","
+         "\"Expiration\":\"2030-01-31T14:04:30+01:00\"}");
 }
 
 void seeds_http(const char *dir)

@@ -137,6 +137,21 @@ void seeds_formats(const char *dir)
     text(both);
 }
 
+void seeds_times(const char *dir)
+{
+    seeds_begin(dir, "time");
+    text("2030-01-31T13:04:30.123Z");
+    text("Thu, 31st Jan. 2030 2:04 p.m. +0100 (CET)");
+    text("[31/Jan/2030:14:04:30 -05:00]");
+    text("20300131T140430.5 UTC+1");
+    text("01/02/2030 14:04");
+    text("2030-10-27 02:30");
+    text("yesterday at 2 am XDT");
+    text("an hour, 30m ago");
+    text("@1896098400.25");
+    text("soon");
+}
+
 void seeds_wals(const char *dir)
 {
     /* Each seed is a byte of flags followed by log records. Flag 1 makes fuzz_wal.c correct the records' checksums. */
