@@ -167,6 +167,19 @@ test('a selection survives the pieces of a paragraph, a list, a table and a code
   assert.deepEqual(page.problems, []);
 });
 
+test('a selection survives when its code is colored later', async (t) => {
+  const { page, list, grow } = await streaming(t, inElement, { history: 2 });
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
+  await page.route(/lib\/highlight/, (route) => released.then(() => route.continue()));
+  await grow('\n\n```js\nlet iota = kappa + ');
+  await list.evaluate(select, ['iota', 'kappa']);
+  assert.equal(await list.locator('.hljs-keyword').count(), 0);
+  release();
+  await list.locator('.hljs-keyword').waitFor();
+  assert.equal(await selected(page), 'iota = ');
+});
+
 test('dragging the mouse selects growing text, and stops following until the user goes to the end', async (t) => {
   const { page, list, grow } = await streaming(t, inApp);
   await grow('\n\nsome words to select and some more ');

@@ -3,6 +3,7 @@
 // it fails, the text is shown as typed.
 import { importModule, OnDemand } from './on_demand.js';
 import { extras } from './rich_text.js';
+import { selectionModule } from './streaming.js';
 
 /** @typedef {(node: HTMLElement, detail: string) => void} Painter Replaces the text in a node. */
 
@@ -43,14 +44,17 @@ class Queue {
   async resume() {
     if (this.#isScheduled || (this.#waiting.size === 0 && this.#spentMs === 0)) return;
     this.#isScheduled = true;
-    await this.#painter.load();
+    await Promise.all([this.#painter.load(), selectionModule.load()]);
     await new Promise((done) => setTimeout(done));
     this.#isScheduled = false;
     this.#spentMs = 0;
+    const roots = new Set([...this.#waiting.keys()].map((node) => node.getRootNode()));
+    const selections = [...roots].map((root) => selectionModule.value?.saveSelection(root));
     // The newest messages are last, and are most likely in view.
     for (const [node, detail] of [...this.#waiting].reverse())
       if (node.isConnected) this.#paint(node, detail);
       else this.#waiting.delete(node);
+    for (const restore of selections) restore?.();
     if (this.#painter.value) this.resume();
   }
 }
