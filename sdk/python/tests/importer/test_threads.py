@@ -59,7 +59,9 @@ def test_stream_replies_stay_in_their_threads_but_quotes_do_not(site, run):
 def test_a_reply_that_mentions_everyone_stays_in_its_thread_and_can_be_edited(site, run):
     reply = say(2, "UA", "<!channel> look", thread_ts=ts(1))
     assert "cannot mention everyone" in run("slack", workspace([MESSAGES[0], reply])).report
-    assert "mention" not in run("slack", workspace([MESSAGES[0], reply])).report
+    delta = run("slack", workspace([MESSAGES[0], reply])).report
+    assert "cannot mention everyone" in delta
+    assert "cannot change" not in delta
     run("slack", workspace([MESSAGES[0], reply | {"text": "<!channel> edited", "edited": {"ts": ts(3)}}]))
     assert (timeline(site), site.bodies()) == (["root"], ["root", "@all edited"])
 

@@ -8,6 +8,8 @@ from .model import ORPHAN, Chat, Json, Message
 from .stored import Stored, StoredMessage, client_msg_id
 from .target import Target
 
+NO_MENTION_ALL = "a reply in a thread cannot mention everyone, so only its text does"
+
 _MESSAGES_MAX = 200
 _BYTES_MAX = 800_000
 _UPLOADS_MAX = 20  # the work that a kill can waste
@@ -66,7 +68,7 @@ class Batch:
                 reason = "the chat changed during the import, so this reply is in the wrong thread; use --delete"
                 self._target.stage.report.error(f"{self._chat.label} {message.id}", reason)
             if message.mention_all and "thread_only" in fields:
-                self._drop("mention", message, "a reply in a thread cannot mention everyone, so only its text does")
+                self._drop("mention", message, NO_MENTION_ALL)
             if "warning" in ack:
                 self._drop("order", message, "it follows newer messages, which were imported earlier")
         self._stored.add(rows)

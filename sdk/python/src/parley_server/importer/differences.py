@@ -3,7 +3,7 @@
 import json
 from collections.abc import Iterator
 
-from .batch import actor
+from .batch import NO_MENTION_ALL, actor
 from .model import Chat, Message
 from .stage import Stage
 from .stored import Stored, StoredMessage
@@ -34,6 +34,8 @@ def differences(
     }
     for what in filter(differs.__getitem__, differs):
         yield what, f"a delta cannot change the {what} of an imported message"
+    if new.mention_all and old.thread_only:
+        yield "mention", NO_MENTION_ALL
     has_moved = any(link != public_url(file.url) for link, file in links)
     if has_moved or [file.get("name") for file in files] != [file.name for file in new.files]:
         yield "file", "the files of an imported message cannot change"
