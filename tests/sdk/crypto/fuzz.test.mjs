@@ -8,6 +8,7 @@ import { Bot, recoveryKeyOf, Site } from './lib/site.mjs';
 
 const { SEED } = process.env;
 const ROUNDS = 8;
+const MAX_ROUNDS = 40; // the keys are not seeded, so a run may need more rounds to corrupt a rare reply
 const ODD = [
   null,
   true,
@@ -55,7 +56,7 @@ async function callsOf(ann, bob) {
   const file = await bob.host.call('encrypt_file', { data: 'ZmlsZQ==' });
   const attachments = [{ ref: 'ref', size: 4, key: file.key }];
   const edited = { chat, seq: first.seq, body: 'old', end_to_end: true, attachments, forwarded: { sender: 'bob' } };
-  const who = { user: 'bob', chats: [chat] };
+  const who = { user: bob.user, chats: [chat] };
   return [
     ['unlock', { key: recoveryKeyOf('ann') }],
     ['preview', { keys: ann.last('preview_keys').keys ?? '', chat, seq: first.seq }],
@@ -89,7 +90,7 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: sized(1, 20) }, 
     let rate = 0;
     ann.request = async (type, fields) => {
       const reply = await request(type, fields);
-      if (random() >= rate) return reply;
+      if (rate === 0 || (asked.has(type) && random() >= rate)) return reply;
       asked.add(type);
       return corrupt(reply, random) ?? {};
     };
@@ -98,8 +99,10 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: sized(1, 20) }, 
         () => succeeded.add(call),
         (error) => assert.ok(error.code !== undefined && error.name !== 'crashed', `${call}: ${error.message}`),
       );
-    for (let round = 0; round < ROUNDS; round++) {
-      for (const [call, args] of await callsOf(ann, bob)) {
+    const intact = () => REQUESTS.split(' ').filter((type) => !asked.has(type));
+    for (let round = 0; round < (intact().length > 0 ? MAX_ROUNDS : ROUNDS); round++) {
+      const peer = round < ROUNDS ? bob : await Bot.start(t, site, `user${round}`); // a new device needs a keys.claim
+      for (const [call, args] of await callsOf(ann, peer)) {
         tried.add(call);
         rate = round === 0 ? 0 : 0.3;
         await attempt(call, args);
@@ -110,11 +113,7 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: sized(1, 20) }, 
     assert.deepEqual(crashes, []);
     const refused = [...tried].filter((call) => !succeeded.has(call));
     assert.deepEqual(refused, ['request_approval', 'answer_approval'], 'the calls reach their handlers');
-    assert.deepEqual(
-      REQUESTS.split(' ').filter((type) => !asked.has(type)),
-      [],
-      'each kind of reply is corrupted',
-    );
+    assert.deepEqual(intact(), [], 'each kind of reply is corrupted');
 
     rate = 0;
     await ann.host.close();
