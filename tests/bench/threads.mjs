@@ -1,16 +1,17 @@
 // Compares the server's CPU time for a thread-only reply with that for an ordinary message.
 // docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/threads.mjs [MESSAGES_PER_ROUND]
+import { withRange } from '../../scripts/bench/figures.mjs';
 import { cpuSeconds } from '../../scripts/size/cluster.mjs';
 import { Client } from '../lib/client.mjs';
 import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
-const MESSAGES = Number(process.argv[2] ?? 2000);
+const MESSAGES = Number(process.argv[2] ?? 1000);
 const MEMBERS = 100;
 const FOLLOWERS = 3; // including the sender
 const IN_FLIGHT = 16;
-const ROUNDS = 5;
+const ROUNDS = 21;
 
 const server = await startServer({ settings: { EDGE_RATE: 1000000, EDGE_BURST: 1000000 } });
 const clients = Array.from({ length: MEMBERS }, (_, i) => new Client(server, `user${i}`, { features: ['threads'] }));
@@ -50,11 +51,8 @@ for (let i = 0; i < ROUNDS; i++)
 for (const client of clients) client.stop();
 await server.stop();
 
-const median = (values) => [...values].sort((a, b) => a - b)[values.length >> 1];
-const ratio = (kind) => median(costs[kind].map((cost, i) => cost / costs.message[i])).toFixed(2);
-console.log(`CPU time per message in a group of ${MEMBERS}, median of ${ROUNDS} rounds`);
-console.log(`ordinary message: ${median(costs.message).toFixed(0)} us`);
-console.log(`quote without followers: ${median(costs.quote).toFixed(0)} us, ${ratio('quote')} times`);
-console.log(
-  `thread-only reply with ${FOLLOWERS} followers: ${median(costs.reply).toFixed(0)} us, ${ratio('reply')} times`,
-);
+const ratio = (kind) => withRange(costs[kind].map((cost, i) => cost / costs.message[i]));
+console.log(`CPU time in a group of ${MEMBERS}, median and range of ${ROUNDS} rounds`);
+console.log(`ordinary message: ${withRange(costs.message)} us`);
+console.log(`quote without followers: ${ratio('quote')} times that`);
+console.log(`thread-only reply with ${FOLLOWERS} followers: ${ratio('reply')} times that`);
