@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { MISSED_MAX } from '../../web/client/encryption/device/missed.js';
 import { createUserKeys } from '../../web/client/encryption/node.js';
 import { until } from '../lib/cluster.mjs';
-import { deviceRows } from './lib/encryption/devices.mjs';
+import { deviceRows, nativeDeviceOf } from './lib/encryption/devices.mjs';
 import { sessionOf } from './lib/encryption/format.mjs';
 import { OlmPeer } from './lib/encryption/olm_peer.mjs';
 import {
@@ -131,6 +131,8 @@ async function unreadableChats(site, options) {
   }
   const bob = await site.login('bob', options);
   for (const chat of chats) await eventuallyReads(bob, chat, ['<no_key>']);
+  // Until its first round of refetching has ended, a native device treats the placeholders as older than its key file.
+  if (nativeDeviceOf(bob)) await until('the round has ended', async () => (await deviceRows(bob).list('tracked'))[0]);
   await bob.close();
   return { ann: senders[0], bob, chats };
 }
