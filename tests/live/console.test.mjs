@@ -11,6 +11,11 @@ let cluster, stop, origin, key;
 before(async () => {
   cluster = await Cluster.up({ edges: 2, routers: 2 });
   await cluster.green();
+  // A node notices that the status command has exited only at its next ping, and then counts a lost link.
+  const count = (name, event) => cluster.log(name).split(`event=${event} peer=operator`).length;
+  await until('no operator is linked', () =>
+    cluster.names().every((name) => count(name, 'peer_up') === count(name, 'peer_down')),
+  );
   ({ origin, key, stop } = await startConsole(cluster.data));
 });
 after(async () => {
