@@ -49,7 +49,8 @@ bench-stream: $(B)/parley
 
 # Prints the cost of a thread-only reply, next to that of an ordinary message.
 bench-threads: $(B)/parley
-	PARLEY=$(B)/parley node tests/bench/threads.mjs
+	PARLEY=$(B)/parley node tests/bench/threads.mjs 200 1
+	PARLEY=$(B)/parley node tests/bench/threads.mjs 1000 16
 .PHONY: bench-threads
 
 # Prints round trips, bytes and the web app's start on a slow network.

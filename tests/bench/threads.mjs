@@ -1,6 +1,6 @@
 // Compares the server's CPU time for a thread-only reply with that for an ordinary message.
 // docs/internals/benchmarks.md describes the method.
-// usage: PARLEY=BINARY node tests/bench/threads.mjs [MESSAGES_PER_ROUND]
+// usage: PARLEY=BINARY node tests/bench/threads.mjs [MESSAGES_PER_ROUND [IN_FLIGHT]]
 import { withRange } from '../../scripts/bench/figures.mjs';
 import { cpuSeconds } from '../../scripts/size/cluster.mjs';
 import { Client } from '../lib/client.mjs';
@@ -8,9 +8,9 @@ import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const MESSAGES = Number(process.argv[2] ?? 1000);
+const IN_FLIGHT = Number(process.argv[3] ?? 16);
 const MEMBERS = 100;
 const FOLLOWERS = 3; // including the sender
-const IN_FLIGHT = 16;
 const ROUNDS = 21;
 
 const server = await startServer({ settings: { EDGE_RATE: 1000000, EDGE_BURST: 1000000 } });
@@ -52,7 +52,7 @@ for (const client of clients) client.stop();
 await server.stop();
 
 const ratio = (kind) => withRange(costs[kind].map((cost, i) => cost / costs.message[i]));
-console.log(`CPU time in a group of ${MEMBERS}, median and range of ${ROUNDS} rounds`);
+console.log(`CPU time in a group of ${MEMBERS} with ${IN_FLIGHT} in flight, median and range of ${ROUNDS} rounds`);
 console.log(`ordinary message: ${withRange(costs.message)} us`);
 console.log(`quote without followers: ${ratio('quote')} times that`);
 console.log(`thread-only reply with ${FOLLOWERS} followers: ${ratio('reply')} times that`);
