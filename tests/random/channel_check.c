@@ -278,6 +278,13 @@ static uint64_t last_own_post(const sim_client *c)
             own_seq = mesh_max(own_seq, sim_sent(op)->seq);
         }
     }
+    /* A late copy of a request can be stored after its retry was denied. */
+    for (size_t i = 0; i < c->n_got; i++) {
+        const Client__Message *got = c->got[i].message;
+        if (got->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(got->sender, c->user) == 0) {
+            own_seq = mesh_max(own_seq, got->seq);
+        }
+    }
     return own_seq;
 }
 
