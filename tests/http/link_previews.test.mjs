@@ -93,10 +93,13 @@ test('the backend adds, replaces and removes a preview, and keeps other metadata
     title: 'Rye & wheat',
     description: "It's warm",
   });
+  // A late event would show the next edit's text, and cause a second fetch. A chat's events arrive in order.
+  await write('send', { chat, body: `${site.url}/file` });
+  await until('the backend has the events of its own edits', () => site.requests.includes('/file'));
   await write('message.edit', { chat, seq, body: `${site.url}/b` });
   await previews(`${site.url}/b`);
   await write('message.edit', { chat, seq, body: 'Never mind' });
   await previews(undefined);
   assert.deepEqual(await metadata(), { order: 'paid' });
-  assert.deepEqual(site.requests, ['/a', '/a', '/b']);
+  assert.deepEqual(site.requests, ['/a', '/a', '/file', '/b']);
 });

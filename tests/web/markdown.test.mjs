@@ -109,10 +109,16 @@ test('invalid and hostile formulas stay text, and hostile code does not block th
   await page.locator('math').waitFor();
   assert.ok((await page.locator('.formula:has(math)').boundingBox()).height < 500);
 
-  // A timer counts how often the page was free while the code was partly colored.
+  // Coloring a piece is slow on any machine. A timer counts how often the page was free while the code was partly colored.
   await page.evaluate(() => {
     window.turns = 0;
-    setInterval(() => (turns += Number([2, 3, 4].includes(deep.all('.hljs-comment').length))));
+    const { replaceChildren } = Element.prototype;
+    Element.prototype.replaceChildren = function (...nodes) {
+      replaceChildren.apply(this, nodes);
+      if (!this.firstElementChild?.matches('.hljs-comment')) return;
+      for (const end = performance.now() + 30; performance.now() < end; );
+      setTimeout(() => (turns += Number([2, 3, 4].includes(deep.all('.hljs-comment').length))));
+    };
   });
   await send(fenced('java', `/**/${'a'.repeat(2990)}\n`.repeat(5)));
   await page.locator('.whole').click();
