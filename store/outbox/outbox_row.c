@@ -224,18 +224,23 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
  * result is always true for users of other shards. */
 static bool needs_delivery(store_outbox *ob, const char *chat, uint64_t seq, Mesh__Recipient *user)
 {
-    uint64_t last, inbox_seq;
+    Store__UserChatRow position;
+    store_key key;
     mesh_slot slot = mesh_ring_slot(ob->fsm->ring, user->user);
     if (user->update_only || !store_fsm_owns(ob->fsm, slot)) {
         return true;
     }
-    if (store_entry_position(ob->fsm, ob->arena, slot, user->user, chat, &last, &inbox_seq) != MESH_OK) {
+    store_key_user_chat(&key, slot, user->user, chat);
+    if (store_entry_user_chat(ob->fsm, ob->arena, &key, false, &position) != MESH_OK) {
         ob->fsm->error = MESH_CORRUPT;
         return false;
     }
-    user->inbox_seq = last == seq ? inbox_seq : 0;
-    user->era = last == seq ? ob->fsm->eras[slot] : 0;
-    return last <= seq;
+    /* position.inbox_seq is the chat's last inbox row, which may be a channel notice that followed the entry. Without
+     * an inbox_seq, the router appends the entry again, and the sessions then read the inbox. */
+    bool is_last_row = position.last_seq == seq && position.news_seq < seq;
+    user->inbox_seq = is_last_row ? position.inbox_seq : 0;
+    user->era = is_last_row ? ob->fsm->eras[slot] : 0;
+    return position.last_seq <= seq;
 }
 
 store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64_t seq, size_t route)

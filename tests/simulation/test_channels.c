@@ -1,5 +1,5 @@
-/* Tests channels on a simulated cluster: restoring from a backup, and retrying a request after the sender was removed
- * from the channel. */
+/* Tests channels on a simulated cluster: restoring from a backup, retrying a request after the sender was removed from
+ * the channel, and repeating a delivery. */
 #include "scenario.h"
 
 static sim_client *connect_user(sim *s, const char *user)
@@ -173,5 +173,27 @@ TEST(retry_by_a_removed_subscriber_gets_the_original_ack)
     assert_true(second->dup);
     assert_int_equal(second->seq, first->seq);
     assert_int_equal(second->message_id, first->message_id);
+    sim_destroy(&s);
+}
+
+TEST(repeated_delivery_of_an_entry_does_not_replace_a_later_notice)
+{
+    sim *s = scenario_new(1, 1, 567);
+    sim_client *ann = connect_user(s, "ann"), *bob = connect_user(s, "bob");
+    const char *chat = scenario_acked(s, sim_create(ann, "news", "bob", false), 1000)->chat;
+    WITHIN(s, 1000, bob->n_got == 1);
+    sim_run(s, 1000);
+    /* The conversion gives bob an entry and then a notice. The store repeats the entry while bob's session still waits
+     * for the notice. */
+    sim_lose(s, "store1", "router1", MESH__MSG__BODY_DELIVERED, UINT32_MAX);
+    sim_lose(s, "router1", "store1", MESH__MSG__BODY_INBOX_PAGE, UINT32_MAX);
+    uint64_t seq = scenario_acked(s, sim_convert(ann, chat, true), 1000)->seq;
+    sim_run(s, 8000);
+    assert_int_equal(bob->n_got, 2);
+    assert_int_equal(bob->got[1].message->seq, seq);
+    sim_lose_none(s);
+    WITHIN(s, 20000, has_notice(bob, CLIENT__NOTICE_REASON__NOTICE_REASON_ROSTER, seq));
+    assert_int_equal(bob->n_got, 3);
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
