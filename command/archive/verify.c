@@ -42,6 +42,7 @@ static mesh_err next_base(walk *w, const cmd_catalog_run *last, cmd_catalog_run 
 {
     mesh_err err = MESH_OK;
     for (*run_p = NULL; *run_p == NULL && w->next <= last && err != MESH_IO; w->next++) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): w->next points into the runs of the catalog */
         err = w->next->has_base ? check_base(w, w->next, w->v->one_in) : MESH_NOT_FOUND;
         *run_p = err == MESH_OK ? w->next : NULL;
     }

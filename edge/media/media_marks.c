@@ -133,6 +133,7 @@ bool edge_media_marks_add(edge_media_marks *marks, const edge_media_use *use, ui
         advance(marks, m);
     }
     for (unsigned level = 0; level < LEVELS; level++) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a mark has an account at every level */
         m->accounts[level]->n_references++;
     }
     mesh_buf_put(&m->corrs, &corr, sizeof corr);
