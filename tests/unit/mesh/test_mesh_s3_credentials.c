@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -120,7 +121,8 @@ TEST(threads_and_a_forked_process_share_one_request)
     assert_int_equal(pthread_create(&provider, NULL, respond_once, &listener), 0);
     const pid_t child = fork();
     if (child == 0) {
-        _exit(await(&own) != NULL ? 0 : 1);
+        /* In _exit, TSan would report the parent's threads that have ended, which only the parent can join. */
+        syscall(SYS_exit_group, await(&own) != NULL ? 0 : 1);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
