@@ -84,8 +84,8 @@ void store_kv_iter_last(store_kv_iter *it)
     if (rows != NULL && n == 0) {
         node = store_omap_last(rows);
     } else if (rows != NULL) {
-        mesh_buf_put(&past, it->prefix.data, n);
-        past.data[n - 1]++;
+        mesh_buf_put(&past, it->prefix.data, n - 1);
+        *mesh_buf_grow(&past, 1) = (uint8_t)(it->prefix.data[n - 1] + 1);
         node = store_omap_last_le(rows, mesh_buf_slice(&past));
         if (node != NULL && store_omap_compare(node->key, mesh_buf_slice(&past)) == 0) {
             node = store_omap_prev(node);
