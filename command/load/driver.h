@@ -41,7 +41,6 @@ typedef struct driver_conn {
     uint64_t cursor, acked, era, next_id;
     uint64_t ack_due_us; /* when to ack if no request has carried the ack by then; 0: nothing to ack */
     uint64_t acked_us;   /* time of the last ack */
-    uint64_t read_us;    /* time of the last read receipt */
     struct ssl_st *ssl;  /* NULL without TLS */
     /* The remaining fields are used only with driver_want_reconnect. */
     bool resumes;      /* the client has a cursor to resume from */
@@ -80,7 +79,7 @@ typedef struct driver_conf { /* all pointers are borrowed during driver_open onl
 } driver_conf;
 
 typedef struct driver_counts {
-    uint64_t messages, sent, acks, errors, live;
+    uint64_t messages, sent, errors, live;
 } driver_counts;
 
 /* Creates n unconnected clients, named <prefix>0.., for 127.0.0.1:port. `key` signs their tokens. */

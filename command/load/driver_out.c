@@ -83,7 +83,6 @@ static void add_ack(driver *d, driver_conn *c)
     c->acked = c->cursor;
     c->acked_us = mesh_clock_us();
     c->ack_due_us = 0;
-    d->counts.acks++;
 }
 
 /* Queues the added requests as one WebSocket message. */

@@ -6,7 +6,7 @@
 // usage: report.mjs [FILE...]        (default: build/bench.json and build/bench-compare.json, if they exist)
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { barChart, formatNumber, svg } from '../lib/svg_plot.mjs';
-import { FIGURES, formatRatio, median, RATIO, withRange } from './figures.mjs';
+import { FIGURES, formatRatio, RATIO, withRange } from './figures.mjs';
 
 const PAGE = 'docs/operations/performance.md';
 const PLOT = 'docs/images/performance.svg';
@@ -14,6 +14,7 @@ const PLOT_BLOCK = /(<!-- bench-plot: start -->\n).*?(<!-- bench-plot: end -->)/
 const ROW = /^(\| [^|]+ \| `(\w+)` \| )([^|]+)( \|.*)$/gm;
 const NUMBER = /\d[\d,]*(?:\.\d+)?/;
 const RANGE = / \([\d,.]+–[\d,.]+\)/;
+const EMPTY_RANGE = / \(([\d,.]+)–\1\)/; // all rounds of a count can be equal
 
 // `bars` maps the label of each bar to the name of its result. A bar is omitted if the page has no value for that
 // result.
@@ -59,7 +60,7 @@ const README_ROWS = [
 
 /**
  * Returns the values of each result, one per round. Later files take precedence.
- * @param {string[]} files written by `make bench`, `make bench-main` or `make bench-compare`
+ * @param {string[]} files written by `make bench` and the other benchmark targets
  * @returns {Record<string, number[]>}
  */
 function load(files) {
@@ -80,7 +81,7 @@ function load(files) {
  * @param {string} cell the current text; for a result without a format of its own, only the number in it is replaced
  */
 function format(results, name, cell) {
-  const value = withRange(results[name]);
+  const value = withRange(results[name]).replace(EMPTY_RANGE, '');
   if (FIGURES[name]) return `${value} ${FIGURES[name][1]}`;
   if (name === 'full_store_of_empty') return `${value} with ${formatNumber(results.full_store_messages[0])} messages`;
   if (RATIO.test(name)) return formatRatio(results[name]);
@@ -116,7 +117,7 @@ function publish(results) {
   for (const [label, name, unit] of README_ROWS) {
     const row = new RegExp(`^(\\| ${label}[^|]*\\| )[^|]+\\|$`, 'm');
     if (!row.test(readme)) throw new Error(`README.md has no row that starts with "${label}"`);
-    if (results[name]) readme = readme.replace(row, `$1${formatNumber(median(results[name]))} ${unit} |`);
+    if (results[name]) readme = readme.replace(row, `$1${withRange(results[name])} ${unit} |`);
   }
   const image = '![Bar charts of the main figures](../images/performance.svg)';
   writeFileSync(PLOT, plot(page));

@@ -6,13 +6,14 @@ import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync, statSync } fro
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
-import { formatRatio, RATIO_ROUNDS, withRange } from '../../scripts/bench/figures.mjs';
+import { RATIO_ROUNDS } from '../../scripts/bench/figures.mjs';
 import { load } from '../../scripts/bench/workloads.mjs';
 import { cpuSeconds, flags, memoryBytes, SETTINGS, sum } from '../../scripts/size/cluster.mjs';
 import { untilArchived } from '../lib/archive_times.mjs';
 import { now, parley, run, tempDir } from '../lib/cluster.mjs';
 import { Api, command, ircLines, UNLIMITED } from '../lib/cold.mjs';
 import { startServer } from '../lib/server.mjs';
+import { put } from './results.mjs';
 
 const DEFAULTS = { only: '', users: 10000, seconds: 40, rounds: RATIO_ROUNDS, messages: 10000000 };
 const LOAD = 'direct --receipts --rate 20000 --in-flight 500 --timeout 5m';
@@ -32,8 +33,6 @@ const { values } = parseArgs({
 });
 const options = { ...DEFAULTS, ...values };
 const lines = ircLines();
-const row = (name, value) => console.log(`| ${name} | ${value} |`);
-const mib = (bytes) => `${(bytes / MIB).toFixed(1)} MiB`;
 
 // ---- processes and files ----
 
@@ -96,7 +95,7 @@ function takeTurns(servers) {
   };
 }
 
-async function runRound() {
+async function measureCost() {
   const servers = [await serve(), await serve()];
   const archive = await startArchiving(servers[1]);
   const endTurns = takeTurns(servers);
@@ -105,19 +104,10 @@ async function runRound() {
   await Promise.all(servers.map((server) => server.kill('SIGTERM'))); // the archiver stores the rest of the log
   console.error(await command(servers[1], 'archive', 'list'));
   await Promise.all(servers.map((server) => server.stop()));
-  return { plain, archived: { ...archived, rss, bytes: bytesIn(archive) / archived.allMessages } };
-}
-
-async function measureCost() {
-  const rounds = [];
-  while (rounds.length < options.rounds) rounds.push(await runRound());
-  const [plain, archived] = [rounds.map((round) => round.plain), rounds.map((round) => round.archived)];
-  row('CPU per message without archiving', `${withRange(plain.map(({ us }) => us))} µs`);
-  row('With archiving, server and archiver together', `${withRange(archived.map(({ us }) => us))} µs`);
-  row('Ratio of the two', formatRatio(archived.map(({ us }, i) => us / plain[i].us)));
-  row("The archiver's part", `${withRange(archived.map(({ archiverUs }) => archiverUs))} µs`);
-  row("The archiver's peak RSS", mib(Math.max(...archived.map(({ rss }) => rss))));
-  row('Archived bytes per message', withRange(archived.map(({ bytes }) => bytes)));
+  put('archive_cpu_of_none', archived.us / plain.us, 'of the CPU per message without archiving');
+  put('archive_cpu', archived.archiverUs, "µs of the archiver's CPU per message");
+  put('archive_rss', rss / MIB, "MiB of the archiver's peak RSS");
+  put('archive_bytes', bytesIn(archive) / archived.allMessages, 'bytes/message');
 }
 
 // ---- restoring ----
@@ -192,24 +182,22 @@ async function createArchives() {
   const small = { archive: tempDir('archive'), key, chats: [...chats] };
   cpSync(archive, small.archive, { recursive: true });
   await server.start();
-  row("The archiver's peak RSS during the import", mib(await fill(server, api, chats, options.messages)));
+  const rss = await fill(server, api, chats, options.messages);
+  put('archive_import_rss', rss / MIB, "MiB of the archiver's peak RSS");
   await server.stop();
   return [small, { archive, key, chats }];
 }
 
 async function measureRestores() {
-  const results = [];
   for (const source of await createArchives()) {
     const messages = source.chats.length * CHAT_MESSAGES;
     const { seconds, cpu, memory } = await restore(source);
-    const time = `${seconds.toFixed(1)} s, ${Math.round(messages / seconds)}/s, ${cpu.toFixed(1)} s of CPU`;
-    row(`Restoring ${messages} messages`, `${time}, ${mib(memory)}; the archive has ${mib(bytesIn(source.archive))}`);
-    results.push({ seconds, cpu, memory });
+    put(`restore_${messages}`, seconds, 's');
+    put(`restore_${messages}_cpu`, cpu, 's of CPU');
+    put(`restore_${messages}_memory`, memory / MIB, 'MiB');
+    put(`restore_${messages}_archive`, bytesIn(source.archive) / MIB, 'MiB');
   }
-  const ratios = Object.keys(results[0]).map((name) => `${name} ${(results[1][name] / results[0][name]).toFixed(2)}`);
-  row('Ratios of the two', ratios.join(', '));
 }
 
-console.log('| Measurement | Result |\n|---|---|');
-if (options.only !== 'restore') await measureCost();
+if (options.only !== 'restore') for (let i = 0; i < options.rounds; i++) await measureCost();
 if (options.only !== 'cost') await measureRestores();

@@ -11,7 +11,7 @@
 #include "mesh/num.h"
 
 #define BATCH 1000          /* the most users that one request can add */
-#define BACKLOG_MAX 10000   /* audience_grow pauses while the outbox has more items than this */
+#define BACKLOG_MAX 10000   /* add_users pauses while the outbox has more items than this */
 #define TIMEOUT_US 60000000 /* for any one step */
 #define QUIET_CORES 0.05    /* a store that uses less CPU has no background work */
 #define SETTLE_STEP_S 0.2
@@ -86,7 +86,6 @@ static void post(posting *p)
                    mesh_clock_us());
     driver_send(p->a->d, driver_get(p->a->d, 0), p->a->chat, NULL, body);
     p->sent++;
-    p->a->posts++;
     p->a->unanswered++;
     p->a->missing += p->a->viewers;
 }
@@ -106,7 +105,7 @@ static bool on_turn(void *arg, uint64_t now)
     while (now < p->end_us && a->unanswered < p->window && a->missing < (uint64_t)p->window * a->viewers) {
         post(p);
     }
-    return (now < p->end_us && !atomic_load(&a->stop)) || p->sent < p->n || is_waiting(a);
+    return now < p->end_us || p->sent < p->n || is_waiting(a);
 }
 
 /* Runs for `seconds`, and then until all requests are answered and all posts are delivered. */
@@ -166,7 +165,7 @@ static void add_batch(audience *a, unsigned n)
     ask(a, &request);
 }
 
-void audience_grow(audience *a, unsigned size)
+static void add_users(audience *a, unsigned size)
 {
     while (a->size < size) {
         add_batch(a, (unsigned)mesh_min(size - a->size, BATCH));
@@ -193,7 +192,7 @@ void audience_open(audience *a, const cluster *c, const char *prefix, bool chann
     request.body_case = CLIENT__REQUEST__BODY_CHAT_CREATE;
     request.chat_create = &create;
     ask(a, &request);
-    audience_grow(a, size);
+    add_users(a, size);
 }
 
 void audience_close(audience *a)

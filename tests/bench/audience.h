@@ -3,8 +3,6 @@
 #ifndef TESTS_BENCH_AUDIENCE_H
 #define TESTS_BENCH_AUDIENCE_H
 
-#include <stdatomic.h>
-
 #include "command/load/histogram.h"
 #include "tests/bench/bench.h"
 
@@ -20,15 +18,13 @@ typedef struct audience {
     uint64_t *seq;       /* seq of the last post received, indexed by client */
     uint64_t since_us;   /* when the viewers connected; older posts are not counted */
     unsigned unanswered; /* the owner's requests in flight */
-    uint64_t posts, deliveries, missing;
+    uint64_t deliveries, missing;
     load_histogram latency; /* from sending a post until a viewer has decoded it */
-    atomic_bool stop;       /* ends audience_listen */
 } audience;
 
 /* Creates the chat with `size` users besides the owner. At most `viewers` of them can watch it later. */
 void audience_open(audience *a, const cluster *c, const char *prefix, bool channel, unsigned size, unsigned viewers);
 void audience_close(audience *a);
-void audience_grow(audience *a, unsigned size);     /* adds users until the chat has `size` */
 void audience_watch(audience *a, unsigned viewers); /* connects the viewers; call it once */
 /* Waits until no notification pass is due, the outbox is empty and the store has finished its background work. */
 void audience_settle(audience *a);
@@ -38,7 +34,7 @@ void audience_settle(audience *a);
 void audience_post(audience *a, unsigned n, double per_s);
 /* Posts as fast as the viewers receive, with `window` posts in flight. Returns the deliveries per second. */
 double audience_flood(audience *a, unsigned window, double seconds);
-/* Receives events until `seconds` are over or a->stop is set. */
+/* Receives events for `seconds`. */
 void audience_listen(audience *a, double seconds);
 
 #endif

@@ -13,16 +13,10 @@ static const struct {
     const char *name;
     void (*run)(const bench_options *options);
 } figures[] = {
-    { "one_to_one_throughput", figure_one_to_one },
     { "messages_per_fsync", figure_fsyncs },
     { "pipelining", figure_pipelining },
-    { "group_deliveries", figure_group },
     { "channel", figure_channel },
-    { "receipts_one_to_one", figure_receipts },
-    { "connect_storm", figure_storm },
-    { "idle_connection_rss", figure_idle },
     { "replicas_throughput", figure_replicas },
-    { "store_alone", figure_store_alone },
     { "store_users", figure_store_users },
     { "leader_kill", figure_leader_kill },
     { "router_kill", figure_router_kill },
@@ -30,12 +24,8 @@ static const struct {
     { "slots_move", figure_slots_move },
     { "slot_pause", figure_slot_pause },
     { "overload", figure_overload },
-    { "typing", figure_typing },
-    { "search", figure_search },
-    { "expensive", figure_expensive },
     { "presence", figure_presence },
     { "push_sent", figure_push_sent },
-    { "push_outage", figure_push_outage },
     { "http", figure_http },
     { "poll", figure_poll },
     { "tls", figure_tls },
@@ -45,17 +35,6 @@ static const struct {
     { "full_store", figure_full_store },
 };
 #define FIGURES (sizeof figures / sizeof *figures)
-
-/* Other names that --only accepts. */
-static const struct {
-    const char *name, *figure;
-} aliases[] = {
-    { "cross_shard", "replicas_throughput" },        { "one_to_one_of_bare", "one_to_one_throughput" },
-    { "one_to_one_latency", "replicas_throughput" }, { "paced", "replicas_throughput" },
-    { "main_paced", "replicas_throughput" },         { "main_cluster", "replicas_throughput" },
-    { "main_direct", "one_to_one_throughput" },      { "main_group", "group_deliveries" },
-    { "main_idle", "idle_connection_rss" },
-};
 
 /* Returns true if an item of the comma-separated list starts with `name`. The name of a result therefore also selects
  * its benchmark. */
@@ -75,18 +54,13 @@ static bool is_wanted(const char *list, const char *figure)
     if (list == NULL) {
         return strcmp(figure, "fill_store") != 0 && strcmp(figure, "full_store") != 0;
     }
-    for (size_t i = 0; i < sizeof aliases / sizeof *aliases; i++) {
-        if (strcmp(aliases[i].figure, figure) == 0 && is_listed(list, aliases[i].name)) {
-            return true;
-        }
-    }
     return is_listed(list, figure);
 }
 
 static int usage(void)
 {
     fprintf(stderr, "usage: bench [--build DIR] [--only NAME,...] [--seconds N] [--quick] [--pairs N] [--window N] "
-                    "[--subscribers N] [--parts NAME,...] [--stored N] [--stored-dir DIR] [--json-clients] [--dir DIR] "
+                    "[--subscribers N] [--stored N] [--stored-dir DIR] [--json-clients] [--dir DIR] "
                     "[--out FILE]\nfigures:");
     for (size_t i = 0; i < FIGURES; i++) {
         fprintf(stderr, " %s", figures[i].name);
@@ -97,16 +71,22 @@ static int usage(void)
 
 int main(int argc, char **argv)
 {
-    static const struct option long_options[] = { { "build", 1, 0, 'b' },        { "only", 1, 0, 'o' },
-                                                  { "seconds", 1, 0, 's' },      { "quick", 0, 0, 'q' },
-                                                  { "pairs", 1, 0, 'p' },        { "window", 1, 0, 'w' },
-                                                  { "out", 1, 0, 'f' },          { "dir", 1, 0, 'd' },
-                                                  { "json-clients", 0, 0, 'j' }, { "subscribers", 1, 0, 'u' },
-                                                  { "parts", 1, 0, 'a' },        { "stored", 1, 0, 'n' },
-                                                  { "stored-dir", 1, 0, 'k' },   { 0 } };
+    static const struct option long_options[] = { { "build", 1, 0, 'b' },
+                                                  { "only", 1, 0, 'o' },
+                                                  { "seconds", 1, 0, 's' },
+                                                  { "quick", 0, 0, 'q' },
+                                                  { "pairs", 1, 0, 'p' },
+                                                  { "window", 1, 0, 'w' },
+                                                  { "out", 1, 0, 'f' },
+                                                  { "dir", 1, 0, 'd' },
+                                                  { "json-clients", 0, 0, 'j' },
+                                                  { "subscribers", 1, 0, 'u' },
+                                                  { "stored", 1, 0, 'n' },
+                                                  { "stored-dir", 1, 0, 'k' },
+                                                  { 0 } };
     bench_options options = { .build = "build/release",
                               .dir = "/tmp",
-                              .seconds = 0,
+                              .seconds = 30,
                               .pairs = 100,
                               .window = 8,
                               .stored = 20000000,
@@ -138,9 +118,6 @@ int main(int argc, char **argv)
         case 'u':
             options.subscribers = (unsigned)atoi(optarg);
             break;
-        case 'a':
-            options.parts = optarg;
-            break;
         case 'n':
             options.stored = strtoull(optarg, NULL, 10);
             break;
@@ -156,10 +133,6 @@ int main(int argc, char **argv)
         default:
             return usage();
         }
-    }
-    options.main_seconds = options.seconds > 0 ? options.seconds : options.quick ? 4 : 20;
-    if (options.seconds <= 0) {
-        options.seconds = options.quick ? 5 : 120;
     }
     struct rlimit files;
     getrlimit(RLIMIT_NOFILE, &files);

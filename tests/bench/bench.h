@@ -13,18 +13,15 @@
 #define BENCH_ROUNDS 3
 
 typedef struct bench_options {
-    const char *build;   /* directory with the binaries */
-    const char *dir;     /* parent directory for cluster data */
-    double seconds;      /* duration of the sustained 1:1 throughput run */
-    double main_seconds; /* duration of each round of the full_store benchmark */
+    const char *build; /* directory with the binaries */
+    const char *dir;   /* parent directory for cluster data */
+    double seconds;    /* duration of each round of the full_store benchmark */
     bool quick;
     bool json_clients;      /* WebSocket clients use JSON instead of protobuf */
     unsigned pairs, window; /* for the 1:1 saturation load */
     unsigned subscribers;   /* subscribers of the large channel; 0 for the default */
-    const char *parts;      /* comma-separated parts of the channel benchmark; NULL for all */
     uint64_t stored;        /* number of messages that the fill_store benchmark stores */
     const char *stored_dir; /* directory of the cluster that fill_store fills; kept after the run */
-    const char *command;    /* the command line, recorded with the results */
 } bench_options;
 
 /* ---- cluster.c ---- */
@@ -52,13 +49,12 @@ typedef struct cluster {
 } cluster;
 
 /* Creates keys and a config in a new directory and starts all nodes. Waits until a message has been delivered and the
- * cluster is healthy, or exits on failure. cluster_start uses one router and one store. */
-void cluster_start(cluster *c, const bench_options *options, unsigned edges);
+ * cluster is healthy, or exits on failure. cluster_start uses two edges, one router and one store. */
+void cluster_start(cluster *c, const bench_options *options);
 void cluster_start_as(cluster *c, const bench_options *options, const cluster_plan *plan);
 /* starts only the stores */
 void cluster_start_stores(cluster *c, const bench_options *options, const cluster_plan *plan);
-void cluster_stop(cluster *c);    /* stops all nodes and removes the directory */
-void cluster_restart(cluster *c); /* kills all nodes and starts them with the current environment */
+void cluster_stop(cluster *c); /* stops all nodes and removes the directory */
 driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients);
 void cluster_kill(cluster *c, unsigned node); /* kill -9; waits for the process to exit */
 void cluster_wipe(cluster *c, unsigned node); /* removes the directory of a stopped store */
@@ -88,54 +84,40 @@ typedef struct cluster_progress { /* initialize with {0} */
 bool cluster_is_healthy(const cluster *c, cluster_progress *progress);
 
 typedef struct cluster_store_counts {
-    uint64_t messages, rows, row_bytes, syncs, entries, appends, append_dups, left, acks, trimmed, resent;
+    uint64_t messages, syncs, entries, acks, resent;
 } cluster_store_counts;
 
 /* Returns the counters of all shard leaders, summed. */
 cluster_store_counts cluster_store_counted(const cluster *c);
 uint64_t cluster_counted(const cluster *c, const char *metric); /* the sum over all nodes */
-void cluster_print_stores(const cluster *c);                    /* prints each store's log entries, batches and syncs */
 uint64_t cluster_elections(const cluster *c);                   /* number of elections won, over all shards */
 uint64_t cluster_rss(const cluster *c, const char *role);       /* bytes, sum over the role's processes */
-/* Returns a field of /proc/PID/status, such as "RssAnon:", in bytes and summed over the role's processes. */
-uint64_t cluster_memory(const cluster *c, const char *role, const char *field);
-double cluster_cpu(const cluster *c, const char *role);       /* CPU seconds used so far */
-double cluster_cpu_exact(const cluster *c, const char *role); /* like cluster_cpu, but not rounded to clock ticks */
+double cluster_cpu(const cluster *c, const char *role);         /* CPU seconds used so far */
+double cluster_cpu_exact(const cluster *c, const char *role);   /* like cluster_cpu, but not rounded to clock ticks */
 
 /* ---- result.c ---- */
 
 /* Loads the results of earlier runs, so that running only some benchmarks keeps the results of the others. */
 void result_load(const char *path);
-/* Records one round of a result. Call it at most 16 times per name; the result's value is the median. */
+/* Records one round of a result. Call it at most 64 times per name; the result's value is the median. */
 void result_put(const char *name, double value, const char *unit);
 void result_save(const char *path);
-double result_median(const double *values, size_t n); /* n is at most 16 */
 void result_command(const char *command);
 
 /* ---- benchmarks ---- */
 
 void figure_fill_store(const bench_options *options); /* run_full_store.c */
 void figure_full_store(const bench_options *options);
-void figure_one_to_one(const bench_options *options); /* run_pairs.c */
-void figure_pipelining(const bench_options *options);
+void figure_pipelining(const bench_options *options); /* run_pairs.c */
 void figure_fsyncs(const bench_options *options);
-void figure_idle(const bench_options *options);     /* run_many.c */
-void figure_receipts(const bench_options *options); /* run_receipts.c */
-void figure_storm(const bench_options *options);
-void figure_group(const bench_options *options);
 void figure_replicas(const bench_options *options);    /* run_replicas.c */
-void figure_store_alone(const bench_options *options); /* run_store.c */
-void figure_store_users(const bench_options *options);
+void figure_store_users(const bench_options *options); /* run_store.c */
 void figure_leader_kill(const bench_options *options); /* run_kills.c */
 void figure_router_kill(const bench_options *options);
-void figure_overload(const bench_options *options);    /* run_overload.c */
-void figure_typing(const bench_options *options);      /* run_typing.c */
-void figure_search(const bench_options *options);      /* run_search.c */
-void figure_presence(const bench_options *options);    /* run_presence.c */
-void figure_expensive(const bench_options *options);   /* run_expensive.c */
-void figure_push_sent(const bench_options *options);   /* run_push_node.c */
-void figure_push_outage(const bench_options *options); /* run_outage.c */
-void figure_slots_move(const bench_options *options);  /* run_slots.c */
+void figure_overload(const bench_options *options);   /* run_overload.c */
+void figure_presence(const bench_options *options);   /* run_presence.c */
+void figure_push_sent(const bench_options *options);  /* run_push_node.c */
+void figure_slots_move(const bench_options *options); /* run_slots.c */
 void figure_slot_pause(const bench_options *options);
 void figure_copy(const bench_options *options);    /* run_snapshot.c */
 void figure_http(const bench_options *options);    /* run_http.c */

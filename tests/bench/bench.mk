@@ -1,5 +1,5 @@
 # Speed and memory benchmarks. `make bench` runs all of them and writes build/bench.json. BENCH_ARGS passes
-# options to tests/bench/bench.c, for example `make bench BENCH_ARGS="--quick --only group_deliveries"`.
+# options to tests/bench/bench.c, for example `make bench BENCH_ARGS="--quick --only tls"`.
 BENCH_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/bench/*.c))
 
 $(B)/tests/bench/bench: $(BENCH_O) $(B)/libparley.a
@@ -23,7 +23,7 @@ bench-main: $(B)/parley
 bench-peers: $(B)/parley
 	PARLEY=$(B)/parley node scripts/peers/bench.mjs $(PEERS_ARGS)
 
-# Prints the figures of cold storage in docs/operations/performance.md.
+# Measures cold storage.
 bench-cold: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/cold.mjs
@@ -33,7 +33,7 @@ bench-growth: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/growth.mjs $(GROWTH_ARGS)
 
-# Prints the figures of continuous archiving. ARCHIVE_ARGS passes options to the script.
+# Measures continuous archiving. ARCHIVE_ARGS passes options to the script.
 bench-archive: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/archive.mjs $(ARCHIVE_ARGS)
 
@@ -53,15 +53,12 @@ bench-threads: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/threads.mjs 1000 16
 .PHONY: bench-threads
 
-# Prints round trips, bytes and the web app's start on a slow network.
-# NETWORK_ARGS="--rate N" measures delivery under load instead.
+# Measures the JavaScript SDK and the web app's start on a slow network.
 bench-network: $(B)/parley page
 	scripts/npm-install.sh tests/http
-	PARLEY=$(B)/parley node tests/bench/network.mjs $(NETWORK_ARGS)
-ifeq ($(NETWORK_ARGS),)
+	PARLEY=$(B)/parley node tests/bench/network.mjs
 	scripts/npm-install.sh tests/web
 	PARLEY=$(B)/parley node tests/bench/web_app.mjs
-endif
 
 $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libparley.a
 	$(LINK) $(LDLIBS)

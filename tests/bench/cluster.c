@@ -271,19 +271,9 @@ void cluster_start_as(cluster *c, const bench_options *options, const cluster_pl
     start_others(c);
 }
 
-void cluster_restart(cluster *c)
+void cluster_start(cluster *c, const bench_options *options)
 {
-    for (unsigned i = 0; i < c->n; i++) {
-        cluster_kill(c, i);
-    }
-    mesh_buf_fini(&c->token_key);
-    run_role(c, "store");
-    start_others(c);
-}
-
-void cluster_start(cluster *c, const bench_options *options, unsigned edges)
-{
-    const cluster_plan plan = { .edges = edges, .routers = 1, .shards = 1, .replicas = 1 };
+    const cluster_plan plan = { .edges = 2, .routers = 1, .shards = 1, .replicas = 1 };
     cluster_start_as(c, options, &plan);
 }
 
@@ -322,11 +312,6 @@ driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients)
 
 uint64_t cluster_rss(const cluster *c, const char *role)
 {
-    return cluster_memory(c, role, "VmRSS:");
-}
-
-uint64_t cluster_memory(const cluster *c, const char *role, const char *field)
-{
     uint64_t sum = 0;
     for (unsigned i = 0; i < c->n; i++) {
         char path[64], line[256];
@@ -334,7 +319,7 @@ uint64_t cluster_memory(const cluster *c, const char *role, const char *field)
         (void)snprintf(path, sizeof path, "/proc/%d/status", (int)c->nodes[i].pid);
         FILE *f = strcmp(c->nodes[i].role, role) == 0 ? fopen(path, "re") : NULL;
         while (f != NULL && fgets(line, sizeof line, f) != NULL) {
-            if (strncmp(line, field, strlen(field)) == 0 && sscanf(line + strlen(field), "%llu", &kib) == 1) {
+            if (sscanf(line, "VmRSS: %llu", &kib) == 1) {
                 sum += kib * 1024;
             }
         }

@@ -78,15 +78,9 @@ bool cluster_is_healthy(const cluster *c, cluster_progress *progress)
 static void add_counts(cluster_store_counts *sum, const char *text)
 {
     sum->messages += cmd_metrics_sum(text, "parley_store_messages_total", NULL);
-    sum->rows += cmd_metrics_sum(text, "parley_store_kv_rows_total", NULL);
-    sum->row_bytes += cmd_metrics_sum(text, "parley_store_kv_bytes_total", NULL);
     sum->syncs += cmd_metrics_sum(text, "parley_store_kv_syncs_total", NULL);
     sum->entries += cmd_metrics_sum(text, "parley_store_entries_total", NULL);
-    sum->appends += cmd_metrics_sum(text, "parley_store_appends_total", NULL);
-    sum->left += cmd_metrics_sum(text, "parley_store_inboxes_left_total", NULL);
-    sum->append_dups += cmd_metrics_sum(text, "parley_store_append_dups_total", NULL);
     sum->acks += cmd_metrics_sum(text, "parley_store_acks_total", NULL);
-    sum->trimmed += cmd_metrics_sum(text, "parley_store_trimmed_total", NULL);
     sum->resent += cmd_metrics_sum(text, "parley_store_parcels_resent_total", NULL);
 }
 
@@ -137,21 +131,6 @@ uint64_t cluster_elections(const cluster *c)
     }
     status_free(&l);
     return sum;
-}
-
-void cluster_print_stores(const cluster *c)
-{
-    status l = status_query(c);
-    for (size_t i = 0; i < mesh_conf_nodes(l.conf); i++) {
-        const mesh_node_conf *node = mesh_conf_node(l.conf, (mesh_peer)i);
-        if (node->role == MESH_STORE && l.texts[i] != NULL) {
-            printf("    %s: %llu log entries, %llu batches, %llu syncs\n", node->name,
-                   (unsigned long long)cmd_metrics_sum(l.texts[i], "parley_store_entries_total", NULL),
-                   (unsigned long long)cmd_metrics_sum(l.texts[i], "parley_store_kv_batches_total", NULL),
-                   (unsigned long long)cmd_metrics_sum(l.texts[i], "parley_store_kv_syncs_total", NULL));
-        }
-    }
-    status_free(&l);
 }
 
 static double thread_cpu(pid_t pid, int thread)

@@ -2,13 +2,13 @@
 // usage: PARLEY=BINARY node tests/bench/cold.mjs [CHATS]
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatRatio } from '../../scripts/bench/figures.mjs';
 import { Client } from '../lib/client.mjs';
 import { now, sleep, tempDir } from '../lib/cluster.mjs';
 import { Api, command, figure, ircLines, offload, UNLIMITED } from '../lib/cold.mjs';
 import { startServer } from '../lib/server.mjs';
+import { put } from './results.mjs';
 
 const CHATS = Number(process.argv[2] ?? 4); // of the small history; the large one has ten times as many
 const MEMBERS = Array.from({ length: 5 }, (_, i) => `user${i}`);
@@ -16,8 +16,6 @@ const SENDERS = 16;
 const IN_FLIGHT = 16; // per sender
 const BASELINE_MS = 4000;
 const ROUNDS = 3;
-// LevelDB's buffers would otherwise hide the memory that the pass itself needs.
-const SMALL_BUFFERS = { STORE_WRITE_BUFFER_MIB: 1, STORE_BLOCK_CACHE_MIB: 1 };
 
 const lines = ircLines();
 const hash = (text) => createHash('sha256').update(text).digest();
@@ -57,34 +55,21 @@ async function tableBytes(server) {
   return sum(tables.map((name) => statSync(join(data, 'store1', name)).size));
 }
 
-async function measurePass(server) {
-  await server.restart(); // replays LevelDB's log, which takes memory
-  await server.restart(SMALL_BUFFERS);
-  const memory = () => Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${server.child.pid}/status`, 'utf8'))[1]);
-  const [start, base] = [now(), memory()];
-  let peak = base;
-  const timer = setInterval(() => (peak = Math.max(peak, memory())), 10);
-  const entries = await offload(server);
-  clearInterval(timer);
-  return `${entries} entries: ${((now() - start) / 1000).toFixed(1)} s, ${((peak - base) / 1024).toFixed(1)} MiB`;
-}
-
+// Returns the reads of cold storage per page.
 async function measurePages(server, chats) {
   await server.restart();
   const api = new Api(server, server.token(MEMBERS[0]));
-  const times = [];
+  let pages = 0;
   // The pages are far enough apart to share no block.
   for (const chat of chats.slice(0, 20)) {
     for (let end = 300; end < lines.length; end += 300) {
-      const start = now();
       for (let got = 0; got < 50; )
         got += (await api.call('history', { chat, before: end - got, limit: 50 - got })).messages.length;
-      times.push(now() - start);
+      pages++;
     }
   }
   const gets = server.command('status', '--metrics').matchAll(/^parley_store_cold_requests_total.*op="get".* (\d+)$/gm);
-  const reads = sum([...gets].map(([, count]) => Number(count))) / times.length;
-  return `${reads.toFixed(2)} reads; median ${times.sort((a, b) => a - b)[times.length >> 1].toFixed(1)} ms`;
+  return sum([...gets].map(([, count]) => Number(count))) / pages;
 }
 
 // Returns the rate during a pass, divided by the mean of the rates before and after it.
@@ -115,32 +100,25 @@ async function measureSends(server) {
   return (2 * during) / (before + after);
 }
 
-const row = (name, value) => console.log(`| ${name} | ${value} |`);
 const small = await withHistory(CHATS);
 // A pass slows down while clients send, so the small history is enough for measuring throughput.
 await small.server.kill('SIGTERM');
 const copies = Array.from({ length: ROUNDS }, () => tempDir('cold'));
 for (const copy of copies)
   cpSync(small.server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
-const smallPass = await measurePass(small.server);
 await small.server.stop();
 
 const { server, chats } = await withHistory(10 * CHATS);
-const perMessage = (bytes) => (bytes / (chats.length * lines.length)).toFixed(1);
-const local = perMessage(await tableBytes(server));
-const largePass = await measurePass(server);
-const body = Math.round(sum(lines.map((line) => Buffer.byteLength(line.body))) / lines.length);
-
-console.log('| Measurement | Result |\n|---|---|');
-row('Local bytes per old message', `${perMessage(await tableBytes(server))} (${local} before offloading)`);
-row('Cold bytes per message', `${perMessage(await figure(server, 'live bytes'))} (mean body: ${body})`);
-row('An uncached page of 50 messages', await measurePages(server, chats));
-row('Time and added memory of a pass', `${smallPass}; ${largePass}`);
+const messages = chats.length * lines.length;
+put('cold_local_bytes_before', (await tableBytes(server)) / messages, 'bytes/message');
+await offload(server);
+put('cold_local_bytes', (await tableBytes(server)) / messages, 'bytes/message');
+put('cold_bytes', (await figure(server, 'live bytes')) / messages, 'bytes/message');
+put('cold_body_bytes', sum(lines.map((line) => Buffer.byteLength(line.body))) / lines.length, 'bytes/message');
+put('cold_page_reads', await measurePages(server, chats), 'reads per uncached page of 50 messages');
 await server.stop();
-const ratios = [];
 for (const copy of copies) {
   const busy = await serve(copy);
-  ratios.push(await measureSends(busy));
+  put('cold_sends_of_none', await measureSends(busy), 'of the rate without offloading');
   await busy.stop();
 }
-row('Send throughput while offloading, against not offloading', formatRatio(ratios));

@@ -20,7 +20,6 @@
 #define WALL_MS 1795305600000
 #define PING_US 30000000u
 #define TURN_NS 20000000u /* time budget for messages in one turn */
-#define BACK_US 10000000u /* clients of a crashed edge reconnect within this time */
 
 mesh_slice crowd_key(void)
 {
@@ -80,7 +79,6 @@ static bool answer(crowd *c, const Mesh__Msg *msg, mesh_out *out, mesh_peer to)
     static uint32_t yes[MESH_NODES_MAX];
     Mesh__Attached attached = MESH__ATTACHED__INIT;
     Mesh__Permits permits = MESH__PERMITS__INIT;
-    Mesh__Sent sent = MESH__SENT__INIT;
     Mesh__Done done = MESH__DONE__INIT;
     Mesh__Msg reply = MESH__MSG__INIT;
     reply.corr = msg->corr;
@@ -102,14 +100,6 @@ static bool answer(crowd *c, const Mesh__Msg *msg, mesh_out *out, mesh_peer to)
         permits.last_seen_ms = WALL_MS;
         reply.body_case = MESH__MSG__BODY_PERMITS;
         reply.permits = &permits;
-        break;
-    case MESH__MSG__BODY_SEND:
-        sent.chat = msg->send->chat;
-        sent.client_msg_id = msg->send->client_msg_id;
-        sent.seq = sent.id = 1;
-        sent.members = 2;
-        reply.body_case = MESH__MSG__BODY_SENT;
-        reply.sent = &sent;
         break;
     case MESH__MSG__BODY_LAST_SEEN:
     case MESH__MSG__BODY_INBOX_ACK:
@@ -161,7 +151,7 @@ static void send_frames(crowd *c, mesh_peer self, mesh_out *out, uint64_t at)
 /* ---- sockets ---- */
 
 /* Writes all pending output; the simulated sockets never block. */
-static void write_out(crowd *c, crowd_node *n, uint64_t at)
+static void write_out(crowd *c, crowd_node *n)
 {
     edge_session_id id;
     while (edge_core_next_ready(n->edge, &id)) {
@@ -169,10 +159,6 @@ static void write_out(crowd *c, crowd_node *n, uint64_t at)
         const char *reason;
         mesh_slice pending = edge_core_pending(n->edge, id, &code, &reason);
         assert(code == 0);
-        /* Treat short output as the ack of a sent message. Output of 400 bytes or more cannot be just an ack. */
-        if (pending.size > 0 && pending.size < 400) {
-            crowd_note_ack(c, id, at);
-        }
         edge_core_wrote(n->edge, id, pending.size, crowd_time(c->now), n->out);
     }
 }
@@ -214,9 +200,8 @@ static void run(crowd *c, mesh_peer self)
     uint64_t took = crowd_cpu_ns() - begin;
     uint64_t end = c->now + took / 1000;
     if (n->role == MESH_EDGE) {
-        write_out(c, n, end);
+        write_out(c, n);
     }
-    n->cpu_ns += took;
     n->busy_until = n->role == MESH_STORE ? 0 : end;
     uint64_t arrives = n->role == MESH_STORE ? c->now + CROWD_STORE_US + CROWD_LINK_US : end + CROWD_LINK_US;
     send_frames(c, self, n->out, arrives);
@@ -227,9 +212,6 @@ void crowd_step(crowd *c)
 {
     c->now += CROWD_STEP_US;
     uint64_t ms = c->now / 1000;
-    for (unsigned i = (unsigned)(ms % CROWD_PROBE_MS); i < CROWD_PROBES; i += CROWD_PROBE_MS) {
-        crowd_probe(c, i);
-    }
     for (uint64_t i = ms % (PING_US / 1000); i < c->plan.users; i += PING_US / 1000) {
         if (c->users[i].session != 0) {
             edge_core_pong(c->nodes[c->users[i].edge].edge, c->users[i].session, crowd_time(c->now));
@@ -357,36 +339,8 @@ void crowd_fini(crowd *c)
     }
     free(c->nodes);
     free(c->users);
-    free(c->took);
     mesh_arena_destroy(&c->arena);
     mesh_conf_destroy(&c->conf);
-}
-
-void crowd_kill_edge(crowd *c, unsigned edge)
-{
-    c->nodes[edge].dead = true;
-    for (unsigned i = 0; i < c->plan.users; i++) {
-        if (c->users[i].session != 0 && c->users[i].edge == edge) {
-            c->users[i].session = 0;
-            c->users[i].back_at = c->now + crowd_random(c, BACK_US);
-        }
-    }
-    for (unsigned i = 0; i < CROWD_PROBES; i++) {
-        c->asked_at[i] = c->users[i].session == 0 ? 0 : c->asked_at[i];
-    }
-}
-
-void crowd_report_edge_down(crowd *c, unsigned edge)
-{
-    for (size_t i = 0; i < c->n_nodes; i++) {
-        crowd_node *n = &c->nodes[i];
-        if (n->role == MESH_ROUTER) {
-            uint64_t begin = crowd_cpu_ns();
-            router_core_down(n->router, (mesh_peer)edge, crowd_time(c->now), n->out);
-            n->busy_until = c->now + (crowd_cpu_ns() - begin) / 1000;
-            printf("    a router handles the edge failure in %.1f ms\n", (double)(crowd_cpu_ns() - begin) / 1e6);
-        }
-    }
 }
 
 size_t crowd_watched(const crowd *c)
@@ -418,32 +372,12 @@ double crowd_user_bytes(const crowd *c)
     return (double)bytes / (double)users;
 }
 
-uint64_t crowd_updates(const crowd *c)
-{
-    uint64_t n = 0;
-    for (size_t i = 0; i < c->n_nodes; i++) {
-        n += c->nodes[i].role == MESH_ROUTER
-                 ? mesh_stats_get(router_core_stats(c->nodes[i].router), ROUTER_STAT_PRESENCE_UPDATES)
-                 : 0;
-    }
-    return n;
-}
-
-double crowd_cpu(const crowd *c, mesh_role role)
-{
-    uint64_t ns = 0;
-    for (size_t i = 0; i < c->n_nodes; i++) {
-        ns += c->nodes[i].role == role ? c->nodes[i].cpu_ns : 0;
-    }
-    return (double)ns / 1e9;
-}
-
 bool crowd_is_settled(const crowd *c)
 {
     bool settled = true;
     for (size_t i = 0; i < c->n_nodes && settled; i++) {
         const crowd_node *n = &c->nodes[i];
-        if (n->role == MESH_EDGE && !n->dead) {
+        if (n->role == MESH_EDGE) {
             settled = TAILQ_EMPTY(&n->edge->watches->subscribe_queue) && TAILQ_EMPTY(&n->edge->watches->notify_queue) &&
                       TAILQ_EMPTY(&n->edge->attach_queue);
         } else if (n->role == MESH_ROUTER && n->router->presence != NULL) {
@@ -452,18 +386,4 @@ bool crowd_is_settled(const crowd *c)
         }
     }
     return settled;
-}
-
-static int by_time(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
-double crowd_p99(crowd *c)
-{
-    qsort(c->took, c->n_took, sizeof *c->took, by_time);
-    double p99 = c->n_took > 0 ? c->took[c->n_took * 99 / 100] / 1000.0 : 0;
-    c->n_took = 0;
-    return p99;
 }

@@ -19,8 +19,6 @@
 #define CROWD_STORE_US 1000
 #define CROWD_WATCHES 30   /* users that each client watches */
 #define CROWD_CONTACTS 500 /* contacts per user, from which the watched users are drawn */
-#define CROWD_PROBES 200   /* number of probe users, who send messages to measure latency */
-#define CROWD_PROBE_MS 100 /* interval between the messages of one probe user */
 
 typedef struct crowd_plan {
     unsigned users, edges, routers;
@@ -42,7 +40,6 @@ typedef struct crowd_node {
     mesh_out *out, *hints;
     crowd_frame *first, **end;
     uint64_t busy_until, next_turn; /* simulated times in microseconds */
-    uint64_t cpu_ns;
 } crowd_node;
 
 typedef struct crowd_user {
@@ -61,40 +58,30 @@ typedef struct crowd {
     mesh_arena *arena;
     crowd_node *nodes;
     size_t n_nodes;
-    crowd_user *users; /* the first CROWD_PROBES users send messages and watch no other users */
-    bool looks;        /* whether clients send a presence watch list when they connect */
-    unsigned people;   /* contacts are drawn from the user numbers below this one; initially plan.users */
-    uint64_t now;      /* simulated time in microseconds */
+    crowd_user *users;
+    bool looks;      /* whether clients send a presence watch list when they connect */
+    unsigned people; /* contacts are drawn from the user numbers below this one; initially plan.users */
+    uint64_t now;    /* simulated time in microseconds */
     uint64_t seed, generation;
     crowd_traffic traffic; /* presence messages between nodes */
     uint64_t hint_frames;
-    uint64_t asked_at[CROWD_PROBES];
-    uint32_t *took; /* ack latency of each message, us */
-    size_t n_took, cap_took;
 } crowd;
 
 void crowd_init(crowd *c, const crowd_plan *plan);
 void crowd_fini(crowd *c);
-void crowd_step(crowd *c);                            /* advances time by CROWD_STEP_US */
-void crowd_connect(crowd *c, unsigned user);          /* connects the user to a random edge */
-void crowd_watch(crowd *c, unsigned user);            /* sends the user's watch list */
-void crowd_leave(crowd *c, unsigned user);            /* closes the user's socket */
-void crowd_kill_edge(crowd *c, unsigned edge);        /* crashes the edge; its clients reconnect within 10 s */
-void crowd_report_edge_down(crowd *c, unsigned edge); /* reports the crashed edge as down to the routers */
-bool crowd_is_settled(const crowd *c);                /* no attach or presence request is pending */
-size_t crowd_watched(const crowd *c);                 /* watched users, summed over all edges */
+void crowd_step(crowd *c);                   /* advances time by CROWD_STEP_US */
+void crowd_connect(crowd *c, unsigned user); /* connects the user to a random edge */
+void crowd_watch(crowd *c, unsigned user);   /* sends the user's watch list */
+void crowd_leave(crowd *c, unsigned user);   /* closes the user's socket */
+bool crowd_is_settled(const crowd *c);       /* no attach or presence request is pending */
+size_t crowd_watched(const crowd *c);        /* watched users, summed over all edges */
 /* Returns the routers' presence memory per user in bytes, including the records of who watches the user. */
 double crowd_user_bytes(const crowd *c);
-uint64_t crowd_updates(const crowd *c);           /* presence updates sent from routers to edges */
-double crowd_cpu(const crowd *c, mesh_role role); /* CPU seconds that the role's nodes have used */
-double crowd_p99(crowd *c);                       /* p99 ack latency since the last call, ms */
 uint64_t crowd_random(crowd *c, uint64_t below);
 
 /* ---- shared by crowd.c and crowd_people.c ---- */
 mesh_slice crowd_key(void); /* the token signing key */
 mesh_time crowd_time(uint64_t us);
 uint64_t crowd_cpu_ns(void);
-void crowd_probe(crowd *c, unsigned user); /* sends a message from a probe user, unless the user still awaits an ack */
-void crowd_note_ack(crowd *c, edge_session_id id, uint64_t at);
 
 #endif

@@ -3,13 +3,14 @@
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { formatRatio, median } from '../../scripts/bench/figures.mjs';
+import { median } from '../../scripts/bench/figures.mjs';
 import { createUserKeys, encryption, newRecoveryKey } from '../../web/client/encryption/node.js';
 import { Client } from '../../web/client/node.js';
 import { Client as RawClient } from '../lib/client.mjs';
 import { now, sleep } from '../lib/cluster.mjs';
 import { Api, UNLIMITED } from '../lib/cold.mjs';
 import { startServer } from '../lib/server.mjs';
+import { put } from './results.mjs';
 
 const MEMBERS = Number(process.argv[2] ?? 200);
 const DEVICES = Number(process.argv[3] ?? 2); // per member, besides the dehydrated one
@@ -27,8 +28,6 @@ const server = await startServer({ settings: UNLIMITED });
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium' });
 
 const loginOf = (user) => ({ url: server.wsUrl, user, token: () => server.token(user) });
-const row = (...cells) => console.log(`| ${cells.join(' | ')} |`);
-const seconds = (ms) => `${(ms / 1000).toFixed(2)} s`;
 const call = (page, method, ...args) => page.evaluate(([name, all]) => window.client[name](...all), [method, args]);
 
 async function addMember(user) {
@@ -68,20 +67,37 @@ const timeSend = (page, chat, body = TEXT) =>
     { chat, body },
   );
 
-async function measureGroup(page, members, target) {
+async function addMembers(members) {
   for (let i = 0; i < members.length; i += SETUP_BATCH) {
     await Promise.all(members.slice(i, i + SETUP_BATCH).map(addMember));
   }
+}
+
+async function measureFirst(name, page, members) {
   const { chat } = await call(page, 'createGroup', 'Group', members, { encrypted: true });
   await sleep(SETTLE_MS);
-  row(`First message, ${members.length + 1} members`, seconds(await timeSend(page, chat)), target);
+  put(name, (await timeSend(page, chat)) / 1000, 's');
   return chat;
 }
 
 async function addedTime(page, encrypted, plain) {
   const times = [];
   for (let i = 0; i < SAMPLES; i++) times.push((await timeSend(page, encrypted)) - (await timeSend(page, plain)));
-  return `${median(times).toFixed(1)} ms`;
+  return median(times);
+}
+
+// The sender must be new, so that it has no Olm session with any member yet.
+async function measureGroups(sender, members) {
+  const page = await start(await browser.newPage(), sender);
+  await measureFirst('encryption_first_pair', page, ['peer']);
+  const chat = await measureFirst('encryption_first_group', page, members);
+  const { chat: plain } = await call(page, 'createGroup', 'Plain', members);
+  for (let sent = 1; sent < BATCH; sent++) await timeSend(page, chat);
+  put('encryption_later_session', (await timeSend(page, chat)) / 1000, 's');
+  await start(page, sender); // each start begins a new session
+  put('encryption_after_reload', (await timeSend(page, chat)) / 1000, 's');
+  put('encryption_added', await addedTime(page, chat, plain), 'ms');
+  await page.close();
 }
 
 // Returns the messages per second that reach the reader's `message` listener with their text.
@@ -103,39 +119,31 @@ async function deliveryRate(sender, reader, message) {
   return (1000 * BATCH) / (now() - began);
 }
 
-async function compareRates(measureEncrypted, measurePlain) {
-  const ratios = [];
-  for (let i = 0; i < ROUNDS; i++) ratios.push((await measureEncrypted()) / (await measurePlain()));
-  return formatRatio(ratios);
+async function compareRates(name, measureEncrypted, measurePlain) {
+  for (let i = 0; i < ROUNDS; i++) put(name, (await measureEncrypted()) / (await measurePlain()), 'ratio');
 }
 
-async function measureThroughput(ann) {
-  const [bob, cat] = await Promise.all(['bob', 'cat'].map(async (user) => start(await browser.newPage(), user)));
+async function measureThroughput() {
+  const users = ['ann', 'bob', 'cat'];
+  const [ann, bob, cat] = await Promise.all(users.map(async (user) => start(await browser.newPage(), user)));
   const { chat } = await call(ann, 'createDirect', 'bob', { encrypted: true });
   const { chat: plain } = await call(ann, 'createDirect', 'cat');
   await timeSend(ann, chat);
   const api = new Api(server, server.token('ann'));
   const { body, content_type } = (await api.call('history', { chat })).messages.find((message) => message.body);
   const padded = { chat: plain, body: TEXT.padEnd(body.length, 'x') };
-  const label = '1:1 throughput against plaintext of equal size';
-  row(
-    `${label}, two browsers`,
-    await compareRates(
-      () => deliveryRate(ann, bob, { chat, body: TEXT }),
-      () => deliveryRate(ann, cat, padded),
-    ),
-    0.85,
+  await compareRates(
+    'encryption_browsers_of_plain',
+    () => deliveryRate(ann, bob, { chat, body: TEXT }),
+    () => deliveryRate(ann, cat, padded),
   );
 
   await browser.close();
   const { epoch } = await api.call('keys.query', { chat });
-  row(
-    `${label}, server only`,
-    await compareRates(
-      () => serverRate({ chat, body, content_type, epoch }),
-      () => serverRate(padded),
-    ),
-    0.85,
+  await compareRates(
+    'encryption_server_of_plain',
+    () => serverRate({ chat, body, content_type, epoch }),
+    () => serverRate(padded),
   );
 }
 
@@ -153,18 +161,10 @@ async function serverRate({ body, ...fields }) {
 }
 
 try {
-  console.log('| Measurement | Result | Target |\n|---|---|---|');
-  const ann = await start(await browser.newPage(), 'ann');
-  await measureGroup(ann, ['peer'], '0.5 s');
   const members = Array.from({ length: MEMBERS - 1 }, (_, i) => `member${i}`);
-  const chat = await measureGroup(ann, members, '8 s');
-  const { chat: plain } = await call(ann, 'createGroup', 'Plain', members);
-  for (let sent = 1; sent < BATCH; sent++) await timeSend(ann, chat);
-  row(`Later session, ${MEMBERS} members`, seconds(await timeSend(ann, chat)), '2 s');
-  await start(ann, 'ann'); // each start begins a new session
-  row(`Later session after a reload, ${MEMBERS} members`, seconds(await timeSend(ann, chat)), '2 s');
-  row(`Time added to later messages, ${MEMBERS} members`, await addedTime(ann, chat, plain), '15 ms');
-  await measureThroughput(ann);
+  await addMembers(['peer', ...members]);
+  for (let i = 0; i < ROUNDS; i++) await measureGroups(`sender${i}`, members);
+  await measureThroughput();
 } finally {
   await browser.close();
   await server.stop();

@@ -10,7 +10,6 @@
 #include "mesh/clock.h"
 #include "mesh/fault.h"
 
-#define READ_US 50000
 #define RETRY_US 20000     /* retry delay if the error specifies none */
 #define TIMEOUT_US 6000000 /* retry delay if there is no response */
 
@@ -36,7 +35,6 @@ void load_fini(load *l)
     free(l->pairs);
     free(l->marked);
     free(l->arrivals.us);
-    free(l->answers.us);
 }
 
 static void note(load_times *times, uint64_t sent_us)
@@ -58,7 +56,6 @@ static void send_one(load *l, unsigned i, uint64_t now)
 {
     char body[LOAD_BODY_MAX + 1];
     int n = snprintf(body, sizeof body, "%016" PRIx64 " %016" PRIx64 " ", now, ++l->pairs[i].sent);
-    l->pairs[i].sent_us[l->pairs[i].sent % LOAD_TIMES] = now;
     memset(body + n, 'x', (size_t)((int)l->body - n));
     /* A body longer than the default gets random text, so that it does not compress. */
     for (unsigned k = (unsigned)n; k < l->body && l->body > LOAD_BODY; k++) {
@@ -75,7 +72,7 @@ static uint64_t attempt(load *l, unsigned i, uint64_t now)
     driver_conn *c = driver_get(l->d, 2 * i);
     char body[64], id[64];
     (void)snprintf(id, sizeof id, "%s-%" PRIu64, c->user, p->sent);
-    (void)snprintf(body, sizeof body, "%016" PRIx64 " %016" PRIx64, p->sent_us[p->sent % LOAD_TIMES], p->sent);
+    (void)snprintf(body, sizeof body, "%016" PRIx64 " %016" PRIx64, p->first_us, p->sent);
     p->due_us = now + TIMEOUT_US;
     return driver_send_as(l->d, c, id, driver_get(l->d, 2 * i + 1)->user, body);
 }
@@ -88,7 +85,8 @@ static void send_due(load *l, uint64_t now, bool only_retries)
             l->retries++;
             (void)attempt(l, i, now);
         } else if (now >= p->due_us && !only_retries) {
-            p->sent_us[++p->sent % LOAD_TIMES] = now;
+            p->sent++;
+            p->first_us = now;
             p->first_id = attempt(l, i, now);
         }
     }
@@ -104,9 +102,6 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
 {
     (void)sent;
     load *l = arg;
-    if (c->index >= 2 * l->n) {
-        return; /* the client is not one of the load's senders or recipients */
-    }
     pair *p = &l->pairs[c->index / 2];
     if (l->retrying) {
         if (is_late(p, id)) {
@@ -114,7 +109,7 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
         }
         p->due_us = mesh_clock_us() + l->pause_us;
     }
-    note(&l->answers, p->sent_us[++p->answered % LOAD_TIMES]);
+    p->answered++;
     if (l->by_answer) {
         mark(l, c->index / 2);
     }
@@ -125,9 +120,6 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
 static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error *error)
 {
     load *l = arg;
-    if (c->index >= 2 * l->n && (error->code == FAULT_BUSY || l->others_may_fail)) {
-        return; /* the client is not one of the load's senders or recipients */
-    }
     pair *p = &l->pairs[c->index / 2];
     if (l->retrying && error->retry == CLIENT__RETRY__RETRY_SAME) {
         if (c->index % 2 == 0 && !is_late(p, id)) {
@@ -144,29 +136,11 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
     l->refused++;
 }
 
-/* Sends a read receipt for the message, at most every 50 ms, as an app does while the chat is open. */
-static void send_read(driver *d, driver_conn *c, const Client__Message *message, uint64_t now)
-{
-    if (now < c->read_us + READ_US) {
-        return;
-    }
-    c->read_us = now;
-    Client__Read read = CLIENT__READ__INIT;
-    read.chat = message->chat;
-    read.seq = message->seq;
-    Client__Request request = CLIENT__REQUEST__INIT;
-    request.body_case = CLIENT__REQUEST__BODY_READ;
-    request.read = &read;
-    driver_request(d, c, &request);
-}
-
 static void on_message(void *arg, driver_conn *c, const Client__Message *message, uint64_t now)
 {
+    (void)now;
     load *l = arg;
     pair *p = &l->pairs[c->index / 2];
-    if (l->reads) {
-        send_read(l->d, c, message, now);
-    }
     if (c->index % 2 == 0) {
         return; /* ignores the copy that is delivered to the sender */
     }
@@ -178,9 +152,6 @@ static void on_message(void *arg, driver_conn *c, const Client__Message *message
     }
     p->arrived++;
     l->arrived++;
-    uint64_t gap = now - l->last_us;
-    l->longest_us = gap > l->longest_us ? gap : l->longest_us;
-    l->last_us = now;
     note(&l->arrivals, sent_us);
     if (!l->by_answer) {
         mark(l, c->index / 2);
@@ -217,8 +188,7 @@ static const driver_handler handler = { .sent = on_sent, .fault = on_fault, .mes
 
 void load_run(load *l, double seconds)
 {
-    l->last_us = l->begin_us = mesh_clock_us();
-    l->longest_us = 0;
+    l->begin_us = mesh_clock_us();
     l->paced = 0;
     l->refused = 0;
     for (unsigned i = 0; i < l->n && l->window > 0; i++) {
@@ -284,18 +254,10 @@ driver *load_driver(const cluster *c, const char *prefix, unsigned pairs)
     return d;
 }
 
-static void take(load_times *times, size_t most)
-{
-    free(times->us);
-    times->us = mesh_alloc(most * sizeof *times->us);
-    times->max = most;
-    times->n = 0;
-}
-
 void load_take_latency(load *l, size_t most)
 {
-    take(&l->arrivals, most);
-    take(&l->answers, most);
+    free(l->arrivals.us);
+    l->arrivals = (load_times){ .us = mesh_alloc(most * sizeof *l->arrivals.us), .max = most };
 }
 
 static int by_size(const void *a, const void *b)
@@ -304,8 +266,9 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static double at_percent(load_times *times, unsigned percent)
+double load_latency(load *l, unsigned percent)
 {
+    load_times *times = &l->arrivals;
     if (times->n == 0) {
         fprintf(stderr, "bench: no message has arrived\n");
         exit(1);
@@ -313,14 +276,4 @@ static double at_percent(load_times *times, unsigned percent)
     qsort(times->us, times->n, sizeof *times->us, by_size);
     size_t at = times->n * percent / 100;
     return times->us[at < times->n ? at : times->n - 1] / 1e3;
-}
-
-double load_latency(load *l, unsigned percent)
-{
-    return at_percent(&l->arrivals, percent);
-}
-
-double load_answer_latency(load *l, unsigned percent)
-{
-    return at_percent(&l->answers, percent);
 }

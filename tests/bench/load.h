@@ -10,15 +10,13 @@
 #define LOAD_BODY 64        /* default text size in bytes */
 #define LOAD_BODY_MAX 15000 /* the driver's requests must be below 16 KiB */
 
-#define LOAD_TIMES 256 /* number of recent send times that are kept per pair */
-
 typedef struct pair {
     uint64_t sent, arrived, answered;
     bool marked;
-    uint64_t again_us;            /* when to retry a rejected message; 0 if there is none */
-    uint64_t due_us;              /* with retries: the time of the next attempt or message */
-    uint64_t first_id;            /* with retries: the request ID of the current message's first attempt */
-    uint64_t sent_us[LOAD_TIMES]; /* send times of recent messages, by sequence number */
+    uint64_t again_us; /* when to retry a rejected message; 0 if there is none */
+    uint64_t due_us;   /* with retries: the time of the next attempt or message */
+    uint64_t first_id; /* with retries: the request ID of the current message's first attempt */
+    uint64_t first_us; /* with retries: the time of that attempt */
 } pair;
 
 /* Latency samples, unsorted. */
@@ -34,11 +32,9 @@ typedef struct load {
     pair *pairs;
     unsigned *marked, n_marked;
     unsigned refused; /* number of pairs waiting to retry */
-    bool reads;       /* clients send read receipts */
     /* if true, a message stops counting as in flight when it is acked; otherwise when it is delivered */
     bool by_answer;
-    bool others_may_fail; /* ignore all errors of the driver's clients that are not part of the load */
-    uint64_t arrived, last_us, longest_us;
+    uint64_t arrived;
     mesh_rand rand;
     /* state for sending at a fixed rate */
     uint64_t begin_us, paced;
@@ -46,7 +42,7 @@ typedef struct load {
     /* state for sending with retries */
     bool retrying;
     uint64_t pause_us, retries;
-    load_times arrivals, answers;
+    load_times arrivals;
     /* Optional callback. The run ends when it returns true. */
     bool (*done)(void *arg);
     void *done_arg;
@@ -65,8 +61,7 @@ void load_settle(load *l);                 /* waits for all acks and deliveries;
 /* Sends messages before the measurement, so that all direct chats already exist. */
 void load_warm_up(load *l, double seconds);
 
-void load_take_latency(load *l, size_t most);          /* samples the latency of the next `most` messages */
-double load_latency(load *l, unsigned percent);        /* percentile of the delivery latency, ms */
-double load_answer_latency(load *l, unsigned percent); /* percentile of the ack latency, ms */
+void load_take_latency(load *l, size_t most);   /* samples the latency of the next `most` messages */
+double load_latency(load *l, unsigned percent); /* percentile of the delivery latency, ms */
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "tests/bench/bench.h"
 
-#define ROUNDS_MAX 16
+#define ROUNDS_MAX 64
 
 static json_t *earlier, *results;
 static const char *given = "";
@@ -23,6 +23,12 @@ void result_load(const char *path)
     earlier = json_load_file(path, 0, NULL);
 }
 
+static int by_value(const void *a, const void *b)
+{
+    double x = *(const double *)a, y = *(const double *)b;
+    return (x > y) - (x < y);
+}
+
 static double median_of(const json_t *rounds)
 {
     double values[ROUNDS_MAX];
@@ -31,7 +37,8 @@ static double median_of(const json_t *rounds)
     for (size_t i = 0; i < n; i++) {
         values[i] = json_real_value(json_array_get(rounds, i));
     }
-    return result_median(values, n);
+    qsort(values, n, sizeof *values, by_value);
+    return (values[(n - 1) / 2] + values[n / 2]) / 2;
 }
 
 void result_put(const char *name, double value, const char *unit)
@@ -46,21 +53,6 @@ void result_put(const char *name, double value, const char *unit)
     json_t *result = json_object_get(results, name), *rounds = json_object_get(result, "rounds");
     json_array_append_new(rounds, json_real(value));
     json_object_set_new(result, "value", json_real(median_of(rounds)));
-}
-
-static int by_value(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
-double result_median(const double *values, size_t n)
-{
-    double sorted[ROUNDS_MAX];
-    assert(n > 0 && n <= sizeof sorted / sizeof *sorted);
-    memcpy(sorted, values, n * sizeof *values);
-    qsort(sorted, n, sizeof *sorted, by_value);
-    return (sorted[(n - 1) / 2] + sorted[n / 2]) / 2;
 }
 
 void result_save(const char *path)

@@ -1,4 +1,4 @@
-/* Compares the 1:1 throughput and CPU use of a store that holds many messages with those of an empty store. */
+/* Compares the 1:1 throughput of a store that holds many messages with that of an empty store. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -13,7 +13,6 @@
 #define ROUNDS 8
 #define TURN_S 0.5
 #define COLD_START_S 10
-#define PACED_PER_S 1000
 /* Progress is saved after each step of this many messages, so that an interrupted fill can resume. */
 #define FILL_STEP 1000000
 #define IDLE_CORES 0.1 /* a store that uses less CPU has finished its compactions */
@@ -67,10 +66,10 @@ static uint64_t fill(const bench_options *options)
     return stored;
 }
 
-/* Starts the kept cluster, or an empty one if kept_dir is NULL, and connects the pairs of the load. */
-static void start(const bench_options *options, const char *kept_dir, unsigned window, cluster *c, load *l)
+/* Starts the full cluster, and connects the pairs of the load. */
+static void start(const bench_options *options, cluster *c, load *l)
 {
-    const cluster_plan plan = plan_at(kept_dir);
+    const cluster_plan plan = plan_at(options->stored_dir);
     /* The load expects each pair's messages to be numbered from 1, so it needs users that no earlier run has used. */
     char prefix[16];
     (void)snprintf(prefix, sizeof prefix, "%06x-", (unsigned)(mesh_rand_seed() & 0xffffff));
@@ -81,7 +80,7 @@ static void start(const bench_options *options, const char *kept_dir, unsigned w
     l->by_answer = true;
     load_warm_up(l, COLD_START_S);
     l->by_answer = false;
-    l->window = window;
+    l->window = WINDOW;
 }
 
 static void stop(cluster *c, load *l)
@@ -110,16 +109,16 @@ static double run_turn(const cluster *c, load *l)
 static void measure(const bench_options *options, double *full_p, double *empty_p)
 {
     const cluster_plan empty_plan = plan_at(NULL);
-    const unsigned turns = 1 + (unsigned)(options->main_seconds / TURN_S);
+    const unsigned turns = 1 + (unsigned)(options->seconds / TURN_S);
     cluster full, empty[ROUNDS];
     load on_full, on_empty;
-    start(options, options->stored_dir, WINDOW, &full, &on_full);
+    start(options, &full, &on_full);
     /* Start all empty clusters now, because a start takes longer than the full cluster can be suspended. */
     for (int round = 0; round < ROUNDS; round++) {
         cluster_start_as(&empty[round], options, &empty_plan);
     }
     /* A fill leaves unusually large tables at level 0. The warm-up keeps their compaction out of the result. */
-    load_warm_up(&on_full, options->main_seconds);
+    load_warm_up(&on_full, options->seconds);
     cluster_pause(&full, true);
     *full_p = *empty_p = 0;
     for (int round = 0; round < ROUNDS; round++) {
@@ -132,7 +131,7 @@ static void measure(const bench_options *options, double *full_p, double *empty_
         load_fini(&on_empty);
         driver_destroy(&on_empty.d);
         printf("    full store: %.0f messages/s; empty store: %.0f messages/s\n", full_rate, empty_rate);
-        (void)fflush(stdout);
+        result_put("full_store_rounds", full_rate / empty_rate, "ratio");
         *full_p += full_rate / ROUNDS;
         *empty_p += empty_rate / ROUNDS;
     }
@@ -142,22 +141,6 @@ static void measure(const bench_options *options, double *full_p, double *empty_
         cluster_pause(&empty[round], false);
         cluster_stop(&empty[round]);
     }
-}
-
-/* Returns the cores that the store uses at PACED_PER_S. */
-static double measure_paced(const bench_options *options, const char *kept_dir)
-{
-    cluster c;
-    load l;
-    start(options, kept_dir, 0, &c, &l);
-    wait_for_compactions(&c); /* an earlier run may have left compactions unfinished */
-    l.per_s = PACED_PER_S;
-    double cpu = cluster_cpu_exact(&c, "store");
-    load_run(&l, options->main_seconds);
-    double cores = (cluster_cpu_exact(&c, "store") - cpu) / options->main_seconds;
-    printf("    %s store: %.2f cores\n", kept_dir != NULL ? "full" : "empty", cores);
-    stop(&c, &l);
-    return cores;
 }
 
 void figure_fill_store(const bench_options *options)
@@ -173,6 +156,4 @@ void figure_full_store(const bench_options *options)
     result_put("full_store_messages", (double)stored, "messages");
     result_put("full_store_throughput", full, "messages/s");
     result_put("full_store_of_empty", full / empty, "ratio");
-    double empty_cores = measure_paced(options, NULL);
-    result_put("full_store_cpu_of_empty", measure_paced(options, options->stored_dir) / empty_cores, "ratio");
 }

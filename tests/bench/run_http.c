@@ -96,7 +96,7 @@ void figure_http(const bench_options *options)
     static const driver_handler rest = { .turn = not_all_arrived };
     cluster c;
     double seconds = options->quick ? 4 : 15;
-    cluster_start(&c, options, 2);
+    cluster_start(&c, options);
     writers w = { .d = cluster_driver(&c, "h", 2 * options->pairs), .pairs = options->pairs };
     w.w = web_new(c.port, w.pairs, on_http, &w);
     driver_connect(w.d, 0, 2 * w.pairs);

@@ -11,7 +11,8 @@
 
 #define PAIRS 24
 #define PAUSE_MS 50
-#define KILLS_MAX 64
+#define KILLS 25
+#define KILLS_QUICK 3
 #define FAILOVER_MAX_S 30
 #define WHOLE_US (60u * 1000000) /* time limit for a restarted node to recover */
 
@@ -21,8 +22,6 @@ typedef struct run {
     load l;
     uint64_t sent_before[PAIRS]; /* messages that each pair had sent before the last kill */
     mesh_rand rand;
-    double s[KILLS_MAX]; /* failover time of each kill */
-    unsigned n;
 } run;
 
 static void begin(run *r, const bench_options *options, const cluster_plan *plan)
@@ -35,20 +34,11 @@ static void begin(run *r, const bench_options *options, const cluster_plan *plan
     load_run(&r->l, 1);
 }
 
-static int by_size(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
-static void end(run *r, const char *p50, const char *max)
+static void end(run *r)
 {
     load_settle(&r->l);
-    qsort(r->s, r->n, sizeof *r->s, by_size);
-    result_put(p50, r->s[r->n / 2], "s");
-    result_put(max, r->s[r->n - 1], "s");
-    printf("    %u kills, fastest %.2f s; %llu messages, each acked and delivered once; %llu retries\n", r->n, r->s[0],
-           (unsigned long long)r->l.arrived, (unsigned long long)r->l.retries);
+    printf("    %llu messages, each acked and delivered once; %llu retries\n", (unsigned long long)r->l.arrived,
+           (unsigned long long)r->l.retries);
     load_fini(&r->l);
     driver_destroy(&r->d);
     cluster_stop(&r->c);
@@ -76,8 +66,9 @@ static bool all_served(void *arg)
     return true;
 }
 
-/* Kills the node, and records the time until the messages that were first sent after the kill satisfy `recovered`. */
-static void measure_kill(run *r, unsigned node, bool (*recovered)(void *arg))
+/* Kills the node, and returns the seconds until the messages that were first sent after the kill satisfy `recovered`.
+ */
+static double measure_kill(run *r, unsigned node, bool (*recovered)(void *arg))
 {
     uint64_t at = mesh_clock_us();
     cluster_kill(&r->c, node);
@@ -92,7 +83,7 @@ static void measure_kill(run *r, unsigned node, bool (*recovered)(void *arg))
         fprintf(stderr, "bench: no failover within %d s of killing %s\n", FAILOVER_MAX_S, r->c.nodes[node].name);
         exit(1);
     }
-    r->s[r->n++] = (double)(mesh_clock_us() - at) / 1e6;
+    return (double)(mesh_clock_us() - at) / 1e6;
 }
 
 /* Restarts the node and keeps up the load until the cluster is healthy. */
@@ -116,16 +107,17 @@ void figure_leader_kill(const bench_options *options)
     const cluster_plan plan = { .edges = 2, .routers = 1, .shards = 1, .replicas = 3 };
     run r;
     begin(&r, options, &plan);
-    for (unsigned kills = options->quick ? 5 : 50; r.n < kills;) {
+    for (unsigned left = options->quick ? KILLS_QUICK : KILLS; left > 0;) {
         unsigned leader = cluster_leader(&r.c, 0);
         load_run(&r.l, 0.1);
         if (leader == BENCH_NODES) {
             continue;
         }
-        measure_kill(&r, leader, any_acked);
+        result_put("leader_kill_p50", measure_kill(&r, leader, any_acked), "s");
         restore(&r, leader);
+        left--;
     }
-    end(&r, "leader_kill_p50", "leader_kill_max");
+    end(&r);
 }
 
 /* Kills routers and measures the time until all users are served again, including users whose slots belong to the other
@@ -135,12 +127,13 @@ void figure_router_kill(const bench_options *options)
     const cluster_plan plan = { .edges = 2, .routers = 3, .shards = 1, .replicas = 1 };
     run r;
     begin(&r, options, &plan);
-    for (unsigned kills = options->quick ? 3 : 50, node = 0; r.n < kills; node = (node + 1) % r.c.n) {
+    for (unsigned left = options->quick ? KILLS_QUICK : KILLS, node = 0; left > 0; node = (node + 1) % r.c.n) {
         if (strcmp(r.c.nodes[node].role, "router") != 0) {
             continue;
         }
-        measure_kill(&r, node, all_served);
+        result_put("router_kill_p50", measure_kill(&r, node, all_served), "s");
         restore(&r, node);
+        left--;
     }
-    end(&r, "router_kill_p50", "router_kill_max");
+    end(&r);
 }

@@ -102,7 +102,7 @@ void figure_logins(const bench_options *options)
     load l;
     double seconds = options->quick ? 8 : 30;
     setenv("PARLEY_CLUSTER_ACCOUNTS", "on", 1);
-    cluster_start(&c, options, 2);
+    cluster_start(&c, options);
     unsetenv("PARLEY_CLUSTER_ACCOUNTS");
     driver *d = cluster_driver(&c, "p", 2 * PAIRS);
     driver_connect(d, 0, 2 * PAIRS);

@@ -153,7 +153,7 @@ void figure_poll(const bench_options *options)
 {
     cluster c;
     double per_s = options->quick ? PER_S_QUICK : PER_S, seconds = options->quick ? 3 : 15;
-    cluster_start(&c, options, 2);
+    cluster_start(&c, options);
     stage *s = mesh_alloc(sizeof *s);
     s->d = cluster_driver(&c, "w", WRITERS + READERS);
     driver_connect(s->d, 0, WRITERS + READERS);

@@ -56,7 +56,7 @@ static void run_until_moved(load *l, pid_t mover)
     }
 }
 
-void figure_slots_move(const bench_options *options)
+static void measure_move(const bench_options *options)
 {
     const cluster_plan plan = { .edges = 2, .routers = 1, .shards = 2, .replicas = 1 };
     cluster c;
@@ -86,6 +86,13 @@ void figure_slots_move(const bench_options *options)
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);
+}
+
+void figure_slots_move(const bench_options *options)
+{
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        measure_move(options);
+    }
 }
 
 /* Chooses a prefix for the driver's user IDs, so that the direct chat of users 0 and 1 is on shard 0. Returns the slot
@@ -157,12 +164,8 @@ static void measure_pause(const bench_options *options, const char *name, uint64
     load_run(&l, 1);
     load_settle(&l);
     result_put(name, load_latency(&l, 100), "ms");
-    while (cluster_counted(&c, "parley_store_slot_leaving") > 0 && mesh_clock_us() - begun < LIMIT_US) {
-        (void)usleep(100000);
-    }
-    printf("    %llu messages: moved after %.1f s, deleted after %.1f s; %llu sent meanwhile, p99 %.0f ms\n",
-           (unsigned long long)messages, copy_s, seconds_since(begun), (unsigned long long)l.arrived,
-           load_latency(&l, 99));
+    printf("    %llu messages: moved after %.1f s; %llu sent meanwhile, p99 %.0f ms\n", (unsigned long long)messages,
+           copy_s, (unsigned long long)l.arrived, load_latency(&l, 99));
     (void)fflush(stdout);
     load_fini(&l);
     driver_destroy(&d);
@@ -171,8 +174,10 @@ static void measure_pause(const bench_options *options, const char *name, uint64
 
 void figure_slot_pause(const bench_options *options)
 {
-    measure_pause(options, "slot_pause_300k", 300000);
-    if (!options->quick) {
-        measure_pause(options, "slot_pause_3m", 3000000);
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        measure_pause(options, "slot_pause_300k", 300000);
+        if (!options->quick) {
+            measure_pause(options, "slot_pause_3m", 3000000);
+        }
     }
 }

@@ -102,7 +102,7 @@ static void must_have_copied(const cluster *c, unsigned node)
     }
 }
 
-void figure_copy(const bench_options *options)
+static void measure_copy(const bench_options *options)
 {
     const cluster_plan plan = { .edges = 2, .routers = 1, .shards = 1, .replicas = 3 };
     cluster c;
@@ -139,4 +139,11 @@ void figure_copy(const bench_options *options)
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);
+}
+
+void figure_copy(const bench_options *options)
+{
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        measure_copy(options);
+    }
 }

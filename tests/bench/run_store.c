@@ -1,4 +1,4 @@
-/* Store throughput without edges or clients. This process acts as the cluster's only router: it holds a lease, sends
+/* Loads a store without edges or clients. This process acts as the cluster's only router: it holds a lease, sends
  * 1:1 messages to the leader as fast as a window allows, and confirms the deliveries from the outbox.
  * For store_users, it also acts as the devices of many users, which ack and read the messages. */
 #include <stdio.h>
@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "command/node/data.h"
+#include "mesh/alloc.h"
 #include "mesh/id.h"
 #include "mesh/link/link.h"
 #include "mesh/rand.h"
@@ -17,7 +18,6 @@
 #define LEASE_CORR 1
 #define SEND_CORR 2 /* first correlation ID of sends */
 #define LIMIT_MS 30000
-#define WARM_MS 2000
 #define FILL_PAUSE_MS 50 /* after a rejected message */
 #define SLOT_PAIRS 100   /* number of chats that store_alone_fill_slot writes to */
 #define FILL_RUN 16      /* consecutive messages per chat */
@@ -36,12 +36,11 @@ typedef struct alone {
     mesh_out *out;
     uint64_t boot, epoch, corr;
     mesh_peer leader;
-    unsigned pairs, window, waiting;
+    unsigned pairs, waiting;
     mesh_qid users[2 * PAIRS_MAX], chats[PAIRS_MAX];
-    uint64_t sent, answered, delivered, counted_from;
-    mesh_ms next_lease, begun, counting, end; /* times in ms; each is 0 until its phase of the run starts */
-    mesh_ms counted_ms;
-    uint64_t fill;        /* number of messages to store; 0 for a timed run */
+    uint64_t sent, answered;
+    mesh_ms next_lease;
+    uint64_t fill;        /* number of messages to store; 0 with a population */
     mesh_ms paused_until; /* after the store rejects a message, a fill sends nothing until this time */
     mesh_ms limit;        /* the run fails at this time */
     mesh_rand rand;
@@ -50,7 +49,7 @@ typedef struct alone {
 
 static void die(const char *what)
 {
-    fprintf(stderr, "bench: store_alone: %s\n", what);
+    fprintf(stderr, "bench: store without edges: %s\n", what);
     exit(1);
 }
 
@@ -106,7 +105,7 @@ static void put_message(alone *a, char *user, char *peer, char *chat)
 
 static void put_send(alone *a)
 {
-    unsigned i = (unsigned)(a->sent / (a->fill > 0 ? FILL_RUN : 1) % a->pairs);
+    unsigned i = (unsigned)(a->sent / FILL_RUN % a->pairs);
     put_message(a, a->users[2 * i].s, a->users[2 * i + 1].s, a->chats[i].s);
 }
 
@@ -190,7 +189,6 @@ static void on_deliver(alone *a, mesh_peer from, const Mesh__Deliver *deliver)
     MESH_MSG(msg, DELIVERED, delivered, &done);
     msg.epoch = a->epoch;
     mesh_out_put(a->out, from, &msg);
-    a->delivered += !done.retry;
 }
 
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now)
@@ -248,28 +246,6 @@ static void on_down(void *arg, mesh_peer peer, mesh_time now)
     (void)now;
 }
 
-/* Keeps the window of in-flight messages full during the warm-up and the measurement, then waits for the remaining
- * acks. */
-static void drive(alone *a, mesh_ms now, mesh_ms seconds_ms)
-{
-    if (a->begun == 0) {
-        a->begun = now;
-    } else if (a->counting == 0 && now - a->begun >= WARM_MS) {
-        a->counting = now;
-        a->counted_from = a->answered;
-    } else if (a->counting != 0 && a->end == 0 && now - a->counting >= seconds_ms) {
-        a->end = now;
-        a->counted_ms = now - a->counting;
-        a->counted_from = a->answered - a->counted_from;
-    }
-    while (a->end == 0 && a->waiting < a->pairs * a->window) {
-        put_send(a);
-    }
-    if (a->end != 0 && a->waiting == 0) {
-        mesh_loop_stop(a->loop);
-    }
-}
-
 static void drive_fill(alone *a, mesh_ms now)
 {
     while (now >= a->paused_until && a->waiting < PAIRS_MAX && a->answered + a->waiting < a->fill) {
@@ -280,15 +256,9 @@ static void drive_fill(alone *a, mesh_ms now)
     }
 }
 
-typedef struct turning {
-    alone a;
-    mesh_ms seconds_ms;
-} turning;
-
 static mesh_ms turn(void *arg, mesh_time now)
 {
-    turning *t = arg;
-    alone *a = &t->a;
+    alone *a = arg;
     bool more = mesh_link_receive(a->link, now);
     if (now.mono >= a->limit) {
         die("timed out");
@@ -298,10 +268,8 @@ static mesh_ms turn(void *arg, mesh_time now)
     }
     if (a->epoch > 0 && a->population != NULL) {
         drive_users(a, a->population);
-    } else if (a->epoch > 0 && a->fill > 0) {
-        drive_fill(a, now.mono);
     } else if (a->epoch > 0) {
-        drive(a, now.mono, t->seconds_ms);
+        drive_fill(a, now.mono);
     }
     mesh_link_send(a->link, a->out, now);
     mesh_ms next = mesh_link_tick(a->link, now);
@@ -332,24 +300,19 @@ static void name_in_slot(alone *a, const mesh_hash_key *key, mesh_slot slot)
     }
 }
 
-/* If `fill` is 0, runs for seconds_ms. Otherwise runs until `fill` messages are stored. All chats are in `slot`; pass
- * MESH_SLOTS to allow any slot. If p is not NULL, it defines the run instead. The result is valid until the next run.
- */
-static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, uint64_t fill, mesh_slot slot,
-                        population *p)
+/* Runs until `fill` messages are stored. All chats are in `slot`; pass MESH_SLOTS to allow any slot. If p is not NULL,
+ * it defines the run instead. */
+static void run(const cluster *c, unsigned pairs, uint64_t fill, mesh_slot slot, population *p)
 {
     static const mesh_link_handler handler = { .message = on_message, .up = on_up, .down = on_down };
-    static turning t;
-    t = (turning){ .seconds_ms = seconds_ms };
-    alone *a = &t.a;
-    a->limit = mesh_clock_now().mono + LIMIT_MS + seconds_ms;
+    alone *a = mesh_alloc(sizeof *a);
+    a->limit = mesh_clock_now().mono + LIMIT_MS;
     a->fill = fill;
     a->population = p;
     a->rand = (mesh_rand){ mesh_rand_seed() };
     a->boot = mesh_rand_seed();
     a->leader = MESH_NO_PEER;
-    a->pairs = pairs < PAIRS_MAX ? pairs : PAIRS_MAX;
-    a->window = c->options->window;
+    a->pairs = pairs;
     char path[128], keys[128];
     (void)snprintf(path, sizeof path, "%s/cluster.conf", c->dir);
     (void)snprintf(keys, sizeof keys, "%s/keys", c->dir);
@@ -359,7 +322,7 @@ static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, ui
     }
     slot < MESH_SLOTS ? name_in_slot(a, mesh_conf_hash_key(conf), slot) : name_all(a);
     a->out = mesh_out_new(mesh_conf_nodes(conf));
-    a->loop = mesh_loop_new(turn, &t);
+    a->loop = mesh_loop_new(turn, a);
     if (mesh_link_new(a->loop, conf, mesh_conf_find(conf, "router1"), a->boot, &handler, a, &a->link) != MESH_OK) {
         die("cannot set up the link");
     }
@@ -374,51 +337,17 @@ static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, ui
     mesh_out_destroy(&a->out);
     mesh_link_teardown();
     mesh_conf_destroy(&conf);
-    return a;
+    free(a);
 }
 
 void store_alone_fill(const cluster *c, uint64_t messages)
 {
-    (void)run(c, PAIRS_MAX, 0, messages, MESH_SLOTS, NULL);
+    run(c, PAIRS_MAX, messages, MESH_SLOTS, NULL);
 }
 
 void store_alone_fill_slot(const cluster *c, mesh_slot slot, uint64_t messages)
 {
-    (void)run(c, SLOT_PAIRS, 0, messages, slot, NULL);
-}
-
-static double measure(const cluster *c, mesh_ms seconds_ms)
-{
-    const alone *a = run(c, c->options->pairs, seconds_ms, 0, MESH_SLOTS, NULL);
-    printf("    %u replicas: %llu messages acked, %llu delivered\n", c->plan.replicas, (unsigned long long)a->answered,
-           (unsigned long long)a->delivered);
-    return (double)a->counted_from / ((double)a->counted_ms / 1e3);
-}
-
-/* Prints the stores' totals since they started. */
-static void print_counts(const cluster *c)
-{
-    cluster_print_stores(c);
-    printf("    %.2f s of CPU\n", cluster_cpu(c, "store"));
-}
-
-static double measure_replicas(const bench_options *options, unsigned replicas)
-{
-    cluster c;
-    cluster_start_stores(&c, options, &(cluster_plan){ .edges = 1, .routers = 1, .shards = 1, .replicas = replicas });
-    double rate = measure(&c, options->quick ? 4000 : 15000);
-    print_counts(&c);
-    cluster_stop(&c);
-    return rate;
-}
-
-void figure_store_alone(const bench_options *options)
-{
-    for (int i = 0; i < BENCH_ROUNDS; i++) {
-        double one = measure_replicas(options, 1), three = measure_replicas(options, 3);
-        result_put("store_alone_one_throughput", one, "messages/s");
-        result_put("store_alone_three_throughput", three, "messages/s");
-    }
+    run(c, SLOT_PAIRS, messages, slot, NULL);
 }
 
 /* Records and returns the store's CPU time for a message with its read receipt and ack, in microseconds. */
@@ -427,7 +356,7 @@ static double measure_users(const bench_options *options, unsigned users)
     cluster c;
     cluster_start_stores(&c, options, &(cluster_plan){ .edges = 1, .routers = 1, .shards = 1, .replicas = 1 });
     population p = { .users = users, .messages = options->quick ? 100000 : 1000000, .cluster = &c };
-    (void)run(&c, 0, 0, 0, MESH_SLOTS, &p);
+    run(&c, 0, 0, MESH_SLOTS, &p);
     double us = (cluster_cpu_exact(&c, "store") - p.cpu) * 1e6 / (double)p.messages;
     printf("    %u users: %.0f MiB resident\n", users, (double)cluster_rss(&c, "store") / (1024 * 1024));
     cluster_stop(&c);

@@ -1,42 +1,24 @@
-/* Cost of TLS termination at the edge. Runs with and without TLS alternate, each in a new cluster. The clients'
+/* Cost of TLS for logins and idle connections. Runs with and without TLS alternate, each in a new cluster. The clients'
  * handshakes use the same cores, so the connection rate includes the cost of both sides. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/bench/load.h"
+#include "tests/bench/bench.h"
 
 #define CLIENTS 5000
-/* Number of clients that send messages. They connect before the first memory sample, to exclude one-time
- * allocations. */
-#define WARM 200
+#define WARM 200 /* clients that connect before the first memory sample, to exclude one-time allocations */
 #define HEARTBEAT_MS 30000
 
 typedef struct measured {
-    double logins, login_cpu, rss, rate, message_cpu;
+    double logins, login_cpu, rss;
 } measured;
-
-/* Measures messages between the first WARM clients while the others are idle. */
-static void take_messages(const bench_options *options, const cluster *c, driver *d, measured *m)
-{
-    load l;
-    double seconds = options->quick ? 3 : 15;
-    load_init(&l, d, WARM / 2, 1);
-    l.by_answer = true;
-    load_warm_up(&l, 1);
-    double cpu = cluster_cpu_exact(c, "edge");
-    uint64_t arrived = l.arrived;
-    m->rate = load_rate(&l, seconds);
-    m->message_cpu = (cluster_cpu_exact(c, "edge") - cpu) / (double)(l.arrived - arrived) * 1e6;
-    load_settle(&l);
-    load_fini(&l);
-}
 
 static measured measure(const bench_options *options, bool tls)
 {
     cluster c;
     unsigned n = CLIENTS;
-    cluster_start(&c, options, 2);
+    cluster_start(&c, options);
     driver *d = cluster_driver(&c, "t", WARM + n);
     if (tls) {
         driver_want_tls(d);
@@ -52,7 +34,6 @@ static measured measure(const bench_options *options, bool tls)
         fprintf(stderr, "bench: not all clients used TLS\n");
         exit(1);
     }
-    take_messages(options, &c, d, &m);
     driver_destroy(&d);
     cluster_stop(&c);
     return m;
@@ -98,10 +79,6 @@ void figure_tls(const bench_options *options)
         result_put("tls_login_cpu", tls.login_cpu, "us of edge CPU per login");
         result_put("tls_login_cpu_plain", plain.login_cpu, "us, without TLS");
         result_put("tls_connection_rss_added", tls.rss - plain.rss, "bytes of edge RSS per idle connection");
-        result_put("tls_messages", tls.rate, "messages/s");
-        result_put("tls_messages_of_plain", tls.rate / plain.rate, "of the rate without TLS");
-        result_put("tls_message_cpu", tls.message_cpu, "us of edge CPU per message");
-        result_put("tls_message_cpu_plain", plain.message_cpu, "us, without TLS");
     }
     (void)snprintf(command, sizeof command, "rm -r %s", dir);
     if (system(command) != 0) {

@@ -11,7 +11,7 @@
 #define HEARTBEAT_MS 5000
 #define BEHIND_S 120 /* time limit for the backend to catch up */
 
-void figure_hooks(const bench_options *options)
+static void measure(const bench_options *options)
 {
     backend b;
     cluster c;
@@ -50,4 +50,11 @@ void figure_hooks(const bench_options *options)
     driver_destroy(&d);
     cluster_stop(&c);
     backend_stop(&b);
+}
+
+void figure_hooks(const bench_options *options)
+{
+    for (int i = 0; i < BENCH_ROUNDS; i++) {
+        measure(options);
+    }
 }

@@ -10,6 +10,7 @@ import { callApi } from '../lib/api.mjs';
 import { now, tempDir } from '../lib/cluster.mjs';
 import { Api, command, ircLines } from '../lib/cold.mjs';
 import { startServer } from '../lib/server.mjs';
+import { put } from './results.mjs';
 
 const CHATS = 40;
 const IMPORT_MESSAGES = 200; // per request
@@ -21,8 +22,7 @@ const IDLE_CPU_S = 0.02; // per second
 const { values } = parseArgs({ options: { messages: { type: 'string', default: '1000000' } } });
 const perChat = Math.ceil(values.messages / CHATS / IMPORT_MESSAGES) * IMPORT_MESSAGES;
 const lines = ircLines();
-const row = (name, value) => console.log(`| ${name} | ${value} |`);
-const perMessage = (total) => (total / (perChat * CHATS)).toFixed(1);
+const perMessage = (total) => total / (perChat * CHATS);
 
 function metric(server, name) {
   const samples = server
@@ -68,9 +68,9 @@ async function measureIndexing(server) {
   const [began, cpu] = [now(), cpuSeconds(server.child.pid)];
   do await sleep(POLL_MS);
   while (metric(server, 'search_blocks_indexed_total') === 0 || metric(server, 'search_index_backlog') > 0);
-  row('Indexing the history', `${((now() - began) / 1000).toFixed(1)} s`);
-  row('CPU for indexing, per message', `${perMessage(1e6 * (cpuSeconds(server.child.pid) - cpu))} µs`);
-  row('Index bytes per message', perMessage((await rowBytes(server)) - bytes));
+  put('search_indexing', (now() - began) / 1000, 's');
+  put('search_indexing_cpu', perMessage(1e6 * (cpuSeconds(server.child.pid) - cpu)), 'µs/message');
+  put('search_index_bytes', perMessage((await rowBytes(server)) - bytes), 'bytes/message');
 }
 
 async function searchAllChats(server) {
@@ -86,7 +86,8 @@ async function searchAllChats(server) {
     }
   }
   assert.equal(result.found, 1);
-  return `${Math.round(now() - result.began)} ms, requests: ${result.requests}`;
+  put('search_time', now() - result.began, 'ms');
+  put('search_requests', result.requests, 'requests');
 }
 
 const server = await startServer();
@@ -94,7 +95,6 @@ const key = server.command('key', 'make', 'bench', '--rights', 'send,manage,impo
 await server.restart({ STORE_SEARCH_INDEX: 'off' });
 const api = new Api(server, key);
 await Promise.all(Array.from({ length: CHATS }, (_, index) => importChat(api, index)));
-console.log(`| Measurement | ${perChat * CHATS} messages |\n|---|---|`);
 await measureIndexing(server);
-for (let i = 1; i <= SEARCHES; i++) row(`Search ${i}`, await searchAllChats(server));
+for (let i = 0; i < SEARCHES; i++) await searchAllChats(server);
 await server.stop();

@@ -7,15 +7,17 @@ import { now, sleep, until } from '../lib/cluster.mjs';
 import { Connection } from '../lib/connection.mjs';
 import { readRows } from '../lib/rows.mjs';
 import { startServer } from '../lib/server.mjs';
+import { put } from './results.mjs';
 
 const VIEWERS = Number(process.argv[2] ?? 1000);
 const PIECES = Array.from({ length: 400 }, (_, i) => `piece ${i} `.padEnd(20, '.'));
 const INTERVAL_MS = 40; // the highest rate at which the SDKs send
+const ROUNDS = 3;
 
 const server = await startServer();
 const sender = new Client(server, 'bot', { features: ['streams', 'channels'] });
 const dueAt = [];
-const delays = [];
+let delays = [];
 let viewing = 0;
 let finished = 0;
 
@@ -40,8 +42,8 @@ function watch(user, chat) {
   return connection;
 }
 
-async function stream(chat) {
-  const { seq } = await sender.request('send', { chat, client_msg_id: 'reply', stream: true });
+async function stream(chat, id) {
+  const { seq } = await sender.request('send', { chat, client_msg_id: id, stream: true });
   const start = now();
   for (const [i, text] of PIECES.entries()) {
     dueAt[i] = start + i * INTERVAL_MS;
@@ -58,23 +60,26 @@ async function storedBytes() {
   return rows.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
 }
 
+async function measure(chat, round) {
+  [delays, finished] = [[], 0];
+  const before = await storedBytes();
+  await stream(chat, `reply${round}`);
+  await until('all viewers have the final text', () => finished === VIEWERS);
+  delays.sort((a, b) => a - b);
+  const percentile = (share) => delays[Math.ceil(share * delays.length) - 1];
+  put('stream_delivered', (100 * delays.length) / (PIECES.length * VIEWERS), '% of the pieces');
+  put('stream_p50', percentile(0.5), 'ms');
+  put('stream_p99', percentile(0.99), 'ms');
+  put('stream_bytes', (await storedBytes()) - before, 'bytes stored');
+}
+
 sender.start();
 await sender.ready();
 const { chat } = await sender.request('chat.create', { client_msg_id: 'c', name: 'Live', channel: true });
 await sender.request('chat.rules', { client_msg_id: 'r', chat, read: 'anyone' });
 const viewers = Array.from({ length: VIEWERS }, (_, i) => watch(`viewer${i}`, chat));
 await until('all viewers have the chat open', () => viewing === VIEWERS);
-const before = await storedBytes();
-await stream(chat);
-await until('all viewers have the final text', () => finished === VIEWERS);
-const stored = (await storedBytes()) - before;
+for (let round = 0; round < ROUNDS; round++) await measure(chat, round);
 for (const viewer of viewers) viewer.close();
 sender.stop();
 await server.stop();
-
-delays.sort((a, b) => a - b);
-const percentile = (share) => `${delays[Math.ceil(share * delays.length) - 1].toFixed(0)} ms`;
-console.log(`${PIECES.join('').length} bytes in ${PIECES.length} pieces to ${VIEWERS} viewers`);
-console.log(`pieces delivered: ${delays.length} of ${PIECES.length * VIEWERS}`);
-console.log(`delay: p50 ${percentile(0.5)}, p99 ${percentile(0.99)} (target: under 200 ms), max ${percentile(1)}`);
-console.log(`bytes stored: ${stored}`);

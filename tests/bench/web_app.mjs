@@ -1,13 +1,14 @@
 // The web app's start on a slow network, in Chromium. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/web_app.mjs
 import { createRequire } from 'node:module';
-import { median } from '../../scripts/bench/figures.mjs';
 import { Client } from '../../web/client/node.js';
 import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { SlowLink } from '../lib/slow_link.mjs';
+import { put } from './results.mjs';
 
 const ROUND_TRIP_MS = 200;
+const BITS_PER_SECOND = 1e6;
 const CHATS = 20;
 const ROUNDS = 5;
 
@@ -33,9 +34,8 @@ async function visit(context, url) {
   return shown;
 }
 
-/** @param {number} bitsPerSecond */
-async function round(bitsPerSecond) {
-  const link = await SlowLink.open(server.port, ROUND_TRIP_MS, bitsPerSecond);
+async function round() {
+  const link = await SlowLink.open(server.port, ROUND_TRIP_MS, BITS_PER_SECOND);
   const url = `http://127.0.0.1:${link.port}/`;
   const context = await browser.newContext();
   await context.addInitScript(watchList);
@@ -44,7 +44,8 @@ async function round(bitsPerSecond) {
   link.close();
   const offline = await visit(context, url);
   await context.close();
-  return { 'first visit': first, 'later visit': later, 'later visit without a network': offline };
+  put('web_app_requests', first.requests, 'requests');
+  for (const [name, { ms }] of Object.entries({ first, later, offline })) put(`web_app_${name}`, ms / 1000, 's');
 }
 
 const writer = new Client({ url: server.url, user: 'writer', token: () => server.token('writer') });
@@ -55,16 +56,6 @@ for (let i = 0; i < CHATS; i++) {
 }
 await writer.close();
 
-for (const [name, bitsPerSecond] of Object.entries({ 'no bandwidth limit': Infinity, '1 Mbit/s': 1e6 })) {
-  console.log(`The web app at ${ROUND_TRIP_MS} ms per round trip, ${name}`);
-  const rounds = [];
-  while (rounds.length < ROUNDS) rounds.push(await round(bitsPerSecond));
-  for (const situation of Object.keys(rounds[0])) {
-    const times = rounds.map((one) => one[situation].ms / 1000);
-    const [middle, least, most] = [median(times), Math.min(...times), Math.max(...times)].map((s) => s.toFixed(2));
-    const requests = situation === 'first visit' ? `, ${rounds[0][situation].requests} requests` : '';
-    console.log(`  ${situation}: ${middle} s (${least} to ${most})${requests}`);
-  }
-}
+for (let i = 0; i < ROUNDS; i++) await round();
 await browser.close();
 await server.stop();

@@ -61,7 +61,7 @@ test('the report replaces the measured values and keeps all others', () => {
   const results = { leader_kill_p50: 0.123, full_store_of_empty: 0.9, full_store_messages: 5000 };
   const ranges = {
     main_many_serve: { base: [1, 1, 1], new: [9000, 1000, 2000] },
-    router_kill_max: { new: [3, 1, 2] },
+    catch_up_s_per_gb: { new: [3, 1, 2] },
   };
   write(
     '1.json',
@@ -71,25 +71,41 @@ test('the report replaces the measured values and keeps all others', () => {
   for (let i = 0; i < 2; i++) assert.equal(run('report.mjs', '1.json', '2.json').status, 0);
   assert.equal(row('main_many_serve'), '2,000 (1,000–9,000) messages/s');
   assert.equal(row('leader_kill_p50'), '0.123 s');
-  assert.equal(row('router_kill_max'), '2 (1–3) s');
-  write('3.json', JSON.stringify({ router_kill_max: { value: 4 } }));
+  assert.equal(row('catch_up_s_per_gb'), '2 (1–3) s');
+  write('3.json', JSON.stringify({ catch_up_s_per_gb: { value: 4 } }));
   assert.equal(run('report.mjs', '3.json').status, 0);
-  assert.equal(row('router_kill_max'), '4 s');
+  assert.equal(row('catch_up_s_per_gb'), '4 s');
   assert.equal(row('full_store_of_empty'), '0.9 with 5,000 messages');
   assert.equal(row('router_kill_p50'), before);
   assert.equal(read(PAGE).match(/performance\.svg/g).length, 1);
-  assert.match(read('README.md'), /in one process \| 2,000 per second \|/);
+  assert.match(read('README.md'), /in one process \| 2,000 \(1,000–9,000\) per second \|/);
   assert.match(read('docs/images/performance.svg'), />2,000</);
 });
 
 test('the report publishes a ratio only with a range of three rounds that excludes 1', () => {
   const report = (rounds) => {
-    write('ratio.json', JSON.stringify({ tls_messages_of_plain: { value: rounds[0], rounds } }));
-    return run('report.mjs', 'ratio.json').stderr || read(PAGE).match(/`tls_messages_of_plain` \| ([^|]+) \|/)[1];
+    write('ratio.json', JSON.stringify({ http_sends_of_frames: { value: rounds[0], rounds } }));
+    return run('report.mjs', 'ratio.json').stderr || read(PAGE).match(/`http_sends_of_frames` \| ([^|]+) \|/)[1];
   };
   assert.equal(report([0.9, 1.1, 1.2]), 'No measurable cost (0.9–1.2)');
   assert.equal(report([0.7, 0.9, 0.8]), '0.8 (0.7–0.9)');
   assert.match(report([0.7]), /a ratio needs 3 rounds, but has 1/);
+});
+
+test('a Node benchmark replaces its own results, and the report publishes them', () => {
+  const measure = (name, values) => {
+    const module = resolve('tests/bench/results.mjs');
+    write('put.mjs', `import { put } from '${module}'; for (const value of [${values}]) put('${name}', value, 'ms');`);
+    assert.equal(run(join(dir, 'put.mjs')).status, 0);
+  };
+  measure('stream_p50', [100]);
+  measure('stream_p99', [9, 7, 8]);
+  measure('stream_p50', [3, 1, 2]);
+  measure('stream_bytes', [5, 5, 5]);
+  assert.equal(run('report.mjs', 'build/bench.json').status, 0);
+  assert.match(read(PAGE), /`stream_p50` \| 2 \(1–3\) ms \|/);
+  assert.match(read(PAGE), /`stream_p99` \| 8 \(7–9\) ms \|/);
+  assert.match(read(PAGE), /`stream_bytes` \| 5 \|/);
 });
 
 test('each ratio on the performance page has a range', () => {
