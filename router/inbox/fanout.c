@@ -178,6 +178,16 @@ static void add_gap(const mesh_turn *turn, Mesh__Delivered *response, char *user
     response->gaps[response->n_gaps++] = gap;
 }
 
+/* Passes the inbox entry of a thread notice to the user's sessions. Each recipient has a different one. */
+static void send_notice(const mesh_turn *turn, router_core *core, const char *user, uint64_t era,
+                        const Mesh__AppendResult *result)
+{
+    size_t n = router_session_offer(core, user, era, result->inbox_seq, true, 0);
+    if (n > 0) {
+        router_session_send(turn, core, result->notice, 0, n);
+    }
+}
+
 static void handle_results(const mesh_turn *turn, router_core *core, const Mesh__Deliver *deliver,
                            const Mesh__Appended *appended, uint64_t trace, Mesh__Delivered *response)
 {
@@ -196,7 +206,11 @@ static void handle_results(const mesh_turn *turn, router_core *core, const Mesh_
             n = router_session_offer(core, user, era, result->inbox_seq, true, n);
             break;
         case MESH__APPEND_STATE__APPEND_DUP:
-            n = router_session_offer(core, user, era, result->inbox_seq, false, n);
+            if (result->notice != NULL && n == 0) { /* send_notice overwrites the first targets */
+                send_notice(turn, core, user, era, result);
+            } else {
+                n = router_session_offer(core, user, era, result->inbox_seq, false, n);
+            }
             break;
         case MESH__APPEND_STATE__APPEND_GAP:
             add_gap(turn, response, user, result->expected);

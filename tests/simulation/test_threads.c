@@ -7,6 +7,7 @@
 #include "store/core/core_state.h"
 #include "store/kv/scan.h"
 #include "store/push/pusher.h"
+#include "tests/simulator/impl.h"
 
 #define SETTLE_MS 20000
 #define CHAT_SHARD 0
@@ -499,6 +500,38 @@ TEST(a_user_with_too_many_threads_loses_the_oldest_read_ones)
     assert_false(sim_thread(w.bob, w.chat, first)->following);
     sim_run(w.s, 3000);
     assert_false(listed(&w, w.bob)->following);
+    end(&w);
+}
+
+/* ---- cost ---- */
+
+static uint64_t inbox_reads(sim *s)
+{
+    uint64_t reads = 0;
+    for (size_t i = 0; i < s->n_nodes; i++) {
+        if (s->nodes[i].router != NULL) {
+            reads +=
+                sim_metric(s, router_core_stats(s->nodes[i].router), s->nodes[i].name, "parley_router_pulls_total");
+        }
+    }
+    return reads;
+}
+
+TEST(connected_followers_receive_a_burst_of_replies_without_reading_their_inboxes)
+{
+    enum { REPLIES = 40 };
+    world w = new_badge((sim_conf){ .seed = 1640 });
+    move_to(w.s, "cyd", CHAT_SHARD);
+    done(sim_thread_follow(w.cyd, w.chat, w.root, false));
+    assert_badge(&w, w.cyd, 0, 0);
+    uint64_t reads = inbox_reads(w.s);
+    for (int i = 0; i < REPLIES; i++) {
+        sim_thread_reply(w.ann, w.chat, w.root, "", "reply");
+        sim_run(w.s, 1);
+    }
+    assert_badge(&w, w.bob, REPLIES + 1, 1);
+    assert_badge(&w, w.cyd, REPLIES, 0);
+    assert_int_equal(inbox_reads(w.s) - reads, 0);
     end(&w);
 }
 

@@ -383,36 +383,37 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
     return user->head;
 }
 
-void store_inbox_append_notice(store_fsm *fsm, store_user *user, const Mesh__Entry *row)
+bool store_inbox_append_notice(store_fsm *fsm, store_user *user, const Mesh__Entry *row)
 {
-    if (!user->is_placeholder) {
-        store_key key;
-        store_key_inbox(&key, user->slot, user->id, ++user->head);
-        store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
-        trim_after_append(fsm, user);
+    if (user->is_placeholder) {
+        return false;
     }
+    store_key key;
+    store_key_inbox(&key, user->slot, user->id, ++user->head);
+    store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
+    trim_after_append(fsm, user);
+    return true;
 }
 
-/* Returns the inbox's latest sequence number. */
-static uint64_t append_thread_notice(store_fsm *fsm, const Mesh__Marks *marks)
+static void append_thread_notice(store_fsm *fsm, const Mesh__Marks *marks, Mesh__AppendResult *result)
 {
     store_user *user;
     if (store_users_get(fsm->users, marks->to, &user) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
-        return 0;
+        return;
     }
-    store_followed_apply_notice(fsm, user, marks);
-    return user->head;
+    result->notice = store_followed_apply_notice(fsm, user, marks);
+    result->inbox_seq = user->head;
 }
 
 /* Applies an `append` request that carries notices (updates such as read receipts), one per recipient. append->entry is
  * only a container for them and must not reach any session. Success is therefore reported as APPEND_DUP, for which the
- * router forwards nothing.
+ * router does not forward it.
  *
  * A notice about a channel or a thread can add an inbox row. The result for such a notice contains the inbox's latest
- * sequence number, so that the router makes the user's sessions read the new row. Only the user's current router can do
- * that, so such a notice is rejected if it comes from an outdated router. Other notices are accepted from any
- * router. */
+ * sequence number, so that the router makes the user's sessions read the new row. For a followed thread it also
+ * contains the row, which saves that read. Only the user's current router knows the sessions, so such a notice is
+ * rejected if it comes from an outdated router. Other notices are accepted from any router. */
 static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t epoch, Mesh__Appended *appended)
 {
     for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {
@@ -429,7 +430,7 @@ static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t e
             result->inbox_seq = append_channel_notice(fsm, marks);
         }
         if (takes && marks->thread_state != NULL) {
-            result->inbox_seq = append_thread_notice(fsm, marks);
+            append_thread_notice(fsm, marks, result);
         }
         if (takes && !for_inbox) {
             fsm->apply_notice(fsm, marks);

@@ -23,8 +23,8 @@ bool store_inbox_drop(store_fsm *fsm, store_user *user, uint64_t rows);
  * is removed. The row itself must stay, because its key records the inbox's latest sequence number. */
 void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before_ms, uint64_t rows);
 
-/* Appends a row that belongs to no chat's sequence of entries, and so leaves the chat list as it is. Does nothing for a
- * user who has never attached a device. */
-void store_inbox_append_notice(store_fsm *fsm, store_user *user, const Mesh__Entry *row);
+/* Appends a row that belongs to no chat's sequence of entries, and so leaves the chat list as it is. Returns false and
+ * does nothing for a user who has never attached a device. */
+bool store_inbox_append_notice(store_fsm *fsm, store_user *user, const Mesh__Entry *row);
 
 #endif

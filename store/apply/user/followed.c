@@ -157,16 +157,18 @@ static void ask_chat(store_fsm *fsm, const store_user *user, const Mesh__ThreadS
     store_notice_enqueue(fsm, &marks);
 }
 
-/* Appends the state to the inbox, for the user's devices. */
-static void announce(store_fsm *fsm, store_user *user, Mesh__ThreadState state)
+/* Appends the state to the inbox, for the user's devices. Returns the new entry, or NULL if the user has no inbox. */
+static Mesh__Entry *announce(store_fsm *fsm, store_user *user, Mesh__ThreadState state)
 {
-    Mesh__Entry row = MESH__ENTRY__INIT;
-    row.chat = state.chat;
-    row.ts_ms = fsm->stamp;
-    row.thread_state = &state;
-    state.chat = row.name; /* empty */
+    Mesh__Entry *row = mesh_arena_alloc_uninit(fsm->arena, sizeof *row);
+    mesh__entry__init(row);
+    row->chat = state.chat;
+    row->ts_ms = fsm->stamp;
+    state.chat = row->name; /* empty */
     state.version = state.alert_inbox_seq = 0;
-    store_inbox_append_notice(fsm, user, &row);
+    row->thread_state = mesh_arena_alloc_uninit(fsm->arena, sizeof state);
+    *row->thread_state = state;
+    return store_inbox_append_notice(fsm, user, row) ? row : NULL;
 }
 
 static void remove_row(store_fsm *fsm, store_user *user, const Mesh__ThreadState *row)
@@ -238,8 +240,8 @@ static bool looks_the_same(const Mesh__ThreadState *a, const Mesh__ThreadState *
            a->unread == b->unread && a->mentions == b->mentions;
 }
 
-/* `old` is NULL if the user has no row for the thread. */
-static void put_row(store_fsm *fsm, store_user *user, const Mesh__ThreadState *old, Mesh__ThreadState state)
+/* `old` is NULL if the user has no row for the thread. Returns the new inbox entry, if there is one. */
+static Mesh__Entry *put_row(store_fsm *fsm, store_user *user, const Mesh__ThreadState *old, Mesh__ThreadState state)
 {
     store_key key;
     store_key_followed(&key, user->slot, user->id, state.chat, state.thread);
@@ -251,9 +253,7 @@ static void put_row(store_fsm *fsm, store_user *user, const Mesh__ThreadState *o
         state.alert_id = state.alert_seq = 0;
         state.alert_mentions = false;
     }
-    if (old == NULL || alerts || !looks_the_same(old, &state)) {
-        announce(fsm, user, state);
-    }
+    Mesh__Entry *announced = old == NULL || alerts || !looks_the_same(old, &state) ? announce(fsm, user, state) : NULL;
     if (alerts && user->n_push_devices > 0) {
         store_push_schedule(fsm, user);
     } else if (old != NULL && old->unread > 0 && state.unread == 0) {
@@ -262,6 +262,7 @@ static void put_row(store_fsm *fsm, store_user *user, const Mesh__ThreadState *o
     state.alert_id = old != NULL && !alerts ? old->alert_id : state.alert_id;
     state.alert_inbox_seq = alerts ? user->head : old != NULL ? old->alert_inbox_seq : 0;
     store_rows_pack(fsm->rows, &key, &state, STORE_ROW_ENTRY);
+    return announced;
 }
 
 /* Ends the follows from a membership that ended at `version`. Releasing them also takes the user's ID out of the
@@ -277,18 +278,18 @@ static void leave_chat(store_fsm *fsm, store_user *user, const char *chat, uint6
     }
 }
 
-void store_followed_apply_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
+Mesh__Entry *store_followed_apply_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
 {
     Mesh__ThreadState state = *marks->thread_state;
     state.chat = marks->chat;
     fsm->entry.notice_work++;
     if (state.thread == 0) {
         leave_chat(fsm, user, state.chat, state.version);
-        return;
+        return NULL;
     }
     const Mesh__ThreadState *old = store_followed_get(fsm, fsm->arena, user, state.chat, state.thread);
     if (old != NULL && old->version >= state.version) {
-        return;
+        return NULL;
     }
     if (!state.following) {
         if (old != NULL) {
@@ -301,8 +302,9 @@ void store_followed_apply_notice(store_fsm *fsm, store_user *user, const Mesh__M
         /* The notice may be older than the end of this follow, or only than the end of another. The chat knows. */
         ask_chat(fsm, user, &state, MESH__THREAD_OP__THREAD_CHECK);
     } else {
-        put_row(fsm, user, old, state);
+        return put_row(fsm, user, old, state);
     }
+    return NULL;
 }
 
 void store_followed_read_all(store_fsm *fsm, const store_user *user)

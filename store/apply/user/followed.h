@@ -21,8 +21,10 @@ typedef struct store_followed_totals {
 
 /* These three functions set fsm->error if a row is unreadable. */
 
-/* Applies Marks.thread_state, and appends an inbox entry for each thread whose state changes. */
-void store_followed_apply_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
+/* Applies Marks.thread_state, and appends an inbox entry for each thread whose state changes. If the user then
+ * follows the notice's thread, returns the entry for it, which is the inbox's last. Returns NULL if there is no such
+ * entry. The entry is in fsm->arena and points into `marks`. */
+Mesh__Entry *store_followed_apply_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
 /* Asks the chats to mark each thread as read, up to the last reply that this shard knows of. */
 void store_followed_read_all(store_fsm *fsm, const store_user *user);
 /* Unfollows all threads of an erased user. */
