@@ -265,6 +265,7 @@ test('a half-typed line survives incoming messages and shows a typing indicator'
   await hal.sees('@ivy> half a líne', before);
   hal.type('\x1b[D\x7fk\r'); // cursor left, backspace
   await ivy.sees('half a líke');
+  await hal.sees('✓', before);
   hal.type('\x1b[A'); // cursor up
   await hal.sees('half a líke', hal.out.indexOf('✓', before));
   hal.type('\x15/quit\r');
