@@ -62,6 +62,7 @@ test('nodes wait for their names, follow a new address, and outlast a silent nam
   await logged(cluster, 'store1', 'waiting_for_own_name');
   dns.hosts = { store1: 2, router1: 3, router2: 4 };
   await cluster.wait();
+  await cluster.green(); // router1 must have its names before the name server goes silent
 
   await cluster.kill('store1');
   dns.hosts.store1 = 5;

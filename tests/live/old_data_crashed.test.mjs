@@ -49,6 +49,7 @@ async function checkSet(t, commit, replicas) {
 
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
+  await cluster.green(); // finalize needs every replica
   sessions.push(await Session.open(cluster, 'ann', 'laptop'), await Session.open(cluster, 'bob', 'phone', { cursor }));
   const [ann, phone] = sessions;
   const history = (chat) => ann.request('history', { chat, from_start: true, limit: 200 });
@@ -86,8 +87,10 @@ async function checkSet(t, commit, replicas) {
   if (replicas > 1) {
     await t.test('the replicas derive identical rows from the log', async () => {
       // A snapshot would make the rows identical even if the versions applied an entry differently.
-      const metrics = cluster.metrics();
-      for (const store of stores) assert.equal(storeMetric(metrics, store, 'copy_begun_total'), 0);
+      for (const store of stores) {
+        const [line] = await cluster.metric(new RegExp(`^parley_store_copy_begun_total\\{node="${store}".*`, 'm'));
+        assert.equal(storeMetric(line, store, 'copy_begun_total'), 0);
+      }
       await stopAndCompareReplicas(cluster);
     });
   }

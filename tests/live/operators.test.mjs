@@ -13,6 +13,7 @@ let cluster;
 
 before(async () => {
   cluster = await Cluster.up({ edges: 1, routers: 1, env: { all: { STORE_FREE_MIN_MIB: 0 } } });
+  await cluster.green();
 });
 after(() => cluster.stop());
 

@@ -87,6 +87,7 @@ test('a pipeline joins a channel, follows its posts and is banned', async () => 
   reader.stdin.write('/notify mentions\nfirst\nsecond\n');
   await shows(reader, /oda: live/);
   await shows(reader, /rate_limited\): second/);
+  await shows(owner, /rex: first/);
   owner.stdin.write('/ban @rex 2h\nsecret\n/bans\n/convert group\n');
   await shows(owner, /rex: first[^]*@rex {2}banned, ends in 12\d min[^]*converted to a group/);
   await shows(reader, /you are no longer in news/);

@@ -147,6 +147,7 @@ test('no message is lost or duplicated when edges, routers and the store are kil
   await post('bob', 'send', { to: 'ann', client_msg_id: 'last', body: 'last' }); // completes the pending poll
   await polling;
   bob.stop();
+  await cluster.green(); // a node that is still starting would not exit cleanly
   const got = ann.entries.map((entry) => entry.client_msg_id).filter((id) => id !== 'last');
   assert.deepEqual([...got].sort(), [...sent].sort());
   assert.equal(ann.seen.holes, 0);

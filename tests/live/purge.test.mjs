@@ -29,9 +29,19 @@ after(async () => {
   await cluster.stop();
 });
 
+// Starts again if a subdirectory disappears during the listing, as happens when a store installs a snapshot.
+function list(data) {
+  try {
+    return readdirSync(data, { recursive: true, withFileTypes: true });
+  } catch (error) {
+    if (error.code !== 'ENOENT' || error.path === data) throw error;
+    return list(data);
+  }
+}
+
 // Returns the files under a data directory that contain `text`. Ignores files that are deleted during the search.
 function files(text, data = cluster.data) {
-  return readdirSync(data, { recursive: true, withFileTypes: true })
+  return list(data)
     .filter((file) => file.isFile())
     .map((file) => join(file.parentPath ?? file.path, file.name))
     .filter((file) => {

@@ -6,7 +6,10 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
 
 let cluster;
-before(async () => (cluster = await Cluster.up({ edges: 2, routers: 2 })));
+before(async () => {
+  cluster = await Cluster.up({ edges: 2, routers: 2 });
+  await cluster.green();
+});
 after(() => cluster.stop({ quiet: true }));
 
 test('revoking a user closes their sessions on all edges', async () => {

@@ -153,8 +153,9 @@ test('a store exits at an unknown log entry type, and resumes after an upgrade',
   const name = followers()[0];
   await restart(name, narrow);
   await green();
-  await load.of('u0').request('profile', { name: 'A Name' });
-  assert.equal((await cluster.gone(name)).code, 2, details());
+  // The store can exit before the client has the response.
+  const [exit] = await Promise.all([cluster.gone(name), load.of('u0').request('profile', { name: 'A Name' })]);
+  assert.equal(exit.code, 2, details());
   assert.match(
     cluster.tail(name),
     /event=entry_unknown .*a later version wrote it.*downgrade is not possible: run that version, or restore a backup/,
