@@ -93,7 +93,9 @@ export function run(command, args, options) {
   children.add(child);
   child.ended = new Promise((done) => {
     child.once('error', (error) => done({ error }));
-    child.once('exit', (code, signal) => done({ code, signal }));
+    // Node can report the exit before it has read the last output, so let the event loop poll once more. The event
+    // `close` would also wait for other processes that have inherited the pipes.
+    child.once('exit', (code, signal) => setImmediate(() => setImmediate(done, { code, signal })));
   }).finally(() => children.delete(child));
   return child;
 }

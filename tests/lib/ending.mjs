@@ -1,6 +1,7 @@
 // Makes a test process exit shortly after its last test, even if a failed test left handles open. cluster.mjs imports
 // this module. Other test files that start servers must import it themselves.
 import { after } from 'node:test';
+import { pathToFileURL } from 'node:url';
 
 const GRACE_MS = 3000;
 
@@ -11,6 +12,7 @@ function endSoon() {
   }, GRACE_MS).unref();
 }
 
-// setImmediate() delays the registration until the test file has loaded, so this hook runs after the file's own `after`
-// hooks.
-if (process.argv[1]?.endsWith('.test.mjs')) setImmediate(() => after(endSoon));
+// import() settles when the test file has been evaluated, including any top-level `await`. This hook therefore runs
+// after the file's own `after` hooks, which may take longer than GRACE_MS.
+const register = () => after(endSoon);
+if (process.argv[1]?.endsWith('.test.mjs')) import(pathToFileURL(process.argv[1]).href).then(register, register);
