@@ -15,12 +15,20 @@ export const cli = (...args) =>
     execFile(parley, args, (error, out, err) => done({ code: error ? error.code : 0, text: out + err }));
   });
 
+// A running archiver may remove an expired folder at any time.
+function objectsIn(dir, folder) {
+  try {
+    return readdirSync(join(dir, folder)).map((name) => `${folder}/${name}`);
+  } catch (error) {
+    if (error.code !== 'ENOENT') throw error;
+    return [];
+  }
+}
+
 // Returns the names of all objects in a directory archive.
 export const objectsOf = (dir) =>
   readdirSync(dir, { withFileTypes: true })
-    .flatMap((entry) =>
-      entry.isDirectory() ? readdirSync(join(dir, entry.name)).map((name) => `${entry.name}/${name}`) : [entry.name],
-    )
+    .flatMap((entry) => (entry.isDirectory() ? objectsIn(dir, entry.name) : [entry.name]))
     .filter((name) => !name.endsWith('.new'))
     .sort();
 

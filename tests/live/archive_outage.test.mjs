@@ -1,7 +1,7 @@
 // Tests an archive in a bucket that fails, and one lost shard of a cluster.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { appendFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -101,6 +101,8 @@ test('one lost shard is restored from the archive beside the survivor', async (t
     last = await ann.call('send', { client_msg_id: `a${i}`, chat: chats[i], body: 'archived' });
   }
   await until('both shards are archived', async () => {
+    // An idle archive advances only every 5 minutes, and one shard may have been read just before the last message.
+    await ann.call('send', { client_msg_id: randomUUID(), to: 'cid', body: 'tick' });
     const times = [...(await attempt(cluster, 'archive', 'list')).text.matchAll(/ to (\S+Z)/g)];
     return times.length === 2 && times.every(([, to]) => Date.parse(to) > Number(last.ts_ms));
   });

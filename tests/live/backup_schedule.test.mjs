@@ -66,6 +66,7 @@ test('partial backups count once every shard has one, and the record survives a 
   await says(/^ok: no complete backup of shard 1 is recorded/);
   await command(cluster, 'backup', '--shard', '1', '--to', newBackup());
   await says(/^ok: the last complete backup of shard 0 started/);
+  await cluster.green(); // a failover needs all replicas to be voters
   const { shards } = JSON.parse((await attempt(cluster, 'cluster', 'status', '--json')).text);
   await cluster.kill(shards[0].leader);
   await says(/^ok: the last complete backup of shard 0 started/);

@@ -129,14 +129,14 @@ test('a restart with the same state file shows missed messages once', async () =
   bob.child.stdin.end();
   assert.equal((await bob.child.ended).code, 0, details());
   const ann = startChat('ann', 'Ann');
-  await until('ann sees the message', () => ann.shows(': <missed>') > 0, 60000, details);
+  const plain = () => ann.out.split('\n').filter((line) => /\] Bob: <missed>$/.test(line)); // not the list's preview
+  await until('ann sees the message', () => plain().length > 0, 60000, details);
   await sleep(300); // give a duplicate time to appear
   // The attempt number grows by one, plus the milliseconds between the client's start and its hello.
   const next = Number(state('bob')[2]);
   assert.ok(next > ahead && next < ahead + 60000, `${next} after ${ahead}`);
   assert.ok(Math.abs(Number(state('ann')[2]) - Date.now()) < 60000, details());
-  const plain = ann.out.split('\n').filter((line) => /\] Bob: <missed>$/.test(line));
-  assert.equal(plain.length, 1, details());
+  assert.equal(plain().length, 1, details());
   ann.child.stdin.end();
   assert.equal((await ann.child.ended).code, 0, details());
 });
@@ -189,6 +189,7 @@ test('message requests, group roles and forwarding work in the terminal', async 
     person.say(`<hello from ${person.name}>`);
   }
   await until('eva has both message requests', () => eva.shows('is a message request') === 2, 60000, details);
+  await until('eva has both messages', () => eva.shows('<hello from') === 2, 60000, details);
   eva.say('/open @gil');
   eva.say('/block');
   await until('gil is blocked', () => eva.shows('(blocked)') === 1 && eva.shows('(declined)') === 1, 60000, details);
@@ -208,6 +209,7 @@ test('message requests, group roles and forwarding work in the terminal', async 
   );
   fin.say('/list');
   await until('fin is mentioned', () => fin.shows('plans (1 new, you are mentioned)') === 1, 60000, details);
+  await until('the list is complete', () => fin.shows('<hello from Fin>') >= 3, 60000, details);
   // the original, the forwarded copy and the preview in the list
   assert.equal(fin.shows('<hello from Fin>'), 3, details());
   fin.say('/open plans');
@@ -255,6 +257,7 @@ test('a half-typed line survives incoming messages and shows a typing indicator'
   await hal.sees('@ivy> ');
   hal.type('hello\r');
   await ivy.sees('hello');
+  await hal.sees('✓'); // the ack opens the new chat, which a typing indicator needs
   ivy.type('/open hal\r');
   await ivy.sees('@hal> ');
   hal.type('half a líne');

@@ -60,5 +60,6 @@ test(`no message is lost, duplicated or reordered in ${seconds} s of random cras
   const slowest = report(kills);
   assert.ok(slowest < PAUSE_MAX_MS, `${slowest} ms`);
   load.stop();
+  await cluster.green(); // SIGTERM would kill a node that is still starting
   await cluster.stop();
 });

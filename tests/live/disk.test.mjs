@@ -254,6 +254,7 @@ describe('three replicas without a watermark', { skip: noMounts }, () => {
       replicas: 3,
       env: { ...env, all: { STORE_FREE_MIN_MIB: 0, STORE_WRITE_BUFFER_MIB: 2 } },
     });
+    await cluster.green(); // the first store serves alone until the others have joined
     const talk = await Talk.start(cluster);
     await talk.sendMany(5);
     for (const disk of disks) fill(disk, 0);

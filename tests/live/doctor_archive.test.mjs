@@ -30,8 +30,9 @@ test('doctor follows an archive from its setup through an outage', async (t) => 
   await doctorSays(server, /^ok: no complete backup is recorded\nok: .*`parley archive init`[^\n]*$/);
 
   const disk = tempDir('disk');
+  await server.kill('SIGTERM');
   await command(server, 'archive', 'init', '--to', join(disk, 'archive'));
-  await server.restart({ BACKUP_INTERVAL_S: 1 });
+  await server.start({ BACKUP_INTERVAL_S: 1 });
   await doctorSays(server, CURRENT);
 
   renameSync(join(disk, 'archive'), join(disk, 'away'));

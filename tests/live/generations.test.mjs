@@ -170,7 +170,8 @@ test('an original that returns after `adopt` turns red, and stops only after `ad
 
   setOffset(3600);
   await copy.start();
-  await says(copy, ['doctor'], 0, /parley cold adopt/);
+  // `adopt` covers the file store only after an edge has checked it.
+  await says(copy, ['doctor'], 0, /Nothing is deleted from the file store.*parley cold adopt/);
   await command(copy, 'cold', 'adopt');
   await copy.restart(); // an edge renews the claim when it starts, and otherwise within a minute
   await copy.until('the copy has claimed the files', () => claimEnds(0).test(readFileSync(claim(site), 'utf8')));

@@ -37,7 +37,8 @@ function connect(user) {
 // Picks three users: `hub` for the bot to log in as, `friend` (a connected client that the bot can reach), and `gone`
 // on the unavailable shard. Must be called while the second shard is down.
 async function pickUsers() {
-  const names = Array.from({ length: 20 }, (_, i) => `user${i}`);
+  // Only one user in four is on the first shard together with the direct chat, so the list must be long.
+  const names = Array.from({ length: 48 }, (_, i) => `user${i}`);
   const hub = await Promise.any(names.map(connect));
   const reached = new Set();
   for (const to of names)

@@ -213,6 +213,7 @@ test('the mix loses nothing while edges, a router and the store are killed', asy
     await cluster.kill(name);
     cluster.start(name);
   }
+  await cluster.green(); // the command gives up if it cannot connect within 3 s
   // The load must outlast the last kill even after a pause, and leave time for typing indicators and presence.
   const args = ['load', '--data', cluster.data, ...'--users 10 --rate 40 --duration 10s --json'.split(' ')];
   const job = start('scripts/cluster.sh', args, { PARLEY: parley });
