@@ -227,6 +227,7 @@ test('reasoning is shown apart from the answer, and returns to the model only wi
   await second.end('</think>\n\nBecause.');
   await shows(ann, 'Why?', 'Because.');
   await ann.getByText('Found it.').waitFor({ state: 'hidden' });
+  await button(ann, 'Regenerate').waitFor(); // the end of the stream moves the reply
   await ann.getByText('Reasoning', { exact: true }).click();
   await ann.getByText('Found it.').waitFor();
   const third = await ask(ann, 'Sure?');

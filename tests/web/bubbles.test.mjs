@@ -198,8 +198,7 @@ test('the arrow keys reach the menus of a thread', async (t) => {
 test("dates and times follow the browser's region, and recent days have names", async (t) => {
   const gus = await connect(t, 'gus', 'Gus');
   const { chat } = await gus.createGroup('Dates', []);
-  await gus.send({ chat, body: 'Hello' });
-  const [{ tsMs }] = (await gus.history(chat)).messages.slice(-1);
+  const { tsMs } = await gus.send({ chat, body: 'Hello' });
   const format = (locale, options) => new Intl.DateTimeFormat(locale, { ...options, timeZone: 'UTC' }).format(tsMs);
   const page = await inApp(t, 'gus', chat, { locale: 'de-DE', timezoneId: 'UTC' });
   assert.equal((await page.textContent('.meta')).trim(), format('de-DE', { hour: 'numeric', minute: '2-digit' }));

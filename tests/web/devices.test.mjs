@@ -110,6 +110,8 @@ test('a long press opens the context menus on a phone', async () => {
   await page.locator('.reaction', { hasText: '👍 1' }).waitFor();
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth > innerWidth), false);
   await page.locator('#back').tap();
+  await page.locator('.chats button').waitFor();
+  await until('the browser has gone back', () => page.evaluate(() => !window.isGoingBack)); // that would close a menu
   await press(page.locator('.chats button').first());
   await page.getByRole('menuitem', { name: 'Pin', exact: true }).tap();
   await page.locator('.chats').getByRole('img', { name: 'pinned' }).waitFor();

@@ -99,6 +99,7 @@ test('a message can be deleted for one user or for everyone', async () => {
       .locator('.bubble')
       .nth(texts.length - 1)
       .waitFor();
+    await page.locator('.bubble.deleted').waitFor(); // the reload can precede the deletion's entry
     assert.deepEqual(await page.locator('.bubble .body').allTextContents(), texts);
   }
   await close();

@@ -100,7 +100,7 @@ test('the hook renders a custom message, follows its edits, and falls back to th
     const renderMessage = ({ body }) =>
       Object.assign(document.createElement('output'), { value: `€${JSON.parse(body)}` });
     add('a', { client: own, chat, renderMessage });
-    window.edit = (body) => peer.edit(chat, peer.chat(chat).last.seq, body);
+    window.edit = (body) => peer.edit(chat, own.chat(chat).last.seq, body);
   });
   await see('#a > output', '€5');
   await run(() => edit('7'));

@@ -36,6 +36,7 @@ test('one hook filters and extends the menus of messages, chats and members, and
   assert.equal(await run(() => ran), 'bea');
   assert.equal(await count('#leave:visible, .face button:text("Mute"):visible, .to-react, .to-reply'), 0);
   await page.click('#panel-close');
+  await see('#chat-menu:focus'); // a timer returns the focus, which would take it from the composer
 
   await say(page, 'mine');
   await see('.mine[data-seq]');
