@@ -11,7 +11,9 @@ import { startServer } from '../lib/server.mjs';
 let server;
 
 before(async () => {
-  server = await startServer({ settings: { CLUSTER_ACCOUNTS: 'on', CLUSTER_USERS: 'known' } });
+  // With a random hash key, two of these users could share one rate limit for logins.
+  const settings = { CLUSTER_ACCOUNTS: 'on', CLUSTER_USERS: 'known', CLUSTER_HASH_KEY: '0123456789abcdef'.repeat(2) };
+  server = await startServer({ settings });
 });
 
 after(() => server.stop());

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import net from 'node:net';
 import { join } from 'node:path';
@@ -550,6 +550,9 @@ test('an EventSource keeps reconnecting while the edge is full', async (t) => {
   // An edge at its socket limit stops listening and rejects the connections in its listen backlog. Pause the server so
   // that all five connections wait in the backlog.
   full.child.kill('SIGSTOP');
+  const tasks = `/proc/${full.child.pid}/task`;
+  const hasStopped = (task) => /^State:\s+T/m.test(readFileSync(`${tasks}/${task}/status`, 'utf8'));
+  await until('every thread has stopped', () => readdirSync(tasks).every(hasStopped));
   const sockets = Array.from({ length: 5 }, () => net.connect(full.port, '127.0.0.1').on('error', () => {}));
   await Promise.all(sockets.map((socket) => once(socket, 'connect')));
   // The EventSource sends its first request on the fifth connection, which exceeds the limit of four.

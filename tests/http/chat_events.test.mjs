@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import { post, Session } from '../lib/old_data.mjs';
+import { Session } from '../lib/old_data.mjs';
 import { startServer } from '../lib/server.mjs';
 
 let server;
@@ -21,8 +21,8 @@ after(() => {
   return server.stop();
 });
 
-const call = (user, type, fields) =>
-  post(server, type, { client_msg_id: randomUUID(), ...fields }, keys[user] ?? server.token(user));
+const call = async (user, type, fields) =>
+  (await server.call(keys[user] ?? server.token(user), type, { client_msg_id: randomUUID(), ...fields })).frame;
 
 async function ok(...args) {
   const frame = await call(...args);

@@ -55,6 +55,7 @@ test('the connection share of a tenant is based on the file descriptor limit', a
   });
   t.after(() => own.stop());
   await own.logged(/max_sockets=\d+\D/);
+  await own.logged(/event=session_ended .*parley-probe/); // the server's check of itself counts towards the share
   const half = Math.ceil(Number(own.log.match(/max_sockets=(\d+)/)[1]) / 2);
   assert.ok(half < 60, own.log);
   const tokens = ['ann', 'bob', 'cyd', 'dan', 'eve', 'fay'].map((user) => own.token(user));

@@ -210,7 +210,8 @@ test('invalid upload and download requests are rejected', async () => {
     assert.deepEqual([response.status, JSON.parse(response.text).type], [status, 'error'], response.text);
   // an HTML form would upload with POST, so the error names the right method
   assert.match(rows.at(-2)[0].text, /use PUT/);
-  assert.equal(files(disk).length, before);
+  // The edge removes a partial file when the connection closes, which is after the response.
+  await until('the rejected uploads have left no file', () => files(disk).length === before);
   assert.equal((await put(url, 'x'.repeat(10))).status, 200);
   assert.equal((await put(url, 'y'.repeat(10))).status, 200); // a retry succeeds and keeps the first upload
   assert.equal(files(disk).length, before + 2); // the file and its sum

@@ -21,7 +21,10 @@ test('the example backend prints the documented output', async (t) => {
   const [settings] = /^ {7}push\n.*?\n(?=\n)/ms.exec(page);
   appendFileSync(
     join(data, 'cluster.conf'),
-    settings.replace(/^ {7}/gm, '').replaceAll('127.0.0.1:8000', `127.0.0.1:${hookPort}`),
+    settings
+      .replace(/^ {7}/gm, '')
+      .replaceAll('127.0.0.1:8000', `127.0.0.1:${hookPort}`)
+      .replace(/^( +)before_default.*/m, '$&\n$1before_ms = 5000'), // a timeout would allow the phone number
   );
   execFileSync(parley, ['config', 'check', join(data, 'cluster.conf')]);
   await server.start();

@@ -86,11 +86,13 @@ test('requests share one token and few connections, and respect the initial stre
   let open = 0,
     peak = 0,
     peakAtFirst = 0;
+  let overlap, onOverlap;
   const respond = async ({ session }) => {
     peak = Math.max(peak, ++open);
     session.open = (session.open ?? 0) + 1;
     if (!session.proven) peakAtFirst = Math.max(peakAtFirst, session.open);
-    await sleep(5); // keep the stream open so that requests overlap
+    if (peak > 20) onOverlap();
+    await (overlap ?? sleep(5)); // keep the stream open so that requests overlap
     open--;
     session.open--;
     if (!session.proven) session.settings({ maxConcurrentStreams: 1000 });
@@ -98,7 +100,10 @@ test('requests share one token and few connections, and respect the initial stre
     return { status: 200 };
   };
   await withNode(respond, { settings: { maxConcurrentStreams: 1 } }, async (node, gateway) => {
-    assert.equal(sent(await many(node, 300)), 300);
+    assert.equal(sent(await many(node, 20)), 20);
+    // The limit is higher now. The gateway holds these requests until they overlap, however slowly they arrive.
+    overlap = new Promise((done) => (onOverlap = done));
+    assert.equal(sent(await many(node, 280)), 280);
     assert.equal(new Set(gateway.requests.map(({ headers }) => headers.authorization)).size, 1);
     assert.equal(peakAtFirst, 1);
     assert.ok(peak > 20, `${peak} concurrent requests`);
