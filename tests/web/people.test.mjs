@@ -128,6 +128,7 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
   await cid.click('#about-group');
   await cid.locator('#members [data-user=ben] .role', { hasText: 'admin' }).waitFor();
   assert.equal(await cid.locator('#add-people:visible, #group select:visible').count(), 0);
+  await cid.locator('#panel-title:focus').waitFor(); // a timer moves the focus, and only the panel handles Escape
   await cid.keyboard.press('Escape');
   await cid.locator('#panel').waitFor({ state: 'detached' });
   await closeChat(cid);

@@ -137,10 +137,7 @@ describe('presence', { concurrency: 2 }, () => {
     await jan.page.clock.fastForward('01:10');
     await row(jan.page, 'Kai').locator('.dot').waitFor({ state: 'detached' });
     await jan.context.setOffline(false);
-    await until('the client has reconnected', async () => {
-      await jan.page.clock.fastForward('00:10');
-      return (await jan.page.locator('#state.off').count()) === 0;
-    });
+    await jan.page.locator('#state:not(.off)').waitFor(); // a jump of the clock would make the login time out
     await isNow(jan.page, 'Kai', 'online');
     await done(jan, kai);
   });

@@ -72,6 +72,10 @@ function imitate({ endpoint, p256dh, auth }) {
     window.asked.push(navigator.userActivation.isActive);
     return ask();
   };
+  const { getNotifications } = ServiceWorkerRegistration.prototype;
+  ServiceWorkerRegistration.prototype.getNotifications = function () {
+    return navigator.locks.request('notifications', () => getNotifications.call(this)); // see deliverBeside()
+  };
 }
 
 async function deliver() {
@@ -88,6 +92,18 @@ async function deliver() {
   devtools.removeAllListeners('ServiceWorker.workerRegistrationUpdated');
   await until('the notification is shown', () => desktop.shown.size === 1);
   return [...desktop.shown][0];
+}
+
+// Delivers while a tab is open. Chromium forgets a notification if a tab lists the notifications just before it is
+// shown, and the app lists them on a timer. The tab therefore has to wait for a lock.
+async function deliverBeside(page) {
+  await page.evaluate(async () => {
+    const released = new Promise((resolve) => (window.release = resolve));
+    await new Promise((held) => navigator.locks.request('notifications', () => held() ?? released));
+  });
+  const shown = await deliver();
+  await page.evaluate(() => window.release());
+  return shown;
 }
 
 const pages = () => context.pages().filter((page) => page.url().startsWith(base));
@@ -146,7 +162,7 @@ test('a notification click reuses an open tab, and reading on another device clo
   await hide(page);
   await say(ann.page, 'and now?');
   await page.locator('.badge', { hasText: '1' }).waitFor();
-  const [id] = await deliver();
+  const [id] = await deliverBeside(page);
   await page.evaluate(() => {
     setTimeout(() => {
       for (const until = Date.now() + 1000; Date.now() < until; ); // the tab is busy when the click arrives
@@ -158,7 +174,7 @@ test('a notification click reuses an open tab, and reading on another device clo
   await openChat(page, 'cat');
   await say(ann.page, 'and then?');
   await page.locator('.badge', { hasText: '2' }).waitFor(); // a hidden page sends no read receipts
-  await deliver();
+  await deliverBeside(page);
   const phone = await login('bob', 'Bob');
   await openChat(phone.page, 'Ann');
   await until('the notification is closed', () => desktop.shown.size === 0);
@@ -187,10 +203,14 @@ test("a login link for another user ends the previous user's notifications", asy
 test('the app resubscribes when the server key changes, and unsubscribes on logout', async () => {
   const [page] = pages();
   const subscribed = () => page.evaluate(() => JSON.parse(localStorage.getItem('subscribed')));
-  await page.evaluate(() => localStorage.setItem('subscribed', '{"times":1,"key":"BOld"}'));
+  await page.evaluate(() => {
+    localStorage.setItem('subscribed', '{"times":1,"key":"BOld"}');
+    localStorage.setItem('notified', '{"user":"bob","devices":[]}');
+  });
   await page.reload();
   await until('a new subscription exists', async () => (await subscribed()).times === 2);
   assert.equal((await subscribed()).key, publicKey);
+  await until('the server has it', () => page.evaluate(() => JSON.parse(localStorage.notified).devices.length));
   await page.locator('#state', { hasText: 'online' }).waitFor();
   await page.click('#my-menu');
   await pick(page, 'Log out');

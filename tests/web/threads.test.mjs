@@ -240,6 +240,7 @@ test('the composer offers @all to the roles that the rule names', async () => {
   const { chat } = await as('bob', 'chat.create', { name: 'Crowd', members: ['ann'], client_msg_id: randomUUID() });
   await openChat(page, 'Crowd');
   await see('#chat-title', 'Crowd');
+  await until('the members have loaded', () => inApp((model, id) => model.members.has(id), chat));
   await page.fill('#text', '@');
   await see('#names [role=option]', 'Bob');
   assert.equal(await page.getByRole('option').count(), 1);

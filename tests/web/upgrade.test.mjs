@@ -5,7 +5,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
-import { bubble, login, restart, say, startChat, until } from './lib.mjs';
+import { bubble, confirmed, login, restart, say, startChat, until } from './lib.mjs';
 
 /** Returns a copy of the web app in which every part has another name, as in a later release. */
 function nextRelease() {
@@ -36,6 +36,7 @@ test('an open tab still loads its parts after an upgrade, and the next visit has
   await bubble(page, 'bold').locator('strong').waitFor();
   assert.equal(await isNext(page), false);
 
+  await confirmed(page);
   await page.reload();
   await bubble(page, 'bold').locator('strong').waitFor();
   assert.equal(await isNext(page), true);

@@ -98,7 +98,7 @@ test('a chat on an unavailable shard is listed, and loads when the shard is back
   await row.click(); // opening the unavailable chat must not fail
   silent = false;
   await jo.page.locator('.bubble', { hasText: 'first' }).waitFor();
-  assert.equal(await row.getByText('Temporarily unavailable').count(), 0);
+  await row.getByText('Temporarily unavailable').waitFor({ state: 'detached' }); // the history can load a retry earlier
   assert.equal(await row.getByText('Ida', { exact: true }).count(), 1);
   const was = asked;
   await say(ann.page, 'second');
@@ -188,6 +188,7 @@ test('examples/browser.mjs sends and receives a message', async () => {
   await page.route(`${base}/examples/*`, module);
   await page.route(`${base}/web/**`, module);
   await page.goto(base);
+  await page.locator('#login').waitFor(); // showing the form resets the title
   await page.evaluate(
     async ([url, ivan]) => {
       const { openChat } = await import('/examples/browser.mjs');
