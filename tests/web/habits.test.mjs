@@ -14,7 +14,12 @@ const call = (page, method, ...values) =>
   page.evaluate(async ([name, all]) => (await import('/app/model.js')).model.client[name](...all), [method, values]);
 const shows = (page, title) => page.locator('#chat-title', { hasText: title }).waitFor();
 const row = (page, title) => page.locator('#chats .title', { hasText: title });
-const copied = (page) => page.evaluate(() => navigator.clipboard.readText());
+/** Returns the text in the clipboard once it has this start. The app writes it asynchronously. */
+const copied = (page, start) =>
+  until(`the clipboard has ${start}`, async () => {
+    const text = await page.evaluate(() => navigator.clipboard.readText());
+    return text.startsWith(start) && text;
+  });
 
 let ann, bob, team, cafe, ready;
 async function setUp() {
@@ -80,7 +85,7 @@ inTeam('a right click opens the message menu at the pointer, and the hover bar r
   await ann.mouse.click(x + 6, y + 20, { button: 'right' });
   assert.ok(Math.abs((await ann.locator('#popup').boundingBox()).x - (x + 6)) <= 1);
   await pick(ann, 'Copy text');
-  assert.equal(await copied(ann), 'lunch?');
+  assert.equal(await copied(ann, 'lunch'), 'lunch?');
 
   await message.locator('.body').evaluate((body) => getSelection().selectAllChildren(body));
   await message.locator('.body').click({ button: 'right', position: { x: 9, y: 9 } });
@@ -117,7 +122,7 @@ inTeam('Ctrl+K finds a chat without its accents, and Enter opens the highlighted
 inTeam('chats and messages have URLs that work in a new tab, in the address bar and in a message', async () => {
   assert.equal(ann.url(), `${base}/#c=${team}`);
   await choose(ann, 'lunch?', 'Copy link');
-  const link = await copied(ann);
+  const link = await copied(ann, base);
   await Promise.all(numbered('line', 20).map((body) => call(ann, 'send', { chat: team, body: `${body}\n.\n.` })));
   await call(ann, 'send', { chat: cafe, body: link });
   const isAtMessage = (page) =>
@@ -183,6 +188,7 @@ inTeam('a group that the user has left can be deleted on all devices, and return
   await chooseForChat(bob, 'Delete chat…');
   await confirm(bob);
   await row(bob, 'Team').waitFor({ state: 'detached' });
+  await until('the browser has gone back', () => bob.url() === `${base}/`); // that would close the search
   await bob.click('#find-all');
   await bob.fill('#find', 'lunch');
   await bob.locator('#find-count', { hasText: 'No results' }).waitFor();

@@ -28,6 +28,8 @@ test('a message to a nonexistent user is rejected, and its text moves to the sug
   await page.locator('.bubble .body', { hasText: 'hello again' }).waitFor();
   assert.deepEqual(await bodies(page), ['hello again']);
 
+  // Only a client that has caught up after the reload looks up an ID.
+  await page.evaluate(async () => (await import('/app/model.js')).model.client.live());
   await page.click('#new-menu');
   await pick(page, 'New group');
   await enterPerson(page, 'gus', '#pick-who');

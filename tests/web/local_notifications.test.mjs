@@ -44,8 +44,14 @@ test('a hidden tab shows a notification, and clicking it opens the chat', async 
   await until('notifications are enabled', () => page.evaluate(() => localStorage.getItem('notified') !== null));
   const ann = await login('ann', 'Ann');
   await startChat(ann.page, 'bob');
+  // The chat list can show a message before its `message` event, at which the app decides whether to notify.
+  const received = await page.evaluateHandle(async () => {
+    const all = [];
+    (await import('/app/model.js')).model.client.on('message', ({ body }) => void all.push(body));
+    return all;
+  });
   await say(ann.page, 'while you look');
-  await page.locator('.chats button', { hasText: 'while you look' }).waitFor();
+  await until('the message has arrived', () => received.evaluate((all) => all.includes('while you look')));
   await page.evaluate(() => {
     Object.defineProperty(document, 'hidden', { value: true, configurable: true });
     document.dispatchEvent(new Event('visibilitychange'));

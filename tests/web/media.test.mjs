@@ -7,6 +7,7 @@ import {
   bodies,
   bubble,
   choose,
+  closeChat,
   login,
   numbered,
   openChat,
@@ -282,7 +283,7 @@ test('a voice message is recorded and played, and leaving the chat turns the mic
   await audio.evaluate((element) => (element.loop = true));
   await bob.locator('.player:has(.waveform) .play').tap();
   await until('the recording plays', () => audio.evaluate(({ currentTime }) => currentTime > 0));
-  await bob.tap('#back');
+  await closeChat(bob);
   await bob.locator('.now-playing:visible .name').tap();
   await bob.locator('.player:has(.waveform) .play').tap();
 
@@ -456,6 +457,7 @@ test('threads work in a group, and a subscriber who may not post can read one in
     await say(ann, 'Agenda');
     await bubble(ann, 'Agenda').locator('.mark:not(.sending)').waitFor();
     await choose(ann, 'Agenda', 'Reply in thread');
+    await ann.locator('#thread-text:focus').waitFor();
     await ann.fill('#thread-text', 'First item');
     await ann.press('#thread-text', 'Enter');
     await bubble(ann, 'Agenda').getByRole('button', { name: '1 reply' }).waitFor();

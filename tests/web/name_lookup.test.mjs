@@ -85,6 +85,12 @@ test('members beyond the first page of 200 can be mentioned', async () => {
     ]);
     (await import('/app/open.js')).openChat((await import('/app/model.js')).model, chat);
   });
+  await until('the first page of members has loaded', () =>
+    eli.evaluate(async () => {
+      const { model } = await import('/app/model.js');
+      return model.members.has(model.openId);
+    }),
+  );
   await eli.locator('#text').pressSequentially('@zo');
   await eli.locator('#names [role=option]', { hasText: 'Zoe' }).click();
   await eli.press('#text', 'Enter');

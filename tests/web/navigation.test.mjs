@@ -9,6 +9,7 @@ import {
   chooseForChat,
   closeChat,
   confirm,
+  confirmed,
   enterPerson,
   login,
   numbered,
@@ -256,6 +257,7 @@ test('URLs become links, and the send button keeps the focus in the composer', a
     'mailto:ann@example.org',
   ]);
   assert.equal(await links.first().getAttribute('rel'), 'noopener noreferrer');
+  await confirmed(page); // the next message must become the chat's last one
   await page.evaluate(
     async (given) => {
       const { model } = await import('/app/model.js');
@@ -293,15 +295,18 @@ test('the composer grows with its text, and the last message stays visible', asy
     }, does);
   // Disable rendering, because a render scrolls to the last message and would make the test pass regardless.
   await draws(false);
-  await page
-    .locator('#text')
-    .pressSequentially('A message without a line end that needs three lines in this window, or even four.');
+  const text = 'A message without a line end that needs three lines in this window, or even four.';
+  await page.locator('#text').pressSequentially(text);
   await until(
     'the composer has grown',
     async () => (await page.locator('#text').boundingBox()).height > 2 * low.height - 10,
   );
   await until('the last message is visible', () => isInView(last));
   await draws(true);
+  // If a part of the text was saved without a render, the composer takes the saved draft for empty until the next save.
+  await until('the draft is saved', () =>
+    page.evaluate(async (all) => (await import('/app/model.js')).model.chat.draft === all, text),
+  );
   await page.press('#text', 'Enter');
   await until('the composer has shrunk', async () => (await page.locator('#text').boundingBox()).height === low.height);
   await context.close();

@@ -8,6 +8,8 @@ process.env.PARLEY_EDGE_USER_SEARCH = '1';
 
 const title = (page, text) => page.locator('#chat-title').getByText(text, { exact: true }).waitFor();
 const chatCount = (page) => page.evaluate(async () => (await import('/app/model.js')).model.client.chats.length);
+// The app shows "online" before the client has caught up, but asks the directory only after that.
+const live = (page) => page.evaluate(async () => (await import('/app/model.js')).model.client.live());
 const register = (user, name) => call(token(user, name), 'profile', { name });
 async function openNew(page, item) {
   await page.click('#new-menu');
@@ -18,6 +20,7 @@ test('starting chats', async (t) => {
   await Promise.all([register('bob', 'Robert Miller'), register('u1', 'Dan Smith'), register('u2', 'Zoë Müller')]);
   const options = { bypassCSP: true, permissions: ['clipboard-read', 'clipboard-write'] };
   const { context, page } = await login('ann', 'Ann', options);
+  await live(page);
 
   await t.test('a full name finds its user in the directory, and is never a group', async () => {
     await page.fill('#new-who', 'Dan Jones');
@@ -95,6 +98,7 @@ test('starting chats', async (t) => {
     await openChat(page, 'News');
     await page.reload();
     await page.locator('#state:not(.off)').waitFor({ state: 'attached' });
+    await live(page);
     // tenor.7 has no display name, so the directory cannot find this user. The suggestion must come from the group's
     // members.
     await page.fill('#new-who', 'ten');
@@ -103,7 +107,7 @@ test('starting chats', async (t) => {
 
   await t.test('a copied profile link starts a chat with its user', async () => {
     await openNew(page, 'Copy link to my profile');
-    const link = await page.evaluate(() => navigator.clipboard.readText());
+    const link = await until('the link is copied', () => page.evaluate(() => navigator.clipboard.readText()));
     assert.equal(link, `${base}/#user=ann`);
     const eve = await login('eve', 'Eve');
     await eve.page.goto(link);

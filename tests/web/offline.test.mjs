@@ -46,11 +46,13 @@ test('messages can be read and written while the server is unresponsive', async 
 test('a later visit shows the chats without a network, and the cache holds no messages', async () => {
   const { page, context } = await login('cat', 'Cat', { serviceWorkers: 'allow' });
   await startChat(page, 'dan');
-  await sayAll(page, ['secret', '**kept**']);
-  await bubble(page, 'kept').locator('.mark:not(.sending)').waitFor();
+  await sayAll(page, ['secret']);
   await choose(page, 'secret', 'Delete…', 'Delete for everyone');
   await bubble(page, 'secret').waitFor({ state: 'detached' });
   await confirmed(page);
+  // The device stores entries in order, so it has the deletion once it has the next message.
+  await sayAll(page, ['**kept**']);
+  await bubble(page, 'kept').locator('.mark:not(.sending)').waitFor();
   await until('the worker controls the page', () => page.evaluate(() => navigator.serviceWorker.controller !== null));
   await page.close();
 

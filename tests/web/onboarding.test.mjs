@@ -98,6 +98,7 @@ test('axe finds no violations in the light and dark themes', async () => {
     const context = await browser.newContext({ serviceWorkers: 'block', colorScheme, bypassCSP: true });
     const page = await context.newPage();
     await page.goto(base);
+    await page.locator('#token').waitFor();
     assert.deepEqual(await findings(page), [], 'the login form');
     await page.fill('#token', token('gil', 'Gil'));
     await page.press('#token', 'Enter');

@@ -187,6 +187,7 @@ test('a re-added member sees the missed messages without reopening the chat', as
   await ivy.page.press('#add-who', 'Enter');
   await ivy.page.getByRole('button', { name: 'Add to group' }).click();
   await jon.page.locator('#composer').waitFor();
+  await ivy.page.locator('#adder').waitFor({ state: 'detached' }); // this moves the focus
   await say(ivy.page, 'after');
   await bubble(jon.page, 'after').waitFor();
   await until('no message is missing', async () => (await bodies(jon.page)).join() === 'before,meanwhile,after');
@@ -309,6 +310,7 @@ test('search shows results while it continues through empty pages, and stops wit
   await requested('pasta');
   await page.click('#panel-close');
   await page.locator('#find').waitFor({ state: 'hidden' });
+  await until('the focus is restored', async () => (await focused(page)) === 'find-all');
   reply({ next: 'a' });
   await say(page, 'done');
   await bubble(page, 'done').locator('.mark:not(.sending)').waitFor();
