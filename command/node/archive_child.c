@@ -31,7 +31,16 @@ static pid_t start(const char *data)
     char program[PATH_MAX] = "parley";
     (void)cmd_paths_program(program);
     char *const argv[] = { program, "archive", "--data", (char *)(uintptr_t)data, NULL };
+    /* Until execv, the child has the server's handler, which would consume a SIGTERM that is meant to end it. */
+    sigset_t term, mask;
+    sigemptyset(&term);
+    sigaddset(&term, SIGTERM);
+    pthread_sigmask(SIG_BLOCK, &term, &mask);
     const pid_t parent = getpid(), pid = fork();
+    if (pid == 0) {
+        (void)signal(SIGTERM, SIG_DFL);
+    }
+    pthread_sigmask(SIG_SETMASK, &mask, NULL);
     if (pid == 0) {
         /* With SIGTERM, the archiver still stores what it has read. It must not keep the server's sockets or locks. */
         if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent) {
