@@ -1,7 +1,8 @@
 /* Operator client for the node links: polls metrics and sends commands.
  *
  * A poll queries every connected node, including nodes that connect during the poll. The operator has no links to
- * edges. It therefore requests each edge's metrics from every connected router and uses the first response.
+ * edges. It therefore requests each edge's metrics from every connected router and uses the first response. An
+ * edge counts as connected until each of these routers has replied that it has no link to the edge.
  *
  * Each poll or command has a sequence number (`round`) that is part of its correlation IDs. Late responses to an
  * earlier poll or command are recognized by that number and dropped. */
@@ -35,8 +36,9 @@ struct cmd_operator {
     mesh_ms opened, polled_at;
     uint64_t round; /* incremented for each poll and each command */
     bool polling, is_idle;
-    bool *up;     /* whether the link to each node is connected */
-    char **texts; /* metrics text of each node */
+    bool *up;       /* whether the link to each node is connected */
+    char **texts;   /* metrics text of each node */
+    size_t *relays; /* for each edge, the number of routers that may still relay its response in this poll */
     /* each node's report for `parley doctor`; NULL unless cmd_operator_request_facts was called */
     cmd_operator_facts *facts;
     int64_t shard; /* the only shard to connect to; -1 for all nodes */
@@ -77,6 +79,7 @@ static void ask_edge(cmd_operator *op, mesh_peer router, size_t edge)
     MESH_MSG(msg, OPERATE, operate, &command);
     msg.corr = corr_of(op, edge);
     mesh_out_put(op->out, router, &msg);
+    op->relays[edge]++;
 }
 
 static void ask(cmd_operator *op, mesh_peer peer)
@@ -102,10 +105,15 @@ static void take_facts(cmd_operator_facts *facts, ProtobufCBinaryData bytes)
     facts->received = mesh_clock_now().wall;
 }
 
-static void take_text(cmd_operator *op, const Mesh__Msg *msg)
+static void take_poll_response(cmd_operator *op, const Mesh__Msg *msg)
 {
     size_t node = (size_t)(msg->corr & 0xffff) - 1;
-    if (op->polling && msg->corr >> 16 == op->round && node < mesh_conf_nodes(op->conf) && op->texts[node] == NULL) {
+    if (msg->corr >> 16 != op->round || node >= mesh_conf_nodes(op->conf) || op->texts[node] != NULL) {
+        return;
+    }
+    if (msg->body_case == MESH__MSG__BODY_FAULT && op->relays[node] > 0) {
+        op->relays[node]--;
+    } else if (msg->body_case == MESH__MSG__BODY_STATS_TEXT) {
         op->texts[node] = mesh_strdup(msg->stats_text->text);
         if (op->facts != NULL) {
             take_facts(&op->facts[node], msg->stats_text->facts);
@@ -127,8 +135,8 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
     bool mine = op->order_corr != 0 && msg->corr == op->order_corr;
     if (op->task != NULL) {
         op->task->message(op->task->arg, from, msg, now, op->out);
-    } else if (msg->body_case == MESH__MSG__BODY_STATS_TEXT) {
-        take_text(op, msg);
+    } else if (op->polling) {
+        take_poll_response(op, msg);
     } else if (mine && (msg->body_case == MESH__MSG__BODY_DONE || msg->body_case == MESH__MSG__BODY_FAULT)) {
         op->answer.answered = true;
         op->answer.done = msg->body_case == MESH__MSG__BODY_DONE;
@@ -192,8 +200,9 @@ static bool all_responded(cmd_operator *op)
     bool all = true, all_up_responded = true;
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
         bool responded = op->texts[i] != NULL || role_of(op, i) == MESH_OPERATOR || !is_wanted(op, i);
+        bool is_connected = op->up[i] || op->relays[i] > 0;
         all = all && responded;
-        all_up_responded = all_up_responded && (responded || !op->up[i]);
+        all_up_responded = all_up_responded && (responded || !is_connected);
     }
     return all || (all_up_responded && mesh_clock_now().mono - op->polled_at >= REST_MS);
 }
@@ -221,6 +230,7 @@ const char *const *cmd_operator_poll(cmd_operator *op)
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
         free(op->texts[i]);
         op->texts[i] = NULL;
+        op->relays[i] = 0;
         if (op->facts != NULL) {
             free(op->facts[i].text);
             op->facts[i] = (cmd_operator_facts){ .asked = mesh_clock_now().wall };
@@ -364,6 +374,7 @@ static cmd_operator *open_for(const char *dir, int64_t shard)
     op->out = mesh_out_new(mesh_conf_nodes(conf));
     op->up = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->up + 1);
     op->texts = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->texts + 1);
+    op->relays = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->relays + 1);
     op->opened = mesh_clock_now().mono;
     if (!open_links(op, dir, local)) {
         cmd_operator_close(&op);
@@ -419,6 +430,7 @@ void cmd_operator_close(cmd_operator **op_p)
     mesh_out_destroy(&op->out);
     mesh_conf_destroy(&op->conf);
     free(op->texts);
+    free(op->relays);
     free(op->up);
     free(op);
     *op_p = NULL;

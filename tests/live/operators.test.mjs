@@ -44,6 +44,18 @@ test('backups and membership changes succeed while other operators poll the stat
   assert.doesNotMatch(cluster.log('store1') + cluster.log('router1'), /replaced by a new connection/);
 });
 
+test('the status waits for an edge that is connected but slow', async (t) => {
+  t.after(() => {
+    cluster.signal('edge1', 'SIGCONT');
+    return cluster.green();
+  });
+  const begin = now();
+  cluster.signal('edge1', 'SIGSTOP');
+  const { code, out } = await command('cluster', 'status');
+  assert.notEqual(code, 0, out);
+  assert.ok(now() - begin > 1000, out);
+});
+
 test('SIGHUP does not stop any node', async () => {
   const nodes = ['store1', 'router1', 'edge1'];
   for (const name of nodes) cluster.signal(name, 'SIGHUP');
