@@ -110,7 +110,9 @@ test('a silent reply in a channel notifies no subscriber', async () => {
   await call('send', { chat, body: 'noted', replyTo: seq, silent: true });
   await call('send', { chat, body: 'two', mentions: ['bob'] });
   await becomes(() => bob.chat(chat)?.unread, 2);
-  assert.equal((await bob.request('chats')).chats.find((one) => one.chat === chat).mentions, 1);
+  // The unread count can come from the channel before the mention's notice has reached the user.
+  const mentions = async () => (await bob.request('chats')).chats.find((one) => one.chat === chat)?.mentions;
+  assert.equal(await until('a mention is counted', mentions), 1);
 });
 
 test('a chat starts with its timer, and 0 turns it off only if it is the only rule', async () => {

@@ -27,6 +27,8 @@ const bodiesOf = ({ messages }) => messages.filter(({ kind }) => kind === 'text'
 async function connect(options, Kind, user = `user${++lastUser}`) {
   const client = await real.enter(user, { threads, ...options }, Kind);
   clients.push(client);
+  // A message whose key takes over 2 s arrives as a placeholder, and its text follows as a change.
+  if (options?.encryption) client.on('changed', ({ body }) => void client.told.push(body));
   return client;
 }
 

@@ -55,8 +55,10 @@ class Phone {
       phone.setNetwork('down');
       proxy.close();
     });
+    const startMs = Date.now();
     await phone.launch();
     await phone.app.shows({ live: true });
+    phone.loginMs = Date.now() - startMs;
     return phone;
   }
 
@@ -148,7 +150,9 @@ async function handlerActsOnline(t, command) {
   const phone = await Phone.start(t, command);
   await phone.register();
   const peer = newId();
-  const { chat, seq } = await phone.request('send', { to: phone.user, body: 'question' }, peer);
+  const { chat, seq, ts_ms } = await phone.request('send', { to: phone.user, body: 'question' }, peer);
+  // A read mark covers the messages up to the SDK's estimate of the server's time, which lags by the welcome's delay.
+  await until('the question is older than that delay', () => Date.now() - ts_ms > phone.loginMs);
   const payload = payloadOf(phone.device, chat);
   await phone.app.shows({ chats: [{ chat }] }); // a notification follows the inbox entry
   assert.deepEqual(await phone.app.call('push_read', { payload }), { done: true });

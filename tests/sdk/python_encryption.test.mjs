@@ -215,13 +215,17 @@ test('a killed bot keeps its device and its unhandled messages, and waits for a 
   bot = await start({ recovery_key: recoveryKeyOf('wrong') });
   await assert.rejects(bot.call('next'), { name: 'wrong_recovery_key' });
   await bot.stop();
+  // The call fails with `waiting` if a new device needs over 2 s to fetch the key.
+  const unlessWaiting = (error) => assert.equal(error.name, 'waiting');
+  const readLate = () =>
+    until('the key is fetched', () => bot.call('get_message', { chat: other, seq: late.seq }).catch(unlessWaiting));
   bot = await start();
-  assert.equal((await bot.call('get_message', { chat: other, seq: late.seq })).body, 'late');
+  assert.equal((await readLate()).body, 'late');
   assert.equal((await bot.call('devices')).length, 1);
   await bot.call('reset', { recovery_key: recoveryKeyOf('new') });
   await bot.call('log_out');
   bot = await start({ recovery_key: recoveryKeyOf('new') });
-  assert.equal((await bot.call('get_message', { chat: other, seq: late.seq })).body, 'late');
+  assert.equal((await readLate()).body, 'late');
 });
 
 test('a bot reports a missing library and a wrong token', async (t) => {

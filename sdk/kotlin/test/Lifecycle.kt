@@ -91,7 +91,8 @@ private class Lifecycle(val url: String, val down: String, val annToken: String,
         assertEquals(first.seq + 22, handler("app").reply(chat, "three")?.seq)
         assertNull(tokenless("app").reply(chat, "four"))
         until { texts(chat) == "one, two, three, four" && spooled("app").isEmpty() }
-        assertEquals("app connection live", logged.last { it.startsWith("app ") })
+        // The app may have imported one of the rejected requests from the spool, and logged its failure.
+        assertEquals("app connection live", logged.last { it.startsWith("app connection ") })
         app.close()
     }
 

@@ -22,9 +22,12 @@ def until(check, seconds=60):
     return result
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return probe.getsockname()[1]
+def reserve_port():
+    """Returns a socket whose port a server can use. While it is open, the kernel gives that port to no other test."""
+    holder = socket.socket()
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(("127.0.0.1", 0))
+    return holder
 
 
 class Server:
@@ -39,7 +42,8 @@ class Server:
             self.data.mkdir(mode=0o700)
             subprocess.run(["tar", "--no-same-owner", "-xmf", archive, "-C", self.data], check=True)
         self.log = folder / "server.log"
-        self.port = free_port()
+        self._reservation = reserve_port()
+        self.port = self._reservation.getsockname()[1]
         self.url = f"http://127.0.0.1:{self.port}"
         settings = {"MEDIA_FREE_MIN_MIB": 1} | settings
         self.env = os.environ | {f"PARLEY_{name}": str(value) for name, value in settings.items()}
@@ -50,12 +54,13 @@ class Server:
             self.start()
             self.key = self.make_key("tests", ALL_RIGHTS)
         except BaseException:
-            self.kill()
+            self.__exit__()
             raise
         return self
 
     def __exit__(self, *_):
         self.kill()
+        self._reservation.close()
 
     def start(self):
         """Starts the process, with the same port and data as before."""

@@ -48,7 +48,7 @@ test('an encrypted photo from flight mode survives a kill and a locked Keychain'
   await until('the placeholder is replaced', async () => (await client.search('meanwhile')).length === 1);
   const { seq, attachments } = await receive(
     bob,
-    await until('it arrives', () => bob.received.find((one) => one.attachments)),
+    await until('it arrives', () => bob.received.find(({ sender }) => sender === 'ann')),
   );
   assert.ok(Buffer.from(await (await bob.file(chat, seq, attachments[0].ref)).arrayBuffer()).equals(photo));
   await client.clearFileCache();
