@@ -123,6 +123,7 @@ test('a chat that was converted while the device was away gets ciphertext and no
   const [ann, bob] = [await device(), await device(newUser(), {}, join(folder, 'away'))];
   const old = await bob.send({ to: ann.user, body: 'plain' });
   const { chat } = old;
+  await eventually(() => bob.told.includes('plain')); // a draft is kept only for a chat that the device has stored
   await bob.close();
   await ann.encryptChat(chat);
   await bob.connect();

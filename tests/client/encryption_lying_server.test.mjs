@@ -166,10 +166,12 @@ test('a replaced identity is reported, and gets no key in place of a verified on
   const reported = ann.once('identity');
   const impostor = await site.login('bob', { recoveryKey: undefined });
   await changeEpoch(ann, chat, () => impostor.encryption.reset());
-  const shared = site.toDeviceMessages().length;
+  // Meanwhile, the impostor reminds ann of the key that it lacks.
+  const countShared = () => site.toDeviceMessages().filter(({ by }) => by === 'ann').length;
+  const shared = countShared();
   const sending = ann.send({ chat, body: 'later' });
   await until('the message waits', () => ann.pending[0]?.delay?.name === 'identity_changed');
-  assert.equal(site.toDeviceMessages().length, shared);
+  assert.equal(countShared(), shared);
 
   const { user, identity, changed } = await reported;
   assert.deepEqual([user, changed], ['bob', true]);

@@ -98,7 +98,7 @@ test('a direct chat has unread counts, receipts, edits, typing indicators and pr
     ],
   );
   await ann.remove(chat, 1);
-  await until('the quote is marked as deleted', async () => (await bob.history(chat)).messages.at(-1).quote.deleted);
+  await until('the quote is marked as deleted', async () => (await bob.history(chat)).messages.at(-1).quote?.deleted);
   assert.deepEqual(await bob.search('hello'), []);
   assert.deepEqual(
     (await bob.search('h')).map(({ body }) => body),
@@ -148,7 +148,7 @@ test('group, chat state, contact and settings methods work', async () => {
   const cat = await enter('cat');
   const { chat } = await cat.createGroup('lunch', ['dan', 'eve']);
   await cat.send({ chat, body: 'pizza?', mentions: ['dan'] });
-  await until('the group has the message', () => cat.chat(chat)?.last.body === 'pizza?');
+  await until('the group has the message', () => cat.chat(chat)?.last?.body === 'pizza?');
   await cat.rename(chat, 'dinner');
   await cat.removeMembers(chat, ['eve']);
   await cat.addMembers(chat, ['gil']);
@@ -554,12 +554,14 @@ test('a chat opens with its messages after hundreds of reactions', async () => {
   const { chat } = await old.createGroup('team', ['member']);
   const { seq } = await old.send({ chat, body: 'first' });
   await old.setRole(chat, 'member', 'admin');
+  await until('the new role arrives', () => old.told.includes('role'));
   const shown = async (client, options) =>
     (await client.history(chat, options)).messages.map(({ body, kind }) => body ?? kind);
   assert.deepEqual(await shown(old), ['created', 'first', 'role']);
   assert.deepEqual(await shown(old, { messagesOnly: true }), ['created', 'first']);
   for (let i = 0; i < 260; i++) await old.react(chat, seq, '👍', i % 2 === 0);
   await old.send({ chat, body: 'second' });
+  await until('the second message arrives', () => old.told.includes('second'));
   for (const client of [await enter('reactor'), old]) {
     assert.deepEqual(await shown(client, { limit: 3 }), ['created', 'first', 'second']);
     await client.close();
