@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { chromium } from 'playwright-core';
+import { Client as RawClient } from '../lib/client.mjs';
 import { until } from '../lib/cluster.mjs';
 import { countTransactions, freeze } from '../lib/freeze.mjs';
 import { Real } from './lib/real.mjs';
@@ -346,6 +347,31 @@ for (const [where, storage] of Object.entries(kept))
     for (const page of [one, two]) assert.equal(new Set(await told(page)).size, (await told(page)).length);
     assert.deepEqual([...one.problems, ...two.problems], []);
   });
+
+both('a new leader reconnects if an outdated tab logs in after it', async ({ real, context, ann, openTab }) => {
+  await context.addInitScript(countTransactions);
+  const one = await openTab();
+  const two = await openTab();
+  const device = await two.evaluate(() => client.connection.device);
+  const [outdated, copy] = [1, 2].map(() => new RawClient(real, ann, { device }));
+  const resume = await freeze(one);
+  await two.bringToFront();
+  await until('the other tab takes over', () => two.sockets > 0);
+  await send(two, 'awake');
+
+  outdated.connect();
+  await until('the leader replaces that session in turn', () => outdated.seen.closes.includes(4001));
+  await send(two, 'still here');
+
+  // No further tab can be the cause, so this is a program with a copy of the data.
+  try {
+    await copy.start();
+    await until('the leader reports it', () => two.evaluate(() => client.connection.error?.name === 'replaced'));
+  } finally {
+    copy.stop();
+  }
+  await resume();
+});
 
 both(
   'another tab takes over the connection and the outbox when the leader crashes',

@@ -76,6 +76,7 @@ export class Engine {
   #isErased = false;
   // Consecutive failed connection attempts. Once this reaches ALL_TRANSPORTS_TRIED, the server counts as unreachable.
   #failures = 0;
+  #rivals = 0; // engines of other tabs that may still log in once before they detect this one
   #cancelWait = () => {}; // Call this to make finish() stop waiting for pending mutations.
 
   /** @param {import('./internal.js').EngineOptions} options */
@@ -356,14 +357,23 @@ export class Engine {
     return this.#persist({});
   }
 
+  /** Records that another tab's engine may be running too. If its login replaces this session, this one reconnects. */
+  expectRival() {
+    this.#rivals++;
+  }
+
   /** @param {import('./index.js').ConnectionState} state @param {ErrorData} [error] @param {number} [waitMs] */
   async #connected(state, error, waitMs = 0) {
     if (error?.name === 'replaced') {
       await this.check();
-      // Another session with the same device ID has replaced this one. If that session runs in another tab, check() has
-      // just stopped this engine, and there is nothing to report. Otherwise another program is using a copy of this
-      // device's storage, and the error is reported below.
+      // Another session with the same device ID has replaced this one. If its tab has taken over, check() has just
+      // stopped this engine, and there is nothing to report. If its tab is outdated, that engine stops by itself.
+      // Otherwise another program is using a copy of this device's storage, and the error is reported below.
       if (this.#isBroken) return;
+      if (this.#rivals > 0) {
+        this.#rivals--;
+        return this.#updateSession((session, now) => session.connect(now));
+      }
     }
     if (state !== 'online') this.#hints.lost();
     if (state !== 'online') this.#channels.lost();

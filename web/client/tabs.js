@@ -213,7 +213,7 @@ export class SharedEngine {
       const options = this.#isStealing ? { steal: true } : { signal: this.#lockRequest.signal };
       this.#isStealing = false;
       try {
-        const lead = () => this.#lead();
+        const lead = () => this.#lead('steal' in options);
         await (this.#isAlone ? lead() : locks.request(this.#name, options, lead));
       } catch {
         await this.#stepDown(); // another tab stole the lock, or this tab is about to steal it
@@ -222,8 +222,11 @@ export class SharedEngine {
     }
   }
 
-  /** Runs the engine. The lock is held until the returned promise settles. */
-  async #lead() {
+  /**
+   * Runs the engine. The lock is held until the returned promise settles.
+   * @param {boolean} isStolen The previous leader may resume, and other tabs may be stealing the lock too.
+   */
+  async #lead(isStolen) {
     if (this.#isClosed) return;
     const held = new Promise((/** @type {Resolve} */ done) => (this.#release = done));
     const { start, begin, take } = this.#owner;
@@ -235,6 +238,7 @@ export class SharedEngine {
       () => this.#stepDown(),
     );
     if (this.#isClosed) return engine.close();
+    if (isStolen) engine.expectRival();
     this.#engine = engine;
     begin(engine.snapshot());
     this.#begun();
@@ -308,7 +312,10 @@ export class SharedEngine {
    * @param {any} message
    */
   async #serve(engine, { leader, hello, bye, tick, call, tab, method, args }) {
-    if (leader) return engine.check();
+    if (leader) {
+      engine.expectRival();
+      return engine.check();
+    }
     if (bye) return engine.screen(bye, null);
     if (tick) {
       engine.tick();
