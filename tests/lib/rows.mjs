@@ -61,13 +61,8 @@ export function assertSameRows([first, ...others]) {
 export const storeMetric = (metrics, store, name) =>
   Number(new RegExp(`^parley_store_${name}\\{node="${store}"[^}]*\\} (\\d+)`, 'm').exec(metrics)?.[1]);
 
-// Stops the stores of a running Cluster once their logs are idle, and asserts that the replicas of each shard have
-// identical rows. Returns the number of rows. Clients must have stopped writing. The other nodes keep running, so the
-// caller may start the stores again.
-export async function stopAndCompareReplicas(cluster) {
-  const shards = [];
-  for (const store of cluster.names('store')) (shards[cluster.nodes[store].shard] ??= []).push(store);
-
+// `shards` lists the stores of each shard.
+async function stopWhenIdle(cluster, shards) {
   let previous, since;
   const isIdle = () => {
     const metrics = cluster.metrics();
@@ -85,5 +80,22 @@ export async function stopAndCompareReplicas(cluster) {
   const followers = shards.flat().filter((store) => !leaders.includes(store));
   await Promise.all(followers.map(stop));
   await Promise.all(leaders.map(stop));
-  return shards.reduce((sum, stores) => sum + assertSameRows(stores.map((store) => join(cluster.data, store))), 0);
+}
+
+// Stops the stores of a running Cluster once their logs are idle, and asserts that the replicas of each shard have
+// identical rows. Returns the number of rows. Clients must have stopped writing. The other nodes keep running, so the
+// caller may start the stores again.
+export async function stopAndCompareReplicas(cluster) {
+  const shards = [];
+  for (const store of cluster.names('store')) (shards[cluster.nodes[store].shard] ??= []).push(store);
+  const directory = (store) => join(cluster.data, store);
+  const isAtOneIndex = (stores) => new Set(stores.map((store) => appliedIndex(readRows(directory(store))))).size === 1;
+
+  // A leader's background job can append an entry while the followers stop. Rows are comparable only at one index.
+  await until('the replicas stop at the same log index', async () => {
+    await stopWhenIdle(cluster, shards);
+    if (shards.every(isAtOneIndex)) return true;
+    for (const store of shards.flat()) cluster.start(store);
+  });
+  return shards.reduce((sum, stores) => sum + assertSameRows(stores.map(directory)), 0);
 }
