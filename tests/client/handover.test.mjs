@@ -32,6 +32,7 @@ test('a new leader tab receives the messages that the previous leader still emit
         emit,
         snapshot: () => ({}),
         screen() {},
+        expectRival() {},
         tick() {},
         finish: async () => {},
         close: async () => {},
