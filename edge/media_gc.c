@@ -53,7 +53,8 @@ struct edge_media_gc {
     enum { NOTHING, SAMPLE, VERDICT, USES } awaited; /* from the stores */
     mesh_ms query_deadline;
     uint64_t check_corr;
-    bool is_repeat; /* this cycle follows at once on one whose verdict may be outdated */
+    bool is_repeat;   /* this cycle follows at once on one whose verdict may be outdated */
+    bool was_missing; /* the previous verdict was OWNER_MISSING */
     size_t n_responses;
     unsigned subdir;  /* the subdirectory that the current sweep scans */
     size_t n_writing; /* marks whose results have not been reported */
@@ -389,15 +390,31 @@ static void collect_responses(edge_media_gc *gc)
     }
 }
 
+/* Another edge may have made the first claim after this one read the objects. The edge therefore reads them again at
+ * once before it accepts that the claim is missing. That check also corrects the state that shard 0 reports. */
+static void take_verdict(edge_media_gc *gc, const edge_media_verdict *verdict)
+{
+    bool is_missing = verdict->state == MESH_OWNER(MISSING);
+    bool is_doubtful = is_missing && !gc->was_missing;
+    gc->was_missing = is_missing;
+    if (is_doubtful) {
+        gc->awaited = NOTHING;
+        gc->is_repeat = true;
+        gc->sweep_at = 0;
+        return;
+    }
+    mesh_owner_log_change(MESH__OWNER_STORE__OWNER_MEDIA, gc->verdict.state, verdict->state);
+    gc->verdict = *verdict;
+    start_step(gc, sweep, on_swept);
+}
+
 /* Continues the cycle if the stores have responded, or the time is up. */
 static void receive(edge_media_gc *gc, mesh_time now)
 {
     collect_responses(gc);
     for (edge_media_verdict verdict; edge_handle_media_next_verdict(gc->core, &verdict);) {
         if (gc->awaited == VERDICT && verdict.corr == gc->check_corr) {
-            mesh_owner_log_change(MESH__OWNER_STORE__OWNER_MEDIA, gc->verdict.state, verdict.state);
-            gc->verdict = verdict;
-            start_step(gc, sweep, on_swept);
+            take_verdict(gc, &verdict);
         }
     }
     bool is_late = now.mono >= gc->query_deadline;

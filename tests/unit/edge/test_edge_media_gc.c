@@ -242,6 +242,28 @@ EDGE_TEST(first_claim_needs_a_file_whose_message_is_known)
     }
 }
 
+/* Returns true if the edge checks its ownership without waiting. Shard 0 then responds with `state`. */
+static bool checks_at_once(world *w, place *p, Mesh__OwnerState state)
+{
+    p->ownership = state;
+    (void)edge_media_gc_turn(p->keep, w->now);
+    uv_run(&p->uv, UV_RUN_DEFAULT);
+    bool checks = give_verdict(w, p, w->now);
+    uv_run(&p->uv, UV_RUN_DEFAULT);
+    return checks;
+}
+
+/* Two edges start together, and the other one's claim is confirmed between this one's second read and its check. */
+EDGE_TEST(missing_claim_is_read_once_more)
+{
+    world *w = *state;
+    place *p = begin(w);
+    assert_true(checks_at_once(w, p, MESH_OWNER(CLAIMING)));
+    assert_true(checks_at_once(w, p, MESH_OWNER(MISSING)));
+    assert_true(checks_at_once(w, p, MESH_OWNER(MISSING)));
+    assert_false(checks_at_once(w, p, MESH_OWNER(MISSING)));
+}
+
 /* Stalls the garbage collection scan. Each subdirectory gets a file whose usage record is a FIFO without a writer, so
  * reading the record blocks. */
 static void block(const edge_media_dir *dir)
