@@ -72,8 +72,17 @@ test('nodes wait for their names, follow a new address, and outlast a silent nam
   dns.silent = true;
   await Promise.all([cluster.kill('router2'), cluster.kill('store1')]);
   cluster.start('store1', { env: { CLUSTER_LISTEN_HOST: '::' } });
-  await send(cluster);
-  await logged(cluster, 'edge1', 'timed out'); // the moderation webhook's lookup
+  // The webhook's name has never resolved, so its circuit breaker may be open and skip the lookup for some messages.
+  await until(
+    'the lookup of the moderation webhook times out',
+    async () => {
+      const from = logOf(cluster, 'edge1').length;
+      await send(cluster);
+      return logOf(cluster, 'edge1').includes('timed out', from);
+    },
+    undefined,
+    () => cluster.tails(),
+  );
   await send(cluster);
 });
 
