@@ -53,6 +53,11 @@ PARLEY=$(realpath "$build/parley")
 export PARLEY
 # Batch scheduling halves the context switches between the many processes of a test.
 [[ $(chrt --pid $$) == *IDLE* ]] || chrt --batch --pid 0 $$ 2>/dev/null
+# With autogroup scheduling, Linux divides the CPU between sessions, and each node that a test starts has its own. Each
+# job therefore gets one too, or all test programs together would have the share of a single node. The jobs of a
+# background stage stay in its session, which has a low priority.
+new_session=(setsid)
+[ -z "${IN_BACKGROUND:-}" ] || new_session=()
 
 passed=0 failed=0 skipped=() failures=()
 declare -A running=() # "HANDLER NAME START_TIME TIME_LIMIT" by process ID
@@ -77,7 +82,7 @@ start_job() { # JOBS HANDLER NAME TIME_LIMIT COMMAND…
     shift 3
     wait_for_jobs $((jobs - 1))
     setpriv --pdeathsig TERM time --quiet --append --output="$logs/times.tsv" --format="%e\t%U\t%S\t$name" \
-        setpriv --pdeathsig TERM timeout --kill-after="$KILL_SECONDS" "$@" >"$log" 2>&1 &
+        setpriv --pdeathsig TERM "${new_session[@]}" timeout --kill-after="$KILL_SECONDS" "$@" >"$log" 2>&1 &
     running[$!]="$handler $name $SECONDS $1"
 }
 
@@ -116,14 +121,23 @@ wait_for_jobs() { # REMAINING: waits until at most this many foreground jobs are
 
 # ---- results ----
 
-# Prints the failed tests in a cmocka or TAP log, with the first line of each TAP error.
+# Prints the failed tests in a cmocka or TAP log, with the first three lines of each TAP error.
 failed_tests() { # LOG
     local found
     found=$(awk '/^\[  FAILED  \] [a-z_0-9]+$/ { print $4 }
         /^timed out after [0-9]+ s, / { print }
         /^ *not ok [0-9]+ - / && !/# (SKIP|TODO)/ { sub(/^ *not ok [0-9]+ - /, ""); name = $0 }
-        name && more { sub(/^ +/, ""); print name ": " $0; name = more = "" }
-        name && /^ *error: / { sub(/^ *error: /, ""); if (/^\|-?$/) more = 1; else { print name ": " $0; name = "" } }' "$1" |
+        name && /^ *error: / {
+            indent = substr($0, 1, index($0, "error") - 1) " "
+            text = substr($0, index($0, "error") + 7)
+            if (text ~ /^\|-?$/) {
+                text = ""
+                for (n = 0; n < 3 && (getline) > 0 && index($0, indent) == 1; n += NF > 0)
+                    if (NF > 0) { $1 = $1; text = text (n ? " | " : "") substr($0, 1, 200) }
+            }
+            print name ": " text
+            name = ""
+        }' "$1" |
         awk '!seen[$0]++' | head -n 20)
     echo "${found:-see $1}"
 }
@@ -209,9 +223,11 @@ openapi_done() { # NAME STATUS SECONDS
 # ---- stages ----
 
 # Lint and the simulation tests are CPU-bound, while the Node tests mostly wait. They can therefore run at the lowest
-# priority alongside later stages.
+# priority alongside later stages. A process's priority counts only within its session, so that of the session is lowered
+# too. Without root, the kernel accepts only ten such changes per second.
 start_in_background() { # HANDLER NAME COMMAND…
-    start_job 1 "$1" "$2" 7200 chrt --idle 0 "${@:3}"
+    local lower='for _ in 1 2 3 4 5; do echo 19 2>/dev/null >/proc/self/autogroup && break; sleep 0.11; done; exec "$@"'
+    start_job 1 "$1" "$2" 7200 env IN_BACKGROUND=1 sh -c "$lower" sh chrt --idle 0 "${@:3}"
     background=$((background + 1))
     echo "  running in the background"
 }

@@ -46,7 +46,7 @@ class Tree {
       import { test } from 'node:test';
       appendFileSync('${name}.runs', 'x');
       test('stable', () => {});
-      test('flaky', () => { if (readFileSync('${name}.runs').length <= ${failures}) throw new Error('planted'); });`,
+      test('flaky', () => { if (readFileSync('${name}.runs').length <= ${failures}) throw new Error('planted\\n\\n  cause'); });`,
     );
   }
 
@@ -102,7 +102,19 @@ test('a failed Node test is not rerun, and is named in the summary', (t) => {
   tree.nodeFile('live/long', 'other_stage', 1);
   const { status, stdout, summary } = tree.run('live');
   assert.deepEqual([status, summary, tree.runs('once')], [1, '1 passed, 1 failed', 1]);
-  assert.match(stdout, /^failed: .*once\.test\.mjs: flaky: .*planted/m);
+  assert.match(stdout, /^failed: .*once\.test\.mjs: flaky: planted \| cause$/m);
+});
+
+test('a job has its own session, and a background stage has one session with the lowest priority', (t) => {
+  const tree = new Tree(t);
+  const describe = (name) => `{ cut -d ' ' -f 6 /proc/$$/stat; cat /proc/$$/autogroup; } >${name}`;
+  const programs = { a: 'unit', b: 'unit', c: 'simulation', d: 'simulation' };
+  for (const [name, stage] of Object.entries(programs)) tree.program(stage, `test_${name}`, describe(name));
+  assert.equal(tree.run('background:simulation', 'unit').summary, '4 passed, 0 failed');
+  const [a, b, c, d] = Object.keys(programs).map((name) => readFileSync(tree.path(name), 'utf8').split('\n'));
+  assert.equal(new Set([a[0], b[0], c[0]]).size, 3);
+  assert.equal(c[0], d[0]);
+  if (c[1]) assert.match(c[1], / nice 19$/); // unless the kernel has no autogroups
 });
 
 const HANGS = [
