@@ -67,6 +67,7 @@ void edge_reload_new_api_key(edge_reload *r, mesh_slice token)
     }
     if (edge_api_keys_find(&r->latest, token) != NULL) {
         apply_api_keys(r, &r->latest);
+        r->api_changed = true; /* the file may be back in its previous state before the periodic check sees it */
     }
 }
 

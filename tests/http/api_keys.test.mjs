@@ -1,7 +1,7 @@
 // Tests API keys: `parley key`, acting as a user, permissions, revocation and the audit log. Also tests read-only user
 // tokens.
 import assert from 'node:assert/strict';
-import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT } from 'jose';
@@ -246,6 +246,15 @@ test('a new key works at once, also with a large body, a reused name, or after a
   command('revoke', 'fresh');
   await reload();
   assert.equal((await send(second, 'n-3')).status, 401);
+});
+
+test('a first key stops working if its file is deleted between two checks', async (t) => {
+  const fresh = await startServer();
+  t.after(() => fresh.stop());
+  const key = fresh.command('key', 'make', 'once', '--rights', 'read');
+  assert.equal((await fresh.call(key, 'chats')).status, 200);
+  rmSync(join(fresh.data, 'api.keys'));
+  await until('the key is rejected', async () => (await fresh.call(key, 'chats')).status === 401);
 });
 
 test('unknown keys do not make the edge read an unchanged key file again', async () => {
