@@ -108,8 +108,8 @@ void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry);
 
 /* ---- a user's position in a chat ---- */
 
-/* Finds the chat's last entry in the inbox of a user on this shard. Outputs the entry's seq (0 if there is none) and
- * its inbox_seq. Errors: MESH_CORRUPT. */
+/* Finds the chat's last entry in the inbox of a user on this shard. Outputs the entry's seq (0 if there is none),
+ * and the inbox_seq of the chat's last row, which may be a later channel notice. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
                                         const char *chat, uint64_t *last_seq_p, uint64_t *inbox_seq_p);
 
