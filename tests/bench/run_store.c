@@ -266,9 +266,10 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (a->leader != MESH_NO_PEER && now.mono >= a->next_lease) {
         put_lease(a, now);
     }
-    if (a->epoch > 0 && a->population != NULL) {
+    bool is_ready = a->epoch > 0 && a->leader != MESH_NO_PEER; /* the ring can arrive first */
+    if (is_ready && a->population != NULL) {
         drive_users(a, a->population);
-    } else if (a->epoch > 0) {
+    } else if (is_ready) {
         drive_fill(a, now.mono);
     }
     mesh_link_send(a->link, a->out, now);
