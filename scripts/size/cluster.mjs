@@ -10,7 +10,7 @@ export const ROLES = ['edge', 'router', 'leader', 'follower'];
 export const SETTINGS = { EDGE_ADDRESS_HELLOS: 0, LOG_LEVEL: 'error' };
 const WARM_UP_MS = 1500;
 const IDLE_MS = 2000;
-const LOGINS_PER_S = { plain: 1500, tls: 300 }; // what a slow host achieves
+const LOGINS_PER_S = { plain: 1000, tls: 300 }; // what a slow host achieves
 
 /** The host did not sustain the load of a trial. */
 export class Overloaded extends Error {}
@@ -155,6 +155,14 @@ async function retainedBytes(shape, backup) {
   return fileBytes(data, '.ldb');
 }
 
+/** @type {(result: any, rate: number, startAt: number) => string | null} Says how the load fell behind its plan. */
+function overloadOf({ counts, problems, started_ms: startedMs, messages_per_s: achieved }, rate, startAt) {
+  const lateMs = startedMs - startAt * 1000;
+  if (counts.errors > 0) return `${counts.errors} requests failed with ${problems.map(({ name }) => name).join(', ')}`;
+  if (lateMs > WARM_UP_MS) return `the users connected ${lateMs} ms late`;
+  return achieved < 0.9 * rate ? `it reached ${achieved} messages/s` : null;
+}
+
 /**
  * Runs one trial. It fails unless every message was acknowledged and delivered at the planned rate.
  * @param {Trial} trial
@@ -186,8 +194,8 @@ export async function runTrial(trial) {
   if (!json) throw new Error(`parley load failed: ${errors}`);
   const result = JSON.parse(json);
   if (!result.passed) throw new Error(`parley load failed: ${result.failures.join('; ')}`);
-  if (result.counts.errors > 0 || result.started_ms > startAt * 1000 + WARM_UP_MS || result.messages_per_s < 0.9 * rate)
-    throw new Overloaded(`the host is too busy for ${users} users and ${rate} messages/s`);
+  const cause = overloadOf(result, rate, startAt);
+  if (cause) throw new Overloaded(`the host is too busy for ${users} users and ${rate} messages/s: ${cause}`);
 
   const backup = join(data, 'backup');
   if (rate > 0) command('backup', '--data', data, '--to', backup);

@@ -5,7 +5,7 @@ import { command, Overloaded, ROLES, rounded, runTrial } from './cluster.mjs';
 const SHAPE = { edges: 2, routers: 2, shards: 3, replicas: 3 };
 const NODES = { edge: 2, router: 2, leader: 3, follower: 6 };
 const LINKS = { edge: 2, router: 11, leader: 4, follower: 4 };
-const RATES = [100, 400, 1200, 3000, 6000];
+const RATES = [100, 400, 1200, 2000, 3000, 6000];
 const RATES_MIN = 3; // a small host may not sustain the rest
 const USERS = 10000;
 const BODY_BYTES = 80; // the default of `parley load`
