@@ -264,7 +264,9 @@ long-tests:
 	FULL_SIZE=1 NODE_JOBS=1 scripts/test.sh asan build/asan long/stream_failover \
 	    $$(git grep -lE 'lib/size.mjs|test_sized' tests/unit tests/simulation '*.test.mjs' ':!tests/sdk/crypto')
 
-# The long tests with real processes mostly wait, so the random tests run at the same time.
+# The long tests with real processes mostly wait, so the random tests run at the same time. One file may upgrade a whole
+# cluster under sanitizers, or compile several releases of each SDK.
+long-random: export FILE_SECONDS ?= 3600
 long-random: check-build
 	$(TEST_B)/tests/random/random --recovery --seeds 500
 	RANDOM_SECONDS=$${RANDOM_SECONDS:-600} $(RUN) $(TEST_B) background:random live-long client-long sdk-long
