@@ -80,6 +80,15 @@ async function assertReceived(client, chat, isByBot, expected) {
   assert.deepEqual(texts, expected, `${client.user} in ${chat}`);
 }
 
+// history() reads from the device, which can receive the last messages later than the user's other devices.
+async function assertHistory(client, chat, expected) {
+  const newest = async () => (await client.history(chat, { limit: 1 })).messages[0]?.seq ?? 0;
+  const last = expected.at(-1)?.seq ?? 0;
+  await until(`the new device of ${client.user} has message ${last} of ${chat}`, async () => (await newest()) >= last);
+  const bodies = expected.map(({ body }) => body);
+  assert.deepEqual(await readHistory(client, chat), bodies, `new device of ${client.user}`);
+}
+
 // Moves the slots of these users and chats to the other shard.
 async function moveSlots({ data }, ids) {
   const [, hashKey] = /hash_key = "(\w+)"/.exec(readFileSync(resolve(data, 'cluster.conf'), 'utf8'));
@@ -134,6 +143,6 @@ test('no message is lost, duplicated or undecryptable through crashes, a slot mo
   await assertReceived(clients[0], traffic.botChat, true, replies);
   for (const client of logins) {
     for (const chat of traffic.chatsOf(client.user))
-      assert.deepEqual(await readHistory(client, chat), bodies(client.user, chat), `new device of ${client.user}`);
+      await assertHistory(client, chat, traffic.expected(client.user, chat));
   }
 });
