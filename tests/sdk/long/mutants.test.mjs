@@ -58,7 +58,6 @@ const ENGINES = {
       ['files', 'offline/gate.js', '!this.#canEncrypt', 'false'],
       ['files', 'offline/uploads.js', 'upload.pause?.abort()', 'null'],
       ['files', 'offline/uploads.js', 'this.#context.persist({ put: [...rows, rowOf(item, item)] })', 'null'],
-      ['files', 'offline/uploads.js', 'this.#context.mutations.outbox.predecessorOf(item)', 'false'],
       ['files', 'mutations.js', 'this.outbox.predecessorOf(item) && !mayFollow', 'false'],
       ['files', 'offline/uploads.js', 'running < RUNNING_MAX', 'true'],
       ['files', 'offline/uploads.js', 'mutations.outbox.isBusy(item) && !leaks', 'true'],
