@@ -79,6 +79,21 @@ TEST(checker_detects_leaked_presence)
     sim_destroy(&s);
 }
 
+TEST(checker_ignores_a_paused_leader_that_was_replaced)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 94 });
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    /* Each leader is paused in turn, so that the result cannot depend on the order of the nodes. */
+    for (int i = 1; i < PEOPLE; i++) {
+        sim_pause(s, sim_leader(s, 0), 10000);
+        sim_op *op = sim_contact(ann, names[i], true);
+        WITHIN(s, 9000, op->state == OP_DONE);
+        assert_int_equal(sim_may(s, "ann", names[i]), SIM_MAY_ONLINE | SIM_MAY_LAST_SEEN);
+        sim_run(s, 15000);
+    }
+    scenario_end(&s);
+}
+
 /* ---- randomized test ---- */
 
 static void random_change(sim *s, sim_client *const *people)

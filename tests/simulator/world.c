@@ -104,15 +104,23 @@ unsigned sim_stores(const sim *s)
     return s->conf.shards * s->conf.replicas;
 }
 
+/* A paused or isolated leader does not know yet that it was replaced, so the highest term decides. */
 const char *sim_leader(sim *s, uint32_t shard)
 {
+    const char *leader = NULL;
+    uint64_t leader_term = 0;
     for (size_t i = 0; i < s->n_nodes; i++) {
         sim_node *n = &s->nodes[i];
-        if (n->store && n->shard == shard && mesh_stats_get(store_core_stats(n->store), STORE_M_LEADER)) {
-            return n->name;
+        if (!n->store || n->shard != shard || !mesh_stats_get(store_core_stats(n->store), STORE_M_LEADER)) {
+            continue;
+        }
+        uint64_t term = mesh_stats_get(store_core_stats(n->store), STORE_M_TERM);
+        if (!leader || term > leader_term) {
+            leader = n->name;
+            leader_term = term;
         }
     }
-    return NULL;
+    return leader;
 }
 
 uint64_t sim_epoch(sim *s, const char *edge)
