@@ -206,7 +206,7 @@ upgrade:
 
 # The linters' findings depend on their versions, so lint is part of the check only on Debian 12.
 CHECK_LINT = $(if $(shell grep -s '^VERSION_ID="12"' /etc/os-release),lint,$(info lint is skipped: it needs Debian 12))
-check: check-build
+check: check-build $(if $(filter 0,$(SLOW)),,build-previous)
 	SDKS= $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation nodes scripts unit random corpus
 
 check-build:
@@ -224,7 +224,11 @@ build-crypto:
 	scripts/npm-install.sh tests/client # its tests use those helpers
 	scripts/crypto.sh build
 
-# The first build of a driver takes minutes, which must not count towards a test's timeout.
+# The first build of the previous release or of a driver takes minutes, which must not count towards a test's timeout.
+# Status 3 means that this clone lacks the release. Its tests are then skipped.
+build-previous:
+	@env -u MAKEFLAGS -u MODE scripts/versions.sh previous >/dev/null || [ $$? -eq 3 ]
+
 driver-%: always
 	node --input-type=module -e "await (await import('./tests/sdk/lib/$*.mjs')).driver()"
 
@@ -390,4 +394,5 @@ clean:
 .PHONY: always all page unit simulation story random corpus live push http web client sdk fuzz chaos upgrade check check-build check-sdk check-long \
     $(LONG) build-valgrind test quick \
     lint lint-flags test-scripts generate docs format install install-command deb dist clean \
-    build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto
+    build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto \
+    build-previous

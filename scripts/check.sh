@@ -4,8 +4,8 @@
 #   check.sh sdk [NAME]   lints and tests the phone and Python SDKs and their encryption library, or one of them;
 #                         a missing toolchain is an error
 #   check.sh long         runs the slow checks
-# The first two build without sanitizers, unless SANITIZE=1 is set. The first leaves out the slowest tests,
-# unless SLOW=1 is set. CI sets both.
+# The first two build without sanitizers, unless SANITIZE=1 is set. The first leaves out the slowest tests and
+# linters, unless SLOW=1 is set. CI sets both.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mode=plain

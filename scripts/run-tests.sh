@@ -18,7 +18,7 @@
 # TEST_FILES            paths of the C and Node test sources for the `files` stage
 # TEST_NAME             regular expression; only the C and Node tests with a matching name run
 # SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
-# SLOW (1)              0 leaves out the files in slow-node-tests.txt
+# SLOW (1)              0 leaves out cppcheck, clang-tidy and the files in slow-node-tests.txt
 # LINT_STEPS            arguments of lint.sh
 # UNIT_SKIP             names of unit test programs to skip
 # VALGRIND_TESTS        names of the unit test programs for the valgrind stage
@@ -333,7 +333,7 @@ for stage in "$@"; do
     echo "== $stage"
     case "$stage" in
     lint)
-        read -ra steps <<<"${LINT_STEPS:-}"
+        read -ra steps <<<"${LINT_STEPS:-$([ "$SLOW" != 0 ] || echo fast)}"
         start_in_background lint_done lint scripts/lint.sh "${steps[@]}"
         ;;
     background:*)
@@ -380,7 +380,7 @@ while [ ${#running[@]} -gt 0 ]; do
 done
 echo "total: $SECONDS s"
 
-[ "$SLOW" != 0 ] || echo "left out: the files in scripts/slow-node-tests.txt; SLOW=1 runs them too"
+[ "$SLOW" != 0 ] || echo "left out: cppcheck, clang-tidy and the files in scripts/slow-node-tests.txt; SLOW=1 runs them too"
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
 [ ${#failures[@]} -eq 0 ] || printf 'failed: %s\n' "${failures[@]}"
 [[ -z $TEST_NAME || $((passed + failed + ${#skipped[@]})) -gt 0 ]] || echo "no test name matches \"$TEST_NAME\""

@@ -177,6 +177,21 @@ test('SLOW=0 leaves out the slow files, and says so', (t) => {
   assert.equal(summary, '2 passed, 0 failed');
 });
 
+test('only SLOW=0 selects the fast lint steps', (t) => {
+  const tree = new Tree(t);
+  writeFileSync(tree.path('scripts/lint.sh'), '#!/bin/sh\necho "steps: [$*]"\n', { mode: 0o755 });
+  assert.match(tree.run('lint').stdout, /^steps: \[\]$/m);
+  tree.env = { SLOW: '0' };
+  assert.match(tree.run('lint').stdout, /^steps: \[fast\]$/m);
+});
+
+test('every test that needs the previous release is slow or long, because SLOW=0 does not build it', () => {
+  const slow = readFileSync(join(root, 'scripts/slow-node-tests.txt'), 'utf8').split('\n');
+  const args = ['grep', '-lE', String.raw`version\('previous'\)`, '--', 'tests', ':!*/long/*'];
+  const files = spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout.match(/(?<=^tests\/).*(?=\.test)/gm);
+  for (const name of files) assert.ok(slow.includes(name), name);
+});
+
 test('every file in slow-node-tests.txt exists, and CI runs them', () => {
   const read = (path) => readFileSync(join(root, path), 'utf8');
   for (const name of read('scripts/slow-node-tests.txt').match(/^\w.*/gm))
