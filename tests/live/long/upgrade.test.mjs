@@ -163,21 +163,15 @@ async function mixed(what, installed) {
 
 const asInstalled = (name) => cluster.binaries[name] ?? cluster.binary;
 
-// Returns the index and row digest of each replica of a shard, taken from a backup of that replica.
-async function rows(shard) {
-  const found = {};
-  for (const name of stores(shard)) {
-    const dir = join(cluster.data, `copy${copies++}`);
-    // Leave out cold storage, because its check adds a log entry and no two backups would have the same index.
-    const { code, err } = await command('env', 'PARLEY_COLD_DIR=', parley, 'backup', '--to', dir, '--from', name);
-    assert.ok(code === 0 || /the config has neither cold.dir/.test(err), err + details());
-    found[name] = /^shard \d+ index (\d+) era \w+ (rows .*)$/m
-      .exec(readFileSync(join(dir, 'manifest'), 'utf8'))
-      .slice(1)
-      .join(' ');
-    rmSync(dir, { recursive: true });
-  }
-  return found;
+// Returns the index and row digest of a replica, taken from a backup of it.
+async function rows(name) {
+  const dir = join(cluster.data, `copy${copies++}`);
+  // Leave out cold storage, because its check adds a log entry and no two backups would have the same index.
+  const { code, err } = await command('env', 'PARLEY_COLD_DIR=', parley, 'backup', '--to', dir, '--from', name);
+  assert.ok(code === 0 || /the config has neither cold.dir/.test(err), err + details());
+  const manifest = readFileSync(join(dir, 'manifest'), 'utf8');
+  rmSync(dir, { recursive: true });
+  return /^shard \d+ index (\d+) era \w+ (rows .*)$/m.exec(manifest).slice(1).join(' ');
 }
 
 // Without load, checks that the replicas of each shard reach the same index and then hold identical rows.
@@ -187,7 +181,8 @@ async function compareReplicas(what) {
     const texts = await until(
       'the replicas are at the same index',
       async () => {
-        const found = Object.values(await rows(shard));
+        // The backups start together, because a cluster without load still adds a log entry every few seconds.
+        const found = await Promise.all(stores(shard).map(rows));
         seen.push(found.map((text) => text.split(' ')[0]));
         return new Set(seen.at(-1)).size === 1 && found;
       },
