@@ -187,7 +187,7 @@ static void assert_finds(const world *w, const char *query, const char *expected
         after = op->answer->search->next;
     } while (after[0] != '\0');
     mesh_buf_put(&found, "", 1);
-    assert_string_equal(found.data, expected);
+    assert_string_equal((const char *)found.data, expected);
     mesh_buf_fini(&found);
 }
 
