@@ -186,6 +186,7 @@ unit simulation random corpus live push http web client sdk:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
 
+http sdk: build-previous
 story: simulation
 
 fuzz:
@@ -216,7 +217,7 @@ check-build:
 # The tests of an SDK also compile its earlier releases, its guides and its examples, so a file may take longer.
 SDKS ?= dart kotlin swift python crypto
 check-sdk: export FILE_SECONDS ?= 1200
-check-sdk:
+check-sdk: $(if $(filter-out python crypto,$(SDKS)),build-previous)
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk build-crypto $(addprefix driver-,$(filter dart kotlin swift,$(SDKS)))
 	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk $(filter crypto,$(SDKS))
 

@@ -188,8 +188,8 @@ test('only SLOW=0 selects the fast lint steps', (t) => {
 test('every test that needs the previous release is slow or long, because SLOW=0 does not build it', () => {
   const slow = readFileSync(join(root, 'scripts/slow-node-tests.txt'), 'utf8').split('\n');
   const args = ['grep', '-lE', String.raw`version\('previous'\)`, '--', 'tests', ':!*/long/*'];
-  const files = spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout.match(/(?<=^tests\/).*(?=\.test)/gm);
-  for (const name of files) assert.ok(slow.includes(name), name);
+  const files = spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout.trim().split('\n');
+  for (const file of files) assert.ok(slow.includes(file.replace(/^tests\/(.*)\.test\.mjs$/, '$1')), file);
 });
 
 test('every file in slow-node-tests.txt exists, and CI runs them', () => {
