@@ -10,6 +10,7 @@
 #   rust           Rust, from conda-forge, for the encryption library of the phone and Python SDKs
 #   rust-src       the same, with the sources of its standard library, for builds for Android and iOS
 #   s3             SeaweedFS, without which the tests against a real S3 server are skipped
+#   ci             for .ci/run: s3 and ccache
 #   helm           Helm and a Kubernetes API server, for `make long-helm`
 #   openapi        Go, a JDK, Maven and Schemathesis, for `make long-openapi`
 #   docs           MkDocs, for `make docs`
@@ -266,6 +267,10 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             install_rust rust-src
             ;;
         s3) install_from_conda seaweedfs weed ;;
+        ci)
+            add_groups s3
+            want+=(ccache)
+            ;;
         helm)
             want+=(iproute2 openssl)
             install_from_conda kubernetes-helm helm
@@ -281,7 +286,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             ;;
         docs) want+=(mkdocs mkdocs-material python3-pymdownx) ;;
         long)
-            add_groups test dart kotlin swift python rust s3 helm openapi docs
+            add_groups test dart kotlin swift python rust ci helm openapi docs
             want+=("${long_packages[@]}")
             install_from_conda geckodriver geckodriver                    # drives Firefox
             install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
@@ -292,7 +297,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
             ;;
         *)
-            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|rust|rust-src|s3|helm|openapi|docs|long|peers]…" >&2
+            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|rust|rust-src|s3|ci|helm|openapi|docs|long|peers]…" >&2
             exit 2
             ;;
         esac
