@@ -301,9 +301,10 @@ test('every thread has the name of its role, and the process keeps its name', as
   assert.equal(nameOf(server.child.pid), 'parley');
   const names = readdirSync(tasks).map(nameOf);
   // A thread without a name of its own has that of the thread that started it.
-  const own = names.filter((name) => name !== 'edge-files');
+  const pool = names.includes('libuv-worker') ? 'libuv-worker' : 'edge-files'; // a newer libuv names its own threads
+  const own = names.filter((name) => name !== pool);
   assert.deepEqual(own, [...new Set(own)]);
-  for (const name of ['edge', 'edge-tls', 'edge-files', 'router', 'store', 'store-writer'])
+  for (const name of ['edge', 'edge-tls', pool, 'router', 'store', 'store-writer'])
     assert.ok(names.includes(name), name);
   const manual = readFileSync(new URL('../../docs/operations/monitoring.md', import.meta.url), 'utf8');
   for (const name of names) assert.ok(manual.includes(`\`${name}\``), `${name} is not documented`);
