@@ -9,7 +9,8 @@ usage() {
     cat <<'EOF'
 usage: scripts/versions.sh VERSION [BUILD_DIR]
 Prints the path of that version's binary, and builds it first if necessary.
-  previous   a release build of the commit or tag in tests/live/previous, or in the variable PREVIOUS
+  previous   a release build of the commit or tag in tests/live/previous, or in the variable PREVIOUS;
+             all checkouts share it, in ~/.cache/parley/versions
 The other versions are patched copies of this tree, built in the mode of BUILD_DIR (build/asan):
   later      the next release: supports this link version and the next, and a group level one higher
   apart      two releases ahead: has no link version in common with this one, and a newer row format
@@ -61,7 +62,11 @@ previous() {
         exit 3
     fi
     short=${commit:0:12}
-    dir=$root/build/versions/previous-$short
+    # The binary needs this system's libraries, so an upgraded system builds it again.
+    dir=${XDG_CACHE_HOME:-$HOME/.cache}/parley/versions/$short-$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+    mkdir -p "${dir%/*}"
+    exec 9>"$dir.lock"
+    flock 9
     if [ ! -e "$dir/built" ]; then
         rm -rf "$dir"
         mkdir -p "$dir"
