@@ -10,6 +10,7 @@ import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import './ending.mjs';
+import { checkLog } from './sanitizers.mjs';
 
 // fetch() parses HTTP with a WebAssembly module. Turn off V8's optimizing compiler for WebAssembly, because optimizing
 // that module takes longer than all the parsing in a test.
@@ -126,6 +127,8 @@ export function signToken(data, user, { seconds = 3600, name, ...extra } = {}) {
   return `${head}.${createHmac('sha256', key).update(head).digest('base64url')}`;
 }
 
+const QUIET_STOP_MS = 3000; // an edge may wait much longer for clients that a test has left open
+
 export class Cluster {
   // Creates a cluster without starting it.
   // env: settings such as { STORE_FREE_MIN_MIB: 0 }, keyed by node name, role or `all`.
@@ -206,6 +209,7 @@ export class Cluster {
       '--data',
       this.data,
     ];
+    const logStart = this.log(name).length;
     const log = openSync(this.logFile(name), 'a');
     const child = run(words[0], words.slice(1), { env, stdio: ['ignore', log, log] });
     closeSync(log);
@@ -213,6 +217,7 @@ export class Cluster {
     node.ended = child.ended.then((how) => {
       if (node.child === child) node.child = null;
       if (!child.expected) this.exits.push({ name, ...how });
+      checkLog(name, this.log(name).slice(logStart));
       return how;
     });
     return child;
@@ -261,13 +266,13 @@ export class Cluster {
     await ended;
   }
 
-  // Sends SIGTERM, and SIGKILL after 40 s. Resolves with { code, signal, ms } when the node has exited.
-  async term(name) {
+  // Sends SIGTERM, and SIGKILL after `limitMs`. Resolves with { code, signal, ms } when the node has exited.
+  async term(name, limitMs = 40000) {
     const { child, ended } = this.nodes[name];
     const begin = now();
     child.expected = true;
     signal(child, 'SIGTERM');
-    const timer = setTimeout(() => signal(child, 'SIGKILL'), 40000);
+    const timer = setTimeout(() => signal(child, 'SIGKILL'), limitMs);
     const how = await ended;
     clearTimeout(timer);
     return { ...how, ms: Math.round(now() - begin) };
@@ -329,28 +334,23 @@ export class Cluster {
     return until(`the metrics match ${pattern}`, () => pattern.exec(this.metrics()));
   }
 
-  // Stops all nodes and removes the data. Fails if a node exits with a nonzero status, exited unexpectedly or logged a
-  // sanitizer report.
-  // quiet: kill the nodes and skip these checks.
+  // Stops all nodes and removes the data. Fails if a node exits with a nonzero status or exited unexpectedly. A sanitizer
+  // report fails the file.
+  // quiet: ignore how the nodes exit, and kill those that are slow. With `keep`, kill all at once, as in a crash.
   // keep: keep the data until this process exits or stop() is called again.
   async stop({ quiet = false, keep = false } = {}) {
     const bad = [];
+    const stopNode = async (name) => {
+      // A killed node does not check for leaks.
+      const how = await (quiet && keep ? this.kill(name) : this.term(name, quiet ? QUIET_STOP_MS : undefined));
+      if (how.code !== 0) bad.push(`${name} exited with ${how.code ?? how.signal}`);
+    };
     for (const role of ['edge', 'router', 'push', 'store']) {
-      await Promise.all(
-        this.names(role)
-          .filter((name) => this.nodes[name].child)
-          .map(async (name) => {
-            const how = await (quiet ? this.kill(name) : this.term(name));
-            if (!quiet && how.code !== 0) bad.push(`${name} exited with ${how.code ?? how.signal}`);
-          }),
-      );
+      const running = this.names(role).filter((name) => this.nodes[name].child);
+      await Promise.all(running.map(stopNode));
     }
     for (const { name, code, signal, error } of this.exits)
       bad.push(`${name} exited unexpectedly: ${error ?? code ?? signal}`);
-    for (const name of this.names()) {
-      const found = /^.*(AddressSanitizer|LeakSanitizer|runtime error|Assertion).*$/m.exec(this.log(name));
-      if (found) bad.push(`${name}: ${found[0]}`);
-    }
     const tails =
       bad.length > 0
         ? this.names()

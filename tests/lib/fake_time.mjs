@@ -1,6 +1,7 @@
 // Moves a server's wall clock with libfaketime.
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
+import './sanitizers.mjs';
 
 const FAKETIME = readdirSync('/usr/lib')
   .map((dir) => `/usr/lib/${dir}/faketime/libfaketimeMT.so.1`)
@@ -17,7 +18,7 @@ export function fakeTime() {
     'FAKETIME_FORCE_MONOTONIC_FIX=0',
     'NO_FAKE_STAT=1',
     // The sanitizer's allocator must not read the clock, because libfaketime allocates memory.
-    'ASAN_OPTIONS=verify_asan_link_order=0:allocator_release_to_os_interval_ms=-1',
+    `ASAN_OPTIONS=${process.env.ASAN_OPTIONS}:verify_asan_link_order=0:allocator_release_to_os_interval_ms=-1`,
   ];
   const setOffset = (/** @type {number} */ seconds) => {
     wrap[1] = `FAKETIME=+${seconds}`;

@@ -12,7 +12,7 @@ export function install(dir) {
     ...process.env,
     PKG_CONFIG_PATH: join(prefix, 'lib/pkgconfig'),
     LD_LIBRARY_PATH: join(prefix, 'lib'),
-    ASAN_OPTIONS: 'detect_stack_use_after_return=0',
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS}:detect_stack_use_after_return=0`,
   };
   execFileSync('make', ['-s', `MODE=${mode}`, 'install-lib', `PREFIX=${prefix}`], {
     stdio: ['ignore', 'ignore', 'inherit'],

@@ -1,0 +1,72 @@
+// A test file fails if a process has a sanitizer report at its exit, although all tests of the file have passed.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { test } from 'node:test';
+import { tempDir } from '../lib/cluster.mjs';
+
+const dir = tempDir('sanitizers');
+const REPORT = '==1==ERROR: LeakSanitizer: detected memory leaks';
+
+// Runs a file with one test, whose cleanup must reach its last hook.
+function runFile(body) {
+  const file = join(dir, 'example.test.mjs');
+  writeFileSync(
+    file,
+    `import { spawnSync } from 'node:child_process';
+    import { after, test } from 'node:test';
+    import { Cluster, until } from '${resolve('tests/lib/cluster.mjs')}';
+    import { startServer } from '${resolve('tests/lib/server.mjs')}';
+    test('example', async (t) => { ${body}; t.after(() => console.log('cleaned up')); });`,
+  );
+  const options = { encoding: 'utf8', env: { PATH: process.env.PATH }, timeout: 120000 };
+  const { status, stdout, stderr } = spawnSync(process.execPath, ['--test-reporter=tap', file], options);
+  assert.match(stdout, /cleaned up[^]*^# pass 1$/m, stdout + stderr);
+  return [status, stderr.match(/(?<=^process failed: ).*/m)?.[0]];
+}
+
+// Returns a stub of the server that responds to SIGTERM with this log line and exit status.
+function stub(line, status) {
+  const script = `#!/bin/sh
+    case $1 in init) exit ;; config) echo store1 store - 0; exit ;; esac
+    trap 'echo "${line}" >&2; exit ${status}' TERM
+    echo ready >&2
+    while :; do sleep 0.05; done`;
+  writeFileSync(join(dir, 'server'), script, { mode: 0o755 });
+  return `'${join(dir, 'server')}'`;
+}
+
+const serve = (binary) => `
+  const server = await startServer({ binary: ${binary}, ready: ({ log }) => log.includes('ready') });
+  t.after(() => server.stop())`;
+
+test('a server that stops cleanly passes', () => {
+  assert.deepEqual(runFile(serve(stub('stopped', 0))), [0, undefined]);
+});
+
+test("a report in the server's log fails the file, whatever the exit status is", () => {
+  for (const status of [0, 23]) assert.deepEqual(runFile(serve(stub(REPORT, status))), [1, `parley serve: ${REPORT}`]);
+});
+
+test('a nonzero exit status after SIGTERM fails the file', () => {
+  assert.deepEqual(runFile(serve(stub('stopped', 23))), [1, 'parley serve exited with 23 after SIGTERM']);
+});
+
+test('a quiet stop of a cluster lets the nodes report leaks', () => {
+  const body = `
+    const cluster = await Cluster.make({ binary: ${stub(REPORT, 23)} });
+    cluster.start('store1');
+    await until('the start', () => cluster.log('store1').includes('ready'));
+    t.after(() => cluster.stop({ quiet: true }))`;
+  assert.deepEqual(runFile(body), [1, `store1: ${REPORT}`]);
+});
+
+test('a leak fails the file even if the test ignores the output and status of the process', () => {
+  const program = join(dir, 'leaks');
+  const input = '#include <stdlib.h>\nint main(void) { for (int i = 0; i < 9; i++) malloc(9); return 1; }';
+  execFileSync('gcc', ['-w', '-fsanitize=address,undefined', '-o', program, '-xc', '-'], { input });
+  const [status, problem] = runFile(`spawnSync('${program}', { stdio: 'ignore' })`);
+  assert.equal(status, 1);
+  assert.match(problem, /^report\.leaks\.\d+: .*LeakSanitizer: detected memory leaks/);
+});
