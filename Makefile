@@ -186,7 +186,6 @@ unit simulation random corpus live push http web client sdk:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
 
-http sdk: build-previous
 story: simulation
 
 fuzz:
@@ -205,119 +204,55 @@ upgrade:
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade_serve.test.mjs
 
-# The linters' findings depend on their versions, so lint is part of the check only on Debian 12.
+# ---- tiers and areas: scripts/check.sh runs these targets, and scripts/tiers.mjs selects their Node files ----
+# The linters' findings depend on their versions, so lint is part of these checks only on Debian 12.
 CHECK_LINT = $(if $(shell grep -s '^VERSION_ID="12"' /etc/os-release),lint,$(info lint is skipped: it needs Debian 12))
-check: check-build $(if $(filter 0,$(SLOW)),,build-previous)
-	SDKS= $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation nodes scripts unit random corpus
+TEST_MAKE = $(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE)
+SDKS ?= dart kotlin swift python crypto
+DRIVERS = $(addprefix driver-,$(filter dart kotlin swift,$(SDKS)))
+QUICK_LINT := clang-format shellcheck layout docs biome
+
+check-readme:
+	+$(TEST_MAKE) all build-unit build-simulation
+	SDKS= LINT_STEPS='$(QUICK_LINT)' $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation readme unit
+
+check: check-build
+	SDKS= $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation all unit random corpus
 
 check-build:
-	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) all libparley build-unit build-simulation build-random build-corpus build-push \
-	    build-web build-bench
+	+$(TEST_MAKE) all libparley build-unit build-simulation build-random build-corpus build-push build-web build-bench
+
+# What CI runs after check-readme.
+check-ci:
+	+$(TEST_MAKE) build-crypto $(DRIVERS) all libparley build-random build-corpus build-push build-bench
+	LINT_STEPS='tsc dart ktlint swift python crypto recent:cppcheck recent:clang-tidy' \
+	    $(RUN) $(TEST_B) $(CHECK_LINT) gate random corpus optional
+
+check-server: check-build
+	LINT_STEPS='clang-format shellcheck layout docs cppcheck clang-tidy' \
+	    $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation area-server unit random corpus
+
+check-web:
+	+$(TEST_MAKE) build-web
+	SDKS= LINT_STEPS='docs biome tsc' $(RUN) $(TEST_B) $(CHECK_LINT) area-web
 
 # The tests of an SDK also compile its earlier releases, its guides and its examples, so a file may take longer.
-SDKS ?= dart kotlin swift python crypto
-check-sdk: export FILE_SECONDS ?= 1200
-check-sdk: $(if $(filter-out python crypto,$(SDKS)),build-previous)
-	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk build-crypto $(addprefix driver-,$(filter dart kotlin swift,$(SDKS)))
+check-sdk check-encryption: export FILE_SECONDS ?= 1200
+check-sdk:
+	+$(TEST_MAKE) build-sdk build-crypto $(DRIVERS)
 	SDKS='$(SDKS)' LINT_STEPS='$(SDKS:kotlin=ktlint)' $(RUN) $(TEST_B) lint sdk $(filter crypto,$(SDKS))
+
+check-encryption:
+	+$(TEST_MAKE) build-sdk build-crypto $(DRIVERS)
+	LINT_STEPS=crypto $(RUN) $(TEST_B) lint area-encryption crypto
 
 build-crypto:
 	scripts/npm-install.sh tests/client # its tests use those helpers
 	scripts/crypto.sh build
 
-# The first build of the previous release or of a driver takes minutes, which must not count towards a test's timeout.
-# Status 3 means that this clone lacks the release. Its tests are then skipped.
-build-previous:
-	@env -u MAKEFLAGS -u MODE scripts/versions.sh previous >/dev/null || [ $$? -eq 3 ]
-
+# The first build of a driver takes minutes, which must not count towards a test's timeout.
 driver-%: always
 	node --input-type=module -e "await (await import('./tests/sdk/lib/$*.mjs')).driver()"
-
-# Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, bare Debian, longer random tests and
-# fuzzing. A failed part does not stop the later ones, and each part can also run alone.
-LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz long-bench \
-    long-crypto long-upgrade long-dist long-docs long-helm long-openapi long-debian12 long-debian13
-check-long:
-	$(MAKE) -j1 -k $(LONG)
-
-long-clang:
-	$(MAKE) -s -j$(JOBS) CC=clang MODE=release B=build/clang build/clang/parley libparley
-
-long-docs: docs
-
-long-analyzer:
-	scripts/lint.sh clang-analyzer
-
-# TSan skips the tests of the node links. libzmq passes their messages between threads through lock-free queues that
-# TSan cannot see, so every read of a message could be reported.
-TSAN_SKIP := $(notdir $(basename $(wildcard tests/unit/mesh/test_mesh_link*.c))) test_mesh_hint_socket
-long-tsan:
-	$(MAKE) -s -j$(JOBS) MODE=tsan build-unit
-	TSAN_OPTIONS="suppressions=$(CURDIR)/tests/tsan.supp history_size=7" UNIT_SKIP="$(TSAN_SKIP)" $(RUN) build/tsan unit
-
-# Valgrind runs only the pure cores, because tests that use threads, child processes or the clock do not suit it.
-VALGRIND_TESTS := $(addprefix test_,edge_codec edge_core edge_http edge_delivery edge_request edge_response \
-    edge_request_invalid edge_jwt mesh_base mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc \
-    client_partial client_session)
-build-valgrind: $(filter $(addprefix %/,$(VALGRIND_TESTS)),$(UNIT))
-long-valgrind:
-	$(MAKE) -s -j$(JOBS) MODE=release B=build/valgrind LTO= build-valgrind
-	VALGRIND_TESTS="$(VALGRIND_TESTS)" $(RUN) build/valgrind valgrind
-
-# These files have a longer mode than the one that `make check` runs.
-long-tests:
-	FULL_SIZE=1 NODE_JOBS=1 scripts/test.sh asan build/asan long/stream_failover \
-	    $$(git grep -lE 'lib/size.mjs|test_sized' tests/unit tests/simulation '*.test.mjs' ':!tests/sdk/crypto')
-
-# The long tests with real processes mostly wait, so the random tests run at the same time. One file may upgrade a whole
-# cluster under sanitizers, or compile several releases of each SDK.
-long-random: export FILE_SECONDS ?= 3600
-long-random: check-build
-	$(TEST_B)/tests/random/random --recovery --seeds 500
-	RANDOM_SECONDS=$${RANDOM_SECONDS:-600} $(RUN) $(TEST_B) background:random live-long client-long sdk-long
-
-# The encryption library at full size, and 100 seeds of the agreement test with native and with mixed devices.
-long-crypto: build-crypto
-	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-sdk
-	FULL_SIZE=1 SEEDS=100 FILE_SECONDS=7200 NODE_JOBS=2 SDKS=crypto $(RUN) $(TEST_B) sdk crypto
-
-long-fuzz:
-	FUZZ_SECONDS=$${FUZZ_SECONDS:-20} $(MAKE) fuzz
-
-# Checks that the benchmarks still run, not their results. That of presence has a stub, which a protocol change can break.
-long-bench:
-	$(MAKE) -s -j$(JOBS) MODE=release bench BENCH_ARGS="--quick --only presence --out build/long-bench.json"
-	$(MAKE) -s MODE=release bench-compare BASE=build/release \
-	    COMPARE_ARGS="--quick --only many_serve,group,paced,idle --rounds 1 --seconds 1 --out build/long-compare.json"
-
-# The pods use the release build, because the test limits the length of pauses.
-long-helm:
-	$(MAKE) -s -j$(JOBS) MODE=release all
-	node tests/helm/long/api_server.test.mjs
-	PARLEY=build/release/parley node tests/helm/long/pods.test.mjs
-
-long-openapi:
-	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) $(TEST_B)/parley
-	PARLEY=$(TEST_B)/parley node tests/openapi/long/clients.test.mjs
-	PARLEY=$(TEST_B)/parley node tests/openapi/long/schemathesis.test.mjs
-
-# The upgrades from 1.0.0 and 0.1.0. long-random covers the previous release.
-long-upgrade:
-	PREVIOUS=ffee437c $(MAKE) upgrade
-	PREVIOUS=35c4deb3 $(MAKE) upgrade
-
-# Tests the portable archive in an empty root and in Debian 11, the container image, and release.sh. Needs root.
-long-dist:
-	$(MAKE) -s -j$(JOBS) dist
-	scripts/debian.sh 11 true
-	node --test tests/dist/archive.test.mjs
-	node --test tests/dist/release.test.mjs
-
-# Runs the two commands of the README, with the slow tests, in a new, minimal Debian tree. They must enable no service.
-long-debian12 long-debian13: long-debian%:
-	rm -rf build/debian$*
-	scripts/debian.sh $* sh -c 'scripts/deps.sh && make -s && node tests/live/first_run.mjs && SLOW=1 scripts/check.sh'
-	! ls build/debian$*/etc/systemd/system/multi-user.target.wants | grep -vxE 'e2scrub_reap.service|remote-fs.target'
 
 lint:
 	scripts/lint.sh
@@ -347,7 +282,7 @@ format:
 	LINT_FIX=1 LINT_FILES="$$(git diff --name-only --diff-filter=d $(or $(BASE),HEAD))" scripts/lint.sh dart ktlint swift python crypto
 
 include libparley/lib.mk
--include tests/fuzz/fuzz.mk tests/bench/bench.mk
+-include tests/fuzz/fuzz.mk tests/bench/bench.mk tests/long.mk
 
 # ---- installing ----
 PREFIX ?= /usr/local
@@ -392,8 +327,7 @@ clean:
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: always all page unit simulation story random corpus live push http web client sdk fuzz chaos upgrade check check-build check-sdk check-long \
-    $(LONG) build-valgrind test quick \
+.PHONY: always all page unit simulation story random corpus live push http web client sdk fuzz chaos upgrade test quick \
+    check check-build check-readme check-ci check-server check-web check-sdk check-encryption \
     lint lint-flags test-scripts generate docs format install install-command deb dist clean \
-    build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto \
-    build-previous
+    build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto

@@ -1,20 +1,42 @@
 #!/usr/bin/env bash
-# Installs what the tests need, and runs them.
-#   check.sh              lints and tests the server, the JavaScript SDK and the web app, with Debian and npm packages
-#   check.sh sdk [NAME]   lints and tests the phone and Python SDKs and their encryption library, or one of them;
-#                         a missing toolchain is an error
-#   check.sh long         runs the slow checks
-# The first two build without sanitizers, unless SANITIZE=1 is set. The first leaves out the slowest tests and
-# linters, unless SLOW=1 is set. CI sets both.
+# Installs what the tests need, and runs them. docs/internals/testing.md describes the tiers and areas.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+usage() {
+    cat <<'EOF'
+usage: scripts/check.sh [AREA | sdk [NAME] | long]
+  (nothing)    a quick test of the server, the JavaScript SDK and the web app, with Debian and npm packages alone;
+               with SLOW=1, all their tests and linters
+  AREA         all tests and linters of server, web, encryption, dart, kotlin, swift or python
+  sdk [NAME]   those of the phone and Python SDKs and their encryption library, or of dart, kotlin, swift, python or crypto
+  long         the slow checks that have not yet passed on this commit
+SANITIZE=1 builds the server with sanitizers. That is the default for the area `server`.
+A toolchain that is missing and cannot be installed is an error.
+EOF
+}
+
+[ "$*" != server ] || SANITIZE=${SANITIZE:-1}
 mode=plain
 [ "${SANITIZE:-}" != 1 ] || mode=asan
 case "$*" in
 '')
     scripts/deps.sh test
-    SLOW=${SLOW:-0} exec make check MODE=$mode
+    [ "${SLOW:-0}" = 0 ] || exec make check MODE=$mode
+    export LEFT_OUT="left out: most Node and browser files, random tests, fuzz corpora, tsc, cppcheck and clang-tidy
+  run them with \`SLOW=1 scripts/check.sh\`, or by area with \`scripts/check.sh server\` and \`scripts/check.sh web\`
+left out: the phone and Python SDKs (\`scripts/check.sh sdk\`), and the long checks (\`scripts/check.sh long\`)"
+    exec make check-readme MODE=$mode
     ;;
+server | web)
+    scripts/deps.sh test
+    exec make "check-$1" MODE=$mode
+    ;;
+encryption)
+    scripts/deps.sh test rust dart kotlin swift python
+    exec make check-encryption MODE=$mode
+    ;;
+dart | kotlin | swift | python) exec scripts/check.sh sdk "$1" ;;
 sdk | 'sdk dart' | 'sdk kotlin' | 'sdk swift' | 'sdk python' | 'sdk crypto')
     read -ra sdks <<<"${2:-dart kotlin swift python crypto}"
     scripts/deps.sh rust "${sdks[@]/crypto/rust}" # each SDK has an optional package for encryption
@@ -24,8 +46,9 @@ long)
     scripts/deps.sh long
     exec make check-long
     ;;
+-h | --help) usage ;;
 *)
-    echo "usage: scripts/check.sh [sdk [dart|kotlin|swift|python|crypto] | long]" >&2
+    usage >&2
     exit 2
     ;;
 esac

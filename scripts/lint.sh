@@ -5,6 +5,7 @@
 # steps: clang-format shellcheck layout docs biome tsc dart ktlint swift python crypto cppcheck clang-tidy clang-analyzer
 #        The default omits clang-analyzer. It includes dart, ktlint, swift, python and crypto only with LINT_FILES,
 #        because they need the toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
+#        `recent:STEP` checks only the files that recent-files.sh prints.
 #
 # LINT_JOBS (one per core)    number of cppcheck and clang-tidy processes
 # LINT_FIX                    if set, the steps dart, ktlint, swift, python and crypto format the files
@@ -175,6 +176,15 @@ step_clang-analyzer() {
         --extra-arg={-Xclang,-analyzer-config,-Xclang,mode=shallow\,max-nodes=10000}
 }
 
+run_step() { # STEP
+    local recent
+    if [[ $1 == recent:* ]]; then
+        recent=$(scripts/recent-files.sh) && LINT_FILES=$recent "step_${1#recent:}"
+    else
+        "step_$1"
+    fi
+}
+
 steps=(clang-format shellcheck layout docs biome tsc)
 case "${1:-}" in
 '') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint swift python crypto}) ;;
@@ -184,12 +194,12 @@ esac
 
 failed=()
 for step in "${steps[@]}"; do
-    if ! declare -F "step_$step" >/dev/null; then
+    if ! declare -F "step_${step#recent:}" >/dev/null; then
         echo "lint.sh: unknown step: $step" >&2
         exit 2
     fi
     start=$SECONDS
-    "step_$step" || failed+=("$step")
+    run_step "$step" || failed+=("$step")
     echo "  $step: $((SECONDS - start)) s"
 done
 

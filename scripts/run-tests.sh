@@ -4,8 +4,9 @@
 # time to BUILD_DIR/log/times.tsv.
 #
 # usage: run-tests.sh BUILD_DIR STAGE…
-# stages: lint scripts unit simulation random corpus nodes crypto live-long client-long sdk-long fuzz valgrind files
-#         `nodes` combines the stages live, push, http, web, client and sdk.
+# stages: lint unit simulation random corpus crypto fuzz valgrind files optional, and the selections of tiers.mjs
+#         A selection of Node files is a folder such as `live`, a tier, an area or a long check.
+#         `optional` waits for the background stages, and starts the files of that tier until DEADLINE.
 #         `crypto` runs the JavaScript SDK's encryption tests with native devices, and with mixed ones.
 #         `lint` runs in the background during the stages that follow it. So does `background:STAGE`, which suits only
 #         tests that do not depend on real time.
@@ -18,7 +19,9 @@
 # TEST_FILES            paths of the C and Node test sources for the `files` stage
 # TEST_NAME             regular expression; only the C and Node tests with a matching name run
 # SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
-# SLOW (1)              0 leaves out cppcheck, clang-tidy and the files in slow-node-tests.txt
+# CRYPTO_FILES (all)    paths of the Node files for the `crypto` stage
+# DEADLINE (none)       Unix time after which the stage `optional` starts no file
+# LEFT_OUT              text for the summary about what this run omits
 # LINT_STEPS            arguments of lint.sh
 # UNIT_SKIP             names of unit test programs to skip
 # VALGRIND_TESTS        names of the unit test programs for the valgrind stage
@@ -35,15 +38,15 @@ build=$1
 shift
 mkdir -p "$build/log"
 logs=$(realpath "$build/log")
+touch "$logs/times.tsv"
+earlier_times=$(wc -l <"$logs/times.tsv")
 
 TEST_JOBS=${TEST_JOBS:-3}
 NODE_JOBS=${NODE_JOBS:-5}
 TEST_NAME=${TEST_NAME:-}
-native_sdks=(dart kotlin swift python crypto)
-export SDKS=${SDKS-${native_sdks[*]}}
-node_dirs=(live push http web client sdk)
-SLOW=${SLOW:-1}
-export -n SLOW # the tests of this script must not inherit it
+export SDKS=${SDKS-dart kotlin swift python crypto}
+LEFT_OUT=${LEFT_OUT:-} DEADLINE=${DEADLINE:-}
+export -n LEFT_OUT DEADLINE # nested runs must not inherit them
 FILE_SECONDS=${FILE_SECONDS:-480}
 KILL_SECONDS=${KILL_SECONDS:-10}
 # The default quarantine of 256 MB makes each process spend much of its time on page faults.
@@ -59,7 +62,7 @@ export PARLEY
 new_session=(setsid)
 [ -z "${IN_BACKGROUND:-}" ] || new_session=()
 
-passed=0 failed=0 skipped=() failures=()
+passed=0 failed=0 skipped=() failures=() unstarted=()
 declare -A running=() # "HANDLER NAME START_TIME TIME_LIMIT" by process ID
 background=0          # number of background jobs, which do not count against the job limits
 
@@ -81,7 +84,7 @@ start_job() { # JOBS HANDLER NAME TIME_LIMIT COMMAND…
     log=$(log_of "$name")
     shift 3
     wait_for_jobs $((jobs - 1))
-    setpriv --pdeathsig TERM time --quiet --append --output="$logs/times.tsv" --format="%e\t%U\t%S\t$name" \
+    setpriv --pdeathsig TERM time --quiet --append --output="$logs/times.tsv" --format="%e\t%U\t%S\t$name\t$stage" \
         setpriv --pdeathsig TERM "${new_session[@]}" timeout --kill-after="$KILL_SECONDS" "$@" >"$log" 2>&1 &
     running[$!]="$handler $name $SECONDS $1"
 }
@@ -119,13 +122,19 @@ wait_for_jobs() { # REMAINING: waits until at most this many foreground jobs are
     done
 }
 
+wait_for_background() {
+    while [ ${#running[@]} -gt 0 ]; do
+        wait_for_any_job
+    done
+}
+
 # ---- results ----
 
 # Prints the failed tests in a cmocka or TAP log, with the first three lines of each TAP error.
 failed_tests() { # LOG
     local found
     found=$(awk '/^\[  FAILED  \] [a-z_0-9]+$/ { print $4 }
-        /^timed out after [0-9]+ s, / { print }
+        /^timed out after [0-9]+ s, / || sub(/^process failed: /, "") { print }
         /^ *not ok [0-9]+ - / && !/# (SKIP|TODO)/ { sub(/^ *not ok [0-9]+ - /, ""); name = $0 }
         name && /^ *error: / {
             indent = substr($0, 1, index($0, "error") - 1) " "
@@ -220,6 +229,17 @@ openapi_done() { # NAME STATUS SECONDS
     fi
 }
 
+# Prints the CPU time of each stage, and the ten most expensive jobs. A background stage records its own jobs.
+print_costs() {
+    local costs
+    costs=$(tail -n +$((earlier_times + 1)) "$logs/times.tsv" |
+        awk -F '\t' '$5 !~ /^background:/ { sub(/\.test\.mjs/, "", $4); print $2 + $3, $4, $5 }')
+    awk '{ cpu[$3] += $1 } END { for (stage in cpu) if (cpu[stage] >= 1) printf "CPU of %s: %d s\n", stage, cpu[stage] }' \
+        <<<"$costs" | sort
+    sort -rn <<<"$costs" | awk 'NR <= 10 && $1 >= 5 { printf "%s%s %d s", n++ ? ", " : "most CPU: ", $2, $1 }
+        END { if (n) print "" }'
+}
+
 # ---- stages ----
 
 # Lint and the simulation tests are CPU-bound, while the Node tests mostly wait. They can therefore run at the lowest
@@ -232,47 +252,40 @@ start_in_background() { # HANDLER NAME COMMAND…
     echo "  running in the background"
 }
 
-# Prints the test files in each tests/DIRECTORY and its subfolders, except in folders named `long`. The slow files come
-# first, so that the stage does not end with one of them running alone.
-node_files() { # DIRECTORY…
-    local found slow sdk
-    found=$(find "${@/#/tests/}" -mindepth 1 \( -name node_modules -o -name long \) -prune -o -name '*.test.mjs' -print | sort)
-    for sdk in "${native_sdks[@]}"; do
-        [[ " $SDKS " == *" $sdk "* ]] || found=$(grep -vE "^tests/sdk/(long/)?$sdk" <<<"$found")
-    done
-    [ "$SDKS" != python ] || found=$(sed '\|^tests/sdk/|{/python/!d}' <<<"$found") # the others test client SDKs
-    [ "$SDKS" != crypto ] || found=$(sed '\|^tests/sdk/|{\|^tests/sdk/crypto/|!d}' <<<"$found")
-    # These files test only the SDKs for phones.
-    [ -n "$SDKS" ] || found=$(grep -vxE 'tests/sdk/(live|lifecycle|encryption|threads_phones|react_native/app).test.mjs' <<<"$found")
-    slow=$(sed '/^#/d; s|.*|tests/&.test.mjs|' scripts/slow-node-tests.txt)
-    [ "$SLOW" = 0 ] || grep -Fx "$found" <<<"$slow"
-    grep -Fxv "$slow" <<<"$found"
-}
-
 # The file runs without `--test`, which would only add a parent process.
-start_node_file() { # JOBS FILE [DEVICES]
+start_node_file() { # FILE [DEVICES]
     local namespace=(unshare --map-root-user --mount)
-    [ "$EUID" -ne 0 ] && grep -q lib/mounts.mjs "$2" && "${namespace[@]}" true 2>/dev/null || namespace=()
-    start_job "$1" node_done "$2${3:+:$3}" "$FILE_SECONDS" env TRAFFIC_DIR="$logs/traffic" ${3:+"DEVICES=$3"} \
+    [ "$EUID" -ne 0 ] && grep -q lib/mounts.mjs "$1" && "${namespace[@]}" true 2>/dev/null || namespace=()
+    start_job "$NODE_JOBS" node_done "$1${2:+:$2}" "$FILE_SECONDS" env TRAFFIC_DIR="$logs/traffic" ${2:+"DEVICES=$2"} \
         "${namespace[@]}" node --require="$PWD"/tests/lib/{progress,traffic}.cjs --test-reporter=tap \
-        ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$2"
+        ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$1"
 }
 
-run_node() { # JOBS DIRECTORY…
-    local jobs=$1 files
-    shift
-    scripts/npm-install.sh web tests/http "${@/#/tests/}" # tests/lib uses the packages of tests/http
-    mapfile -t files < <(node_files "$@")
-    run_node_files "$jobs" "${files[@]}"
+run_selection() { # NAME [DEADLINE]
+    local files
+    files=$(node scripts/tiers.mjs "$1") || {
+        echo "run-tests.sh: unknown stage: $1" >&2
+        exit 2
+    }
+    # shellcheck disable=SC2086 # the paths have no spaces
+    run_node_files "${2:-}" $files
 }
 
-run_node_files() { # JOBS FILE…
-    local jobs=$1 file
+run_node_files() { # DEADLINE FILE…: the deadline may be empty
+    local deadline=$1 file folders
     shift
+    [ $# -gt 0 ] || return 0
+    mapfile -t folders < <(printf '%s\n' "$@" | sed -E 'h; s|/[^/]*$||p; g; s|^([^/]*/[^/]*).*|\1|' | sort -u)
+    scripts/npm-install.sh web tests/http "${folders[@]}" # tests/lib uses the packages of tests/http
     rm -rf "$logs/traffic"
     mkdir "$logs/traffic"
     for file in "$@"; do
-        start_node_file "$jobs" "$file"
+        wait_for_jobs $((NODE_JOBS - 1))
+        if [[ -n $deadline ]] && ((EPOCHSECONDS >= deadline)); then
+            unstarted+=("${file#tests/}")
+        else
+            start_node_file "$file"
+        fi
     done
     wait_for_jobs 0
     if [ -n "$(ls "$logs/traffic")" ]; then
@@ -285,14 +298,14 @@ run_crypto() {
     local devices file kinds
     scripts/npm-install.sh web tests/http tests/client
     mkdir -p "$logs/traffic"
-    for file in tests/client/{agreement,encryption*}.test.mjs; do
+    for file in ${CRYPTO_FILES:-tests/client/agreement.test.mjs tests/client/encryption*.test.mjs}; do
         case "${FULL_SIZE:+full}$file" in
         full* | */encryption.* | *_missed.* | *_lying_server.*) kinds=(native mixed) ;;
         */agreement.* | *_faults.* | *_canary.*) kinds=(mixed) ;;
         *) kinds=(native) ;;
         esac
         for devices in "${kinds[@]}"; do
-            start_node_file "$NODE_JOBS" "$file" "$devices"
+            start_node_file "$file" "$devices"
         done
     done
 }
@@ -310,12 +323,11 @@ run_files() {
         if [[ $file == *.c ]]; then
             start_program "$file"
         else
-            scripts/npm-install.sh web tests/http "$(cut -d / -f 1,2 <<<"$file")" "${file%/*}"
             node+=("$file")
         fi
     done
     wait_for_jobs 0
-    run_node_files "$NODE_JOBS" "${node[@]}"
+    run_node_files '' "${node[@]}"
 }
 
 run_random() { # two processes with different seeds; the second one also deletes old messages and users (--keep)
@@ -333,7 +345,7 @@ for stage in "$@"; do
     echo "== $stage"
     case "$stage" in
     lint)
-        read -ra steps <<<"${LINT_STEPS:-$([ "$SLOW" != 0 ] || echo fast)}"
+        read -ra steps <<<"${LINT_STEPS:-}"
         start_in_background lint_done lint scripts/lint.sh "${steps[@]}"
         ;;
     background:*)
@@ -353,9 +365,10 @@ for stage in "$@"; do
     files) run_files ;;
     random) run_random ;;
     crypto) run_crypto ;;
-    live-long | client-long | sdk-long) run_node 1 "${stage%-long}/long" ;;
-    nodes) run_node "$NODE_JOBS" "${node_dirs[@]}" ;;
-    scripts | live | push | http | web | client | sdk) run_node "$NODE_JOBS" "$stage" ;;
+    optional)
+        wait_for_background # at their low priority, they would otherwise end long after the deadline
+        run_selection optional "$DEADLINE"
+        ;;
     corpus) # replays the corpus of each fuzz target without fuzzing
         for t in tests/fuzz/fuzz_*.c; do
             t=${t##*/fuzz_}
@@ -367,21 +380,18 @@ for stage in "$@"; do
         targets=(tests/fuzz/fuzz_*.c)
         start_job 1 command_done fuzz $((120 + ${FUZZ_SECONDS:-7} * ${#targets[@]})) make -s fuzz-run
         ;;
-    *)
-        echo "run-tests.sh: unknown stage: $stage" >&2
-        exit 2
-        ;;
+    *) run_selection "$stage" ;;
     esac
     wait_for_jobs 0
     echo "   ($((SECONDS - stage_start)) s)"
 done
-while [ ${#running[@]} -gt 0 ]; do
-    wait_for_any_job
-done
+wait_for_background
+print_costs
 echo "total: $SECONDS s"
 
-[ "$SLOW" != 0 ] || echo "left out: cppcheck, clang-tidy and the files in scripts/slow-node-tests.txt; SLOW=1 runs them too"
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
+[ ${#unstarted[@]} -eq 0 ] || echo "left out for lack of time: make test T='${unstarted[*]}'"
+[ -z "$LEFT_OUT" ] || echo "$LEFT_OUT"
 [ ${#failures[@]} -eq 0 ] || printf 'failed: %s\n' "${failures[@]}"
 [[ -z $TEST_NAME || $((passed + failed + ${#skipped[@]})) -gt 0 ]] || echo "no test name matches \"$TEST_NAME\""
 echo "$passed passed, $failed failed"

@@ -17,7 +17,7 @@ import { createGroup, eventuallyReads, recoveryKeyOf, SETTINGS, Site } from './l
 import { Workload } from './lib/workload.mjs';
 import { Real } from './lib/real.mjs';
 
-const { SEED, SEEDS = sized(2, 8) } = process.env;
+const { SEED, FIRST_SEED = 1, SEEDS = sized(2, 8) } = process.env;
 const CHECKPOINTS = 3;
 const OPERATIONS = 40; // between two checkpoints
 
@@ -208,7 +208,7 @@ test('no device sends plaintext to a chat that was converted during a block', as
   assert.ok(!JSON.stringify(site.requests).includes('a secret'));
 });
 
-for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => i + 1)) {
+for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => Number(FIRST_SEED) + i)) {
   test(`connected, offline and new devices agree after random operations (seed ${seed})`, async (t) => {
     const encrypts = seed % 2 === 0;
     const hasThreads = seed % 4 >= 2;

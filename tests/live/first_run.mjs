@@ -1,10 +1,17 @@
-// Checks the result of the README's first command: the server prints login links, serves the web app and delivers a
-// message. It uses no test dependency, so that `make long-debian12` notices a package that only the tests install.
+// Runs the README's first command, with a temporary data directory and a free port. The server must print login links,
+// serve the web app and deliver a message. This uses no test dependency, so that `make long-debian12` notices a package
+// that only the tests install.
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { Client } from '../../web/client/node.js';
 import { startServer } from '../lib/server.mjs';
 
-const server = await startServer({ binary: 'build/release/parley' });
+const [command] = readFileSync('README.md', 'utf8').match(/(?<=^ {4})\S.*/m);
+const [, build, binary] = command.match(/^(.*) && (\S+) serve --data \S+ --port \d+$/) ?? assert.fail(command);
+execSync(build, { stdio: ['ignore', 'ignore', 'inherit'] });
+
+const server = await startServer({ binary });
 await server.until('two login links', () => server.output.match(/#code=/g)?.length === 2);
 assert.match(await (await fetch(server.url)).text(), /<script type="module"/);
 

@@ -135,6 +135,13 @@ test('make quick runs a changed slow test, and the tests for a deleted source fi
   assert.deepEqual([status, ran, linted], [0, ['test_codec', 'test_slow'], 'tests/unit/store/test_slow.c']);
 });
 
+test('make quick names the areas of the changed files', () => {
+  const repository = new Repository();
+  for (const file of ['edge/codec.c', 'sdk/dart_encryption/notes.txt']) repository.append(file);
+  const areas = repository.run('quick').output.match(/(?<=run scripts\/check\.sh )\w+/g);
+  assert.deepEqual(areas, ['dart', 'encryption', 'server']);
+});
+
 test('make quick fails if lint, the build or a test fails', () => {
   for (const stub of ['bin/clang-format', 'bin/make', 'tests/unit/edge/test_codec']) {
     const repository = new Repository();

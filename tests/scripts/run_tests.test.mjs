@@ -1,7 +1,7 @@
 // Tests scripts/run-tests.sh in a temporary tree, with fake tests that fail on their first runs and then pass.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execSync, spawnSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -15,7 +15,8 @@ class Tree {
     t.after(() => rmSync(this.dir, { recursive: true, force: true }));
     for (const file of [
       'scripts/run-tests.sh',
-      'scripts/slow-node-tests.txt',
+      'scripts/tiers.mjs',
+      'scripts/recent-files.sh',
       'scripts/toolchains.sh',
       'scripts/npm-install.sh',
       'tests/lib/progress.cjs',
@@ -23,6 +24,17 @@ class Tree {
     ]) {
       copyFileSync(join(root, file), this.path(file));
     }
+    this.list('readme');
+    this.list('slow');
+  }
+
+  list(kind, ...names) {
+    writeFileSync(this.path(`scripts/${kind}-node-tests.txt`), names.join('\n'));
+  }
+
+  commit() {
+    const script = 'git init && git add . && git -c user.name=test -c user.email=test@example.com commit -m test';
+    execSync(script, { cwd: this.dir, stdio: 'pipe' });
   }
 
   path(file) {
@@ -163,40 +175,56 @@ test('slow Node files start first, and each file runs once', (t) => {
   const tree = new Tree(t);
   tree.env = { NODE_JOBS: '1' };
   for (const name of ['avatars', 'fast', 'page']) tree.nodeFile('web', name);
+  tree.list('slow', 'web/page', 'web/avatars');
   const { stdout } = tree.run('web');
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['page', 'avatars', 'fast']);
 });
 
-test('SLOW=0 leaves out the slow files, and says so', (t) => {
+test("the README's tier runs only its files, and the last lines say what it left out", (t) => {
   const tree = new Tree(t);
-  tree.env = { SLOW: '0' };
+  tree.env = { LEFT_OUT: 'left out: the rest' };
   for (const name of ['fast', 'page']) tree.nodeFile('web', name);
-  const { stdout, summary } = tree.run('web');
+  tree.list('readme', 'web/fast');
+  const { stdout } = tree.run('readme');
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['fast']);
-  assert.match(stdout, /^left out: /m);
-  assert.equal(summary, '2 passed, 0 failed');
+  assert.ok(stdout.endsWith('left out: the rest\n2 passed, 0 failed\n'), stdout);
 });
 
-test('only SLOW=0 selects the fast lint steps', (t) => {
+test('optional files start only before the deadline, and the summary has the command for the others', (t) => {
+  const tree = new Tree(t);
+  tree.nodeFile('web', 'fast');
+  tree.nodeFile('web', 'page', 1);
+  tree.list('slow', 'web/page');
+  tree.commit();
+  tree.env = { DEADLINE: '1' };
+  const late = tree.run('gate', 'optional');
+  assert.deepEqual([late.status, late.summary], [0, '2 passed, 0 failed']);
+  assert.match(late.stdout, /^left out for lack of time: make test T='web\/page.test.mjs'$/m);
+  tree.env = { DEADLINE: String(2 ** 40) };
+  const early = tree.run('gate', 'optional');
+  assert.deepEqual([early.status, early.summary], [1, '3 passed, 1 failed']);
+  assert.doesNotMatch(early.stdout, /left out/);
+});
+
+test('a stage that does not exist is an error', (t) => {
+  assert.equal(new Tree(t).run('tpyo').status, 2);
+});
+
+test('LINT_STEPS selects the lint steps', (t) => {
   const tree = new Tree(t);
   writeFileSync(tree.path('scripts/lint.sh'), '#!/bin/sh\necho "steps: [$*]"\n', { mode: 0o755 });
   assert.match(tree.run('lint').stdout, /^steps: \[\]$/m);
-  tree.env = { SLOW: '0' };
-  assert.match(tree.run('lint').stdout, /^steps: \[fast\]$/m);
+  tree.env = { LINT_STEPS: 'docs recent:cppcheck' };
+  assert.match(tree.run('lint').stdout, /^steps: \[docs recent:cppcheck\]$/m);
 });
 
-test('every test that needs the previous release is slow or long, because SLOW=0 does not build it', () => {
-  const slow = readFileSync(join(root, 'scripts/slow-node-tests.txt'), 'utf8').split('\n');
-  const args = ['grep', '-lE', String.raw`version\('previous'\)`, '--', 'tests', ':!*/long/*'];
-  const files = spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout.trim().split('\n');
-  for (const file of files) assert.ok(slow.includes(file.replace(/^tests\/(.*)\.test\.mjs$/, '$1')), file);
-});
-
-test('every file in slow-node-tests.txt exists, and CI runs them', () => {
-  const read = (path) => readFileSync(join(root, path), 'utf8');
-  for (const name of read('scripts/slow-node-tests.txt').match(/^\w.*/gm))
-    assert.ok(existsSync(join(root, `tests/${name}.test.mjs`)), name);
-  assert.match(read('.ci/run'), /^export .*\bSLOW=1\b/m);
+test('the summary names a process that failed after the last test', (t) => {
+  const tree = new Tree(t);
+  copyFileSync(join(root, 'tests/lib/sanitizers.mjs'), tree.path('tests/lib/sanitizers.mjs'));
+  const code =
+    "import { checkLog } from '../lib/sanitizers.mjs'; checkLog('store1', 'a.c:1: runtime error: overflow');";
+  writeFileSync(tree.path('tests/live/leaks.test.mjs'), code);
+  assert.match(tree.run('live').stdout, /^failed: .*leaks.test.mjs: store1: a.c:1: runtime error: overflow$/m);
 });
 
 test('SDKS selects the test files of the native SDKs', (t) => {

@@ -1,0 +1,125 @@
+# The parts of `make check-long`. Each is a target of its own, and must end within 30 minutes on two cores; split one
+# that does not. scripts/tiers.mjs has the Node files of each part, under the part's name.
+LONG := long-clang long-analyzer long-tsan long-valgrind long-fuzz long-bench long-docs \
+    long-tests-server long-tests-clients long-random long-recovery long-live long-disasters long-client long-engines \
+    long-mixed-versions long-upgrade-42396cbe long-upgrade-ffee437c long-upgrade-35c4deb3 \
+    long-sdk long-mutants long-releases long-crypto long-agreement-1 long-agreement-26 long-agreement-51 long-agreement-76 \
+    long-dist long-helm long-openapi \
+    long-debian12 long-debian12-server long-debian12-clients long-debian13 long-debian13-server long-debian13-clients
+check-long:
+	@scripts/long.sh $(LONG)
+
+# $(call run_each,BINARY) runs the part's files one by one, without the test runner.
+run_each = set -e; files=$$(node scripts/tiers.mjs $@); for file in $$files; do PARLEY=$(1) node $$file; done
+
+# ---- other compilers and tools ----
+
+long-clang:
+	$(MAKE) -s -j$(JOBS) CC=clang MODE=release B=build/clang build/clang/parley libparley
+
+long-analyzer:
+	scripts/lint.sh clang-analyzer
+
+# TSan skips the tests of the node links. libzmq passes their messages between threads through lock-free queues that
+# TSan cannot see, so every read of a message could be reported.
+TSAN_SKIP := $(notdir $(basename $(wildcard tests/unit/mesh/test_mesh_link*.c))) test_mesh_hint_socket
+long-tsan:
+	$(MAKE) -s -j$(JOBS) MODE=tsan build-unit
+	TSAN_OPTIONS="suppressions=$(CURDIR)/tests/tsan.supp history_size=7" UNIT_SKIP="$(TSAN_SKIP)" $(RUN) build/tsan unit
+
+# Valgrind runs only the pure cores, because tests that use threads, child processes or the clock do not suit it.
+VALGRIND_TESTS := $(addprefix test_,edge_codec edge_core edge_http edge_delivery edge_request edge_response \
+    edge_request_invalid edge_jwt mesh_base mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc \
+    client_partial client_session)
+build-valgrind: $(filter $(addprefix %/,$(VALGRIND_TESTS)),$(UNIT))
+long-valgrind:
+	$(MAKE) -s -j$(JOBS) MODE=release B=build/valgrind LTO= build-valgrind
+	VALGRIND_TESTS="$(VALGRIND_TESTS)" $(RUN) build/valgrind valgrind
+
+long-fuzz:
+	FUZZ_SECONDS=$${FUZZ_SECONDS:-20} $(MAKE) fuzz
+
+# Checks that the benchmarks still run, not their results. That of presence has a stub, which a protocol change can break.
+long-bench:
+	$(MAKE) -s -j$(JOBS) MODE=release bench BENCH_ARGS="--quick --only presence --out build/long-bench.json"
+	$(MAKE) -s MODE=release bench-compare BASE=build/release \
+	    COMPARE_ARGS="--quick --only many_serve,group,paced,idle --rounds 1 --seconds 1 --out build/long-compare.json"
+
+long-docs: docs
+
+# ---- more repetitions ----
+
+# $(call sized_tests,PATH…) lists the files that have a longer mode than the one that `make check` runs.
+sized_tests = $$(git grep -lE 'lib/size.mjs|test_sized' -- $(1))
+CLIENT_TESTS := tests/client tests/web tests/sdk
+long-tests: long-tests-server long-tests-clients
+long-tests-server:
+	FULL_SIZE=1 NODE_JOBS=1 scripts/test.sh asan build/asan \
+	    $(call sized_tests,tests/unit tests/simulation '*.test.mjs' $(CLIENT_TESTS:%=':!%'))
+
+long-tests-clients:
+	FULL_SIZE=1 NODE_JOBS=1 scripts/test.sh asan build/asan long/stream_failover \
+	    $(call sized_tests,$(CLIENT_TESTS:%='%/*.test.mjs') ':!tests/sdk/crypto')
+
+long-random:
+	RANDOM_SECONDS=$${RANDOM_SECONDS:-600} $(MAKE) random
+
+long-recovery:
+	+$(TEST_MAKE) build-random
+	$(TEST_B)/tests/random/random --recovery --seeds 500
+
+# The encryption library at full size.
+long-crypto:
+	+$(TEST_MAKE) build-sdk build-crypto
+	FULL_SIZE=1 FILE_SECONDS=3600 NODE_JOBS=2 SDKS=crypto $(RUN) $(TEST_B) sdk crypto
+
+# 25 seeds of the agreement test from this one on, with native and with mixed devices.
+$(filter long-agreement-%,$(LONG)): long-agreement-%:
+	+$(TEST_MAKE) build-sdk build-crypto
+	FULL_SIZE=1 FIRST_SEED=$* SEEDS=25 FILE_SECONDS=3600 CRYPTO_FILES=tests/client/agreement.test.mjs $(RUN) $(TEST_B) crypto
+
+# ---- the files in folders named `long` ----
+
+# One file may upgrade a whole cluster under sanitizers, or compile several releases of each SDK.
+LONG_NODE := long-live long-disasters long-client long-engines long-mixed-versions long-sdk long-mutants long-releases
+$(LONG_NODE): export FILE_SECONDS ?= 3600
+$(LONG_NODE):
+	+$(TEST_MAKE) build-live
+	NODE_JOBS=1 $(RUN) $(TEST_B) $@
+
+# The upgrades from 1.1.0, 1.0.0 and 0.1.0. long-mixed-versions covers the previous release.
+long-upgrade: $(filter long-upgrade-%,$(LONG))
+$(filter long-upgrade-%,$(LONG)): long-upgrade-%:
+	PREVIOUS=$* $(MAKE) upgrade
+
+long-openapi:
+	+$(TEST_MAKE) $(TEST_B)/parley
+	$(call run_each,$(TEST_B)/parley)
+
+# ---- packages and other systems; these need root ----
+
+# Tests the portable archive in an empty root and in Debian 11, the container image, and release.sh.
+long-dist:
+	$(MAKE) -s -j$(JOBS) dist
+	scripts/debian.sh 11 true
+	$(call run_each,build/release/parley)
+
+# The pods use the release build, because the test limits the length of pauses.
+long-helm:
+	$(MAKE) -s -j$(JOBS) MODE=release all
+	$(call run_each,build/release/parley)
+
+# Runs the two commands of the README in a new, minimal Debian tree. They must enable no service.
+long-debian12 long-debian13: long-debian%:
+	rm -rf build/debian$*
+	scripts/debian.sh $* sh -c 'scripts/deps.sh && node tests/live/first_run.mjs && scripts/check.sh'
+	! ls build/debian$*/etc/systemd/system/multi-user.target.wants | grep -vxE 'e2scrub_reap.service|remote-fs.target'
+
+# The other tests of `make check`, in the same tree.
+long-debian12-server long-debian13-server: long-debian%-server:
+	scripts/debian.sh $* sh -c 'scripts/deps.sh test && make -k MODE=plain live push http random corpus test-scripts'
+
+long-debian12-clients long-debian13-clients: long-debian%-clients:
+	scripts/debian.sh $* scripts/check.sh web
+
+.PHONY: check-long $(LONG) long-tests long-upgrade build-valgrind

@@ -1,0 +1,132 @@
+// Tests the lists of the tiers, the selection of recent files, and how `make check-long` resumes.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { tempDir } from '../lib/cluster.mjs';
+
+const SCRIPTS = ['tiers.mjs', 'recent-files.sh', 'long.sh', 'lint.sh', 'toolchains.sh'];
+
+class Repository {
+  dir = tempDir('tiers');
+
+  constructor(...files) {
+    for (const file of [...SCRIPTS.map((name) => `scripts/${name}`), 'tests/long.mk']) cpSync(file, this.path(file));
+    for (const list of ['readme', 'slow']) this.append(`scripts/${list}-node-tests.txt`, '');
+    this.append('.gitignore', 'build\n');
+    this.run('git', 'init');
+    this.commit(...files);
+  }
+
+  path(file) {
+    return join(this.dir, file);
+  }
+
+  append(file, text = 'changed\n') {
+    mkdirSync(dirname(this.path(file)), { recursive: true });
+    appendFileSync(this.path(file), text, { mode: 0o755 });
+  }
+
+  commit(...files) {
+    for (const file of files) this.append(file);
+    this.run('git', 'add', '.');
+    this.addCommits(1);
+  }
+
+  addCommits(count) {
+    const commit = 'git -c user.name=test -c user.email=test@example.com commit -q --allow-empty -m change';
+    assert.equal(this.run('sh', '-ec', `for _ in $(seq ${count}); do ${commit}; done`).status, 0);
+  }
+
+  run(program, ...args) {
+    const env = { PATH: `${this.path('build/bin')}:${process.env.PATH}` };
+    const { status, stdout, stderr } = spawnSync(program, args, { cwd: this.dir, env, encoding: 'utf8' });
+    return { status, lines: (stdout + stderr).split('\n').filter(Boolean) };
+  }
+}
+
+function select(name) {
+  const options = { encoding: 'utf8', env: { PATH: process.env.PATH } };
+  return execFileSync('scripts/tiers.mjs', [name], options).trim().split('\n');
+}
+
+test('every test file of this tree belongs to a tier', () => {
+  const { status, stderr } = spawnSync('scripts/tiers.mjs', ['--check'], { encoding: 'utf8' });
+  assert.deepEqual([status, stderr], [0, '']);
+});
+
+test("CI's tiers contain each regular file once, and the README's tier has a file of each part", () => {
+  assert.deepEqual(['readme', 'gate', 'optional'].flatMap(select).sort(), select('all').sort());
+  const readme = select('readme');
+  for (const folder of ['live', 'http', 'client']) assert.ok(readme.some((path) => path.includes(`/${folder}/`)));
+  assert.ok(readme.includes('tests/web/login.test.mjs'));
+});
+
+test('only long checks build an earlier server', () => {
+  for (const path of select('all').filter((path) => !path.startsWith('tests/scripts/')))
+    assert.ok(!/\bversion\((?!'(later|apart|narrow)'|name\))\S+\)/.test(readFileSync(path, 'utf8')), path);
+});
+
+test('the check names test files that nothing runs, and errors in the lists', () => {
+  const repository = new Repository('tests/live/new.test.mjs', 'tests/live/long/new.test.mjs', 'tests/unit/a/test_a.c');
+  assert.deepEqual(repository.run('scripts/tiers.mjs', '--check'), { status: 0, lines: [] });
+
+  const orphans = [
+    'sdk/python/test_a.py',
+    'tests/http/long/a.test.mjs',
+    'tests/live/a.test.js',
+    'tests/other/a.test.mjs',
+    'tests/simulation/folder/test_a.c',
+    'web/client/a.test.mjs',
+  ];
+  for (const file of orphans) repository.append(file);
+  repository.append('scripts/readme-node-tests.txt', 'live/new\nlive/gone\n');
+  repository.append('scripts/slow-node-tests.txt', 'live/new\n');
+  const { status, lines } = repository.run('scripts/tiers.mjs', '--check');
+  assert.equal(status, 1);
+  assert.deepEqual(lines, [
+    ...orphans.map((path) => `tiers: ${path} belongs to no tier`),
+    'tiers: live/gone is listed, but is no file of a regular test folder',
+    'tiers: live/new is listed twice',
+  ]);
+});
+
+test('recently changed files are linted, and come first among the optional ones', () => {
+  const names = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => `live/${name}`);
+  const sources = ['old.c', 'header.c', 'header.h', 'edited.c', 'gone.c'];
+  const repository = new Repository(...names.map((name) => `tests/${name}.test.mjs`), ...sources);
+  repository.append('scripts/slow-node-tests.txt', names.join('\n'));
+  repository.commit();
+  repository.addCommits(99);
+  repository.commit('tests/live/e.test.mjs', 'header.h', 'gone.c');
+  repository.append('edited.c');
+  rmSync(repository.path('gone.c'));
+
+  repository.append('build/bin/clang-format', '#!/bin/sh\necho "$*"\n');
+  const lint = repository.run('scripts/lint.sh', 'recent:clang-format');
+  assert.equal(lint.lines[0], '--dry-run --Werror edited.c header.c header.h');
+  const { lines } = repository.run('scripts/tiers.mjs', 'optional');
+  assert.deepEqual([lines[0], lines.length], ['tests/live/e.test.mjs', names.length]);
+});
+
+test('make check-long repeats only the parts that have not passed on this source', () => {
+  const repository = new Repository('source.c');
+  repository.append('build/bin/make', '#!/bin/sh\necho "ran $1"\n! test -e "build/break-$1"\n');
+  function check() {
+    const { status, lines } = repository.run('scripts/long.sh', 'a', 'b', 'c');
+    return [status, lines.flatMap((line) => line.match(/(?<=^ran )\w+/) ?? []).join(''), lines.at(-1)];
+  }
+  repository.append('build/break-b');
+  assert.deepEqual(check(), [1, 'abc', '2 passed, 1 failed']);
+  assert.match(readFileSync(repository.path('build/long/b'), 'utf8'), /^failed [0-9a-f]{12} \d+\n$/);
+  rmSync(repository.path('build/break-b'));
+  assert.deepEqual(check(), [0, 'b', '3 passed, 0 failed']);
+  assert.deepEqual(check(), [0, '', '3 passed, 0 failed']);
+  for (const file of ['source.c', 'source.c', 'untracked.c', 'untracked.c']) {
+    repository.append(file);
+    assert.deepEqual([check()[1], check()[1]], ['abc', ''], file);
+  }
+  repository.commit();
+  assert.equal(check()[1], 'abc');
+});
