@@ -59,6 +59,7 @@ static void fill_notice(parley_event *e, const Client__Message *m)
     e->to_me = m->notice->reason == CLIENT__NOTICE_REASON__NOTICE_REASON_MENTION;
     e->off = m->notice->role == CLIENT__ROLE__ROLE_NONE;
     e->members = m->notice->member_count;
+    e->details_only = m->notice->details_only;
     e->channel = true;
 }
 

@@ -126,6 +126,8 @@ typedef struct parley_event {
     bool ends_stream; /* PARLEY_EDITED: `text` is the final text of a streamed message, and not a user's edit */
     /* PARLEY_RENAMED: only the chat's metadata changed, so do not show a rename. */
     bool metadata_only;
+    /* PARLEY_NOTICE: the channel's name, avatar, metadata or rules changed. It is not about a post or a join. */
+    bool details_only;
 } parley_event;
 
 /* ---- open and close ---- */

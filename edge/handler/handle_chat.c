@@ -242,8 +242,22 @@ static void update_picture(const edge_ctx *ctx, const Client__ChatUpdate *update
     edge_handle_chat_edit(ctx, update->chat, update->client_msg_id, &to);
 }
 
+/* Returns false after responding with an error. */
+static bool allows_silent_update(const edge_ctx *ctx, const Client__ChatUpdate *update)
+{
+    if (update->name[0] != '\0' || !names_metadata(update)) {
+        edge_upstream_invalid(ctx, "silent: requires metadata or metadata_patch, and no name");
+        return false;
+    }
+    return edge_policy_allows_backend_field(ctx, "silent") &&
+           edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, "silent");
+}
+
 void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
+    if (update->silent && !allows_silent_update(ctx, update)) {
+        return;
+    }
     if (update->picture != NULL || update->no_picture) {
         update_picture(ctx, update);
         return;
@@ -256,6 +270,7 @@ void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *upda
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_RENAME;
     to.name = update->name;
+    to.silent = update->silent;
     if (edge_metadata_accept(ctx, update->metadata, &to.metadata) &&
         edge_metadata_accept_patch(ctx, update->metadata_patch, &to.metadata_patch) &&
         edge_metadata_accept_condition(ctx, update->metadata, update->metadata_patch, update->if_metadata,

@@ -221,6 +221,7 @@ static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotic
     to->member_count = from->member_count;
     to->mention_seq = from->mention_seq;
     to->chat_deleted = from->chat_deleted;
+    to->details_only = from->details_only;
     return to;
 }
 

@@ -134,8 +134,21 @@ static bool concerns_threads(const Mesh__Entry *entry)
     return i < entry->n_marks || entry->thread_only;
 }
 
+static bool has_details_notice(const Mesh__Entry *entry)
+{
+    for (size_t i = 0; i < entry->n_marks; i++) {
+        if (entry->marks[i]->channel_notice != NULL && entry->marks[i]->channel_notice->details_only) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static uint32_t append_level(const Mesh__Msg *msg)
 {
+    if (msg->append->entry != NULL && has_details_notice(msg->append->entry)) {
+        return STORE_GROUP_LEVEL_V1_3;
+    }
     if (msg->append->entry != NULL && concerns_threads(msg->append->entry)) {
         return STORE_GROUP_LEVEL_V1_2;
     }
@@ -231,6 +244,9 @@ static uint32_t chat_create_level(const Mesh__Msg *msg)
 static uint32_t chat_edit_level(const Mesh__Msg *msg)
 {
     const Mesh__Rules *rules = msg->chat_edit->rules;
+    if (msg->chat_edit->silent) {
+        return STORE_GROUP_LEVEL_V1_3;
+    }
     if (rules != NULL && rules->mention_all != MESH__ROLE__ROLE_NONE) {
         return STORE_GROUP_LEVEL_V1_2;
     }

@@ -78,12 +78,46 @@ test('a user cannot patch a stream, because moderation would not see the patch',
   assert.deepEqual([stream, metadata], ['open', undefined]);
 });
 
+test("a channel's metadata changes with a marked notice, or silently, and the chat list keeps its order", async () => {
+  const chat = await create({ name: 'Live', channel: true });
+  await becomes(() => bob.chat(chat)?.memberCount, 1);
+  const group = await create({ name: 'Newer' });
+  await becomes(() => bob.chat(group)?.title, 'Newer');
+  const notices = [];
+  bob.on('notice', (notice) => notice.chat === chat && notices.push(notice));
+
+  const byUser = { chat: group, clientMsgId: 'user', metadata: {}, silent: true };
+  await assert.rejects(bob.request('chat.update', byUser), { name: 'denied', message: /silent/ });
+  await call('chat.update', { chat: group, metadata: { a: 1 }, silent: true });
+  await becomes(() => bob.chat(group).metadata, { a: 1 });
+  const silent = { chat, clientMsgId: 'viewers', metadataPatch: { viewers: 17 }, silent: true };
+  await call('chat.update', silent);
+  await fails('chat.update', { ...silent, silent: false }, 'conflict');
+  const { seq } = await call('chat.update', { chat, metadataPatch: { topic: 'Final' } });
+
+  await becomes(() => bob.chat(chat).metadata, { topic: 'Final', viewers: 17 });
+  await becomes(() => notices.map((one) => [one.reason, one.detailsOnly, one.lastSeq]), [['roster', true, seq]]);
+  const { chats } = await bob.request('chats', { limit: 2 });
+  assert.deepEqual(
+    chats.map((one) => one.chat),
+    [group, chat],
+  );
+  for (const viewers of [18, 19]) {
+    await call('chat.update', { chat, metadata: { viewers }, silent: true });
+    bob.open(chat);
+    await becomes(() => bob.chat(chat).metadata, { viewers });
+    bob.open(chat, false);
+  }
+});
+
 test('fields that contradict each other are invalid', async () => {
   const [chat, metadataPatch] = [await create(), { a: 1 }];
   for (const [type, fields, message] of [
     ['chat.update', { name: 'a', ifMetadata: { a: 1 } }, /requires metadata_patch/],
     ['chat.update', { metadata: {}, metadataPatch }, /at most one/],
     ['chat.update', { noPicture: true, metadataPatch }, /picture/],
+    ['chat.update', { silent: true, name: 'a', metadataPatch }, /silent/],
+    ['chat.update', { silent: true, noPicture: true }, /silent/],
     ['message.edit', { seq: 1, metadataPatch }, /requires metadata_only/],
     ['message.edit', { seq: 1, metadataPatch, metadataOnly: true, body: 'a' }, /no body/],
     ['send', { silent: true, body: 'a', mentions: ['bob'] }, /silent/],

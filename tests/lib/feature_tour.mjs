@@ -109,6 +109,9 @@ export async function tourFeatures(cluster, phase) {
     await post(owner, { mentions: [member] });
     await attempt(owner, 'chat.rules', { chat, mention_all: 'admin' }); // rejected or ignored below level 12
     await post(owner, { mention_all: true });
+    await call(owner, 'chat.update', { chat, metadata: { viewers: 1 } });
+    // Rejected or ignored below level 13.
+    await attempt(owner, 'chat.update', { chat, metadata: { viewers: 2 }, silent: true }, { app: true });
     await call(owner, 'chat.convert', { chat, channel: !channel });
     await post(owner);
     // Below level 10, a stream is rejected.

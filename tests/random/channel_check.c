@@ -358,10 +358,35 @@ static void check_counts(const channel_model *m, sim_client *c, const Client__Su
     }
 }
 
+/* Checks that no notice with details_only has moved the chat in the list, and that no more notices
+ * look like a join than the user has had subscriptions. */
+static void check_order(const channel_model *m, size_t user, const Client__Summary *listed)
+{
+    const sim_client *c = m->viewers[user].client;
+    uint64_t place = 0;
+    unsigned joins = 0;
+    for (size_t i = 0; i < c->n_got; i++) {
+        const Client__ChannelNotice *notice = c->got[i].message->notice;
+        if (notice == NULL || !notice->details_only) {
+            place = c->got[i].message->inbox_seq;
+            joins += notice != NULL && notice->reason == CLIENT__NOTICE_REASON__NOTICE_REASON_ROSTER &&
+                     notice->role != CLIENT__ROLE__ROLE_NONE;
+        }
+    }
+    if (listed->inbox_seq > place) {
+        sim_violation(m->s, "channel: the chat list of %s has the position %" PRIu64 ", not %" PRIu64, c->user,
+                      listed->inbox_seq, place);
+    }
+    if (!m->upgrades && joins > m->subscriptions[user]) {
+        sim_violation(m->s, "channel: %s has %u notices of %u joins", c->user, joins, m->subscriptions[user]);
+    }
+}
+
 /* Checks that the user's inbox, chat list and state feed, which come from the user's shard, agree with `head`. `head`
  * is the chat's summary from the chat's own shard, or NULL if the user is not in the chat. */
-static void check_user_shard(const channel_model *m, sim_client *c, const Client__Summary *head)
+static void check_user_shard(const channel_model *m, size_t user, const Client__Summary *head)
 {
+    sim_client *c = m->viewers[user].client;
     const Client__Event *e = answer_of(sim_chats(c, 0));
     const Client__Summary *listed = e && e->chats->n_chats ? e->chats->chats[0] : NULL;
     Client__Role role = listed ? listed->role : CLIENT__ROLE__ROLE_NONE;
@@ -372,6 +397,7 @@ static void check_user_shard(const channel_model *m, sim_client *c, const Client
         sim_violation(m->s, "channel: the chat list of %s has the wrong role %d", c->user, (int)role);
     }
     if (head && listed) {
+        check_order(m, user, listed);
         check_counts(m, c, listed);
     }
     if (e) {
@@ -404,7 +430,7 @@ static void check_user(const channel_model *m, size_t user)
     for (size_t i = 0; i < CHANNEL_USERS; i++) {
         size += m->role[i] != CLIENT__ROLE__ROLE_NONE;
     }
-    check_user_shard(m, c, role != CLIENT__ROLE__ROLE_NONE ? summary : NULL);
+    check_user_shard(m, user, role != CLIENT__ROLE__ROLE_NONE ? summary : NULL);
     if (role != m->role[user]) {
         sim_violation(m->s, "channel: %s has role %d, not %d", c->user, (int)role, (int)m->role[user]);
     } else if (m->banned[user]) {

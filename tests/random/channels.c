@@ -77,6 +77,11 @@ static void finish_change(workload *w)
     if (w->m.role[user] != CLIENT__ROLE__ROLE_NONE && w->change.role == CLIENT__ROLE__ROLE_NONE && !repeated_leave) {
         begin_absence(&w->m, user, sim_sent(op)->seq);
     }
+    for (size_t i = 0; i < CHANNEL_USERS; i++) {
+        bool was = w->m.channel && w->m.role[i] == CLIENT__ROLE__ROLE_MEMBER;
+        Client__Role role = i == user ? w->change.role : w->m.role[i];
+        w->m.subscriptions[i] += !was && w->change.channel && role == CLIENT__ROLE__ROLE_MEMBER;
+    }
     w->m.role[user] = w->change.role;
     w->m.banned[user] = w->change.banned;
     w->m.channel = w->change.channel;

@@ -1399,7 +1399,7 @@ export type Notify =
 
 /**
  * news: the channel has new posts. mention: a post mentions the user or replies to the user's post. roster: the
- * user joined, left or was removed, or the user's role changed.
+ * user joined, left or was removed, or the user's role changed. With `details_only`, the channel itself changed.
  */
 export type NoticeReason =
   | 'news'
@@ -1424,6 +1424,12 @@ export interface ChannelNotice {
   mentionSeq?: number;
   /** for the reason `roster`: the channel was deleted, so discard its posts */
   chatDeleted?: boolean;
+  /**
+   * For the reason `roster`: the user's membership is unchanged, and the channel keeps its place in `chats`. Its
+   * name, avatar, metadata or rules changed, or a mention of all subscribers was withdrawn. Get the new values with
+   * `heads`.
+   */
+  detailsOnly?: boolean;
 }
 
 /** The current reaction counts of one post. Reaction.mine is never set, because all viewers get the same event. */

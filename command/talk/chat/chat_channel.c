@@ -30,7 +30,9 @@ static void count_unread(const talk_chat *chat, talk_room *room, const Client__M
         room->assumed_seen = notice->count - (roster ? 0 : 1);
     }
     room->count = mesh_max(room->count, notice->count);
-    room->last_inbox_seq = m->inbox_seq;
+    if (!notice->details_only) {
+        room->last_inbox_seq = m->inbox_seq;
+    }
     if (is_open(chat, room) || notice->role == CLIENT__ROLE__ROLE_NONE) {
         room->seen = mesh_max(room->seen, room->count);
     }
@@ -47,7 +49,7 @@ void talk_channel_on_notice(void *arg, const Client__Message *m)
     if (!joined) {
         talk_chat_print(chat, "(you are no longer in %s)", room->name);
     } else if (notice->reason == CLIENT__NOTICE_REASON__NOTICE_REASON_ROSTER) {
-        if (!room->joined && !is_open(chat, room)) {
+        if (!notice->details_only && !room->joined && !is_open(chat, room)) {
             talk_chat_print(chat, "(you are subscribed to %s)", room->name);
         }
     } else if (!is_open(chat, room) && notice->reason == CLIENT__NOTICE_REASON__NOTICE_REASON_MENTION) {

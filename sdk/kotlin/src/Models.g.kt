@@ -172,7 +172,8 @@ enum class Notify {
 
 /**
  * news: the channel has new posts. mention: a post mentions the user or replies to the user's post. roster:
- * the user joined, left or was removed, or the user's role changed.
+ * the user joined, left or was removed, or the user's role changed. With `details_only`, the channel itself
+ * changed.
  */
 enum class NoticeReason {
     NEWS,
@@ -3407,6 +3408,27 @@ class ChannelNotice(json: Json) : Model(json) {
         memberCount: Long? = null,
         mentionSeq: Long? = null,
         chatDeleted: Boolean? = null,
+        detailsOnly: Boolean? = null,
+    ) : this(jsonOf(
+        Field("reason", reason),
+        Field("name", name),
+        Field("last_seq", lastSeq),
+        Field("count", count),
+        Field("role", role),
+        Field("member_count", memberCount),
+        Field("mention_seq", mentionSeq),
+        Field("chat_deleted", chatDeleted),
+        Field("details_only", detailsOnly),
+    ))
+    constructor(
+        reason: NoticeReason? = null,
+        name: String? = null,
+        lastSeq: Long? = null,
+        count: Long? = null,
+        role: Role? = null,
+        memberCount: Long? = null,
+        mentionSeq: Long? = null,
+        chatDeleted: Boolean? = null,
     ) : this(jsonOf(
         Field("reason", reason),
         Field("name", name),
@@ -3436,6 +3458,12 @@ class ChannelNotice(json: Json) : Model(json) {
     val mentionSeq: Long get() = json.long("mention_seq")
     /** for the reason `roster`: the channel was deleted, so discard its posts */
     val chatDeleted: Boolean get() = json.bool("chat_deleted")
+    /**
+     * For the reason `roster`: the user's membership is unchanged, and the channel keeps its place in `chats`.
+     * Its name, avatar, metadata or rules changed, or a mention of all subscribers was withdrawn. Get the new
+     * values with `heads`.
+     */
+    val detailsOnly: Boolean get() = json.bool("details_only")
 }
 
 /**
@@ -4200,6 +4228,7 @@ class ChatUpdateRequest(json: Json) : Request<Sent>("chat.update", json) {
         metadata: Json? = null,
         metadataPatch: Json? = null,
         ifMetadata: Json? = null,
+        silent: Boolean? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
@@ -4209,6 +4238,7 @@ class ChatUpdateRequest(json: Json) : Request<Sent>("chat.update", json) {
         Field("metadata", metadata),
         Field("metadata_patch", metadataPatch),
         Field("if_metadata", ifMetadata),
+        Field("silent", silent),
     ))
     constructor(
         chat: String? = null,
@@ -4224,6 +4254,25 @@ class ChatUpdateRequest(json: Json) : Request<Sent>("chat.update", json) {
         Field("picture", picture),
         Field("no_picture", noPicture),
         Field("metadata", metadata),
+    ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        name: String? = null,
+        picture: Attachment? = null,
+        noPicture: Boolean? = null,
+        metadata: Json? = null,
+        metadataPatch: Json? = null,
+        ifMetadata: Json? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("name", name),
+        Field("picture", picture),
+        Field("no_picture", noPicture),
+        Field("metadata", metadata),
+        Field("metadata_patch", metadataPatch),
+        Field("if_metadata", ifMetadata),
     ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
@@ -4241,6 +4290,11 @@ class ChatUpdateRequest(json: Json) : Request<Sent>("chat.update", json) {
     val metadataPatch: Json get() = json.child("metadata_patch")
     /** the patch gives `conflict` unless these keys have these values; null means absent */
     val ifMetadata: Json get() = json.child("if_metadata")
+    /**
+     * Backend only, for a change of the metadata alone: a channel's subscribers get no notice. Has no effect in
+     * a group or a direct chat.
+     */
+    val silent: Boolean get() = json.bool("silent")
 }
 
 /** Adds members to a group. */

@@ -113,6 +113,21 @@ static Mesh__ChannelNotice describe_for(const channel *c, const Store__Subscribe
     return notice;
 }
 
+/* An inbox drops a notice that a later one has overtaken. A notice with details_only therefore names the earlier
+ * notices whose effect it must have if it arrives first. A notice of a personal mention is accepted even when late. */
+static void link_notices(Store__SubscriberRow *row, Mesh__Marks *marks)
+{
+    const Mesh__ChannelNotice *notice = marks->channel_notice;
+    if (notice->details_only) {
+        marks->joined_version = row->joined_version;
+        marks->news_seq = row->news_seq;
+    } else if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
+        row->joined_version = notice->roster_version;
+    } else if (notice->reason == MESH__NOTICE_REASON__NOTICE_NEWS || notice->announcement) {
+        row->news_seq = notice->last_seq;
+    }
+}
+
 /* Queues a channel notice for the subscriber, and records in `row` the last seq that it announces. The caller saves
  * `row`. */
 static void send_notice(const channel *c, const char *user, Store__SubscriberRow *row, Mesh__ChannelNotice *notice)
@@ -128,6 +143,9 @@ static void send_notice(const channel *c, const char *user, Store__SubscriberRow
     if (c->fsm->level >= STORE_GROUP_LEVEL_V1_2) {
         marks.announcements = unread_announcements(c, row);
         row->updated_seq = notice->last_seq;
+    }
+    if (c->fsm->level >= STORE_GROUP_LEVEL_V1_3) {
+        link_notices(row, &marks);
     }
     row->known = notice->last_seq;
     store_notice_enqueue(c->fsm, &marks);
@@ -649,6 +667,7 @@ static void update_subscriber(const channel *c, const char *user, Store__Subscri
     }
     if (is_outdated(c, row)) {
         Mesh__ChannelNotice notice = describe_for(c, row, MESH__NOTICE_REASON__NOTICE_ROSTER);
+        notice.details_only = !notice.announcement && c->fsm->level >= STORE_GROUP_LEVEL_V1_3;
         send_notice(c, user, row, &notice);
         store_subscriber_save(c->fsm, c->chat, user, row);
     }

@@ -378,7 +378,8 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     store_entry_append(fsm, e->chat, entry);
     store_apply_rules_appended(fsm, e->chat, entry);
     change_members(fsm, e, entry);
-    if (entry->kind == MESH__ENTRY_KIND__ENTRY_RENAMED || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES) {
+    bool describes = entry->kind == MESH__ENTRY_KIND__ENTRY_RENAMED || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES;
+    if (describes && !(request->silent && entry->metadata_only)) {
         store_notices_described(fsm, e->chat);
     }
     return entry;

@@ -365,11 +365,16 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
         return 0;
     }
     if (store_inbox_notice_is_new(fsm, user, marks, &position)) {
+        marks = store_inbox_notice_resolve(fsm, marks, &position);
         Mesh__Entry row = store_inbox_notice_row(fsm, marks, &position);
         bool asleep = prepare_user(fsm, user, &row, &position);
         store_inbox_notice_apply(fsm, user, marks, &position);
-        position.inbox_seq = ++user->head;
-        store_recent_move(&user->recent, marks->chat, row.before, position.inbox_seq);
+        if (!marks->channel_notice->details_only) {
+            position.inbox_seq = ++user->head;
+            store_recent_move(&user->recent, marks->chat, row.before, position.inbox_seq);
+        } else if (!asleep) { /* a placeholder's head is derived from the positions of its chats */
+            user->head++;
+        }
         store_rows_pack(fsm->rows, &key, &position, STORE_ROW_HOT);
         if (!asleep) {
             store_key_inbox(&key, user->slot, user->id, user->head);

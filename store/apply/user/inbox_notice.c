@@ -4,9 +4,11 @@
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/import_order.h"
 #include "store/apply/user/mentions.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -56,6 +58,33 @@ bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Mar
     }
     return is_newest(fsm, marks->channel_notice, position) ||
            (position->standing != STORE_STANDING_LEFT && is_new_mention(fsm, user, marks, position));
+}
+
+const Mesh__Marks *store_inbox_notice_resolve(store_fsm *fsm, const Mesh__Marks *marks,
+                                              const Store__UserChatRow *position)
+{
+    if (!marks->channel_notice->details_only) {
+        return marks;
+    }
+    bool has_news = marks->news_seq > position->news_seq;
+    /* joined_version is 0 for a user who subscribed below level 13. */
+    bool joins = marks->joined_version > position->roster_version || !store_entry_user_is_subscriber(position) ||
+                 position->standing == STORE_STANDING_LEFT;
+    /* The first regular post takes a chat out of the imported ones at the end of the list. */
+    bool ends_import = store_import_order_ms(position) != 0 && marks->channel_notice->count > 0;
+    if (!has_news && !joins && !ends_import) {
+        return marks;
+    }
+    Mesh__ChannelNotice *notice = mesh_arena_alloc(fsm->arena, sizeof *notice);
+    *notice = *marks->channel_notice;
+    notice->details_only = false;
+    if (has_news) {
+        notice->reason = MESH__NOTICE_REASON__NOTICE_NEWS;
+    }
+    Mesh__Marks *resolved = mesh_arena_alloc(fsm->arena, sizeof *resolved);
+    *resolved = *marks;
+    resolved->channel_notice = notice;
+    return resolved;
 }
 
 Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *marks, const Store__UserChatRow *position)

@@ -1,5 +1,5 @@
 /* Applies channel notices on the subscriber's shard. A subscriber's inbox does not receive the channel's posts. Instead
- * it receives notices, which report new posts, a mention, or a change to the subscription.
+ * it receives notices, which report new posts, a mention, or a change to the subscription or the channel's details.
  * store/apply/channel/notices.h sends them, and store/apply/user/apply_inbox.c appends them to the inbox.
  *
  * Notices arrive at least once and in any order. Each carries the channel's latest seq and the version of its
@@ -15,6 +15,11 @@
  * channel, or if it reports a new unread mention. */
 bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
                                const Store__UserChatRow *position);
+
+/* Returns the notice to apply in place of `marks`. The result differs only for a notice with details_only that has
+ * overtaken a notice of a join or of new posts. The inbox will drop that one, so the result takes its meaning. */
+const Mesh__Marks *store_inbox_notice_resolve(store_fsm *fsm, const Mesh__Marks *marks,
+                                              const Store__UserChatRow *position);
 
 /* Returns the inbox row for the notice. The row points into `marks`, so `marks` must outlive it. */
 Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *marks, const Store__UserChatRow *position);

@@ -31,6 +31,23 @@ TEST_WITH(notices_update_the_unread_count, terminal_setup_tty, terminal_teardown
     assert_int_equal(talk_unread_count(room), 0);
 }
 
+TEST_WITH(a_change_of_the_details_is_not_a_join, terminal_setup_tty, terminal_teardown)
+{
+    terminal *d = *state;
+    Client__ChannelNotice body = CLIENT__CHANNEL_NOTICE__INIT;
+    body.reason = CLIENT__NOTICE_REASON__NOTICE_REASON_ROSTER;
+    body.role = CLIENT__ROLE__ROLE_MEMBER;
+    body.name = "renamed";
+    body.details_only = true;
+    Client__Message m = CLIENT__MESSAGE__INIT;
+    m.chat = CHAT;
+    m.notice = &body;
+    terminal_receive(d, m);
+    assert_recorded(&d->f, "");
+    assert_string_equal(talk_chat_room(d->chat, CHAT)->name, "renamed");
+    assert_int_equal(talk_chat_room(d->chat, CHAT)->last_inbox_seq, 0);
+}
+
 TEST_WITH(a_post_that_the_inbox_has_overtaken_is_shown, terminal_setup_tty, terminal_teardown)
 {
     terminal *d = *state;

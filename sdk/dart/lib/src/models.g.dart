@@ -200,7 +200,7 @@ enum Notify implements WireEnum {
 }
 
 /// news: the channel has new posts. mention: a post mentions the user or replies to the user's post. roster: the
-/// user joined, left or was removed, or the user's role changed.
+/// user joined, left or was removed, or the user's role changed. With `details_only`, the channel itself changed.
 enum NoticeReason implements WireEnum {
   news('news'),
   mention('mention'),
@@ -2404,6 +2404,7 @@ final class ChannelNotice extends Model {
       int? memberCount,
       int? mentionSeq,
       bool? chatDeleted,
+      bool? detailsOnly,
   })
     : super(writeFields({
       'reason': reason,
@@ -2414,6 +2415,7 @@ final class ChannelNotice extends Model {
       'member_count': memberCount,
       'mention_seq': mentionSeq,
       'chat_deleted': chatDeleted,
+      'details_only': detailsOnly,
   }));
   const ChannelNotice.fromJson(super.json);
   /// the cause of the notice
@@ -2432,6 +2434,10 @@ final class ChannelNotice extends Model {
   int get mentionSeq => json['mention_seq'] as int? ?? 0;
   /// for the reason `roster`: the channel was deleted, so discard its posts
   bool get chatDeleted => json['chat_deleted'] as bool? ?? false;
+  /// For the reason `roster`: the user's membership is unchanged, and the channel keeps its place in `chats`. Its
+  /// name, avatar, metadata or rules changed, or a mention of all subscribers was withdrawn. Get the new values with
+  /// `heads`.
+  bool get detailsOnly => json['details_only'] as bool? ?? false;
 }
 
 /// The current reaction counts of one post. Reaction.mine is never set, because all viewers get the same event.
@@ -2948,6 +2954,7 @@ final class ChatUpdateRequest extends Request<Sent> {
       Json? metadata,
       Json? metadataPatch,
       Json? ifMetadata,
+      bool? silent,
   })
     : super(writeFields({
       'chat': chat,
@@ -2958,6 +2965,7 @@ final class ChatUpdateRequest extends Request<Sent> {
       'metadata': metadata,
       'metadata_patch': metadataPatch,
       'if_metadata': ifMetadata,
+      'silent': silent,
   }));
   const ChatUpdateRequest.fromJson(super.json);
   @override String get type => 'chat.update';
@@ -2977,6 +2985,9 @@ final class ChatUpdateRequest extends Request<Sent> {
   Json get metadataPatch => json['metadata_patch'] as Json? ?? const {};
   /// the patch gives `conflict` unless these keys have these values; null means absent
   Json get ifMetadata => json['if_metadata'] as Json? ?? const {};
+  /// Backend only, for a change of the metadata alone: a channel's subscribers get no notice. Has no effect in a
+  /// group or a direct chat.
+  bool get silent => json['silent'] as bool? ?? false;
 }
 
 /// Adds members to a group.

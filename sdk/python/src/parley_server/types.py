@@ -605,6 +605,8 @@ class ChannelNotice(TypedDict, total=False):
     """For the reason `mention`: seq of the post."""
     chat_deleted: bool
     """For the reason `roster`: the channel was deleted, so discard its posts."""
+    details_only: bool
+    """For the reason `roster`: the user's membership is unchanged, and the channel keeps its place in `chats`. Its name, avatar, metadata or rules changed, or a mention of all subscribers was withdrawn. Get the new values with `heads`."""
 
 
 class ThreadState(TypedDict, total=False):
@@ -1203,6 +1205,8 @@ class ChatUpdateArguments(TypedDict, total=False):
     """Backend only: replaces these keys of the chat's metadata; null removes a key."""
     if_metadata: Mapping[str, Any] | None
     """The patch gives `conflict` unless these keys have these values; null means absent."""
+    silent: bool | None
+    """Backend only, for a change of the metadata alone: a channel's subscribers get no notice. Has no effect in a group or a direct chat."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

@@ -204,7 +204,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Change the name or avatar of a group. */
   'chat.update': {
-    request: { chat: string; clientMsgId?: string; name?: string; picture?: AttachmentFields; noPicture?: boolean; metadata?: M; metadataPatch?: Record<string, any>; ifMetadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; name?: string; picture?: AttachmentFields; noPicture?: boolean; metadata?: M; metadataPatch?: Record<string, any>; ifMetadata?: Record<string, any>; silent?: boolean; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** List the user's chats, ordered by their latest message, newest first. */
@@ -493,7 +493,7 @@ type BackupKeyData = { session?: string; index?: number; data?: string };
 type BackupKeyFields = { session?: string; index?: number; data?: string };
 type BlockListData = { users?: Array<string>; hasMore?: boolean };
 type CardListData<M> = { cards?: Array<protocol.CardShown<M>> };
-type ChannelNoticeData = { reason: "news" | "mention" | "roster"; name?: string; lastSeq?: number; count?: number; role?: "none" | "owner" | "admin" | "member"; memberCount?: number; mentionSeq?: number; chatDeleted?: boolean };
+type ChannelNoticeData = { reason: "news" | "mention" | "roster"; name?: string; lastSeq?: number; count?: number; role?: "none" | "owner" | "admin" | "member"; memberCount?: number; mentionSeq?: number; chatDeleted?: boolean; detailsOnly?: boolean };
 type ChatListData<M> = { chats?: Array<protocol.Summary<M>>; hasMore?: boolean; next?: number; nextPageToken?: string; incomplete?: boolean };
 type ChatLocksFields = { chatMetadata?: boolean; editing?: boolean; deleting?: boolean; leaving?: boolean };
 type ChatPageData<M> = { chats?: Array<ListedChatData<M>>; next?: string };

@@ -179,7 +179,7 @@ public enum Notify: String, JSONConvertible {
 }
 
 /// news: the channel has new posts. mention: a post mentions the user or replies to the user's post. roster: the
-/// user joined, left or was removed, or the user's role changed.
+/// user joined, left or was removed, or the user's role changed. With `details_only`, the channel itself changed.
 public enum NoticeReason: String, JSONConvertible {
   case news = "news"
   case mention = "mention"
@@ -2781,7 +2781,8 @@ public struct ChannelNotice: ParleyModel {
     role: Role? = nil,
     memberCount: Int? = nil,
     mentionSeq: Int? = nil,
-    chatDeleted: Bool? = nil
+    chatDeleted: Bool? = nil,
+    detailsOnly: Bool? = nil
   ) {
     json = JSONObject()
     json.set("reason", reason)
@@ -2792,6 +2793,7 @@ public struct ChannelNotice: ParleyModel {
     json.set("member_count", memberCount)
     json.set("mention_seq", mentionSeq)
     json.set("chat_deleted", chatDeleted)
+    json.set("details_only", detailsOnly)
   }
   /// the cause of the notice
   public var reason: NoticeReason { json.get("reason", or: .fallback) }
@@ -2809,6 +2811,10 @@ public struct ChannelNotice: ParleyModel {
   public var mentionSeq: Int { json.get("mention_seq", or: 0) }
   /// for the reason `roster`: the channel was deleted, so discard its posts
   public var chatDeleted: Bool { json.get("chat_deleted", or: false) }
+  /// For the reason `roster`: the user's membership is unchanged, and the channel keeps its place in `chats`. Its
+  /// name, avatar, metadata or rules changed, or a mention of all subscribers was withdrawn. Get the new values with
+  /// `heads`.
+  public var detailsOnly: Bool { json.get("details_only", or: false) }
 }
 
 /// The current reaction counts of one post. Reaction.mine is never set, because all viewers get the same event.
@@ -3394,7 +3400,8 @@ public struct ChatUpdateRequest: ParleyRequest {
     noPicture: Bool? = nil,
     metadata: JSONObject? = nil,
     metadataPatch: JSONObject? = nil,
-    ifMetadata: JSONObject? = nil
+    ifMetadata: JSONObject? = nil,
+    silent: Bool? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -3405,6 +3412,7 @@ public struct ChatUpdateRequest: ParleyRequest {
     json.set("metadata", metadata)
     json.set("metadata_patch", metadataPatch)
     json.set("if_metadata", ifMetadata)
+    json.set("silent", silent)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -3420,6 +3428,9 @@ public struct ChatUpdateRequest: ParleyRequest {
   public var metadataPatch: JSONObject { json.get("metadata_patch", or: [:]) }
   /// the patch gives `conflict` unless these keys have these values; null means absent
   public var ifMetadata: JSONObject { json.get("if_metadata", or: [:]) }
+  /// Backend only, for a change of the metadata alone: a channel's subscribers get no notice. Has no effect in a
+  /// group or a direct chat.
+  public var silent: Bool { json.get("silent", or: false) }
 }
 
 /// Adds members to a group.

@@ -69,7 +69,7 @@ TEST(mention_all_reaches_subscribers_only_once_the_rule_is_set)
     assert_int_equal(set_rule(&c, "ann", ADMIN)->sent->seq, 3); /* no change */
     announce(&c, "");
     assert_int_equal(mentions(&c), 1);
-    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 news:2 join:3 mention:4");
+    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 news:2 details:3 mention:4");
 }
 
 TEST(the_rule_is_the_lowest_role_that_may_mention_all)
@@ -95,7 +95,7 @@ TEST(a_subscriber_without_news_notices_gets_one_notice_for_several_announcements
     announce(&c, "");
     audience_post(c.chats);
     assert_int_equal(mentions(&c), 2);
-    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 join:2 join:3 mention:6");
+    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 details:2 details:3 mention:6");
 }
 
 TEST(an_edit_or_a_deletion_withdraws_the_mention)
@@ -117,7 +117,7 @@ TEST(a_post_that_also_lists_the_subscriber_counts_once_until_both_are_removed)
     audience c = with_rule();
     uint64_t first = announce(&c, c.bob), second = announce(&c, c.bob);
     assert_int_equal(mentions(&c), 2);
-    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 join:2 mention:3 mention:4");
+    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 details:2 mention:3 mention:4");
     edit(&c, first, true, "");
     edit(&c, second, false, c.bob);
     assert_int_equal(mentions(&c), 2);
@@ -184,7 +184,7 @@ TEST(a_change_of_the_description_causes_one_notice_and_keeps_the_pace_of_news)
     audience_run_pass(&c);
     audience_post(c.chats); /* bob has not read the first post */
     audience_run_pass(&c);
-    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 news:2 join:3 join:4 join:6");
+    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 news:2 details:3 details:4 details:6");
 }
 
 TEST(a_change_of_the_description_does_not_replace_the_notice_of_a_post)

@@ -80,7 +80,7 @@ TEST(mentions_and_replies_are_notified_at_once_and_counted_once)
     audience_post_as(c.chats, "ann", c.bob, 0);
     audience_post_as(c.chats, "ann", "", 3);
     pair_settle(c.p);
-    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 join:2 mention:5 mention:6");
+    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 details:2 mention:5 mention:6");
     assert_int_equal(audience_listed(&c)->mentions, 2);
     assert_int_equal(audience_listed(&c)->unread, 3);
     ASSERT_KIND(fixture_read(c.chats, c.bob, NEWS, 5), DONE);
@@ -97,7 +97,7 @@ TEST(a_wider_rule_reaches_subscribers_who_were_not_waiting)
     audience_set_rules(c.chats, MESH__NOTIFY__NOTIFY_ALL, MESH__ROLE__ROLE_NONE);
     audience_post(c.chats);
     audience_run_pass(&c);
-    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 join:2 news:5");
+    assert_string_equal(audience_notices(c.bobs, c.bob), "join:1 details:2 news:5");
 }
 
 TEST(a_removed_subscriber_is_told_and_leaves_the_queue)
