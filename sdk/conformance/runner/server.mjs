@@ -45,7 +45,8 @@ export class Server {
       if (summary.unavailable) return summary;
       const log = this.log(summary.chat).filter(({ thread_only }) => !thread_only);
       const unread = log.filter(({ kind, seq, deleted }) => kind === 'text' && !deleted && seq > summary.read_seq);
-      return { last: log.findLast(isMessage), unread: unread.length, ...summary };
+      const last = log.findLast((entry) => isMessage(entry) && !entry.metadata_only);
+      return { last, unread: unread.length, ...summary };
     });
   }
 

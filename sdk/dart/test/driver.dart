@@ -376,6 +376,7 @@ Json describeChat(Chat chat) => {
   'others_delivered_seq': chat.state.othersDeliveredSeq,
   'others_read_seq': chat.state.othersReadSeq,
   'pinned_messages': chat.pinnedMessages,
+  'metadata': chat.metadata,
   'pinned': chat.state.pinned,
   'draft': chat.state.draft,
   'draft_reply_to': chat.state.draftReplyTo,

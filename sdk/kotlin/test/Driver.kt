@@ -261,7 +261,7 @@ private fun Chat.describe() = jsonOf(
     "chat" to id, "title" to title, "role" to role, "channel" to channel, "encrypted" to encrypted,
     "member_count" to memberCount, "unread" to unread, "mentions" to mentions, "read_seq" to readSeq,
     "others_delivered_seq" to state.othersDeliveredSeq, "others_read_seq" to state.othersReadSeq,
-    "pinned_messages" to pinnedMessages, "last" to last,
+    "pinned_messages" to pinnedMessages, "metadata" to metadata, "last" to last,
     "pinned" to state.pinned, "draft" to state.draft, "draft_reply_to" to state.draftReplyTo,
     "peer" to peer, "pending" to pending?.describe(), "failed" to failed, "rules" to rules,
 )

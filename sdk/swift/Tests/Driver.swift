@@ -309,7 +309,7 @@ private func describe(_ chat: Chat) -> JSONObject {
   chat.state.json.patched([
     "chat": chat.id, "title": chat.title, "role": chat.role, "channel": chat.channel, "encrypted": chat.encrypted,
     "member_count": chat.memberCount, "unread": chat.unread, "mentions": chat.mentions, "read_seq": chat.readSeq,
-    "pinned_messages": chat.pinnedMessages, "last": chat.last, "peer": chat.peer,
+    "pinned_messages": chat.pinnedMessages, "last": chat.last, "peer": chat.peer, "metadata": chat.metadata,
     "pending": chat.pending.map(describe), "failed": chat.failed, "rules": chat.rules,
   ])
 }

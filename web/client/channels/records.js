@@ -31,12 +31,13 @@ export function applyRemoval(chat) {
  * @param {Partial<import('../protocol.js').ChannelNotice>} notice
  * @param {number} inboxSeq
  */
-export function applyNotice(chat, { reason, name, role = 'none', count = 0, memberCount }, inboxSeq) {
-  // A `roster` notice reports a change of membership. If the user was not in the channel before, the user has just
-  // joined, so count the earlier posts as read.
-  if (reason === 'roster' && (chat.order === 0 || chat.role === 'none')) chat.seen = Math.max(chat.seen, count);
+export function applyNotice(chat, { reason, name, role = 'none', count = 0, memberCount, detailsOnly }, inboxSeq) {
+  // Without `detailsOnly`, a `roster` notice reports a change of membership. If the user was not in the channel before,
+  // the user has just joined, so count the earlier posts as read.
+  const joins = reason === 'roster' && !detailsOnly && (chat.order === 0 || chat.role === 'none');
+  if (joins) chat.seen = Math.max(chat.seen, count);
   chat.channel = true;
-  chat.order = Math.max(chat.order, inboxSeq);
+  if (!detailsOnly) chat.order = Math.max(chat.order, inboxSeq);
   chat.name = name ?? chat.name;
   chat.count = Math.max(chat.count, count);
   chat.memberCount = memberCount ?? chat.memberCount;

@@ -244,7 +244,8 @@ internal class ChatRecord(
     }
 
     fun applyNotice(notice: ChannelNotice) {
-        if (notice.reason == NoticeReason.ROSTER && role == Role.NONE) seen = maxOf(seen, notice.count)
+        val joins = notice.reason == NoticeReason.ROSTER && !notice.detailsOnly && role == Role.NONE
+        if (joins) seen = maxOf(seen, notice.count)
         count = maxOf(count, notice.count)
         listed = true
         patch("channel" to true, "role" to notice.role)

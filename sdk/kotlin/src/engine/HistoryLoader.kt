@@ -230,6 +230,8 @@ internal class HistoryLoader(private val context: Context, private val session: 
             timeline.journals -= journal
             if (timeline.generation != generation) return@ask fetch(request, timeoutMs, fail, done = done)
             if (replaces && timeline.head < page.lastSeq) timeline.restart()
+            // A subscriber may have got no notice of the newer entries, such as a silent change of the metadata.
+            val isAhead = page.lastSeq > maxOf(timeline.head, chat.lastSeq)
             timeline.merge(page, journal)
             if (request.isPlain) timeline.extend(page, request.before)
             for (window in windows.filter { request.thread == 0L && it.isIn(timeline) }) {
@@ -242,7 +244,7 @@ internal class HistoryLoader(private val context: Context, private val session: 
             }
             chat.newest = maxOf(chat.newest, page.lastSeq)
             chat.refreshLast()
-            val hasNews = page.messages.any { it.canBeLast && it.seq > chat.lastSeq }
+            val hasNews = isAhead || page.messages.any { it.canBeLast && it.seq > chat.lastSeq }
             if (hasNews && chat.readsLog && chat.role != Role.NONE) chat.outdate()
             done(page)
         }

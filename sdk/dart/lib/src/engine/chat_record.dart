@@ -279,7 +279,8 @@ final class ChatRecord {
   }
 
   void applyNotice(ChannelNotice notice) {
-    if (notice.reason == NoticeReason.roster && role == Role.none) _seen = max(_seen, notice.count);
+    final joins = notice.reason == NoticeReason.roster && !notice.detailsOnly && role == Role.none;
+    if (joins) _seen = max(_seen, notice.count);
     _count = max(_count, notice.count);
     listed = true;
     patch({

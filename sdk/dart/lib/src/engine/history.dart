@@ -246,6 +246,8 @@ final class HistoryLoader {
       timeline.journals.remove(journal);
       if (timeline.generation != generation) return _fetch(request, reply, timeoutMs);
       if (replaces && timeline.head < page.lastSeq) timeline.restart();
+      // A subscriber may have got no notice of the newer entries, such as a silent change of the metadata.
+      final isAhead = page.lastSeq > max(timeline.head, chat.last?.seq ?? 0);
       timeline.merge(page, journal);
       if (_isPlain(request)) timeline.extend(page, request.before);
       for (final window in windows.where((window) => request.thread == 0 && window.isIn(timeline))) {
@@ -258,7 +260,7 @@ final class HistoryLoader {
       }
       chat.newest = max(chat.newest, page.lastSeq);
       chat.refreshLast();
-      final hasNews = page.messages.any((one) => one.canBeLast && one.seq > (chat.last?.seq ?? 0));
+      final hasNews = isAhead || page.messages.any((one) => one.canBeLast && one.seq > (chat.last?.seq ?? 0));
       if (hasNews && chat.readsLog && chat.role != Role.none) chat.outdate();
       reply.done(page);
     }

@@ -204,7 +204,7 @@ final class ChatRecord: Unique {
   }
 
   func apply(notice: ChannelNotice) {
-    if notice.reason == .roster, role == .none { seen = max(seen, notice.count) }
+    if notice.reason == .roster, !notice.detailsOnly, role == .none { seen = max(seen, notice.count) }
     count = max(count, notice.count)
     listed = true
     patch(["channel": true, "role": notice.role])

@@ -237,13 +237,15 @@ final class HistoryLoader {
         page = page.patched(["messages": messages])
       }
       if replaces, chat.timeline.head < page.lastSeq { chat.timeline.restart() }
+      // A subscriber may have got no notice of the newer entries, such as a silent change of the metadata.
+      let isAhead = page.lastSeq > max(chat.timeline.head, chat.lastSeq)
       chat.timeline.merge(page, journal)
-      update(chat, after: page, request)
+      update(chat, after: page, request, isAhead: isAhead)
       reply(.success(page))
     }
   }
 
-  private func update(_ chat: ChatRecord, after page: MessagePage, _ request: HistoryRequest) {
+  private func update(_ chat: ChatRecord, after page: MessagePage, _ request: HistoryRequest, isAhead: Bool) {
     if request.isPlain { chat.timeline.extend(by: page, before: request.before) }
     for window in windows where request.thread == 0 && window.isIn(chat.timeline) {
       window.extend(by: page, request)
@@ -255,9 +257,8 @@ final class HistoryLoader {
     }
     chat.newest = max(chat.newest, page.lastSeq)
     chat.refreshLast()
-    if chat.readsLog, chat.role != .none, page.messages.contains(where: { $0.canBeLast && $0.seq > chat.lastSeq }) {
-      chat.outdate()
-    }
+    let hasNews = isAhead || page.messages.contains { $0.canBeLast && $0.seq > chat.lastSeq }
+    if hasNews, chat.readsLog, chat.role != .none { chat.outdate() }
   }
 }
 
