@@ -6,8 +6,9 @@ import { readFileSync } from 'node:fs';
 const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
 
 export function makeToken(key, user, name) {
-  const exp = Math.floor(Date.now() / 1000) + 3600;
-  const signed = `${encode({ alg: 'HS256', typ: 'JWT' })}.${encode({ sub: user, exp, name })}`;
+  const iat = Date.now() / 1000; // without it, a revoked user can never log in again
+  const exp = Math.floor(iat) + 3600;
+  const signed = `${encode({ alg: 'HS256', typ: 'JWT' })}.${encode({ sub: user, iat, exp, name })}`;
   return `${signed}.${createHmac('sha256', key).update(signed).digest('base64url')}`;
 }
 

@@ -13,7 +13,8 @@ def encode(data):
 
 
 def make_token(key, user, name=None):
-    claims = {"sub": user, "exp": int(time.time()) + 3600}
+    iat = time.time()  # without it, a revoked user can never log in again
+    claims = {"sub": user, "iat": iat, "exp": int(iat) + 3600}
     if name:
         claims["name"] = name
     signed = encode(b'{"alg":"HS256","typ":"JWT"}') + b"." + encode(json.dumps(claims).encode())

@@ -9,6 +9,8 @@ base64url() {
 
 key=$(cat "$1")
 head=$(printf '{"alg":"HS256","typ":"JWT"}' | base64url)
-claims=$(printf '{"sub":"%s","exp":%d}' "$2" "$(($(date +%s) + 3600))" | base64url)
+# Without iat, a revoked user can never log in again. If date does not support %N, sed leaves whole seconds.
+iat=$(date +%s.%N | sed 's/\.[^0-9]*$//')
+claims=$(printf '{"sub":"%s","iat":%s,"exp":%d}' "$2" "$iat" "$((${iat%.*} + 3600))" | base64url)
 signature=$(printf '%s.%s' "$head" "$claims" | openssl dgst -sha256 -hmac "$key" -binary | base64url)
 echo "$head.$claims.$signature"

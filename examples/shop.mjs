@@ -17,8 +17,8 @@ const hmac = (key, text) => createHmac('sha256', key).update(text).digest();
 // Creates the JWT that the shop gives to the client of a logged-in user.
 function makeToken(user) {
   const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
-  const iat = Math.floor(Date.now() / 1000);
-  const signed = `${encode({ alg: 'HS256' })}.${encode({ sub: user, iat, exp: iat + 3600 })}`;
+  const iat = Date.now() / 1000;
+  const signed = `${encode({ alg: 'HS256' })}.${encode({ sub: user, iat, exp: Math.floor(iat) + 3600 })}`;
   return `${signed}.${hmac(secret('token.key'), signed).toString('base64url')}`;
 }
 

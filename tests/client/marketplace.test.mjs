@@ -9,6 +9,7 @@ import { build } from 'esbuild';
 import { chromium } from 'playwright-core';
 import { freePort, parley, run, tempDir, until } from '../lib/cluster.mjs';
 import { installPacked } from '../lib/package.mjs';
+import { assertLoginAfterRevocation, exampleData } from '../lib/revocation.mjs';
 
 const SHELL = '/usr/bin/chromium-headless-shell';
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
@@ -30,7 +31,8 @@ function install() {
 }
 
 const project = install();
-let example, browser, url, ann, bob;
+const folder = tempDir('marketplace');
+let example, browser, url, chatUrl, ann, bob;
 let output = '';
 const problems = [];
 
@@ -56,8 +58,8 @@ const bubble = (page, hasText) => page.locator('parley-chat .bubble', { hasText 
 
 before(async () => {
   const ports = [await freePort(0), await freePort(0)];
-  url = `http://127.0.0.1:${ports[0]}`;
-  const env = { ...process.env, PARLEY: parley };
+  [url, chatUrl] = ports.map((port) => `http://127.0.0.1:${port}`);
+  const env = { ...process.env, PARLEY: parley, TMPDIR: folder };
   example = run(process.execPath, ['start.mjs', ...ports], { cwd: project, env, stdio: ['ignore', 'pipe', 'pipe'] });
   for (const stream of [example.stdout, example.stderr]) stream.on('data', (bytes) => (output += bytes));
   const executablePath = process.env.CHROMIUM ?? (existsSync(SHELL) ? SHELL : '/usr/bin/chromium');
@@ -160,9 +162,17 @@ test('a conversation that is built from the hooks shares its client with the ele
   await bob.waitForSelector('parley-chat >> text=/Ann.* typing/');
 });
 
-test('the pages reported no errors, and the example exits cleanly', async () => {
+test('the pages reported no errors', async () => {
   assert.deepEqual(problems, []);
   await browser.close();
+});
+
+test('a revoked user can log in with a new token', () => {
+  const request = () => fetch(`${url}/api/token?user=bob`, { method: 'POST', body: '{}' });
+  return assertLoginAfterRevocation({ url: chatUrl, data: exampleData(folder) }, async () => (await request()).json());
+});
+
+test('the example exits cleanly', async () => {
   example.kill();
   assert.equal((await example.ended).code, 0, output);
 });

@@ -1,5 +1,6 @@
 // @parley/client/server: tokens, the backend API and webhooks, against a real server.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -9,6 +10,7 @@ import * as python from '../../scripts/generate/python-sdk.mjs';
 import { generate } from '../../scripts/generate/sdk-types.mjs';
 import { Backend, ParleyError, signToken, verifyWebhook } from '../../web/client/server/index.js';
 import { until } from '../lib/cluster.mjs';
+import { assertLoginAfterRevocation } from '../lib/revocation.mjs';
 import { Real } from './lib/real.mjs';
 
 let real, key, backend;
@@ -343,4 +345,21 @@ test('verifyWebhook accepts only a recent request with a matching signature', ()
     assert.throws(() => verifyWebhook(...args), { name: 'unauthorized', message });
   assert.throws(() => verifyWebhook('', body, signed()), TypeError);
   assert.throws(() => verifyWebhook(secret, JSON.parse(body), signed()), /raw request body/);
+});
+
+test("a token from the guide's first program is valid after a revocation", () => {
+  const guide = readFileSync(new URL('../../docs/clients/server-sdk.md', import.meta.url), 'utf8');
+  const program = /```js\n(.*?)```/s
+    .exec(guide)[1]
+    .replace('@parley/client/server', new URL('../../web/client/server/index.js', import.meta.url).href)
+    .replace('http://127.0.0.1:8090', real.url)
+    .replace('data/token.key', `${real.data}/token.key`);
+  const options = { env: { ...process.env, PARLEY_KEY: key }, encoding: 'utf8' };
+  const run = () => execFileSync(process.execPath, ['--input-type=module', '-e', program], options);
+  return assertLoginAfterRevocation(real, () => run().trim().split('\n').at(-1));
+});
+
+test('with a fraction in iat, a signed token is valid right after a revocation', () => {
+  const secret = readFileSync(`${real.data}/token.key`, 'utf8');
+  return assertLoginAfterRevocation(real, () => signToken(secret, 'rex', { iat: Date.now() / 1000 }), { exact: true });
 });

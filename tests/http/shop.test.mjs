@@ -5,6 +5,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { revoke } from '../lib/revocation.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const page = readFileSync('docs/guides/example-backend.md', 'utf8');
@@ -28,6 +29,7 @@ test('the example backend prints the documented output', async (t) => {
   );
   execFileSync(parley, ['config', 'check', join(data, 'cluster.conf')]);
   await server.start();
+  await revoke(data, 'ann', { exact: true }); // the shop's token for ann must work nevertheless
   let printed = '';
   const shop = run(process.execPath, ['examples/shop.mjs', server.url, data, hookPort], {
     stdio: ['ignore', 'pipe', 'pipe'],

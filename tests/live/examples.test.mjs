@@ -2,10 +2,11 @@
 // The browser example runs in tests/web/web.test.mjs, and the C examples in tests/live/library.test.mjs.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { run, tempDir, until } from '../lib/cluster.mjs';
+import { assertLoginAfterRevocation } from '../lib/revocation.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const data = tempDir('examples');
@@ -226,15 +227,17 @@ test('the pagination example reads the history of a chat', async () => {
   assert.deepEqual(seqs, [[2, 3], [1]]);
 });
 
-test('the snippet in the authentication guide creates a valid token', async () => {
+// Runs the snippet in the authentication guide, and returns its token for ann.
+function runTokenSnippet() {
   const lines = section('guides/authentication.md', 'Create a token')
     .match(/(?<=^ {4}).+$/gm)
-    .slice(0, 4)
     .join('\n');
-  const made = execFileSync('node', ['--input-type=commonjs', '-e', lines.replace('data/token.key', key)], {
-    encoding: 'utf8',
-  });
-  const said = await example('talk.mjs', url, made.trim(), join(data, 'four.json'), 'dan', 'made by hand');
+  const args = ['--input-type=commonjs', '-e', lines.replace('data/token.key', key)];
+  return execFileSync('node', args, { encoding: 'utf8' }).trim();
+}
+
+test('the snippet in the authentication guide creates a valid token', async () => {
+  const said = await example('talk.mjs', url, runTokenSnippet(), join(data, 'four.json'), 'dan', 'made by hand');
   assert.match(said, /^1\. ann: made by hand$/m);
 });
 
@@ -259,4 +262,32 @@ test('the example clients report an invalid token', async () => {
     const refused = (error) => error.code === 1 && error.stderr.includes('unauthorized');
     await assert.rejects(example(file, url, 'e30.e30.e30', join(data, 'eve.json'), 'ann', 'let me in'), refused);
   }
+});
+
+for (const file of readdirSync('examples').filter((name) => name.startsWith('make_token.')))
+  test(`a token from ${file} is valid right after a revocation`, () =>
+    assertLoginAfterRevocation(server, () => example(file, key, `revoked-${kind(file)}`), { exact: true }));
+
+test('a token from the authentication guide is valid right after a revocation', () =>
+  assertLoginAfterRevocation(server, runTokenSnippet, { exact: true }));
+
+test('a token from `parley token` is valid after a revocation', () =>
+  assertLoginAfterRevocation(server, () => server.command('token', 'revoked-command')));
+
+test('every sample that signs a token without a server SDK is tested after a revocation', () => {
+  const signs = /["'.]HS256|MethodHS256|HMAC256|jwt\.(sign|encode)\(|SignJWT\(/;
+  const folders = ['README.md', 'docs', 'examples', 'libparley', 'packaging'];
+  const readmes = ['web/client', ...readdirSync('sdk').map((name) => `sdk/${name}`)].map((dir) => `${dir}/README.md`);
+  const args = ['-rIiE', '--exclude-dir=node_modules', signs.source, ...folders, ...readmes.filter(existsSync)];
+  const files = execFileSync('grep', args, { encoding: 'utf8' }).match(/^[^:\n]+/gm);
+  // A new sample must set `iat`. Test it with assertLoginAfterRevocation(), and then add it here.
+  assert.deepEqual(files.sort(), [
+    'docs/guides/authentication.md',
+    'docs/guides/example-backend.md', // the listing of shop.mjs
+    'docs/quick-start.md', // the listing of make_token.mjs
+    'examples/make_token.mjs',
+    'examples/make_token.py',
+    'examples/make_token.sh',
+    'examples/shop.mjs', // tests/http/shop.test.mjs
+  ]);
 });

@@ -17,6 +17,7 @@ import {
   Site,
 } from '../client/lib/encryption/site.mjs';
 import { tempDir, until } from '../lib/cluster.mjs';
+import { revoke } from '../lib/revocation.mjs';
 import { library } from './lib/crypto.mjs';
 
 const PYTHON = execFileSync('bash', ['-c', '. scripts/toolchains.sh && printf %s "$SDK_PYTHON"'], { encoding: 'utf8' });
@@ -245,6 +246,7 @@ test("the README's bot runs from an installation outside the checkout", async (t
   mkdirSync(join(cwd, 'data'));
   cpSync(join(site.server.data, 'token.key'), join(cwd, 'data/token.key'));
   const variables = { PARLEY_URL: `http://127.0.0.1:${site.server.port}`, RECOVERY_KEY: recoveryKeyOf('echo') };
+  await revoke(site.server.data, 'echo'); // the bot's token must work nevertheless
   const bot = startPython(t, ['echo.py'], { cwd, env: { ...ENV, ...variables, PYTHONPATH: join(cwd, 'packages') } });
 
   const ann = await site.login('ann');

@@ -7,7 +7,8 @@ import { json } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from 'playwright-core';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { freePort, parley, run, tempDir, until } from '../lib/cluster.mjs';
+import { assertLoginAfterRevocation, exampleData } from '../lib/revocation.mjs';
 import { findings } from './axe.mjs';
 
 /** A request to the mock, which the test answers step by step. */
@@ -54,9 +55,11 @@ let browser, example, ann;
 
 async function start(settings) {
   const ports = [await freePort(0), await freePort(0)];
-  const env = { ...process.env, PARLEY: parley, OPENAI_BASE_URL: '', ...settings };
+  const folder = tempDir('assistant');
+  const env = { ...process.env, PARLEY: parley, TMPDIR: folder, OPENAI_BASE_URL: '', ...settings };
   const child = run(process.execPath, ['examples/assistant/start.mjs', ...ports], { env, stdio: 'pipe' });
-  const started = { child, url: `http://127.0.0.1:${ports[0]}`, log: '' };
+  const [url, chatUrl] = ports.map((port) => `http://127.0.0.1:${port}`);
+  const started = { child, url, chatUrl, folder, log: '' };
   examples.push(child);
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => (started.log += bytes));
   await logs(started, /kill -9 \d+\n/);
@@ -294,6 +297,12 @@ test('a bot that is killed in mid-reply replaces that reply, and repeats no othe
   await ann.reload();
   await shows(ann, 'Still there?', 'Whole');
   assert.equal(requests.length, 0);
+});
+
+test('a revoked user can log in with a new token', () => {
+  const request = () => fetch(`${example.url}/api/token?user=rex`, { method: 'POST', body: '{}' });
+  const server = { url: example.chatUrl, data: exampleData(example.folder) };
+  return assertLoginAfterRevocation(server, async () => (await request()).json());
 });
 
 test('without an endpoint, a scripted model answers and the page says so', async () => {

@@ -3,13 +3,15 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { freePort, parley, run, tempDir, until } from '../lib/cluster.mjs';
+import { assertLoginAfterRevocation, exampleData } from '../lib/revocation.mjs';
 import { findings } from './axe.mjs';
 
 const SHELL = '/usr/bin/chromium-headless-shell';
 const SIZES = { phone: { width: 360, height: 700 }, desktop: { width: 1280, height: 760 } };
 const QUESTION = 'Is the <b>mug</b> safe in a microwave?';
 const PHOTO = { name: 'mug.png', mimeType: 'image/png', buffer: readFileSync('web/app/settings/icon-192.png') };
+const folder = tempDir('support');
 const problems = [];
 let example, browser, url, chatUrl, shop, amy, ben, ticket;
 
@@ -51,7 +53,7 @@ async function inspect(page, name) {
 before(async () => {
   const ports = [await freePort(0), await freePort(0)];
   [url, chatUrl] = ports.map((port) => `http://127.0.0.1:${port}`);
-  const options = { env: { ...process.env, PARLEY: parley }, stdio: ['ignore', 'pipe', 'inherit'] };
+  const options = { env: { ...process.env, PARLEY: parley, TMPDIR: folder }, stdio: ['ignore', 'pipe', 'inherit'] };
   example = run(process.execPath, ['examples/support/start.mjs', ...ports], options);
   let output = '';
   example.stdout.on('data', (bytes) => (output += bytes));
@@ -402,4 +404,11 @@ test("a launcher that a script opens leaves the typing in the page's form, unles
     await see(page, name === 'phone' ? 'dialog:modal' : '#text:focus');
     await press(page, 'Close');
   }
+});
+
+test('a revoked visitor or agent can log in with a new token', async () => {
+  const request = { method: 'POST', headers: { cookie: `visitor=${'0'.repeat(64)}` } };
+  const server = { url: chatUrl, data: exampleData(folder) };
+  for (const path of ['/visitor/token', '/agent/token?agent=ben'])
+    await assertLoginAfterRevocation(server, async () => (await fetch(url + path, request)).json());
 });

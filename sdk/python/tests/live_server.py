@@ -77,6 +77,12 @@ class Server:
         """Returns the output of `parley ARGS --data DATA`."""
         return subprocess.check_output([BINARY, *args, "--data", self.data], env=self.env, text=True).strip()
 
+    def revoke(self, user):
+        """Revokes the user's tokens. Returns in the next second, when a token from sign_token is valid again."""
+        self.command("revoke", "--user", user)
+        second = int(time.time())
+        until(lambda: time.time() >= second + 1)
+
     def make_key(self, name, rights):
         """Returns a new API key once the server accepts it."""
         key = self.command("key", "make", name, "--rights", rights)

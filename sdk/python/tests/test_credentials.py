@@ -1,3 +1,4 @@
+import time
 from datetime import datetime, timedelta, timezone
 
 import jwt
@@ -18,6 +19,16 @@ def test_the_server_accepts_a_token_and_applies_its_claims(server):
         pytest.raises(ParleyError, match="denied"),
     ):
         user.send(to="bob", body="hi")
+
+
+def test_a_token_with_a_fraction_in_iat_is_valid_right_after_a_revocation(server):
+    secret = (server.data / "token.key").read_bytes()
+    old = sign_token(secret, "rex", iat=time.time())
+    server.command("revoke", "--user", "rex")
+    with Backend(server.url, sign_token(secret, "rex", iat=time.time())) as user:
+        user.chats()
+    with Backend(server.url, old) as user, pytest.raises(ParleyError, match="revoked"):
+        user.chats()
 
 
 def test_times_can_be_a_timedelta_and_a_datetime():

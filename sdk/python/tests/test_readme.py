@@ -56,6 +56,15 @@ def test_the_package_works_in_a_fresh_environment(server, repository, tmp_path, 
     assert "slack" in run(tmp_path, python.with_name("parley-import"), "--help")
 
 
+def test_the_token_of_the_first_program_is_valid_after_a_revocation(start_server):
+    server = start_server()
+    server.revoke("ann")
+    variables = {"PARLEY_URL": server.url, "PARLEY_KEY": server.key, "PYTHONPATH": os.environ["PYTHONPATH"]}
+    output = run(server.data.parent, sys.executable, "-c", PROGRAM, **variables)
+    with Backend(server.url, output.split()[-1]) as ann:
+        assert ann.chats()["chats"]
+
+
 def test_the_types_accept_the_readme_and_find_mistakes(tmp_path):
     mistakes = ["send(bdoy='a')", "history()", "send(body=1)", "send(to='a')['sqe']", "chats(kind='room')"]
     keys = "import uuid; from backend import parley; parley.chat_create(as_=uuid.uuid4(), members={1, 2})"

@@ -12,6 +12,8 @@ import jwt
 import pytest
 from live_server import ROOT
 
+from parley_server import Backend
+
 VIEWS = re.search(r"(?ms)^## Django.*?^```python\n(.*?)^```", (ROOT / "sdk/python/README.md").read_text("utf-8"))[1]
 GUNICORN = "gunicorn django_site:wsgi --preload --no-control-socket --bind fd://{fd}"
 COMMANDS = {
@@ -37,7 +39,7 @@ def site(request, server):
             process.terminate()
 
 
-def test_each_user_sees_only_their_own_chat(site, backend):
+def test_each_user_sees_only_their_own_chat(site, server, backend):
     def visit(user):
         chat, headers = backend.chat_create(members=[user])["chat"], {"X-User": str(user)}
         descriptors = []
@@ -54,3 +56,7 @@ def test_each_user_sees_only_their_own_chat(site, backend):
 
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(visit, range(1, 5)))
+
+    server.revoke("1")
+    with Backend(server.url, site.get("/token", headers={"X-User": "1"}).json()["token"]) as user:
+        assert user.chats()["chats"]

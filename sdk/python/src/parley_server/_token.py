@@ -79,7 +79,9 @@ def sign_token(
     app: bool | None = None,
     **claims: Any,
 ) -> str:
-    """Returns a JWT for a user. It always has `iat`, so an earlier revocation does not affect it.
+    """Returns a JWT for a user. It always has `iat`, so a revocation in an earlier second does not affect it.
+
+    To sign a token right after a revocation, pass `iat=time.time()`.
 
     Args:
         secret: The content of token.key.
