@@ -30,7 +30,8 @@ static void print_suspect_key(void *out, const char *what)
     mesh_buf_printf(out, "suspect.token key=%s\n", what);
 }
 
-void edge_facts_print(const edge_core *core, const edge_media *media, size_t max_sockets, mesh_buf *out)
+void edge_facts_print(const edge_core *core, const edge_media *media, size_t max_sockets,
+                      const edge_http_app_version *app_version, mesh_buf *out)
 {
     char fingerprint[MESH_FACTS_FINGERPRINT];
     mesh_facts_print(core->conf, core->limits, MESH_EDGE, out);
@@ -45,4 +46,9 @@ void edge_facts_print(const edge_core *core, const edge_media *media, size_t max
     bool is_set = mesh_conf_is_explicit(core->conf, "edge.max_sockets");
     int64_t wanted = is_set ? mesh_conf_int(core->conf, "edge.max_sockets") : SOCKETS_EXPECTED;
     mesh_buf_printf(out, "sockets_limit=%zu\nsockets_needed=%" PRId64 "\n", max_sockets, wanted);
+    if (app_version->differs) {
+        mesh_buf_printf(out, "web_app_version=%s\nweb_app_dir=%s\nweb_app_server=%s\nweb_app_advice=%s\n",
+                        app_version->app, mesh_conf_str(core->conf, "edge.web_dir"), app_version->server,
+                        app_version->advice);
+    }
 }

@@ -18,6 +18,7 @@
 #include "edge/common/timezones.h"
 #include "edge/facts.h"
 #include "edge/handler/moderation.h"
+#include "edge/http/http_app_version.h"
 #include "edge/http/http_media.h"
 #include "edge/listener.h"
 #include "edge/media/media_sharing.h"
@@ -44,6 +45,7 @@ typedef enum serve_state { SERVE_RUN, SERVE_DRAIN, SERVE_STOPPED } serve_state;
 typedef struct serve {
     const mesh_conf *conf;
     const char *name;
+    const char *bundled_web_dir;
     serve_state state;
     mesh_ms stop_at;
     edge_reload *reload;
@@ -63,6 +65,7 @@ typedef struct serve {
     mesh_out *out;
     edge_core *core;
     edge_http_static *http;
+    edge_http_app_version app_version;
     edge_http_conn_handler handler; /* callbacks for the listener */
     edge_listener *listener;
     edge_ws *ws;
@@ -151,7 +154,7 @@ static void print_stats(void *arg, mesh_buf *out)
 static void print_facts(void *arg, mesh_buf *out)
 {
     serve *s = arg;
-    edge_facts_print(s->core, s->media, s->max_sockets, out);
+    edge_facts_print(s->core, s->media, s->max_sockets, &s->app_version, out);
     edge_media_sharing_report(s->sharing, out);
     edge_media_check_print_facts(s->check, out);
 }
@@ -368,6 +371,16 @@ static size_t max_sockets(const mesh_conf *conf, size_t files)
     return mesh_min((size_t)mesh_conf_int(conf, "edge.max_sockets"), edge_listener_capacity(files, tls));
 }
 
+static void check_app_version(serve *s, const char *web_dir)
+{
+    edge_http_app_version *version = &s->app_version;
+    edge_http_app_version_compare(web_dir, s->bundled_web_dir, version);
+    if (version->differs) {
+        mesh_log(MESH_WARN, "web_app_version_differs", "dir=%s app_version=%s server_version=%s next=%s", web_dir,
+                 version->app, version->server, version->advice);
+    }
+}
+
 static mesh_err start_http(serve *s)
 {
     const char *web_dir = mesh_conf_str(s->conf, "edge.web_dir");
@@ -375,6 +388,8 @@ static mesh_err start_http(serve *s)
     if (err == MESH_IO) { /* the edge can run without the web app */
         mesh_log(MESH_WARN, "web_dir_unreadable", "dir=%s", web_dir);
         err = edge_http_static_new("", &s->http);
+    } else if (err == MESH_OK) {
+        check_app_version(s, web_dir);
     }
     if (err == MESH_OK) {
         edge_http_static_allow(s->http, mesh_conf_str(s->conf, "media.s3_url"));
@@ -551,9 +566,13 @@ static void stop(serve *s)
     edge_http_static_destroy(&s->http);
 }
 
-int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
+int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin, const char *bundled_web_dir)
 {
-    serve s = { .conf = conf, .name = mesh_conf_node(conf, self)->name, .state = SERVE_RUN, .admin = admin };
+    serve s = { .conf = conf,
+                .name = mesh_conf_node(conf, self)->name,
+                .bundled_web_dir = bundled_web_dir,
+                .state = SERVE_RUN,
+                .admin = admin };
     mesh_err err = start(&s, self);
     if (err == MESH_OK) {
         mesh_admin_node node = { s.name, s.loop, print_stats, not_ready_reason, &s, NULL };

@@ -10,8 +10,10 @@
 /* Runs the edge node `self` in the calling thread until mesh_loop_stopping() is true. The edge then drains: it stops
  * accepting sockets and asks clients to reconnect. The function returns after the last client disconnects.
  *
+ * bundled_web_dir has the web app that was built or installed with this program, or is the empty string.
+ *
  * The caller must set up signals and logging first, and call mesh_link_setup if TCP endpoints are used. Returns 0, or 1
  * if the edge could not start (the reason is logged). */
-int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin);
+int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin, const char *bundled_web_dir);
 
 #endif

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "command/node/args.h"
+#include "command/node/paths.h"
 #include "edge/serve.h"
 #include "mesh/log.h"
 #include "mesh/system.h"
@@ -57,11 +58,17 @@ void cmd_roles_check_memory(const mesh_conf *conf, bool store, bool router)
     }
 }
 
+static int run_edge(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
+{
+    char web_dir[PATH_MAX];
+    return edge_serve_run(conf, self, admin, cmd_paths_web_dir(web_dir, sizeof web_dir) ? web_dir : "");
+}
+
 int cmd_roles_run(mesh_role role, const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
 {
     switch (role) {
     case MESH_EDGE:
-        return edge_serve_run(conf, self, admin);
+        return run_edge(conf, self, admin);
     case MESH_ROUTER:
         return router_serve_run(conf, self, admin);
     case MESH_STORE:

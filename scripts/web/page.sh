@@ -53,6 +53,11 @@ find "$new" -type d -empty -delete
 
 node scripts/web/page-manifest.mjs "$new"
 
+# Edges compare this version with their own (edge/http/http_app_version.h). No release serves a name that starts with +.
+release=$(sed -n 's/.*define MESH_VERSION "\([^"+]*\).*/\1/p' mesh/version.h)
+hash=$(cd "$new" && find . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum)
+echo "$release+app.${hash:0:8}" >"$new/+version"
+
 rm -rf "$out"
 mv "$new" "$out"
 trap - EXIT

@@ -143,6 +143,37 @@ test('a data directory can be copied and moved, even with the absolute paths of 
   assert.ok(!existsSync(join(top, data)));
 });
 
+test("a config with another checkout's web app causes a warning, and that app is still served", async (t) => {
+  // The binary finds its own app in ../web.
+  const [first, second] = ['first', 'second'].map((name) => join(top, name, 'build'));
+  for (const build of [first, second]) {
+    cpSync(parley, join(build, 'release/parley'));
+    cpSync('build/web', join(build, 'web'), { recursive: true });
+  }
+  const version = readFileSync('build/web/+version', 'utf8').trim();
+  assert.match(version, /^\d+\.\d+\.\d+.*\+app\.[\da-f]{8}$/);
+  t.after(() => server.stop());
+  const start = async (build) => {
+    await serve('checkouts', { binary: join(build, 'release/parley') });
+    await server.logged('event=edge_started');
+    return /event=web_app_version_differs (.*)/.exec(server.log)?.[1];
+  };
+  assert.equal(await start(first), undefined);
+  await stop();
+
+  const other = version.replace(/\w+$/, 'other');
+  writeFileSync(join(second, 'web/+version'), `${other}\n`);
+  writeFileSync(join(second, 'web/index.html'), 'second');
+  const advice = `set edge.web_dir to ${second}/web, and restart`;
+  assert.equal(await start(second), `dir=${first}/web app_version=${version} server_version=${other} next="${advice}"`);
+  assert.equal(await (await fetch(server.url)).text(), readFileSync('build/web/index.html', 'utf8'));
+  assert.equal((await fetch(`${server.url}/+version`)).status, 404);
+  const finding = `edge1 has version ${other}, but its web app in ${first}/web has version ${version}: ${advice}.`;
+  const { status, stdout } = command('doctor', '--data', 'checkouts');
+  assert.ok(status === 0 && stdout.includes(`warning  web app      ${finding}\n`), stdout);
+  await stop();
+});
+
 test('with edge.host set, the printed URL and commands use that address', async () => {
   const conf = join(top, 'moved', 'cluster.conf');
   writeFileSync(conf, readFileSync(conf, 'utf8').replace(/^edge$/m, 'edge\n    host = "127.0.0.2"'));

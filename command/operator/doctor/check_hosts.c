@@ -1,4 +1,5 @@
-/* The checks of `parley doctor` that examine each node's host: file limits, disks, clocks and certificates. */
+/* The checks of `parley doctor` that examine each node's host: file limits, disks, clocks, certificates and
+ * the web app. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -144,5 +145,22 @@ void cmd_check_certificates(cmd_diagnosis *d)
         cmd_diagnosis_add(d, CMD_OK, "no edge has a certificate; check the one of your proxy separately");
     } else if (passed) {
         cmd_diagnosis_add(d, CMD_OK, "the first certificate expires in %" PRId64 " days", first_s / DAY_S);
+    }
+}
+
+/* ---- web app ---- */
+
+void cmd_check_web_app(cmd_diagnosis *d)
+{
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        const char *facts = d->in->facts[i].text;
+        char app[CMD_FACT_SIZE], dir[CMD_FACT_SIZE], server[CMD_FACT_SIZE], advice[CMD_FACT_SIZE];
+        if (cmd_diagnosis_text(facts, "web_app_version", app)[0] != '\0') {
+            cmd_diagnosis_add(d, CMD_WARNING, "%s has version %s, but its web app in %s has version %s: %s.",
+                              cmd_diagnosis_node(d, i), cmd_diagnosis_text(facts, "web_app_server", server),
+                              cmd_diagnosis_text(facts, "web_app_dir", dir), app,
+                              cmd_diagnosis_text(facts, "web_app_advice", advice));
+            d->advisories++; /* an operator may serve another version on purpose */
+        }
     }
 }

@@ -61,7 +61,7 @@ int cmd_doctor_run(int argc, char **argv)
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "json", NULL, "print the findings as JSON", &json },
-        { "strict", NULL, "also exit with status 1 if there is a warning", &strict },
+        { "strict", NULL, "also exit with status 1 if there is a warning, except about the web app", &strict },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
@@ -69,7 +69,7 @@ int cmd_doctor_run(int argc, char **argv)
         .about =
             "Checks every running node for differing settings and keys, unreadable key files, an unshared media\n"
             "directory, damaged attachments, an overdue backup, a lagging or damaged archive, cold storage failures,\n"
-            "low file limits, slow disks, clock skew and expiring certificates.\n"
+            "low file limits, slow disks, clock skew, expiring certificates and a web app of another version.\n"
             "Exits with status 1 if it finds a problem.",
         .options = options,
     };

@@ -185,6 +185,7 @@ static const struct {
     { "fsync", cmd_check_fsync, NULL },
     { "clocks", cmd_check_clocks, NULL },
     { "certificates", cmd_check_certificates, NULL },
+    { "web app", cmd_check_web_app, NULL },
 };
 
 static void print_report(const cmd_diagnosis *d, bool json, mesh_buf *out)
@@ -224,5 +225,5 @@ cmd_severity cmd_diagnosis_run(const cmd_diagnosis_input *in, bool json, mesh_bu
     }
     print_report(&d, json, out);
     json_decref(d.findings);
-    return d.counts[CMD_PROBLEM] > 0 ? CMD_PROBLEM : d.counts[CMD_WARNING] > 0 ? CMD_WARNING : CMD_OK;
+    return d.counts[CMD_PROBLEM] > 0 ? CMD_PROBLEM : d.counts[CMD_WARNING] > d.advisories ? CMD_WARNING : CMD_OK;
 }

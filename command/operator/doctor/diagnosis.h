@@ -26,10 +26,12 @@ typedef struct cmd_diagnosis {
     size_t n_nodes;
     const char *check; /* name of the running check */
     size_t counts[CMD_SEVERITIES];
+    size_t advisories;       /* the number of warnings that do not affect the result of cmd_diagnosis_run */
     struct json_t *findings; /* an array, with the most severe first */
 } cmd_diagnosis;
 
-/* Runs all checks and appends the report as text or as one line of JSON. Returns the highest severity. */
+/* Runs all checks and appends the report as text or as one line of JSON. Returns the highest severity, apart
+ * from advisories. */
 cmd_severity cmd_diagnosis_run(const cmd_diagnosis_input *in, bool json, mesh_buf *out);
 /* Returns true if every edge has checked the attachments, and sees the marker files of all other edges in any
  * media.dir. Polling the nodes again then cannot improve the result. */
@@ -69,5 +71,6 @@ void cmd_check_file_limits(cmd_diagnosis *d);
 void cmd_check_fsync(cmd_diagnosis *d);
 void cmd_check_clocks(cmd_diagnosis *d);
 void cmd_check_certificates(cmd_diagnosis *d);
+void cmd_check_web_app(cmd_diagnosis *d);
 
 #endif

@@ -136,6 +136,16 @@ TEST_WITH(low_file_limits_are_warnings, setup, teardown)
     expect(w, CMD_WARNING, "e0 accepts only 900 clients instead of 901");
 }
 
+TEST_WITH(web_app_of_another_version_is_a_warning_that_does_not_affect_the_result, setup, teardown)
+{
+    world *w = *state;
+    report(w, 1, CLOCK "web_app_version=1\nweb_app_dir=/old\nweb_app_server=2\nweb_app_advice=do this\n");
+    expect(w, CMD_OK,
+           "1 warning\nwarning  web app      e1 has version 2, but its web app in /old has version 1: do this.");
+    report(w, 0, CLOCK "files_limit=1024\nfiles_needed=1025\n");
+    expect(w, CMD_WARNING, "2 warnings");
+}
+
 TEST_WITH(slow_fsync_is_a_warning, setup, teardown)
 {
     world *w = *state;
