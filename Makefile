@@ -158,7 +158,7 @@ $(RANDOM_T): $(RANDOM_O) $(SIM_O) $(B)/libparley.a
 page: build/web/index.html
 
 build/web/index.html: $(shell find web -name node_modules -prune -o -name build -prune -o -type f -print) \
-    $(wildcard scripts/web/*)
+    $(wildcard scripts/web/*) mesh/version.h
 	@scripts/web/page.sh
 
 build-unit: $(UNIT)
