@@ -1,13 +1,12 @@
 // A `parley serve` with an archive, for the tests of continuous archiving.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort, parley, tempDir } from './cluster.mjs';
 import { Api, attempt, command, UNLIMITED } from './cold.mjs';
 import { Server } from './server.mjs';
-
-let ids = 0;
 
 // Runs `parley ARGS` without --data. Resolves with { code, text }.
 export const cli = (...args) =>
@@ -57,7 +56,7 @@ export class Site extends Server {
 
   ask(type, fields) {
     const api = new Api(this, this.token('ann', { seconds: 90 * 86400 }));
-    return api.call(type, { client_msg_id: `m${++ids}`, ...fields });
+    return api.call(type, { client_msg_id: randomUUID(), ...fields });
   }
 
   // Sends a message to bob, and resolves with a time between it and the next one.

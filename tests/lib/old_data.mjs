@@ -11,6 +11,8 @@ import { Api, command, figure, offload } from './cold.mjs';
 import { Connection } from './connection.mjs';
 import { assertFeatures, assertHistory, laterTexts, writeFeatures, writeHistory } from './level10.mjs';
 import * as v11 from './level11.mjs';
+import * as v12 from './level12.mjs';
+import { decode } from './protobuf.mjs';
 import { appliedIndex, readRows, storeMetric } from './rows.mjs';
 import { numbers } from './versions.mjs';
 
@@ -120,14 +122,34 @@ async function checkLevel11(t, site, { key, features }, when) {
   });
 }
 
-// The releases that can open data of each level.
-const DOWNGRADES = { 9: '0.1.0, 1.0.0 or 1.1.0', 10: '1.0.0 or 1.1.0', 11: '1.1.0' };
+// The set's uploads lack two pieces, so they are complete after the second call.
+async function checkLevel12(t, site, { key, features }, when) {
+  await t.test(`threads and the search index are intact, and the upload continues ${when} finalize`, async () => {
+    for (const written of features) {
+      await v12.continueUpload(site, written);
+      assert.equal(Boolean(written.upload.seq), when === 'after');
+      await v12.assertFeatures(site, written);
+    }
+  });
+  await t.test(`the features of level 12 accept writes ${when} finalize`, async () => {
+    await v12.assertFeatures(site, await v12.writeFeatures(site, key, `new${when}`));
+  });
+}
 
-// Checks a set's level, and its records of level10.mjs and level11.mjs if it has any, before and after finalize. Data
+// The releases that can open data of each level.
+const DOWNGRADES = {
+  9: '0.1.0, 1.0.0, 1.1.0 or 1.2.0',
+  10: '1.0.0, 1.1.0 or 1.2.0',
+  11: '1.1.0 or 1.2.0',
+  12: '1.2.0',
+};
+
+// Checks a set's level, and its records of level10.mjs to level12.mjs if it has any, before and after finalize. Data
 // from before level 9 rises to that level when it is opened.
-export async function checkFinalize(t, site, { level10, level11 }) {
-  const level = level11 ? 11 : level10 ? 10 : 9;
+export async function checkFinalize(t, site, { level10, level11, level12 }) {
+  const level = 9 + [level10, level11, level12].filter(Boolean).length;
   async function checkFeatures(when) {
+    if (level12) await checkLevel12(t, site, level12, when);
     if (level11) await checkLevel11(t, site, level11, when);
     await t.test(`cold history, streams, timers and keys are intact ${when} finalize`, async () => {
       assert.ok((await figure(site, 'entries')) > 0);
@@ -159,7 +181,7 @@ export async function checkFinalize(t, site, { level10, level11 }) {
   if (level10) await checkFeatures('after');
 }
 
-function readLog(directory, rows) {
+function readLog(directory, rows = new Map()) {
   const files = readdirSync(directory).filter((name) => name.endsWith('.raft'));
   return Buffer.concat([
     ...files.map((name) => readFileSync(join(directory, name))),
@@ -176,8 +198,19 @@ function assertUnapplied(directory, contents) {
   return values;
 }
 
-// Asserts that the last writes to each feature of levels 10 and 11 are unapplied, if the set has these features.
-export function assertFeaturesUnapplied(data, { level10, level11 }) {
+// Returns true if a store's Raft log has a search filter for the chat's first block. Such an entry has the chat as its
+// key, followed by the tag of `search_filter`, a length, and a `first_seq` of 1.
+export const hasLoggedFilter = (directory, chat) =>
+  new RegExp(`${chat}.{0,64}\xe2\x5d..?\x08\x01`, 's').test(readLog(directory).toString('latin1'));
+
+// Returns the format of the search filter that a stopped store has for the chat's first block, or undefined.
+export function filterFormat(directory, chat) {
+  const [, row] = [...readRows(directory)].find(([key]) => key[0] === '_' && key.includes(`${chat}\0`)) ?? [];
+  return row && decode(row)[2];
+}
+
+// Asserts that the last writes to each feature of levels 10 to 12 are unapplied, if the set has these features.
+export function assertFeaturesUnapplied(data, { level10, level11, level12 }) {
   for (const features of level10?.features ?? []) {
     const recalled = level10.histories.find(({ tag }) => tag === `cold${features.tag}`).messages;
     const texts = [...Object.values(laterTexts(features)), recalled[1].body];
@@ -187,6 +220,12 @@ export function assertFeaturesUnapplied(data, { level10, level11 }) {
   for (const features of level11?.features ?? []) {
     const claim = Buffer.from(features.claim, 'hex').reverse(); // a fixed64 is little-endian
     assertUnapplied(join(data, features.killed), [...Object.values(v11.laterTexts(features)), claim]);
+  }
+  for (const features of level12?.features ?? []) {
+    const [directory, { indexed, filled }] = [join(data, features.killed), features.search];
+    assertUnapplied(directory, Object.values(v12.laterTexts(features)));
+    assert.ok(filterFormat(directory, indexed), 'the rows have no search filter');
+    assert.ok(hasLoggedFilter(directory, filled) && !filterFormat(directory, filled), 'the filter is not unapplied');
   }
 }
 

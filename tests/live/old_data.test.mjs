@@ -6,11 +6,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
 import { Api, attempt, command } from '../lib/cold.mjs';
-import { ACCOUNT, checkFinalize, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
+import * as v12 from '../lib/level12.mjs';
+import { ACCOUNT, checkFinalize, filterFormat, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const WITHOUT_CLAIMS = 'format-3-ffee437c'; // has cold segments, but no owner objects
-const SETS = ['format-2', 'format-3', 'format-3-35c4deb3', WITHOUT_CLAIMS, 'format-3-42396cbe'];
+const WITH_INDEX = 'format-3-5a4a4759';
+const SETS = ['format-2', 'format-3', 'format-3-35c4deb3', WITHOUT_CLAIMS, 'format-3-42396cbe', WITH_INDEX];
 
 // An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
 // of `role` and `kind`.
@@ -118,6 +120,24 @@ for (const set of SETS) {
     assert.deepEqual(await server.stop(), { code: 0, signal: null }, server.log);
   });
 }
+
+test('searches use the stored filters, which are rebuilt only for another format', async (t) => {
+  const data = tempDir('old-data');
+  const { settings, level12 } = unpack(WITH_INDEX, data);
+  const [features] = level12.features;
+  const chats = Object.values(features.search);
+  const formats = () => chats.map((chat) => filterFormat(join(data, 'store1'), chat));
+  const stored = formats();
+  assert.ok(stored.every(Boolean), 'the set has no search filters');
+  const server = await startServer({ data, settings });
+  t.after(() => server.stop());
+  for (const chat of chats) await v12.assertIndexed(server, features, chat);
+  await server.until('the index is current', async () => (await v12.searchMetric(server, 'index_backlog')) === 0);
+  const rebuilt = await v12.searchMetric(server, 'blocks_indexed_total');
+  await server.stop();
+  // The format includes the host's Unicode version.
+  assert.equal(rebuilt, formats().filter((format, i) => format !== stored[i]).length);
+});
 
 test('an upgraded server claims its cold store only after it has found its segments there', async (t) => {
   const data = tempDir('old-data');

@@ -1,27 +1,33 @@
-// Writes the archive of a data set, for create.mjs and create_crashed.mjs.
+// Writes the tar file of a data set, for the scripts that create the sets.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { basename, join } from 'node:path';
 import { parley, tempDir } from '../../lib/cluster.mjs';
 
-// Releases from 1.0.0 on have the features of level10.mjs, and those from 1.1.0 on have the features of level11.mjs.
+// Release 1.0.0 added the features of level10.mjs, 1.1.0 those of level11.mjs, and 1.2.0 those of level12.mjs.
 const version = execFileSync(parley, ['version'], { encoding: 'utf8' });
 export const hasLevel10 = !version.startsWith('parley 0.');
 export const hasLevel11 = hasLevel10 && !version.startsWith('parley 1.0.');
+export const hasLevel12 = hasLevel11 && !version.startsWith('parley 1.1.');
 
 // The nodes' logs, the audit log, LevelDB's diagnostics, and the file that only reserves disk space.
 const OMITTED = /^(log|audit\.log|LOG|LOG\.old|reserve)$/i;
 
-// Archives a copy of the data directory, with all host-specific information removed.
+// Removes the absolute paths from the config of a data directory.
+export function removeHostPaths(data) {
+  const config = readFileSync(join(data, 'cluster.conf'), 'utf8')
+    .replace(/^ *web_dir = .*\n/m, '')
+    .replace(/(token_key_file = ").*\//, '$1');
+  writeFileSync(join(data, 'cluster.conf'), config);
+}
+
+// Archives a copy of a data directory or another folder, with all host-specific information removed.
 export function archive(data, file) {
   const copy = tempDir('archive');
   cpSync(data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() && !OMITTED.test(basename(path)) });
-  const config = readFileSync(join(copy, 'cluster.conf'), 'utf8')
-    .replace(/^ *web_dir = .*\n/m, '')
-    .replace(/(token_key_file = ").*\//, '$1');
-  writeFileSync(join(copy, 'cluster.conf'), config);
+  if (existsSync(join(copy, 'cluster.conf'))) removeHostPaths(copy);
   // Shorter strings occur in binary files by chance.
   const hostDetails = [tmpdir(), process.cwd(), hostname(), userInfo().username].filter((text) => text.length >= 4);
   for (const name of readdirSync(copy, { recursive: true })) {

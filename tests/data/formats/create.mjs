@@ -8,9 +8,10 @@ import { sleep, tempDir } from '../../lib/cluster.mjs';
 import { offload } from '../../lib/cold.mjs';
 import { writeFeatures, writeHistory } from '../../lib/level10.mjs';
 import * as v11 from '../../lib/level11.mjs';
+import * as v12 from '../../lib/level12.mjs';
 import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
 import { startServer } from '../../lib/server.mjs';
-import { archive, hasLevel10, hasLevel11 } from './archive.mjs';
+import { archive, hasLevel10, hasLevel11, hasLevel12 } from './archive.mjs';
 
 const format = Number(process.argv[2]);
 assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]');
@@ -132,6 +133,11 @@ if (level11) {
   await v11.assertFeatures(server, level11.features[0]);
   await v11.assertOwnsStores(server);
 }
+const level12 = hasLevel12 ? { key: level11.key, features: [] } : undefined;
+if (level12) {
+  level12.features.push(await v12.writeFeatures(server, level12.key, 'old'));
+  await v12.assertFeatures(server, level12.features[0]);
+}
 level10?.features.push(await writeFeatures(server, 'old')); // last, so that its stream is still open
 await sleep(3000);
 assert.equal((await server.kill('SIGTERM')).code, 0);
@@ -146,5 +152,5 @@ assert.deepEqual(phone.ofType('resync'), []);
 const offline = { user: 'bob', device: 'phone', cursor, entries: phone.ofType('message') };
 phone.close();
 await server.stop();
-const set = { extended, settings, chats, sent, offline, users, level10, level11 };
+const set = { extended, settings, chats, sent, offline, users, level10, level11, level12 };
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

@@ -10,8 +10,9 @@ import { Cluster, run, sleep, until } from '../../lib/cluster.mjs';
 import { command, offload } from '../../lib/cold.mjs';
 import { beginFeatures, continueFeatures, editHistory, writeHistory } from '../../lib/level10.mjs';
 import * as v11 from '../../lib/level11.mjs';
-import { assertCrashed, assertFeaturesUnapplied, Session } from '../../lib/old_data.mjs';
-import { archive, hasLevel10, hasLevel11 } from './archive.mjs';
+import * as v12 from '../../lib/level12.mjs';
+import { assertCrashed, assertFeaturesUnapplied, hasLoggedFilter, Session } from '../../lib/old_data.mjs';
+import { archive, hasLevel10, hasLevel11, hasLevel12 } from './archive.mjs';
 
 const [format, commit, replicas] = [Number(process.argv[2]), process.argv[3], Number(process.argv[4])];
 assert.ok(format >= 2 && [1, 3].includes(replicas), 'usage: PARLEY=OLD_BINARY node create_crashed.mjs FORMAT COMMIT 1|3');
@@ -21,6 +22,7 @@ const cluster = await Cluster.make({ edges: 1, routers: 1, replicas });
 if (hasLevel10) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
 if (hasLevel11) appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
 const level11 = hasLevel11 ? { key: v11.makeKey(cluster.data), features: [] } : undefined;
+const level12 = hasLevel12 ? { key: level11.key, features: [] } : undefined;
 for (const name of cluster.names()) cluster.start(name);
 await cluster.wait();
 const stores = cluster.names('store');
@@ -79,8 +81,19 @@ async function renewClaim(features) {
   features.claim = v11.readClaim(cluster.data, 'cold');
 }
 
+// The leader logs the search filter of a block a second after the block is full.
+async function continueLevel12(store, features) {
+  await v12.continueFeatures(cluster, features);
+  await until('the filter is logged', () => hasLoggedFilter(join(cluster.data, store), features.search.filled));
+}
+
 // Sends a burst of writes, and kills the store as soon as all are acknowledged.
 async function writeAndKill(store, newcomer) {
+  if (level12) {
+    const features = await v12.beginFeatures(cluster, level12.key, newcomer);
+    await v12.assertIndexed(cluster, features, features.search.indexed);
+    level12.features.push({ ...features, killed: store });
+  }
   level10?.features.push({ ...(await beginFeatures(cluster, newcomer)), killed: store });
   level11?.features.push({ ...(await v11.beginFeatures(cluster, level11.key, newcomer)), killed: store });
   const typo = await send({ chat }, 'A tpyo');
@@ -102,6 +115,7 @@ async function writeAndKill(store, newcomer) {
     burst.push(continueFeatures(cluster, level10.features.at(-1)), editHistory(cluster, history));
   }
   if (level11) burst.push(v11.continueFeatures(cluster, level11.features.at(-1)), renewClaim(level11.features.at(-1)));
+  if (level12) burst.push(continueLevel12(store, level12.features.at(-1)));
   burst.push(send({ to: newcomer }, 'A new chat'), send({ to: 'bob' }, 'A long text. '.repeat(100)));
   for (const body of ['One', 'Two', 'Grüße, 你好, 👋']) burst.push(send({ chat }, body));
   await Promise.all(burst);
@@ -127,8 +141,8 @@ await cluster.stop({ quiet: true, keep: true });
 ann.close();
 
 const positions = assertCrashed(cluster.data, stores, acknowledged);
-assertFeaturesUnapplied(cluster.data, { level10, level11 });
+assertFeaturesUnapplied(cluster.data, { level10, level11, level12 });
 archive(cluster.data, `${output}.tar.gz`);
 const set = { port: cluster.port, positions, cursor: { era, inbox_seq }, bobsChats: [first.chat, chat], acknowledged };
-writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, level10, level11 }, null, 1)}\n`);
+writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, level10, level11, level12 }, null, 1)}\n`);
 console.log(positions);

@@ -1,0 +1,60 @@
+// Creates a data set with an old version's continuous archive and backup, and the data directory that they belong to:
+// archive-COMMIT.tar.gz and .json in this folder. See README.md.
+//
+//   PARLEY=OLD_BINARY node tests/data/formats/create_archive.mjs COMMIT
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Site } from '../../lib/archive_site.mjs';
+import { freePort, parley, tempDir } from '../../lib/cluster.mjs';
+import { offload, UNLIMITED } from '../../lib/cold.mjs';
+import { writeHistory } from '../../lib/level10.mjs';
+import * as v11 from '../../lib/level11.mjs';
+import * as v12 from '../../lib/level12.mjs';
+import { archive, removeHostPaths } from './archive.mjs';
+
+assert.ok(process.argv[2], 'usage: PARLEY=OLD_BINARY node tests/data/formats/create_archive.mjs COMMIT');
+const output = fileURLToPath(new URL(`archive-${process.argv[2]}`, import.meta.url));
+
+// The archive and the backup contain the config, so it must have no absolute path from the start.
+const cwd = tempDir('old-archive');
+const exec = (...args) => execFileSync(parley, [...args, '--data', 'data'], { cwd, stdio: 'inherit' });
+const settings = { ...UNLIMITED, MEDIA_FREE_MIN_MIB: 1 };
+const site = new Site({ cwd, data: 'data', settings, port: await freePort(0) });
+Object.assign(site, { where: ['--archive', join(cwd, 'archive')], key: join(cwd, 'backup.key') });
+await site.start();
+const key = v11.makeKey(site.data);
+await site.kill('SIGTERM');
+const config = join(site.data, 'cluster.conf');
+appendFileSync(config, 'backup\n    interval_s = 1\n');
+removeHostPaths(site.data);
+await site.start();
+
+const set = { histories: [], level11: [], level12: [] };
+async function write(tag) {
+  set.histories.push(await writeHistory(site, tag));
+  assert.ok((await offload(site)) > 0);
+  set.level11.push(await v11.writeFeatures(site, key, tag));
+  set.level12.push(await v12.writeFeatures(site, key, tag));
+  await v12.assertFeatures(site, set.level12.at(-1));
+}
+
+await write('base');
+await site.say('in the base');
+await site.kill('SIGTERM');
+exec('archive', 'init', '--to', 'archive');
+writeFileSync(config, readFileSync(config, 'utf8').replace(`${cwd}/archive`, '../archive'));
+copyFileSync(join(site.data, 'backup.key'), site.key);
+await site.start();
+await site.archived();
+
+set.earlierMs = await site.say('in the log');
+await write('log');
+await site.say('last');
+exec('backup', '--to', 'backup');
+await site.archived();
+assert.equal((await site.kill('SIGTERM')).code, 0);
+archive(cwd, `${output}.tar.gz`);
+writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

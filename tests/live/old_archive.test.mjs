@@ -1,0 +1,83 @@
+// Restores and continues the continuous archives and the backups that earlier releases wrote.
+// tests/data/formats/README.md describes the data sets.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { cli, Site } from '../lib/archive_site.mjs';
+import { freePort, tempDir } from '../lib/cluster.mjs';
+import { command, UNLIMITED } from '../lib/cold.mjs';
+import { assertHistory } from '../lib/level10.mjs';
+import * as v11 from '../lib/level11.mjs';
+import * as v12 from '../lib/level12.mjs';
+import { unpack } from '../lib/old_data.mjs';
+
+const LEVELS = { '5a4a4759': 12 };
+const TEXTS = ['in the base', 'in the log', 'last'];
+
+/** Unpacks a set, and returns it with its server, which is not running. @param {string} commit */
+async function open(t, commit) {
+  const folder = tempDir('old-archive');
+  const set = unpack(`archive-${commit}`, folder);
+  const dir = join(folder, 'archive');
+  const settings = { ...UNLIMITED, MEDIA_FREE_MIN_MIB: 1 };
+  const site = new Site({ data: join(folder, 'data'), settings, port: await freePort(0) });
+  t.after(() => site.stop());
+  Object.assign(site, { dir, where: ['--archive', dir], key: join(folder, 'backup.key') });
+  return { set, site, backup: join(folder, 'backup') };
+}
+
+/** Starts a restored server, and checks its level and its data. @param {Site} site @param {number} level */
+async function assertRestored(site, set, level) {
+  await site.start();
+  assert.deepEqual(await site.texts(), TEXTS);
+  for (const history of set.histories) await assertHistory(site, history);
+  for (const features of set.level11) await v11.assertFeatures(site, features);
+  for (const features of set.level12) await v12.assertFeatures(site, features, { hasUpload: false });
+  assert.equal(JSON.parse(await command(site, 'cluster', 'status', '--json')).level, level);
+}
+
+/** Asserts that `archive check` accepts the archive, and that a restore has these texts. @param {Site} site */
+async function assertArchived(t, site, texts) {
+  await site.archived();
+  assert.deepEqual(await site.stop(), { code: 0, signal: null }, site.log);
+  const { code, text } = await cli('archive', 'check', ...site.where, '--key', site.key);
+  assert.equal(code, 0, text);
+  assert.deepEqual(await site.restoredTexts(t), texts);
+}
+
+for (const [commit, level] of Object.entries(LEVELS)) {
+  test(`the archive of ${commit} is restored to an earlier time`, async (t) => {
+    const { set, site } = await open(t, commit);
+    assert.deepEqual(await site.restoredTexts(t, '--at', `${set.earlierMs}`), TEXTS.slice(0, -1));
+  });
+
+  test(`a server that is restored from the archive of ${commit} adopts and continues it`, async (t) => {
+    const { set, site } = await open(t, commit);
+    const { copy, code, text } = await site.restore(t);
+    assert.equal(code, 0, text);
+    copy.settings.BACKUP_DIR = site.dir;
+    await assertRestored(copy, set, level);
+    await command(copy, 'archive', 'adopt');
+    await copy.say('adopted');
+    await assertArchived(t, copy, [...TEXTS, 'adopted']);
+  });
+
+  test(`an upgraded server continues its archive of ${commit} through finalize`, async (t) => {
+    const { site } = await open(t, commit);
+    await site.start();
+    await site.say('upgraded');
+    await site.archived();
+    await command(site, 'cluster', 'finalize');
+    await site.say('finalized');
+    await assertArchived(t, site, [...TEXTS, 'upgraded', 'finalized']);
+  });
+
+  test(`the backup of ${commit} is restored`, async (t) => {
+    const { set, backup } = await open(t, commit);
+    const { code, text } = await cli('backup', '--check', backup);
+    assert.equal(code, 0, text);
+    const restored = await Site.make(t);
+    await command(restored, 'restore', backup);
+    await assertRestored(restored, set, level);
+  });
+}
