@@ -55,11 +55,15 @@ export function build(root = KOTLIN_SDK, pom = POM) {
   return folder;
 }
 
-/** Builds `parley-encryption`, and returns its jar. It uses the SDK's jar directly, so that nothing is installed. */
-export function buildEncryption() {
-  const sdk = `<scope>system</scope><systemPath>${join(build(), 'target/parley.jar')}</systemPath>`;
-  const pom = ENCRYPTION_POM.replace('</dependency>', (end) => sdk + end);
-  const sources = { ...readFiles(KOTLIN_ENCRYPTION, 'src'), ...readFiles(KOTLIN_ENCRYPTION, 'resources') };
+/**
+ * Builds `parley-encryption`, and returns its jar. It uses the SDK's jar directly, so that nothing is installed.
+ * @param {string} [built] The SDK's project.
+ * @param {string} [root] The sources of `parley-encryption`, or a copy of them.
+ */
+export function buildEncryption(built = build(), root = KOTLIN_ENCRYPTION) {
+  const sdk = `<scope>system</scope><systemPath>${join(built, 'target/parley.jar')}</systemPath>`;
+  const pom = readFileSync(join(root, 'pom.xml'), 'utf8').replace('</dependency>', (end) => sdk + end);
+  const sources = { ...readFiles(root, 'src'), ...readFiles(root, 'resources') };
   const folder = project({ 'pom.xml': pom, ...sources });
   maven(folder, 'package');
   return join(folder, 'target/parley-encryption.jar');

@@ -1,8 +1,9 @@
 // Writes the storage files of one release with that release's SDKs. README.md has the command.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { randomUUID } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { serialize } from 'node:v8';
 import { gzipSync } from 'node:zlib';
@@ -10,12 +11,23 @@ import { indexedClient } from '../../client/lib/encryption/indexed_client.mjs';
 import { createGroup, deliver, deviceOf, SETTINGS } from '../../client/lib/encryption/site.mjs';
 import { readDatabase } from '../../client/lib/indexeddb.mjs';
 import { tempDir, until } from '../../lib/cluster.mjs';
+import { DroppingLink } from '../../lib/dropping_link.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { python } from '../../sdk/lib/backends.mjs';
+import { library } from '../../sdk/lib/crypto.mjs';
 import { DRIVERS } from '../../sdk/lib/drivers.mjs';
+import { PHONE_SDKS, Phone } from '../../sdk/lib/encrypted_members.mjs';
 import { exchange, withDevice } from '../../sdk/lib/exchange.mjs';
 import { LiveDriver } from '../../sdk/lib/live_driver.mjs';
-import { hasSdk, oldBackends, oldClient, oldDriver, RELEASES } from '../../sdk/lib/releases.mjs';
+import {
+  hasSdk,
+  oldBackends,
+  oldClient,
+  oldDriver,
+  oldEncryptionDriver,
+  RELEASES,
+  UPLOAD_TEXT,
+} from '../../sdk/lib/releases.mjs';
 import { archive } from '../formats/archive.mjs';
 
 const release = process.argv[2];
@@ -23,7 +35,7 @@ const commit = RELEASES[release];
 assert.ok(commit, `usage: node create.mjs ${Object.keys(RELEASES).join('|')}`);
 const folder = `tests/data/sdk/${release}`;
 mkdirSync(folder); // fails if the set exists
-const server = await startServer({ settings: SETTINGS });
+const server = await startServer({ settings: { ...SETTINGS, MEDIA_FREE_MIN_MIB: 1 } });
 
 /** @param {string} sdk */
 async function createFile(sdk) {
@@ -39,6 +51,76 @@ async function createFile(sdk) {
   writeFileSync(`${folder}/${sdk}.json`, `${JSON.stringify(state)}\n`);
   await server.start();
   await withDevice(server, 'ann', (ann) => ann.send({ chat: state.group }, 'missed'));
+}
+
+/** Saves all files of a stopped app. @param {LiveDriver} app @param {string} name @param {object} record */
+function saveApp(app, name, record) {
+  archive(dirname(app.file), `${folder}/${name}.tar.gz`);
+  writeFileSync(`${folder}/${name}.json`, `${JSON.stringify(record)}\n`);
+}
+
+const unfinishedUploads = () =>
+  readdirSync(join(server.data, 'media'), { recursive: true }).filter((name) => name.endsWith('.part-resumable'));
+
+/**
+ * Follows two threads, queues a reply, and loses the network in the middle of an upload.
+ * @param {string} sdk
+ */
+async function createThreadsAndUpload(sdk) {
+  const [user, command] = [`${sdk}-threads`, await oldDriver(commit, sdk)];
+  const ann = async (type, fields) =>
+    (await server.call(server.token('ann'), type, { client_msg_id: randomUUID(), ...fields })).frame;
+  const link = await DroppingLink.open(server.port, UPLOAD_TEXT.length * 0.75); // also counts the WebSocket's bytes
+  const app = new LiveDriver(command, { port: link.port, token: () => server.token(user) }, user);
+  app.threads = true;
+  app.start();
+  await app.shows({ live: true });
+  const { chat } = await ann('chat.create', { name: 'Team', members: [user] });
+  await app.shows({ chats: [{ chat }] });
+  const threads = {};
+  for (const name of ['read', 'unread']) {
+    threads[name] = (await app.call('send', { chat, body: name })).seq;
+    await ann('send', { chat, body: `reply to ${name}`, reply_to: threads[name], thread_only: true, mentions: [user] });
+  }
+  await app.shows({ threads: [{ unread: 1 }, { unread: 1 }] });
+  await app.call('read_thread', { chat, thread: threads.read });
+  await app.call('open', { chat });
+  await app.shows({ messages: [{ kind: 'created' }, { replies: 1 }, { replies: 1 }] });
+  await app.call('open', { chat, thread: threads.unread });
+  await app.shows({ messages: [{ body: 'reply to unread' }], threads: [{ unread: 1 }, { unread: 0 }] });
+
+  const earlier = unfinishedUploads();
+  const dropped = new Promise((done) => (link.onDrop = () => done(link.close())));
+  app.begin('send', { chat, body: 'file', files: [{ name: 'n.txt', content_type: 'text/plain', text: UPLOAD_TEXT }] });
+  await dropped;
+  app.begin('reply_in_thread', { chat, thread: threads.read, body: 'unsent' });
+  await app.shows({ pending: [{ body: 'file' }, { body: 'unsent' }] });
+  await app.call('cancel', { client_msg_id: 'none' }); // its result waits for the earlier writes
+  await app.kill();
+  await ann('send', { chat, body: 'missed', reply_to: threads.unread, thread_only: true });
+  await server.restart();
+  const part = unfinishedUploads().find((name) => !earlier.includes(name));
+  const upload = { id: basename(part, '.part-resumable'), offset: statSync(join(server.data, 'media', part)).size };
+  assert.ok(upload.offset > 0 && upload.offset < UPLOAD_TEXT.length, `the upload stopped at ${upload.offset}`);
+  saveApp(app, `${sdk}-threads`, { chat, threads, upload });
+}
+
+/** @param {string} sdk @param {Awaited<ReturnType<typeof indexedClient>>} peer */
+async function createKeyFile(sdk, peer) {
+  const user = `${sdk}-keys`;
+  const phone = new Phone(await oldEncryptionDriver(commit, sdk), server, user, undefined, library());
+  phone.start();
+  await phone.encryption('loaded');
+  const chat = await createGroup(peer, phone);
+  await deliver(peer, chat, 'from the peer');
+  await phone.shows({ chats: [{ last: { body: 'from the peer' } }] });
+  await phone.send(chat, 'from the phone');
+  await phone.shows({ chats: [{ last: { body: 'from the phone' } }] });
+  assert.deepEqual(await phone.texts(chat), ['from the peer', 'from the phone']);
+  const device = (await phone.encryption('devices')).devices.find(({ current }) => current).id;
+  await phone.close(); // a kill would leave a write-ahead log of several times the file's size
+  await deliver(peer, chat, 'missed'); // in the Megolm session that the phone has stored
+  saveApp(phone, `${sdk}-keys`, { chat, device });
 }
 
 async function createIndexedDb() {
@@ -102,7 +184,14 @@ async function createInterruptedImport() {
 if (hasSdk(release, 'importer')) await createInterruptedImport();
 if (hasSdk(release, 'offline')) await createOfflineFile();
 for (const sdk of Object.keys(DRIVERS)) if (hasSdk(release, sdk)) await createFile(sdk);
-await createIndexedDb();
+await createIndexedDb(); // before the peer below adds its databases
+if (hasSdk(release, 'threads')) for (const sdk of Object.keys(DRIVERS)) await createThreadsAndUpload(sdk);
+if (hasSdk(release, 'keys')) {
+  const peer = await indexedClient(oldClient(commit), server, 'peer');
+  await peer.encryption.loaded();
+  for (const sdk of PHONE_SDKS) await createKeyFile(sdk, peer);
+  await peer.close();
+}
 await server.kill('SIGTERM');
 archive(server.data, `${folder}/server.tar.gz`);
 process.exit();

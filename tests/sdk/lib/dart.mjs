@@ -27,15 +27,16 @@ const sourcesIn = (folder) =>
  * Returns the command that runs a program of the package, and compiles it unless its sources are unchanged.
  * @param {string} program A path in the package.
  * @param {string} [root] The package, or a copy of it.
+ * @param {string} [encryption] The package `parley_encryption`, or a copy of it.
  */
-export function compiled(program, root = DART_SDK) {
+export function compiled(program, root = DART_SDK, encryption = DART_ENCRYPTION) {
   if (!dart) throw new Error('Dart is not installed; run scripts/deps.sh dart, or set SDKS to test other SDKs');
-  const inputs = [program, execFileSync(dart, ['--version']), ...sourcesIn(root), ...sourcesIn(DART_ENCRYPTION)];
+  const inputs = [program, execFileSync(dart, ['--version']), ...sourcesIn(root), ...sourcesIn(encryption)];
   const kernel = join(OUTPUT, `${createHash('sha256').update(inputs.join('\0')).digest('hex').slice(0, 16)}.dill`);
   if (!existsSync(kernel)) {
     const [partial, config] = [`${kernel}.${process.pid}`, `${kernel}.${process.pid}.json`];
     const languageVersion = readFileSync(join(root, 'pubspec.yaml'), 'utf8').match(/sdk: \^(\d+\.\d+)/)[1];
-    const packages = Object.entries({ parley: root, parley_encryption: DART_ENCRYPTION }).map(([name, folder]) => ({
+    const packages = Object.entries({ parley: root, parley_encryption: encryption }).map(([name, folder]) => ({
       name,
       rootUri: pathToFileURL(folder),
       packageUri: 'lib/',
@@ -57,4 +58,5 @@ export function compiled(program, root = DART_SDK) {
 export const driver = (root = DART_SDK) => compiled('test/driver.dart', root);
 
 /** Returns the command of the live driver with the native library. */
-export const encryptionDriver = () => compiled(join(DART_ENCRYPTION, 'test/driver.dart'));
+export const encryptionDriver = (root = DART_SDK) =>
+  compiled(`${root}_encryption/test/driver.dart`, root, `${root}_encryption`);

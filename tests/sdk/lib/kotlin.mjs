@@ -96,7 +96,8 @@ export function onAndroid(level) {
 export const driver = (root = KOTLIN_SDK) => program('Driver', root);
 
 /** Returns the command of the live driver with `parley-encryption`. */
-export const encryptionDriver = () => java([...classPathOf(build()), buildEncryption()], 'parley.test.DriverKt');
+export const encryptionDriver = (root = KOTLIN_SDK) =>
+  java([...classPathOf(built(root)), buildEncryption(built(root), `${root}_encryption`)], 'parley.test.DriverKt');
 
 /** @param {string} coordinates `group:artifact:version` */
 const toXml = (coordinates) =>

@@ -7,6 +7,7 @@ import { run, sleep, tempDir, until } from '../../lib/cluster.mjs';
 
 export class LiveDriver {
   results = new Map(); // call ID -> its `result` effect
+  threads = false; // turns the option on from the next start
   #command;
   #child;
   #view;
@@ -22,7 +23,8 @@ export class LiveDriver {
 
   start() {
     const [program, ...args] = this.#command;
-    this.#child = run(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
+    const env = { ...process.env, ...(this.threads && { PARLEY_THREADS: '1' }) };
+    this.#child = run(program, args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
     const lines = createInterface({ input: this.#child.stdout });
     lines.on('line', (line) => {
       for (const effect of JSON.parse(line)) {
@@ -36,6 +38,12 @@ export class LiveDriver {
     if (!this.#child || this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     process.kill(-this.#child.pid, 'SIGKILL'); // the whole group, because the command may be a launcher
     this.#child.stdout.destroy(); // its last line may be incomplete
+    await this.#child.ended;
+  }
+
+  // Closes the client, after which the process exits.
+  async close() {
+    this.#child.stdin.end();
     await this.#child.ended;
   }
 

@@ -1,6 +1,6 @@
 // The sources of earlier releases, from Git's history, and the data that their SDKs stored.
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { tempDir } from '../../lib/cluster.mjs';
 import { startServer } from '../../lib/server.mjs';
@@ -10,13 +10,22 @@ import { DRIVERS } from './drivers.mjs';
 export const RELEASES = {
   '1.0.0': 'ffee437c5757a84a4a1311ab1c529b8927bc262f',
   '1.1.0': '42396cbea75ff532e03a79ffe12427dbbd644f12',
+  '1.2.0': '5a4a47592eb0c432040aeed3dfdb4fb866687f5a',
 };
 
-// `backend` stands for the tests of backends.mjs, which need the Python SDK and the requests of 1.1.0.
-const ADDED_IN_1_1_0 = ['swift', 'offline', 'backend', 'importer'];
+// `backend` stands for the tests of backends.mjs, which need the Python SDK and the requests of 1.1.0. `threads` also
+// stands for resumable uploads, and `keys` for encryption in the phone SDKs.
+const ADDED_IN = {
+  swift: '1.1.0',
+  offline: '1.1.0',
+  backend: '1.1.0',
+  importer: '1.1.0',
+  threads: '1.2.0',
+  keys: '1.2.0',
+};
 
 /** @param {string} release @param {string} sdk */
-export const hasSdk = (release, sdk) => release !== '1.0.0' || !ADDED_IN_1_1_0.includes(sdk);
+export const hasSdk = (release, sdk) => release.localeCompare(ADDED_IN[sdk] ?? '0', 'en', { numeric: true }) >= 0;
 
 /** Returns the entries of `RELEASES` that have an SDK. @param {string} sdk */
 export const releasesWith = (sdk) => Object.entries(RELEASES).filter(([release]) => hasSdk(release, sdk));
@@ -62,6 +71,27 @@ export function oldDriver(commit, sdk) {
   const root = extract(commit, ['web/client', 'sdk']);
   return DRIVERS[sdk](join(root, sdk === 'javascript' ? 'web/client' : `sdk/${sdk}`));
 }
+
+/** Like oldDriver(), but a phone SDK can load the encryption library. @param {string} commit @param {string} sdk */
+export async function oldEncryptionDriver(commit, sdk) {
+  if (sdk !== 'dart' && sdk !== 'kotlin') return oldDriver(commit, sdk);
+  const { encryptionDriver } = await import(`./${sdk}.mjs`);
+  return encryptionDriver(join(extract(commit, ['sdk']), 'sdk', sdk));
+}
+
+/**
+ * Unpacks the folder of an app. Returns the path of its storage file, and what the set's JSON file records.
+ * @param {string} release
+ * @param {string} name
+ */
+export function unpackApp(release, name) {
+  const [folder, path] = [tempDir('app'), `tests/data/sdk/${release}/${name}`];
+  execFileSync('tar', ['--no-same-owner', '-xmf', `${path}.tar.gz`, '-C', folder]);
+  return { file: join(folder, 'storage'), ...JSON.parse(readFileSync(`${path}.json`, 'utf8')) };
+}
+
+/** The text of the file whose upload is unfinished in the sets. */
+export const UPLOAD_TEXT = `${Array.from({ length: 1000 }, (_, i) => i).join()}\n`.repeat(10);
 
 /**
  * Starts the server under test on the data that belongs to a release's storage files.

@@ -1,4 +1,4 @@
-"""The chats that release 1.1.0 has created keep their conversion, roles and rules."""
+"""The imports of earlier releases continue. The chats of 1.1.0 keep their conversion, roles and rules."""
 
 import pytest
 from importer.exports import rich, say, ts, workspace
@@ -9,7 +9,7 @@ def create_as_before(site, chat, owner, members, name):
     site.request("chat.create", chat=chat, as_=owner, name=name, members=members, metadata={"imported_from": chat})
 
 
-@pytest.mark.parametrize("release", ["1.1.0"])
+@pytest.mark.parametrize("release", ["1.1.0", "1.2.0"])
 def test_an_interrupted_import_of_an_earlier_release_continues(start_site, run, release):
     folder = ROOT / "tests/data/sdk" / release
     site = start_site(archive=folder / "import.tar.gz")
@@ -21,8 +21,9 @@ def test_an_interrupted_import_of_an_earlier_release_continues(start_site, run, 
     for chat, (roles, entries) in before.items():
         added = continued[chat][1][len(entries) :]
         assert {entry["kind"] for entry in added} - {"text"} == {"reacted", "pinned"}
-        (owner,) = [user for user, role in roles.items() if role == "owner"]
-        create_as_before(fresh, chat, owner, sorted(roles.keys() - {owner}), chat.removeprefix("slack:").lower())
+        if release == "1.1.0":
+            (owner,) = [user for user, role in roles.items() if role == "owner"]
+            create_as_before(fresh, chat, owner, sorted(roles.keys() - {owner}), chat.removeprefix("slack:").lower())
     run("slack", folder / "export.zip")
     assert continued == fresh.snapshot()
 
