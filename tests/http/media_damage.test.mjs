@@ -1,37 +1,17 @@
 // Missing, truncated and altered attachments, in a directory and in a bucket.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { assertStorageAlerts } from '../lib/alerts.mjs';
-import { freePort, parley, tempDir } from '../lib/cluster.mjs';
-import { Api, attempt, command } from '../lib/cold.mjs';
+import { parley } from '../lib/cluster.mjs';
+import { attempt, command } from '../lib/cold.mjs';
 import { fakeTime } from '../lib/fake_time.mjs';
-import { Server } from '../lib/server.mjs';
+import { assertHealthy, DAY_S, doctorSays, download, newBackup, newSite, share } from '../lib/media_site.mjs';
 import { standIn } from '../lib/storage.mjs';
-import { version } from '../lib/versions.mjs';
 
 const MIB = 1 << 20;
-const DAY_S = 86460;
-const previous = version('previous');
-let ids = 0;
-
-async function newSite(t, binary) {
-  const { wrap, setOffset } = fakeTime();
-  const settings = { MEDIA_FREE_MIN_MIB: 1, EDGE_DELETE_S: 0 };
-  const site = new Server({ wrap, binary, port: await freePort(0), settings });
-  t.after(() => site.stop());
-  site.startOn = async (day) => {
-    setOffset(day * DAY_S);
-    await site.restart();
-    const ann = new Api(site, site.token('ann', { seconds: day * DAY_S + 3600 }));
-    site.ask = (type, fields) => ann.call(type, { client_msg_id: `m${++ids}`, ...fields });
-  };
-  await site.startOn(0);
-  return site;
-}
 
 async function newBucketSite(t) {
   const [bucket, site] = [await standIn(), await newSite(t)];
@@ -43,34 +23,11 @@ async function newBucketSite(t) {
   return { bucket, site };
 }
 
-// Sends a message with a file. Returns `upload` too, which the caller may use later if `isUploaded` is false.
-async function share(site, size, isUploaded = true) {
-  const [bytes, file] = [randomBytes(size), { content_type: 'image/png', size }];
-  const { url, ref } = await site.ask('upload', { to: 'bob', ...file });
-  const put = { method: 'PUT', body: bytes, headers: { 'Content-Type': file.content_type } };
-  const upload = async () => assert.ok((await fetch(new URL(url, site.url), put)).ok);
-  if (isUploaded) await upload();
-  const { chat, seq } = await site.ask('send', { to: 'bob', attachments: [{ ref, ...file }] });
-  const [id] = /\w{32}/.exec(ref);
-  return { chat, seq, ref, id, bytes, upload, path: join(site.data, 'media', id.slice(-2), id) };
-}
-
-// Resolves with the bytes, with the status of an error, or with 'cut' if the response ends early.
-async function download(site, { chat, seq, ref }, range) {
-  const { url } = await site.ask('download', { chat, seq, ref });
-  const response = await fetch(new URL(url, site.url), { headers: range ? { Range: `bytes=${range}` } : {} });
-  const bytes = await response.arrayBuffer().then(Buffer.from, () => 'cut');
-  return response.ok ? bytes : response.status;
-}
-
 const alter = ({ path, bytes }, at) =>
   fs.writeFileSync(
     path,
     bytes.map((byte, i) => (i === at ? ~byte : byte)),
   );
-const newBackup = () => join(tempDir('damage'), 'backup');
-const doctorSays = (site, pattern) =>
-  site.until(`doctor says ${pattern}`, async () => pattern.test((await attempt(site, 'doctor')).text));
 const metricIs = (site, n) =>
   site.until(`the metric counts ${n} files`, async () =>
     new RegExp(`^parley_edge_media_damaged_files\\S* ${n}$`, 'm').test(await command(site, 'status', '--metrics')),
@@ -81,12 +38,6 @@ async function assertFails(site, pattern, ...words) {
   assert.match(text, pattern);
   assert.equal(code, 1, text);
   return text;
-}
-
-async function assertHealthy(site) {
-  await doctorSays(site, /^ok +attachments/m);
-  await command(site, 'media', 'check');
-  await command(site, 'backup', '--to', newBackup());
 }
 
 test('damaged files show in doctor, backups and an alert until they are repaired or dropped', async (t) => {
@@ -152,25 +103,6 @@ test('a restore replaces a damaged file with a good copy, and never the other wa
   fs.rmSync(join(site.data, 'store1'), { recursive: true });
   await command(site, 'restore', backup);
   for (const { path, bytes } of [goodInBackup, goodOnDisk]) assert.deepEqual(fs.readFileSync(path), bytes);
-});
-
-test('files stay valid through an upgrade and a downgrade', { skip: previous.skip }, async (t) => {
-  const site = await newSite(t, previous.binary);
-  const startWith = (binary) => Object.assign(site, { binary }).startOn(0);
-  const older = await share(site, 100);
-  await startWith(parley);
-  const newer = await share(site, 100);
-  await assertHealthy(site);
-  assert.deepEqual(await download(site, older), older.bytes);
-  await doctorSays(site, /^ok +backup +backups are recorded once the upgrade is finalized/m);
-  await startWith(previous.binary);
-  assert.deepEqual(await download(site, newer), newer.bytes);
-  const backup = newBackup();
-  site.command('backup', '--to', backup);
-  assert.ok(fs.existsSync(join(backup, 'media', newer.id.slice(-2), `${newer.id}.sum`)));
-  await startWith(parley);
-  fs.rmSync(older.path);
-  await doctorSays(site, /1 attachment is missing or damaged/);
 });
 
 test('a file that leaves the bucket or changes its size is damaged, but one that never arrived is not', async (t) => {

@@ -7,10 +7,15 @@ import { parley } from './cluster.mjs';
 
 const NOT_HERE = 3;
 
-// Returns { binary }, or { skip: reason } if this clone cannot build the version.
+// Returns { binary }, or { skip: reason } if this clone cannot build the version. `name` is a version of
+// scripts/versions.sh, or a commit.
 export function version(name) {
   const mode = /^(plain|asan|tsan|release)$/.test(basename(dirname(parley))) ? basename(dirname(parley)) : 'release';
-  const { status, stdout, stderr } = spawnSync('scripts/versions.sh', [name, `build/${mode}`], { encoding: 'utf8' });
+  const isCommit = /^[0-9a-f]{7,40}$/.test(name);
+  const { status, stdout, stderr } = spawnSync('scripts/versions.sh', [isCommit ? 'previous' : name, `build/${mode}`], {
+    encoding: 'utf8',
+    env: { ...process.env, ...(isCommit && { PREVIOUS: name }) },
+  });
   if (status === NOT_HERE) return { skip: stderr.trim() };
   if (status !== 0) throw new Error(`cannot build ${name}: ${stderr}`);
   return { binary: stdout.trim() };

@@ -1,24 +1,15 @@
 // Push handlers and logout of each phone SDK, against a real server and a mock of APNs.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { promisify } from 'node:util';
 import { payloadOf } from '../../sdk/conformance/runner/phone.mjs';
 import { Client } from '../../web/client/offline/node.js';
 import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
-import { version } from '../lib/versions.mjs';
 import { apns, dir, environment, fcm, Gateway } from '../push/lib.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
-import { LiveDriver } from './lib/live_driver.mjs';
-
-const PORTAL = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}';
-const newId = () => randomBytes(8).toString('hex');
+import { newId, Phone } from './lib/push_phone.mjs';
 
 // The settings for actions, from the guide.
 const GUIDE = readFileSync('docs/guides/push.md', 'utf8');
@@ -32,92 +23,13 @@ const push = Object.entries(environment({ ...apns(gateway), ...fcm(gateway), ...
 );
 const settings = { ...Object.fromEntries(push), EDGE_RATE: 10000, EDGE_ENCRYPT_CHATS: 'anyone' };
 const current = await startServer({ settings });
-const previous = version('previous');
-const old = previous.binary && (await startServer({ settings, binary: previous.binary }));
 after(async () => {
-  await Promise.all([current.stop(), old?.stop()]);
+  await current.stop();
   gateway.close();
 });
 
-/** A new user's app, behind a network that is `up`, `down` or a captive `portal`. */
-class Phone {
-  user = newId();
-  #network = 'up';
-  #sockets = new Set();
-
-  static async start(t, command, server = current) {
-    const phone = Object.assign(new Phone(), { command, server });
-    const proxy = createServer((socket) => phone.#accept(socket));
-    await once(proxy.listen(0, '127.0.0.1'), 'listening');
-    phone.port = proxy.address().port;
-    t.after(async () => {
-      await phone.app.kill();
-      phone.setNetwork('down');
-      proxy.close();
-    });
-    const startMs = Date.now();
-    await phone.launch();
-    await phone.app.shows({ live: true });
-    phone.loginMs = Date.now() - startMs;
-    return phone;
-  }
-
-  #accept(socket) {
-    socket.on('error', () => {});
-    if (this.#network === 'down') return socket.destroy();
-    if (this.#network === 'portal') return socket.once('data', () => socket.end(PORTAL));
-    const upstream = connect(this.server.port, '127.0.0.1').on('error', () => socket.destroy());
-    socket.pipe(upstream).pipe(socket);
-    this.#sockets.add(socket).add(upstream);
-  }
-
-  setNetwork(network) {
-    this.#network = network;
-    for (const socket of this.#sockets) socket.destroy();
-  }
-
-  /** Kills the app, and starts it on the same storage. */
-  async launch(token = this.server.token(this.user)) {
-    await this.app?.kill();
-    this.app = new LiveDriver(this.command, { port: this.port, token: () => token }, this.user, this.app?.file);
-    this.app.start();
-  }
-
-  async request(type, fields, user = this.user) {
-    const { frame } = await this.server.call(this.server.token(user), type, { client_msg_id: newId(), ...fields });
-    assert.notEqual(frame.type, 'error', frame.message);
-    return frame;
-  }
-
-  async register() {
-    this.pushToken = newId();
-    await this.app.call('register_push', { token: this.pushToken });
-    [this.device] = await this.devices();
-  }
-
-  async devices() {
-    return ((await this.request('pushes')).devices ?? []).map(({ device }) => device);
-  }
-
-  /** Starts the app without a network or a valid token, and logs out. */
-  async logOutOffline() {
-    this.setNetwork('down');
-    await this.launch('expired');
-    const { result } = await this.app.call('logout', {});
-    await this.app.kill();
-    return result;
-  }
-
-  async finishLogout() {
-    const [program, ...args] = this.command;
-    const url = `ws://127.0.0.1:${this.port}/v1/ws`;
-    const { stdout } = await promisify(execFile)(program, [...args, 'finish_logout', url, this.user, this.app.file]);
-    return stdout.trim();
-  }
-}
-
 async function repliesArriveAfterAKill(t, command) {
-  const phone = await Phone.start(t, command);
+  const phone = await Phone.start(t, command, current);
   await phone.register();
   await phone.app.call('background', {});
   phone.setNetwork('down');
@@ -147,7 +59,7 @@ async function repliesArriveAfterAKill(t, command) {
 }
 
 async function handlerActsOnline(t, command) {
-  const phone = await Phone.start(t, command);
+  const phone = await Phone.start(t, command, current);
   await phone.register();
   const peer = newId();
   const { chat, seq, ts_ms } = await phone.request('send', { to: phone.user, body: 'question' }, peer);
@@ -169,7 +81,7 @@ async function handlerActsOnline(t, command) {
 }
 
 async function fetchReturnsUnread(t, command) {
-  const phone = await Phone.start(t, command);
+  const phone = await Phone.start(t, command, current);
   await phone.register();
   const peer = newId();
   const { chat } = await phone.request('chat.create', { name: 'Team', members: [], history: 'all' }, peer);
@@ -200,7 +112,7 @@ async function fetchReturnsUnread(t, command) {
 }
 
 async function logoutNeedsNoToken(t, command) {
-  const phone = await Phone.start(t, command);
+  const phone = await Phone.start(t, command, current);
   await phone.register();
   assert.deepEqual([await phone.logOutOffline(), await phone.finishLogout()], ['pending', 'pending']);
   phone.setNetwork('portal');
@@ -212,25 +124,12 @@ async function logoutNeedsNoToken(t, command) {
 }
 
 async function nextClientFinishesLogout(t, command) {
-  const phone = await Phone.start(t, command);
+  const phone = await Phone.start(t, command, current);
   await phone.register();
   await phone.logOutOffline();
   phone.setNetwork('up');
   await phone.launch('expired');
   await until('the registration is removed', async () => (await phone.devices()).length === 0);
-}
-
-async function logoutWithoutSecret(t, command) {
-  const phone = await Phone.start(t, command, old);
-  await phone.register();
-  assert.equal(await phone.logOutOffline(), 'pending');
-  phone.setNetwork('up');
-  assert.deepEqual([await phone.finishLogout(), await phone.finishLogout()], ['deletePushToken', 'deletePushToken']);
-  assert.deepEqual(await phone.devices(), [phone.device]);
-  await phone.launch();
-  await until("the user's next login removes the registration", async () => (await phone.devices()).length === 0);
-  await phone.register();
-  assert.deepEqual([await phone.app.call('logout', {}), await phone.devices()], [{ result: 'done' }, []]);
 }
 
 test("with the guide's settings, both platforms get payloads that allow actions", async (t) => {
@@ -260,15 +159,13 @@ const TESTS = {
   'a notification fetches only the unread messages': fetchReturnsUnread,
   'a logout after an offline start is done only when the registration is removed': logoutNeedsNoToken,
   'the next client finishes a logout without logging in': nextClientFinishesLogout,
-  'with a server of the previous release, a logout without a token is never done': logoutWithoutSecret,
 };
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   let command;
   describe(`the ${sdk} SDK`, { concurrency: 2 }, () => {
     for (const [name, run] of Object.entries(TESTS)) {
-      const skip = run === logoutWithoutSecret && previous.skip;
-      test(`${sdk}: ${name}`, { skip }, async (t) => run(t, await (command ??= build())));
+      test(`${sdk}: ${name}`, async (t) => run(t, await (command ??= build())));
     }
   });
 }

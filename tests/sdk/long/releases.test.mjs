@@ -9,8 +9,7 @@ import { hasSdk, needs, oldDriver, RELEASES, releasesWith } from '../lib/release
 for (const [release, commit] of Object.entries(RELEASES)) {
   for (const [sdk, build] of Object.entries(DRIVERS)) {
     test(`this ${sdk} SDK works with the server of ${release}`, needs(commit), async (t) => {
-      process.env.PREVIOUS = commit;
-      await assertCompatible(t, await build(), version('previous').binary);
+      await assertCompatible(t, await build(), version(commit).binary);
     });
 
     if (!hasSdk(release, sdk)) continue;
@@ -25,8 +24,7 @@ for (const [release, commit] of releasesWith('backend')) {
   for (const [sdk, command] of Object.entries(BACKENDS)) {
     if (sdk === 'python' && process.env.SDKS?.includes(sdk) === false) continue;
     test(`this ${sdk} server SDK works with the server of ${release}`, needs(commit), async (t) => {
-      process.env.PREVIOUS = commit;
-      await assertBackendCompatible(t, command(), version('previous').binary);
+      await assertBackendCompatible(t, command(), version(commit).binary);
     });
   }
 }
