@@ -4,7 +4,7 @@
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
 // other. Messages are also replied to, edited and deleted in each phase, while their readers are offline. Each phase
-// also uses the features of level10.mjs and level11.mjs, if the previous version has them.
+// also uses the features of level10.mjs to level12.mjs, if the previous version has them.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,6 +16,7 @@ import { figure } from '../../lib/cold.mjs';
 import { tourFeatures } from '../../lib/feature_tour.mjs';
 import * as level10 from '../../lib/level10.mjs';
 import * as level11 from '../../lib/level11.mjs';
+import * as level12 from '../../lib/level12.mjs';
 import { Load } from '../../lib/load.mjs';
 import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
@@ -23,6 +24,7 @@ import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 const { binary: previous, skip } = version('previous');
 const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
 const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
+const hasLevel12 = !skip && numbers(previousCommit()).level >= 12;
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
 const SPEED = 12; // chat log lines replayed per second; at this speed, one replay lasts for half of the test's steps
@@ -31,6 +33,7 @@ const PHASES = ['previous', 'old-edges', 'new-edges', 'all-new', 'downgraded', '
 const histories = []; // one cold chat for each phase to recall, and one that stays cold
 const features = [];
 const features11 = [];
+const features12 = [];
 const begin = now();
 let cluster,
   key,
@@ -236,6 +239,7 @@ async function assertFeaturesIntact() {
   for (const history of histories) await level10.assertHistory(cluster, history);
   for (const written of features) await level10.assertFeatures(cluster, written);
   for (const written of features11) await level11.assertFeatures(cluster, written);
+  for (const written of features12) await level12.assertFeatures(cluster, written);
   if (hasLevel11) await level11.assertOwnsStores(cluster);
 }
 
@@ -246,15 +250,20 @@ async function useFeatures(phase) {
   await level10.editHistory(cluster, histories[PHASES.indexOf(phase)]);
   features.push(await level10.writeFeatures(cluster, phase));
   if (hasLevel11) features11.push(await level11.writeFeatures(cluster, key, phase));
+  if (hasLevel12) {
+    for (const written of features12) await level12.finishUpload(cluster, written);
+    features12.push(await level12.writeFeatures(cluster, key, phase));
+  }
   await assertFeaturesIntact();
 }
 
-// Writes to the features of level 11 again and again while action() runs. Returns the result of action().
+// Writes to the features of levels 11 and 12 again and again while action() runs. Returns the result of action().
 async function writeDuring(tag, action) {
   let running = true;
   async function write() {
     for (let round = 0; running; round++) {
       features11.push(await level11.writeFeatures(cluster, key, `${tag}${round}`));
+      if (hasLevel12) features12.push(await level12.writeFeatures(cluster, key, `${tag}${round}`));
       await sleep(2000);
     }
   }

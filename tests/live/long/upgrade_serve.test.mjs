@@ -1,16 +1,19 @@
 // Upgrades `parley serve` under load from the previous version, goes back and forward again, and finalizes it. Also
-// checks that each version can use the other's backups, and that the previous version can use this version's configs.
+// checks that each version can use the other's backups and archives, and that the previous version can use this
+// version's configs.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Site } from '../../lib/archive_site.mjs';
 import { Client } from '../../lib/client.mjs';
 import { parley, tempDir } from '../../lib/cluster.mjs';
 import { attempt, offload, segments } from '../../lib/cold.mjs';
 import { tourFeatures } from '../../lib/feature_tour.mjs';
 import * as level10 from '../../lib/level10.mjs';
 import * as level11 from '../../lib/level11.mjs';
+import * as level12 from '../../lib/level12.mjs';
 import { Load } from '../../lib/load.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
@@ -18,6 +21,7 @@ import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 const { binary: previous, skip } = version('previous');
 const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
 const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
+const hasLevel12 = !skip && numbers(previousCommit()).level >= 12;
 const options = { ready: (server) => server.output.includes('parley is up') };
 const exec = (binary, ...args) => execFileSync(binary, args, { encoding: 'utf8', stdio: 'pipe' });
 const level = (server) => JSON.parse(exec(parley, 'cluster', 'status', '--json', '--data', server.data)).level;
@@ -91,7 +95,7 @@ test('each version continues the cold history, streams, timers and keys of the o
 
 const needsLevel11 = { skip: skip ?? (!hasLevel11 && 'the previous version lacks these features') };
 
-// Starts the previous version, and returns it with an API key for level11.mjs.
+// Starts the previous version, and returns it with an API key for level11.mjs and level12.mjs.
 async function startWithKey(t) {
   const server = await startServer({ ...options, binary: previous, settings: { MEDIA_FREE_MIN_MIB: 1 } });
   t.after(() => server.stop());
@@ -111,6 +115,40 @@ test('each version continues the patches, imports and claims of the other', need
     for (const written of features) await level11.assertFeatures(server, written);
     await level11.assertOwnsStores(server);
   }
+});
+
+const needsLevel12 = { skip: skip ?? (!hasLevel12 && 'the previous version lacks these features') };
+
+test('each version continues the threads, search index and uploads of the other', needsLevel12, async (t) => {
+  const { server, key } = await startWithKey(t);
+  const features = [];
+  const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
+  for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+    features.push(await level12.beginFeatures(server, key, `round${i}`));
+    await level12.assertIndexed(server, features[i], features[i].search.indexed);
+    await change();
+    await level12.continueFeatures(server, features[i]);
+    await level12.finishUpload(server, features[i]);
+    for (const written of features) await level12.assertFeatures(server, written);
+  }
+});
+
+test('each version continues the archive of the other, and the previous one restores it', needsLevel12, async (t) => {
+  const site = await Site.archiving(t, { binary: previous });
+  const texts = [];
+  for (const [i, binary] of [parley, previous, parley].entries()) {
+    await switchTo(site, binary);
+    await tourFeatures(site, `start${i}`);
+    texts.push(`start ${i}`);
+    await site.say(texts[i]);
+    await site.archived();
+  }
+  await site.stop();
+  assert.match(exec(previous, 'archive', 'check', ...site.where, '--key', site.key), /archive good/);
+  const restored = await Site.make(t, { binary: previous });
+  exec(previous, 'restore', ...site.where, '--key', site.key, '--trial', '--data', restored.data);
+  await restored.start();
+  assert.deepEqual(await restored.texts(), texts);
 });
 
 test('this version restores a backup of the previous one, and finalizes it', needsLevel11, async (t) => {
