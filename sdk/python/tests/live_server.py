@@ -1,6 +1,7 @@
 """Runs `parley serve` for a test. PARLEY selects the binary."""
 
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -59,8 +60,15 @@ class Server:
         return self
 
     def __exit__(self, *_):
-        self.kill()
         self._reservation.close()
+        self.process.terminate()  # a killed server does not check for leaks
+        try:
+            status = self.process.wait(60)
+        finally:
+            self.kill()
+        log = self.log.read_text(errors="replace")
+        assert status in (0, -signal.SIGKILL), f"parley serve exited with {status}\n{log}"
+        assert not re.search("Sanitizer|runtime error", log), log
 
     def start(self):
         """Starts the process, with the same port and data as before."""
