@@ -1,4 +1,5 @@
-/* Runs the jobs of multipart uploads. While is_waiting is true, the worker thread owns `http` and the started calls. */
+/* Runs the jobs of multipart uploads, and probes. While is_waiting is true, the worker thread owns `http` and the
+ * started calls. */
 #include "edge/multipart_client.h"
 
 #include <assert.h>
@@ -12,14 +13,60 @@
 struct edge_multipart_client {
     uv_loop_t *uv;
     const mesh_s3 *s3;
+    const edge_media_dir *dir;        /* NULL with a bucket */
+    edge_media_multipart_job *probed; /* the job that the worker thread runs in `dir` */
     edge_core *core;
     mesh_out *out;
     edge_media_multipart queue;
-    mesh_s3_client *http;
+    mesh_s3_client *http; /* NULL with a directory */
     atomic_bool stopping;
     bool is_waiting;
     uv_work_t work;
 };
+
+/* Passes the result of job->call on, and frees the job if it has ended. */
+static void end_call(edge_multipart_client *c, edge_media_multipart_job *job)
+{
+    job->is_calling = false;
+    if (edge_media_multipart_advance(job)) {
+        return;
+    }
+    const bool is_failed_probe = job->step == EDGE_MULTIPART_NEEDS_REF && job->call.err != MESH_OK;
+    if (is_failed_probe && c->dir != NULL) {
+        mesh_log(MESH_WARN, "media_failed", "id=%s error=%s", job->id, mesh_err_name(job->call.err));
+    } else if (is_failed_probe || job->step == EDGE_MULTIPART_FAILED) {
+        mesh_log(MESH_WARN, "media_bucket_failed", "method=%s error=%s", job->call.method, job->call.why);
+    }
+    edge_handle_media_on_multipart(c->core, job, mesh_clock_now(), c->out);
+    edge_media_multipart_remove(&c->queue, job);
+}
+
+static void probe_dir(uv_work_t *request)
+{
+    edge_multipart_client *c = request->data;
+    c->probed->call.err = edge_media_dir_find(c->dir, c->probed->id);
+}
+
+static void on_probed(uv_work_t *request, int status)
+{
+    (void)status;
+    edge_multipart_client *c = request->data;
+    c->is_waiting = false;
+    if (!atomic_load(&c->stopping)) {
+        end_call(c, c->probed);
+    }
+}
+
+static void start_probe(edge_multipart_client *c)
+{
+    if (c->is_waiting) {
+        return;
+    }
+    c->is_waiting = true;
+    c->probed = TAILQ_FIRST(&c->queue.jobs);
+    int rc = uv_queue_work(c->uv, &c->work, probe_dir, on_probed);
+    assert(rc == 0);
+}
 
 static void wait_for_calls(uv_work_t *request)
 {
@@ -34,21 +81,17 @@ static void on_waited(uv_work_t *request, int status)
     c->is_waiting = false;
     for (edge_media_multipart_job *job;
          !atomic_load(&c->stopping) && (job = (edge_media_multipart_job *)mesh_s3_client_take(c->http)) != NULL;) {
-        job->is_calling = false;
-        if (edge_media_multipart_advance(job)) {
-            continue;
-        }
-        if (job->step == EDGE_MULTIPART_FAILED) {
-            mesh_log(MESH_WARN, "media_bucket_failed", "method=%s error=%s", job->call.method, job->call.why);
-        }
-        edge_handle_media_on_multipart(c->core, job, mesh_clock_now(), c->out);
-        edge_media_multipart_remove(&c->queue, job);
+        end_call(c, job);
     }
 }
 
 void edge_multipart_client_turn(edge_multipart_client *c)
 {
     if (c == NULL || TAILQ_EMPTY(&c->queue.jobs)) {
+        return;
+    }
+    if (c->dir != NULL) {
+        start_probe(c);
         return;
     }
     for (edge_media_multipart_job *job = TAILQ_FIRST(&c->queue.jobs); job != NULL; job = TAILQ_NEXT(job, link)) {
@@ -69,15 +112,19 @@ void edge_multipart_client_turn(edge_multipart_client *c)
 
 edge_multipart_client *edge_multipart_client_new(uv_loop_t *uv, const edge_media *media, edge_core *core, mesh_out *out)
 {
-    if (media == NULL || edge_media_part_size(media) == 0) {
+    if (media == NULL ||
+        (edge_media_get_dir(media) == NULL && edge_media_part_size(media) == 0 && !edge_media_is_write_once(media))) {
         return NULL;
     }
     edge_multipart_client *c = mesh_alloc(sizeof *c);
     c->uv = uv;
     c->s3 = edge_media_get_s3(media);
+    c->dir = edge_media_get_dir(media);
     c->core = core;
     c->out = out;
-    c->http = mesh_s3_client_new(c->s3, &c->stopping);
+    if (c->dir == NULL) {
+        c->http = mesh_s3_client_new(c->s3, &c->stopping);
+    }
     c->work.data = c;
     TAILQ_INIT(&c->queue.jobs);
     edge_handle_media_set_multipart(core, &c->queue);
@@ -94,9 +141,11 @@ void edge_multipart_client_destroy(edge_multipart_client **client_p)
     while (c->is_waiting) {
         uv_run(c->uv, UV_RUN_ONCE);
     }
-    do {
-        mesh_s3_client_wait(c->http); /* cancels the running calls */
-    } while (mesh_s3_client_take(c->http) != NULL);
+    if (c->http != NULL) {
+        do {
+            mesh_s3_client_wait(c->http); /* cancels the running calls */
+        } while (mesh_s3_client_take(c->http) != NULL);
+    }
     for (edge_media_multipart_job *job = TAILQ_FIRST(&c->queue.jobs), *next; job != NULL; job = next) {
         next = TAILQ_NEXT(job, link);
         edge_media_multipart_remove(&c->queue, job);

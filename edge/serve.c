@@ -55,7 +55,7 @@ typedef struct serve {
     edge_media_gc *media_gc;          /* NULL if file storage is disabled */
     edge_media_sharing *sharing;      /* NULL unless files are stored in a directory */
     edge_media_check *check;          /* NULL if files are not checked for damage */
-    edge_multipart_client *multipart; /* NULL without multipart uploads */
+    edge_multipart_client *multipart; /* NULL without multipart uploads or probes */
     size_t max_sockets;
     mesh_loop *loop;
     edge_password_worker *passwords;

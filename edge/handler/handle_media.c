@@ -101,7 +101,8 @@ static bool is_resumable(const edge_ctx *ctx, const Client__Upload *upload)
 
 static bool exceeds_one_part(const edge_ctx *ctx, const Client__Upload *upload)
 {
-    return ctx->core->multipart != NULL && upload->size > edge_media_part_size(ctx->core->media);
+    const uint64_t part_size = edge_media_part_size(ctx->core->media);
+    return ctx->core->multipart != NULL && part_size > 0 && upload->size > part_size;
 }
 
 static bool is_multipart(const edge_ctx *ctx, const Client__Upload *upload)
@@ -125,18 +126,24 @@ static void put_upload(const edge_ctx *ctx, const Client__Upload *upload, const 
     put_link(ctx, &link, &url, until, ref);
 }
 
+static void queue_job(const edge_ctx *ctx, const Client__Request *request, const char *ref,
+                      edge_media_multipart_step first)
+{
+    edge_media_multipart_job *job =
+        edge_media_multipart_add(ctx->core->multipart, ctx->session->user, ref, request->upload->size,
+                                 edge_media_part_size(ctx->core->media), first);
+    job->session = ctx->session->id;
+    job->client_id = ctx->id;
+    mesh_wire_pack(request, &job->request);
+}
+
 /* Responds with a URL for the file `ref`, or queues the job that finds its next part. */
 static void serve_upload(const edge_ctx *ctx, const Client__Request *request, const char *ref, bool is_new)
 {
     const Client__Upload *upload = request->upload;
     const bool has_parts = is_multipart(ctx, upload);
     if (has_parts && edge_media_multipart_has_room(ctx->core->multipart, ctx->session->user)) {
-        edge_media_multipart_job *job =
-            edge_media_multipart_add(ctx->core->multipart, ctx->session->user, ref, upload->size,
-                                     edge_media_part_size(ctx->core->media), is_new);
-        job->session = ctx->session->id;
-        job->client_id = ctx->id;
-        mesh_wire_pack(request, &job->request);
+        queue_job(ctx, request, ref, is_new ? EDGE_MULTIPART_CREATE : EDGE_MULTIPART_FIND_FILE);
     } else if (has_parts && !is_new) {
         edge_upstream_busy(ctx);
     } else {
@@ -185,7 +192,7 @@ static void charge_upload(const edge_ctx *ctx, const Client__Request *request)
     edge_multi_step_start(ctx, request, &msg, ctx->session->user, MESH__MSG__BODY_DONE, on_quota_charged);
 }
 
-/* Returns true if the request continues an earlier upload. A URL that can replace a stored file is never renewed. */
+/* Returns true if the request may continue an earlier upload. A URL that can replace a file is never renewed. */
 static bool continues(const edge_ctx *ctx, const Client__Upload *upload)
 {
     const edge_media *media = ctx->core->media;
@@ -197,10 +204,24 @@ static bool continues(const edge_ctx *ctx, const Client__Upload *upload)
                                             date(ctx->turn, ctx->core) + SEND_MARGIN_MS) == NULL;
 }
 
+/* A client without `resumable` cannot learn that the file is complete, and may be about to PUT other bytes, which the
+ * storage would discard. Its upload therefore continues only if the storage is known to lack the file. */
+static void continue_if_unfinished(const edge_ctx *ctx, const Client__Request *request)
+{
+    if (ctx->core->multipart != NULL && edge_media_multipart_has_room(ctx->core->multipart, ctx->session->user)) {
+        queue_job(ctx, request, request->upload->ref, EDGE_MULTIPART_PROBE);
+    } else {
+        charge_upload(ctx, request);
+    }
+}
+
 static void start_upload(const edge_ctx *ctx, const Client__Request *request)
 {
-    if (continues(ctx, request->upload)) {
+    const bool may_continue = continues(ctx, request->upload);
+    if (may_continue && request->upload->resumable) {
         serve_upload(ctx, request, request->upload->ref, false);
+    } else if (may_continue) {
+        continue_if_unfinished(ctx, request);
     } else if (is_multipart(ctx, request->upload) &&
                !edge_media_multipart_has_room(ctx->core->multipart, ctx->session->user)) {
         edge_upstream_busy(ctx); /* before the quota is charged */
@@ -234,8 +255,10 @@ void edge_handle_media_on_multipart(edge_core *core, const edge_media_multipart_
     mesh_arena_reset(core->arena);
     const edge_ctx ctx = { &(mesh_turn){ now, out, core->arena }, core, s, job->client_id };
     const Client__Request *request = edge_multi_step_request(&ctx, mesh_buf_slice(&job->request));
-    if (job->step == EDGE_MULTIPART_LOST) {
+    if (job->step == EDGE_MULTIPART_LOST || job->step == EDGE_MULTIPART_NEEDS_REF) {
         charge_upload(&ctx, request);
+    } else if (job->step == EDGE_MULTIPART_NEEDS_FILE) {
+        put_upload(&ctx, request->upload, job->ref);
     } else if (job->step != EDGE_MULTIPART_FAILED) {
         put_part(&ctx, job);
     } else if (job->is_new) { /* the quota is already charged, and an error would make the client pay again */

@@ -36,7 +36,7 @@ bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core,
 /* Sets the file storage, which must outlive the core. NULL, the default, disables attachments. */
 void edge_handle_media_open(edge_core *core, const edge_media *media);
 
-/* Sets the queue for the jobs of multipart uploads. NULL, the default, disables them. */
+/* Sets the queue for the jobs of multipart uploads and probes. NULL, the default, disables them. */
 void edge_handle_media_set_multipart(edge_core *core, edge_media_multipart *queue);
 /* Continues the `upload` request of a job that has its result. This can add another job. */
 void edge_handle_media_on_multipart(edge_core *core, const edge_media_multipart_job *job, mesh_time now, mesh_out *out);

@@ -209,6 +209,11 @@ mesh_err edge_media_dir_finish(const edge_media_dir *dir, const char *id, edge_m
     if (err == MESH_OK) {
         err = name_upload(dir, id, part, &sum) ? edge_media_dir_sync(dir, id) : mesh_file_error();
     }
+    if (err == MESH_OK) {
+        char resumable[EDGE_MEDIA_NAME_SIZE];
+        edge_media_dir_path(id, EDGE_MEDIA_RESUMABLE, resumable);
+        (void)unlinkat(dir->fd, resumable, 0);
+    }
     edge_media_dir_drop(dir, &sum);
     edge_media_dir_drop(dir, part);
     return err;
@@ -226,6 +231,22 @@ void edge_media_dir_drop(const edge_media_dir *dir, edge_media_part *part)
 }
 
 /* ---- files ---- */
+
+static mesh_err find(const edge_media_dir *dir, const char *id, const char *end)
+{
+    char name[EDGE_MEDIA_NAME_SIZE];
+    edge_media_dir_path(id, end, name);
+    if (faccessat(dir->fd, name, F_OK, 0) == 0) {
+        return MESH_OK;
+    }
+    return errno == ENOENT ? MESH_NOT_FOUND : MESH_IO;
+}
+
+mesh_err edge_media_dir_find(const edge_media_dir *dir, const char *id)
+{
+    const mesh_err err = find(dir, id, "");
+    return err == MESH_NOT_FOUND ? find(dir, id, EDGE_MEDIA_SUM) : err;
+}
 
 mesh_err edge_media_dir_read(const edge_media_dir *dir, const char *id, int *fd_p, uint64_t *size)
 {

@@ -57,10 +57,12 @@ void edge_media_dir_close(edge_media_dir *dir);
 MESH_MUST mesh_err edge_media_dir_begin(const edge_media_dir *dir, const char *id, uint64_t size,
                                         edge_media_part *part);
 /* Syncs a completed upload and gives it its final name. An existing file is never replaced. Always closes `part`.
- * Errors: MESH_NO_SPACE, MESH_IO. */
+ * Deletes an unfinished resumable upload of the same file. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_finish(const edge_media_dir *dir, const char *id, edge_media_part *part);
 void edge_media_dir_drop(const edge_media_dir *dir, edge_media_part *part); /* deletes the temporary file, if any */
 
+/* Returns MESH_OK if the file's upload was completed, even if only its sum is left. Errors: MESH_NOT_FOUND, MESH_IO. */
+MESH_MUST mesh_err edge_media_dir_find(const edge_media_dir *dir, const char *id);
 /* Opens a file for reading. Errors: MESH_NOT_FOUND, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_read(const edge_media_dir *dir, const char *id, int *fd, uint64_t *size);
 

@@ -27,7 +27,7 @@ bool edge_media_multipart_has_room(const edge_media_multipart *queue, const char
 }
 
 edge_media_multipart_job *edge_media_multipart_add(edge_media_multipart *queue, const char *user, const char *ref,
-                                                   uint64_t size, uint64_t part_size, bool is_new)
+                                                   uint64_t size, uint64_t part_size, edge_media_multipart_step first)
 {
     edge_media_multipart_job *job = mesh_alloc(sizeof *job);
     const bool ours = edge_media_ref_id(ref, job->id);
@@ -36,8 +36,8 @@ edge_media_multipart_job *edge_media_multipart_add(edge_media_multipart *queue, 
     snprintf(job->user.s, sizeof job->user.s, "%s", user);
     job->size = size;
     job->part_size = mesh_max(part_size, (size + EDGE_MEDIA_MULTIPART_PARTS - 1) / EDGE_MEDIA_MULTIPART_PARTS);
-    job->is_new = is_new;
-    job->step = is_new ? EDGE_MULTIPART_CREATE : EDGE_MULTIPART_FIND_FILE;
+    job->is_new = first == EDGE_MULTIPART_CREATE;
+    job->step = first;
     TAILQ_INSERT_TAIL(&queue->jobs, job, link);
     return job;
 }
@@ -187,9 +187,12 @@ static edge_media_multipart_step after_success(edge_media_multipart_job *job)
 
 bool edge_media_multipart_advance(edge_media_multipart_job *job)
 {
-    /* The daily scan removes a record that could not be deleted. */
-    if (job->call.err == MESH_OK || job->step == EDGE_MULTIPART_DELETE_RECORD) {
-        job->step = after_success(job);
+    if (job->step == EDGE_MULTIPART_PROBE) {
+        /* AWS responds with 403 for a missing file if the key lacks s3:ListBucket, which a single PUT does not need. */
+        const bool is_missing = job->call.err == MESH_NOT_FOUND || job->call.status == 403;
+        job->step = is_missing ? EDGE_MULTIPART_NEEDS_FILE : EDGE_MULTIPART_NEEDS_REF;
+    } else if (job->call.err == MESH_OK || job->step == EDGE_MULTIPART_DELETE_RECORD) {
+        job->step = after_success(job); /* the daily scan removes a record that could not be deleted */
     } else if (job->call.err != MESH_NOT_FOUND || job->is_new) {
         job->step = EDGE_MULTIPART_FAILED;
     } else if (job->step == EDGE_MULTIPART_FIND_FILE) {

@@ -6,7 +6,9 @@
  *
  * The edges keep no state. The object EDGE_MEDIA_MULTIPART_RECORD<id> holds the part size and the bucket's upload ID.
  * The daily scan (edge/media/media_s3_gc.h) aborts the uploads whose records have expired. Only a new file ID starts an
- * upload, so each has at most one, and a complete file is never replaced. */
+ * upload, so each has at most one, and a complete file is never replaced.
+ *
+ * A probe is a job of one step, which only finds out whether a file is complete. It works with a directory too. */
 #ifndef EDGE_MEDIA_MULTIPART_H
 #define EDGE_MEDIA_MULTIPART_H
 
@@ -33,8 +35,12 @@ typedef enum edge_media_multipart_step {
     EDGE_MULTIPART_COMPLETE,
     EDGE_MULTIPART_DELETE_RECORD,
     EDGE_MULTIPART_FIND_AGAIN, /* the upload has disappeared, perhaps because another job has just completed it */
+    /* An earlier single PUT. */
+    EDGE_MULTIPART_PROBE,
     /* The remaining values are results. */
     EDGE_MULTIPART_NEEDS_PART,
+    EDGE_MULTIPART_NEEDS_FILE, /* the probe has found no file */
+    EDGE_MULTIPART_NEEDS_REF,  /* the probe has found the file, or has failed */
     EDGE_MULTIPART_STORED,
     EDGE_MULTIPART_LOST,  /* the bucket has neither the file nor the upload */
     EDGE_MULTIPART_FAILED /* see call.why */
@@ -62,9 +68,10 @@ typedef struct edge_media_multipart {
 } edge_media_multipart;
 
 bool edge_media_multipart_has_room(const edge_media_multipart *queue, const char *user);
-/* Queues a job for the file `ref`. The caller sets `session`, `client_id` and `request`. `part_size` is the setting. */
+/* Queues a job for the file `ref`. The caller sets `session`, `client_id` and `request`. `part_size` is the setting.
+ * `first` is EDGE_MULTIPART_CREATE, EDGE_MULTIPART_FIND_FILE or EDGE_MULTIPART_PROBE. */
 edge_media_multipart_job *edge_media_multipart_add(edge_media_multipart *queue, const char *user, const char *ref,
-                                                   uint64_t size, uint64_t part_size, bool is_new);
+                                                   uint64_t size, uint64_t part_size, edge_media_multipart_step first);
 void edge_media_multipart_remove(edge_media_multipart *queue, edge_media_multipart_job *job); /* also frees it */
 
 /* Prepares job->call for the current step. */

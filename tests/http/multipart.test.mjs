@@ -52,6 +52,37 @@ test('small files and earlier clients get a single PUT, which is not renewed whi
   }
 });
 
+test('without `resumable`, a write-once URL is renewed only until its file is stored', async (t) => {
+  t.after(async () => {
+    await server.kill('SIGTERM');
+    await server.start();
+  });
+  for (const parts of [5, 0]) {
+    await server.kill('SIGTERM');
+    await server.start({ MEDIA_S3_WRITE_ONCE: 1, MEDIA_S3_PART_MIB: parts });
+    const plain = (ref) => upload('max', { size: 5, resumable: undefined, ref });
+    const { ref } = await plain();
+    const again = await plain(ref);
+    assert.deepEqual([again.ref, again.write_once], [ref, true]);
+    const answerWith = (status, code) => {
+      bucket.intercept = (_request, response, name) => name === idOf(ref) && refuse(response, status, code);
+    };
+    answerWith(403, 'AccessDenied'); // as AWS does for a key without s3:ListBucket
+    assert.equal((await plain(ref)).ref, ref);
+    answerWith(400, 'InvalidRequest');
+    assert.match((await plain(ref)).ref, new RegExp(`^(?!${ref})parley:`));
+    bucket.intercept = undefined;
+
+    const headers = { 'Content-Type': 'video/mp4', 'If-None-Match': '*' };
+    assert.equal((await fetch(again.url, { method: 'PUT', body: 'hello', headers })).status, 200);
+    const next = await plain(ref);
+    assert.notEqual(next.ref, ref);
+    assert.equal((await fetch(next.url, { method: 'PUT', body: 'other', headers })).status, 200);
+    const resumed = await upload('max', { size: 5, ref });
+    assert.deepEqual([resumed.ref, resumed.write_once], [ref, true]);
+  }
+});
+
 test('an upload that the bucket has lost starts again with another ref', async () => {
   const { ref } = await upload('eve');
   bucket.uploads.clear();

@@ -9,6 +9,7 @@ import { Readable } from 'node:stream';
 import { after, before, test } from 'node:test';
 import tls from 'node:tls';
 import tus from 'tus-js-client';
+import { Client } from '../lib/client.mjs';
 import { tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { authority, certificate } from '../lib/tls.mjs';
@@ -166,6 +167,49 @@ test('a ref continues only the same upload of the same user', async () => {
   assert.equal((await upload('cyd', 10, { resumable: undefined })).resumable, undefined);
 });
 
+test('without `resumable`, a ref continues an unfinished upload, and starts a new file after a complete one', async () => {
+  const plain = (ref) => upload('fay', 5, { ref, resumable: undefined });
+  const put = async ({ url }, body) => (await fetch(server.url + url, { method: 'PUT', body })).status;
+  const first = await upload('fay', 5);
+  assert.equal((await plain(first.ref)).ref, first.ref);
+  await patch(first, 0, 'he');
+  const again = await plain(first.ref);
+  assert.equal(again.ref, first.ref);
+  assert.equal(await put(again, 'hello'), 200);
+  await assertFile('fay', first, Buffer.from('hello'));
+
+  const second = await plain(first.ref);
+  assert.notEqual(second.ref, first.ref);
+  assert.equal(await put(second, 'other'), 200);
+  await assertFile('fay', second, Buffer.from('other'));
+  await assertFile('fay', first, Buffer.from('hello'));
+  assert.equal((await upload('fay', 5, { ref: first.ref })).ref, first.ref);
+});
+
+test('on a WebSocket too, only the new file is charged', async (t) => {
+  const gus = new Client(server, 'gus');
+  await gus.start();
+  t.after(() => gus.stop());
+  const size = 5 * MIB;
+  const plain = (ref) => gus.request('upload', { to: 'bob', content_type: 'video/mp4', size, ref });
+  const { ref, url } = await plain();
+  for (const link of await Promise.all([plain(ref), plain(ref), plain(ref)])) assert.equal(link.ref, ref);
+  await fetch(server.url + url, { method: 'PUT', body: Buffer.alloc(size) });
+  assert.notEqual((await plain(ref)).ref, ref);
+  assert.equal((await upload('gus', size, { ref, resumable: undefined })).name, 'rate_limited');
+});
+
+test('a PUT completes an upload whose PATCH is still half open', async () => {
+  const bytes = randomBytes(3000);
+  const link = await upload('cyd', bytes.length);
+  const stale = await stall(link, bytes.length, bytes.subarray(0, 1000));
+  assert.equal((await fetch(server.url + link.url, { method: 'PUT', body: bytes })).status, 200);
+  await assertFile('cyd', link, bytes);
+  stale.socket.end(Buffer.alloc(2000));
+  await stale.response;
+  await assertFile('cyd', link, bytes);
+});
+
 test('a half-open request neither blocks the next one nor changes the finished file', async () => {
   const bytes = randomBytes(3000);
   for (const at of [server, other]) {
@@ -234,6 +278,8 @@ test('pages of other origins can resume uploads and downloads', async () => {
   assertLists(options, 'allow-headers', 'Tus-Resumable', 'Upload-Offset', 'Content-Type', 'Range', 'If-Range');
   assertLists(await patch(link, 0, 'hello', { headers }), 'expose-headers', 'Upload-Offset');
   assertLists(await head(link, server, { ...TUS, ...headers }), 'expose-headers', 'Upload-Offset', 'Upload-Length');
+  const probe = await fetch(server.url + link.url, { headers }); // the SDKs' check that the edge is reachable
+  assert.deepEqual([probe.status, probe.headers.get('access-control-allow-origin')], [403, ORIGIN]);
 
   const url = await attach('cyd', link, 5);
   const etag = (await fetch(url, { method: 'HEAD' })).headers.get('etag');

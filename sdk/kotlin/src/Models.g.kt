@@ -5991,7 +5991,8 @@ class UploadRequest(json: Json) : Request<FileLink>("upload", json) {
     val resumable: Boolean get() = json.bool("resumable")
     /**
      * Continues the upload that has this ref and the same other fields, without another charge to the quota. If
-     * that is impossible, a new upload starts, and the response has another ref.
+     * that is impossible, a new upload starts, and the response has another ref. Without `resumable`, the ref of
+     * a complete file starts a new upload too.
      */
     val ref: String get() = json.string("ref")
 }

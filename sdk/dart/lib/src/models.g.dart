@@ -4168,7 +4168,8 @@ final class UploadRequest extends Request<FileLink> {
   /// the client supports `resumable`, `part_size` and `complete` in the response
   bool get resumable => json['resumable'] as bool? ?? false;
   /// Continues the upload that has this ref and the same other fields, without another charge to the quota. If that
-  /// is impossible, a new upload starts, and the response has another ref.
+  /// is impossible, a new upload starts, and the response has another ref. Without `resumable`, the ref of a
+  /// complete file starts a new upload too.
   String get ref => json['ref'] as String? ?? '';
 }
 

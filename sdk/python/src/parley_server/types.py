@@ -2483,7 +2483,7 @@ class UploadArguments(TypedDict, total=False):
     resumable: bool | None
     """The client supports `resumable`, `part_size` and `complete` in the response."""
     ref: str | None
-    """Continues the upload that has this ref and the same other fields, without another charge to the quota. If that is impossible, a new upload starts, and the response has another ref."""
+    """Continues the upload that has this ref and the same other fields, without another charge to the quota. If that is impossible, a new upload starts, and the response has another ref. Without `resumable`, the ref of a complete file starts a new upload too."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

@@ -4890,7 +4890,8 @@ public struct UploadRequest: ParleyRequest {
   /// the client supports `resumable`, `part_size` and `complete` in the response
   public var resumable: Bool { json.get("resumable", or: false) }
   /// Continues the upload that has this ref and the same other fields, without another charge to the quota. If that
-  /// is impossible, a new upload starts, and the response has another ref.
+  /// is impossible, a new upload starts, and the response has another ref. Without `resumable`, the ref of a
+  /// complete file starts a new upload too.
   public var ref: String { json.get("ref", or: "") }
 }
 
