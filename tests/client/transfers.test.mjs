@@ -10,6 +10,7 @@ import { Client } from '../../web/client/offline/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { until } from '../lib/cluster.mjs';
 import { DroppingLink } from '../lib/dropping_link.mjs';
+import { BLOCKS_TUS, Firewall } from '../lib/firewall.mjs';
 import { standIn } from '../lib/storage.mjs';
 import { Real } from './lib/real.mjs';
 
@@ -50,6 +51,21 @@ test('the plain client continues an upload and a download', async (t) => {
   await assertFile(blob);
   assert.equal(blob.type, 'image/png');
   assert.ok(link.bytes < 2 * FILE.length + 2 * DROP_BYTES, `${link.bytes} bytes`);
+});
+
+test('the plain client uploads through a proxy that blocks tus, and the progress ends at the size', async (t) => {
+  const firewall = await Firewall.open(real.port);
+  const dan = await enter(t, real, 'dan', { url: `ws://127.0.0.1:${firewall.port}/v1/ws` }, PlainClient);
+  t.after(() => firewall.close());
+  for (const [name, newRule] of Object.entries(BLOCKS_TUS)) {
+    firewall.rule = newRule();
+    const counts = [];
+    const attachment = await dan.upload({ to: 'bob' }, FILE, { onProgress: ({ sent }) => counts.push(sent) });
+    const { chat, seq } = await dan.send({ to: 'bob', attachments: [attachment] });
+    await assertFile(await dan.file(chat, seq, attachment.ref));
+    const ofPut = counts.slice(counts.lastIndexOf(0));
+    assert.ok(ofPut.every((sent, i) => i === 0 || sent > ofPut[i - 1]) && ofPut.at(-1) === FILE.length, name);
+  }
 });
 
 test('an encrypted upload continues after a restart, and the cache has only its ciphertext', async (t) => {

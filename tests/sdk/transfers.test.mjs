@@ -1,9 +1,13 @@
 // Each SDK sends and receives a large file over a link that drops after every megabyte, and is killed halfway.
+// Each also uploads through a proxy that blocks tus.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, tempDir, until } from '../lib/cluster.mjs';
 import { DroppingLink } from '../lib/dropping_link.mjs';
+import { BLOCKS_TUS, Firewall } from '../lib/firewall.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
 import { LiveDriver } from './lib/live_driver.mjs';
 
@@ -71,5 +75,27 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
 
     link.close();
     for (const app of [ann, bob]) await download(app, place);
+  });
+
+  test(`the ${sdk} SDK uploads through a proxy that blocks tus`, async (t) => {
+    const command = await build();
+    const all = { MEDIA_DIR: tempDir('media'), MEDIA_FREE_MIN_MIB: 1 };
+    const cluster = await Cluster.up({ edges: 1, routers: 1, replicas: 1, env: { all } });
+    t.after(() => cluster.stop({ quiet: true }));
+    const text = TEXT.slice(0, MIB);
+    const uploads = Object.entries(BLOCKS_TUS).map(async ([name, newRule], i) => {
+      const firewall = await Firewall.open(cluster.port);
+      firewall.rule = newRule();
+      const app = new LiveDriver(command, { port: firewall.port, token: (user) => cluster.token(user) }, `user${i}`);
+      t.after(() => app.kill().then(() => firewall.close()));
+      app.start();
+      await app.shows({ connection: 'online' });
+      const id = app.begin('send', { to: 'bob', files: [{ name: 'video.mp4', content_type: 'video/mp4', text }] });
+      const { value, error } = await until(`${name}: the message is sent`, () => app.results.get(id), TRANSFER_MS);
+      assert.equal(error, undefined, name);
+      const [, file] = /parley:(\w{32})/.exec((await app.history(value.chat)).at(-1).attachments[0].ref);
+      assert.ok(readFileSync(join(all.MEDIA_DIR, file.slice(-2), file), 'utf8') === text, `${name}: the file differs`);
+    });
+    await Promise.all(uploads);
   });
 }

@@ -211,13 +211,28 @@ test('an interrupted upload continues, and the SDK downloads an image that the b
   await context.close();
 });
 
+test('a photo is sent with PUT if HEAD and PATCH get no response', async () => {
+  const { page, context } = await login('ida', 'Ida');
+  await startChat(page, 'ida');
+  await page.route('**/v1/media/**', (route) =>
+    /HEAD|PATCH/.test(route.request().method()) ? route.abort() : route.continue(),
+  );
+  await page.setInputFiles('#file', { name: 'a.png', mimeType: 'image/png', buffer: await draw(page, 80, 70) });
+  await page.locator('#chosen li').waitFor();
+  await say(page, 'Firewall');
+  await page.locator('.bubble', { hasText: 'Firewall' }).locator('.mark.sent, .mark.read, .mark.delivered').waitFor();
+  await context.close();
+});
+
 test('a failed message keeps its files, whether or not they were uploaded', async () => {
   const { page, context } = await login('eda', 'Eda');
   await startChat(page, 'eda');
   let puts = 0;
   let isRefused = true;
   await page.route('**/v1/media/**', (route) =>
-    route.request().method() === 'PATCH' && ++puts && isRefused ? route.fulfill({ status: 400 }) : route.continue(),
+    /PATCH|PUT/.test(route.request().method()) && ++puts && isRefused
+      ? route.fulfill({ status: 400 })
+      : route.continue(),
   );
   await page.setInputFiles('#file', noisy('hall.png', await draw(page, 1200, 800)));
   await page.locator('#chosen li').waitFor();

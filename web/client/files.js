@@ -14,6 +14,7 @@ import {
   sendRest,
   sleep,
   STORED,
+  TusFallback,
 } from './transfer.js';
 
 /**
@@ -92,6 +93,7 @@ export class Files {
       if (offset > stored) [failures, wasDenied, end] = [0, false, performance.now() + RETRY_FOR_MS];
       stored = offset;
     };
+    const upload = { put: this.#put, type, size, fallback: new TusFallback(), signal, onSent, onStored };
     const request = () => this.#ask('upload', { chat, to, contentType: type, size, resumable: true, ref });
     for (;;) {
       checkAborted(signal);
@@ -99,7 +101,7 @@ export class Files {
       const url = httpUrlOf(this.#server, link.url ?? '');
       const isNew = link.ref !== ref;
       ref = link.ref;
-      const answer = await sendRest(file, { put: this.#put, url, link, type, size, isNew, signal, onSent, onStored });
+      const answer = await sendRest(file, { ...upload, url, link, isNew });
       checkAborted(signal);
       if (answer === STORED) return { ref, ...description };
       /** @type {boolean} */

@@ -517,6 +517,8 @@ export interface UploadAttempt {
   size: number;
   /** No earlier attempt has used the link's ref. */
   isNew: boolean;
+  /** Shared by the attempts of one upload. */
+  fallback: import('./transfer.js').TusFallback;
   signal?: AbortSignal;
   /** Receives the position in the file. */
   onSent: OnProgress;

@@ -1,7 +1,10 @@
 // The HTTP side of uploads and downloads, for the plain and the offline client. Both continue after a failure.
 import { ParleyError } from './errors.js';
 
-/** @typedef {import('./internal.js').HttpAnswer} Answer */
+/**
+ * @typedef {import('./internal.js').HttpAnswer} Answer
+ * @typedef {import('./internal.js').UploadAttempt} Attempt
+ */
 
 const STALLED_MS = 60000; // a transfer without progress for this long is aborted
 export const DOWNLOAD_RETRIES = 4; // without progress
@@ -9,12 +12,20 @@ const DOWNLOAD_PAUSE_MS = 1000; // doubles with each failure
 export const DENIED = 403; // the signed URL has expired
 const EXISTS = 412; // an earlier attempt has used the write-once URL, and its response was lost
 const NOTHING_LEFT = 416;
-const NO_TUS = [405, 501]; // a proxy rejects the method
+const CONFLICT = 409; // the PATCH had the wrong offset
+const TOO_LARGE = 413;
+const NOT_IMPLEMENTED = 501;
+const TUS = { 'Tus-Resumable': '1.0.0' };
+// The failed tus requests without progress after which a PUT follows. More patience is due if it repeats stored bytes.
+const FAILURES_IF_EMPTY = 2;
+const FAILURES_IF_BEGUN = 4;
+const FAILURES_IF_BUSY = 6;
 const RETRYABLE = [408, 409, 423, 425, 429];
 
 /** Results of sendRest(): the file is stored, or only a part, after which the next link is needed. */
 export const STORED = { status: 200, text: '' };
 export const PART_STORED = { status: 0, text: '' };
+const NEEDS_PUT = { status: 0, text: '' };
 
 /** @param {Answer} [answer] */
 export const isTemporary = (answer) => !answer?.status || answer.status >= 500 || RETRYABLE.includes(answer.status);
@@ -68,48 +79,126 @@ async function watched(signal, request, firstMs = STALLED_MS) {
   }
 }
 
+/** Returns true if a response without a valid offset suggests that a proxy blocks tus. @param {Answer} [answer] */
+const isRefusal = (answer) =>
+  answer?.status === NOT_IMPLEMENTED || !(isTemporary(answer) || answer?.status === TOO_LARGE);
+
+/**
+ * Decides when a single PUT replaces tus, which a proxy may block. The rule is the same in all SDKs
+ * (docs/guides/files.md). A decision lasts for one attempt, so an upload still resumes if the PUT fails too.
+ */
+export class TusFallback {
+  #storedBytes = 0;
+  #failures = 0;
+  /** @type {Answer | undefined} */
+  #last;
+
+  /** Forgets the failures, which tus has not caused. */
+  reset() {
+    this.#failures = 0;
+    this.#last = undefined;
+  }
+
+  /** Returns true if a PUT replaces the PATCH from this offset. @param {number} offset */
+  isDueAt(offset) {
+    if (offset > this.#storedBytes) this.reset();
+    this.#storedBytes = offset;
+    return this.#takeFailures(offset === 0);
+  }
+
+  /**
+   * Returns true if a PUT follows this failed request. For a HEAD, the edge must be known to be reachable.
+   * @param {Answer | undefined} answer @param {boolean} isHead
+   */
+  isDueAfter(answer, isHead) {
+    const wasRefused = isRefusal(this.#last);
+    this.#last = answer;
+    this.#failures++;
+    if (isRefusal(answer)) return wasRefused || (!isHead && this.#storedBytes === 0);
+    return isHead && this.#takeFailures(false); // only the next HEAD shows what a PATCH has stored
+  }
+
+  /** @param {boolean} isEmpty */
+  #takeFailures(isEmpty) {
+    const isBusy = this.#last?.status && this.#last.status !== CONFLICT;
+    const limit = isBusy ? FAILURES_IF_BUSY : FAILURES_IF_BEGUN;
+    if (this.#failures < (isEmpty ? FAILURES_IF_EMPTY : limit)) return false;
+    this.#failures = 0;
+    return true;
+  }
+}
+
+/**
+ * Sends a request whose body is the file's bytes from `from` to `to`.
+ * @param {Blob | Uint8Array} file @param {Attempt} attempt
+ * @param {string} method @param {Record<string, string>} headers
+ */
+function send(file, { put, url, signal, onSent }, method, headers, from = 0, to = 0) {
+  return watched(signal, (signal, alive) =>
+    put(url, file instanceof Uint8Array ? file.subarray(from, to) : file.slice(from, to), {
+      method,
+      headers,
+      signal,
+      onSent: (sent) => {
+        alive();
+        if (to) onSent(from + sent);
+      },
+    }),
+  );
+}
+
+/** Returns the number of stored bytes, if the response is one of tus. @param {Answer | undefined} answer @param {number} size */
+function validOffset(answer, size) {
+  const { status = 0, offset = -1 } = answer ?? {};
+  return status < 300 && Number.isInteger(offset) && offset >= 0 && offset <= size ? offset : undefined;
+}
+
+/** Like sendRest(), but can also return NEEDS_PUT. @param {Blob | Uint8Array} file @param {Attempt} attempt */
+async function sendByTus(file, attempt) {
+  const { size, isNew, fallback, onStored } = attempt;
+  /** @param {Answer | undefined} answer @param {boolean} isHead */
+  const failed = async (answer, isHead) => {
+    // The edge denies a GET of this URL, which shows that it is reachable.
+    if (isHead && !isRefusal(answer) && isTemporary(await send(file, attempt, 'GET', {}))) fallback.reset();
+    else if (fallback.isDueAfter(answer, isHead)) return NEEDS_PUT;
+    return isRefusal(answer) ? undefined : answer;
+  };
+  const head = isNew ? { ...STORED, offset: 0 } : await send(file, attempt, 'HEAD', TUS);
+  const offset = validOffset(head, size);
+  if (offset === undefined) return failed(head, true);
+  if (offset === size) return STORED;
+  onStored(offset);
+  if (fallback.isDueAt(offset)) return NEEDS_PUT;
+  const headers = { ...TUS, 'Upload-Offset': `${offset}`, 'Content-Type': 'application/offset+octet-stream' };
+  const answer = await send(file, attempt, 'PATCH', headers, offset, size);
+  const stored = validOffset(answer, size);
+  if (stored === size) return STORED;
+  return failed(stored === undefined ? answer : undefined, false);
+}
+
 /**
  * Makes one attempt to send what the file storage lacks: the rest with tus, a part, or the whole file.
  * @param {Blob | Uint8Array} file
- * @param {import('./internal.js').UploadAttempt} attempt
+ * @param {Attempt} attempt
  * @returns {Promise<Answer | undefined>} STORED, PART_STORED, the response that ended the attempt, or nothing.
  */
-export async function sendRest(file, { put, url, link, type, size, isNew, signal, onSent, onStored }) {
-  /** @param {string} method @param {Record<string, string>} headers */
-  const request = (method, headers, from = 0, to = size) =>
-    watched(signal, (signal, alive) =>
-      put(url, file instanceof Uint8Array ? file.subarray(from, to) : file.slice(from, to), {
-        method,
-        headers,
-        signal,
-        onSent: (sent) => {
-          alive();
-          if (to) onSent(from + sent);
-        },
-      }),
-    );
+export async function sendRest(file, attempt) {
+  const { link, type, size, onSent, onStored } = attempt;
   const { partSize, partOffset = 0, writeOnce } = link;
   if (link.complete) return STORED;
   if (partSize) {
     onStored(partOffset);
-    const answer = await request('PUT', {}, partOffset, partOffset + partSize);
+    const answer = await send(file, attempt, 'PUT', {}, partOffset, partOffset + partSize);
     if (answer?.status === 404) return; // the bucket has lost the upload, so the next link starts another
     return answer && answer.status < 300 ? PART_STORED : answer;
   }
   if (link.resumable) {
-    const tus = { 'Tus-Resumable': '1.0.0' };
-    /** @type {Answer | undefined} */
-    let answer = isNew ? { ...STORED, offset: 0 } : await request('HEAD', tus, 0, 0);
-    const { offset = size } = answer ?? {};
-    if (offset < size) {
-      onStored(offset);
-      const headers = { ...tus, 'Upload-Offset': `${offset}`, 'Content-Type': 'application/offset+octet-stream' };
-      answer = await request('PATCH', headers, offset);
-    }
-    if (!answer || answer.status < 300) return answer?.offset === size ? STORED : undefined;
-    if (!NO_TUS.includes(answer.status)) return answer;
+    const answer = await sendByTus(file, attempt);
+    if (answer !== NEEDS_PUT) return answer;
+    onSent(0);
   }
-  const answer = await request('PUT', { 'Content-Type': type, ...(writeOnce && { 'If-None-Match': '*' }) });
+  const headers = { 'Content-Type': type, ...(writeOnce && { 'If-None-Match': '*' }) };
+  const answer = await send(file, attempt, 'PUT', headers, 0, size);
   return answer && (answer.status < 300 || (writeOnce && answer.status === EXISTS)) ? STORED : answer;
 }
 

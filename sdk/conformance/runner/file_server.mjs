@@ -14,6 +14,7 @@ export class FileServer {
     drop_after: null,
     hold_after: null,
     statuses: [],
+    proxy: {},
     ranges: true,
     loses_response: false,
   };
@@ -23,7 +24,7 @@ export class FileServer {
   #links = new Map();
   /** @type {Set<number>} The IDs of the requests that have stalled. */
   #held = new Set();
-  #totals = { up: 0, down: 0, requests: 0, refs: 0, aborts: 0 };
+  #totals = { up: 0, down: 0, requests: 0, puts: 0, refs: 0, aborts: 0 };
 
   get totals() {
     const uploads = [...this.#files.values()].filter(({ atMs, bytes, size }) => atMs && bytes.length === size);
@@ -87,13 +88,19 @@ export class FileServer {
     const link = this.#links.get(url);
     assert.ok(link, `the server has not issued the URL ${url}`);
     this.#totals.requests++;
+    if (method === 'PUT') this.#totals.puts++;
     const headers = Object.fromEntries(
       Object.entries(effect.headers ?? {}).map(([key, one]) => [key.toLowerCase(), one]),
     );
     const request = { id, method, headers, body: Buffer.from(effect.base64 ?? '', 'base64') };
     const status = link.until_ms <= now ? 403 : this.#settings.statuses.shift();
+    const rule = this.#settings.proxy[method];
     const reply = (/** @type {Json} */ fields) => [{ do: 'http', id, ...fields }];
-    if (status !== undefined && status !== null) return reply(status ? { status, end: 'complete' } : { end: 'failed' });
+    const replyWith = (/** @type {number} */ status) => reply(status ? { status, end: 'complete' } : { end: 'failed' });
+    if (status !== undefined && status !== null) return replyWith(status);
+    if (typeof rule === 'number') return replyWith(rule);
+    if (rule) return reply({ ...rule, end: 'complete' });
+    if (method === 'GET' && link.resumable) return replyWith(403);
     return reply(method === 'GET' ? this.#download(request, link) : this.#upload(request, link));
   }
 

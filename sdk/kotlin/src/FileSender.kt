@@ -1,10 +1,10 @@
 package parley
 
+import parley.engine.*
 import java.io.InputStream
 import java.io.OutputStream
 
 private val TUS = mapOf("Tus-Resumable" to "1.0.0")
-private val NO_TUS = setOf(405, 501) // a proxy rejects the method
 
 /**
  * Makes one attempt to send what the file storage lacks. [onStored] receives the number of bytes that it already has,
@@ -15,6 +15,7 @@ internal class FileSender(
     private val url: String,
     private val link: FileLink,
     private val file: Attachment,
+    private val fallback: TusFallback,
     private val open: () -> InputStream,
     private val onStored: (Long) -> Unit,
     private val onSent: (Long) -> Unit = {},
@@ -26,23 +27,43 @@ internal class FileSender(
             send("PUT", emptyMap(), link.partOffset, link.partSize).status
         }
 
-        link.resumable -> sendByTus(isNew).takeIf { it !in NO_TUS }
+        link.resumable -> sendByTus(isNew).also { if (it == null) onSent(0) }
 
         else -> null
     }
 
     suspend fun sendWhole(): Int = send("PUT", putHeaders(file.contentType, link.writeOnce), 0, file.size).status
 
-    private suspend fun sendByTus(isNew: Boolean): Int {
-        var response = if (isNew) FileResponse(200, 0) else transport.exchange(FileRequest("HEAD", url, TUS))
-        val offset = response.offset
-        if (response.status / 100 == 2 && offset != null && offset in 0..<file.size) {
-            onStored(offset)
-            val headers = TUS + ("Upload-Offset" to "$offset") + ("Content-Type" to "application/offset+octet-stream")
-            response = send("PATCH", headers, offset, file.size - offset)
+    private suspend fun sendByTus(isNew: Boolean): Int? {
+        val head = if (isNew) FileResponse(200, 0) else transport.exchange(FileRequest("HEAD", url, TUS))
+        val offset = validOffset(head) ?: return tusFailed(head.status, isHead = true)
+        if (offset == file.size) return head.status
+        onStored(offset)
+        if (fallback.isDueAt(offset)) return null
+        val headers = TUS + ("Upload-Offset" to "$offset") + ("Content-Type" to "application/offset+octet-stream")
+        val response = send("PATCH", headers, offset, file.size - offset)
+        return when (validOffset(response)) {
+            file.size -> response.status
+            null -> tusFailed(response.status, isHead = false)
+            else -> tusFailed(0, isHead = false)
         }
-        return if (response.status / 100 == 2 && response.offset != file.size) 0 else response.status
     }
+
+    private fun validOffset(response: FileResponse) =
+        response.offset?.takeIf { response.status / 100 == 2 && it in 0..file.size }
+
+    /** Returns the attempt's status, or null if the file needs a single PUT. */
+    private suspend fun tusFailed(status: Int, isHead: Boolean): Int? {
+        if (isHead && !isTusRefusal(status) && !isEdgeReachable()) {
+            fallback.reset()
+            return status
+        }
+        if (fallback.isDueAfter(status, isHead)) return null
+        return if (isTusRefusal(status)) 0 else status
+    }
+
+    /** The edge denies a GET of this URL, which is enough. */
+    private suspend fun isEdgeReachable() = !isTemporary(transport.exchange(FileRequest("GET", url, emptyMap())).status)
 
     private suspend fun send(method: String, headers: Map<String, String>, from: Long, count: Long) =
         transport.exchange(FileRequest(method, url, headers, count, { copy(from, count, it) }, { onSent(from + it) }))

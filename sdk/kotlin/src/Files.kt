@@ -56,6 +56,7 @@ private suspend fun ParleyClient.transfer(
 ): String {
     val fields = target.patch("content_type" to file.contentType, "size" to file.size, "resumable" to true)
     val attempts = UploadAttempts()
+    val fallback = TusFallback()
     fun serverMs() = shell.read { context.serverMs }
     var link: FileLink? = null
     while (true) {
@@ -63,7 +64,7 @@ private suspend fun ParleyClient.transfer(
         link = link?.takeIf { it.isSinglePut && it.untilMs > serverMs() }
             ?: submit(UploadRequest(fields.patch("ref" to begun)), QUERY_TIMEOUT_MS, origin)
         if (link.complete) break
-        val sender = FileSender(shell.files.transport, url.resolve(link), link, file, open, attempts::stored)
+        val sender = FileSender(shell.files.transport, url.resolve(link), link, file, fallback, open, attempts::stored)
         val status = sender.sendRest(isNew = link.ref != begun) ?: sender.sendWhole()
         when (val next = attempts.after(link, status, serverMs())) {
             is UploadAttempts.Done -> break

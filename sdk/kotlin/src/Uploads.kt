@@ -38,7 +38,8 @@ internal class Uploads(private val shell: Shell) {
         val url = files.server.resolve(put.link)
         val onStored = { bytes: Long -> put.report { stored(bytes) } }
         val onSent = { bytes: Long -> put.report { progress(bytes) } }
-        val sender = FileSender(files.transport, url, put.link, put.attachment, path::inputStream, onStored, onSent)
+        val open = path::inputStream
+        val sender = FileSender(files.transport, url, put.link, put.attachment, put.fallback, open, onStored, onSent)
         return sender.sendRest(put.isNew) ?: sendWhole(put, url, path, onSent)
     }
 

@@ -2,7 +2,7 @@
 import { httpUrlOf } from '../address.js';
 import { isOffline, ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
-import { DENIED, isTemporary, PART_STORED, sendRest, sleep, STORED } from '../transfer.js';
+import { DENIED, isTemporary, PART_STORED, sendRest, sleep, STORED, TusFallback } from '../transfer.js';
 import { copiesOf, extractCopies, filesOf, fromChunks, keysOf, readChunks, readCopies, toChunks } from './copies.js';
 
 /**
@@ -12,6 +12,7 @@ import { copiesOf, extractCopies, filesOf, fromChunks, keysOf, readChunks, readC
  * @property {number} failures
  * @property {number} sentBytes
  * @property {number} storedBytes As the file storage last reported them.
+ * @property {TusFallback} [fallback]
  * @property {AbortController} [running]
  * @property {AbortController} [pause]
  * @property {string} [file] The ID of the copy.
@@ -251,7 +252,9 @@ export class Uploads {
     };
     const { put } = this.#options;
     const url = httpUrlOf(this.#options.url, link.url ?? '');
-    const answer = await sendRest(upload.bytes, { put, url, link, type, size, isNew, signal, onSent, onStored });
+    upload.fallback ??= new TusFallback();
+    const { bytes, fallback } = upload;
+    const answer = await sendRest(bytes, { put, url, link, type, size, isNew, fallback, signal, onSent, onStored });
     return answer?.status === DENIED && link.untilMs <= expiry.now ? undefined : answer;
   }
 }

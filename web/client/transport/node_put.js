@@ -33,6 +33,8 @@ export const put = (url, file, { method = 'PUT', headers: given, signal, onSent 
       } catch (error) {
         fail(error);
       }
+      // The rest of a rejected body would compete with the next request.
+      if (!request.writableFinished) request.destroy();
     });
     request.on('error', lose);
     let sent = 0;
@@ -40,7 +42,7 @@ export const put = (url, file, { method = 'PUT', headers: given, signal, onSent 
       for await (const piece of pieces(file, size)) {
         yield piece;
         sent += piece.length;
-        onSent(sent);
+        if (!isAnswered) onSent(sent);
       }
     };
     pipeline(counted, request).catch(lose);

@@ -13,7 +13,7 @@ export const put = (url, file, { method = 'PUT', headers, signal, onSent }) =>
     request.onload = () => {
       over();
       // Browsers log an error for a header that CORS does not expose, as that of a bucket.
-      const offset = method === 'PUT' ? null : request.getResponseHeader('Upload-Offset');
+      const offset = 'Tus-Resumable' in headers ? request.getResponseHeader('Upload-Offset') : null;
       done({ status: request.status, text: request.responseText, offset: offset ? Number(offset) : undefined });
     };
     request.onerror = request.onabort = () => {
@@ -21,5 +21,5 @@ export const put = (url, file, { method = 'PUT', headers, signal, onSent }) =>
       fail(new TypeError('the upload connection failed'));
     };
     signal.addEventListener('abort', stop);
-    request.send(method === 'HEAD' ? null : /** @type {XMLHttpRequestBodyInit} */ (file));
+    request.send(method === 'HEAD' || method === 'GET' ? null : /** @type {XMLHttpRequestBodyInit} */ (file));
   });

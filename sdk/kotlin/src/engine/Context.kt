@@ -23,6 +23,7 @@ internal sealed interface Action {
         val attachment: Attachment,
         val link: FileLink,
         val isNew: Boolean,
+        val fallback: TusFallback,
         val stored: (Long) -> Unit,
         val progress: (Long) -> Unit,
         val reply: Reply<Int>,

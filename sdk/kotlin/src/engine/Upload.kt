@@ -22,6 +22,7 @@ internal class Upload(
     private val gate = session.requests.gate
     private val pause = context.Alarm()
     private val attempts = UploadAttempts()
+    private val fallback = TusFallback()
     private var call: Call? = null
     private var link = FileLink()
     private var isNew = false
@@ -40,7 +41,8 @@ internal class Upload(
         if (call != null || put != null || pause.isSet) return
         if (!hasLink) return requestLink()
         if (!session.live || gate.mustWait(message)) return
-        put = Action.StartPut(file.uploadId, file.upload, link, isNew, ::stored, ::progress, Reply(reply.fail, ::ended))
+        val result = Reply(reply.fail, ::ended)
+        put = Action.StartPut(file.uploadId, file.upload, link, isNew, fallback, ::stored, ::progress, result)
             .also(context::act)
     }
 

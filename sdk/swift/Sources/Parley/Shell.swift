@@ -266,7 +266,7 @@ final class Shell {
       let attempt = try UploadAttempt(
         link: link, url: address.resolve(link.url), content: .file(files.url(of: upload.file.uploaded)),
         attachment: upload.file.uploaded.attachment, isNew: isNew, transport: options.fileTransport,
-        uploader: options.customUploader)
+        fallback: upload.fallback, uploader: options.customUploader)
       result = .success(try await attempt.run { progress.yield(($0, $1)) })
     } catch {
       result = .failure(.storage(error))

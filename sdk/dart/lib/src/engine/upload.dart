@@ -4,12 +4,12 @@ import 'context.dart';
 import 'outbox_item.dart';
 import 'requests.dart';
 import 'session.dart';
+import 'tus_fallback.dart';
 
 const _retryMs = 1000; // doubles with each failure
 const _retriesMax = 7; // without progress on one connection, which shows that the network is not the cause
 const _delayMaxMs = 60000; // a longer delay is the daily quota, which must not hold back the chat's messages
 const _tus = {'Tus-Resumable': '1.0.0'};
-const _noTus = {405, 501}; // a proxy rejects the method
 
 /// The status 0 stands for a failed connection.
 bool isTemporaryStatus(int status) => const {0, 408, 409, 423, 425, 429}.contains(status) || status >= 500;
@@ -32,6 +32,7 @@ final class Upload {
   final void Function() _onProgress;
   final Reply<void> _reply;
   late final _pause = Alarm(_context);
+  final _fallback = TusFallback();
   Call? _call;
   FileLink? _link; // that of a single PUT is reused, because each one counts towards the quota
   StartPut? _put;
@@ -112,6 +113,7 @@ final class Upload {
 
   void _patch(int offset) {
     _setStored(offset);
+    if (_fallback.isDueAt(offset)) return _fallBack();
     final headers = {..._tus, 'Upload-Offset': '$offset', 'Content-Type': 'application/offset+octet-stream'};
     _start('PATCH', headers, (offset, _size), (result) => _tusEnded(result, isHead: false));
   }
@@ -122,12 +124,29 @@ final class Upload {
     status ~/ 100 == 2 || (status == 412 && _link!.writeOnce) ? _finish() : _failed(status);
   });
 
+  void _fallBack() {
+    _setProgress(0);
+    _putAll();
+  }
+
   void _tusEnded(PutResult result, {required bool isHead}) {
     final (:status, :offset) = result;
-    if (_noTus.contains(status)) return _putAll();
-    if (status ~/ 100 != 2) return _failed(status);
-    if (offset == _size) return _finish();
-    isHead && offset != null && offset >= 0 && offset < _size ? _patch(offset) : _failed(0);
+    if (status ~/ 100 == 2 && offset != null && offset >= 0 && offset <= _size) {
+      if (offset == _size) return _finish();
+      return isHead ? _patch(offset) : _tusFailed(0, isHead: false);
+    }
+    if (!isHead || isTusRefusal(status)) return _tusFailed(status, isHead: isHead);
+    // The edge denies a GET of this URL, which shows that it is reachable.
+    _start('GET', const {}, null, (probe) {
+      if (!isTemporaryStatus(probe.status)) return _tusFailed(status, isHead: true);
+      _fallback.reset();
+      _failed(status);
+    });
+  }
+
+  void _tusFailed(int status, {required bool isHead}) {
+    if (_fallback.isDueAfter(status, isHead: isHead)) return _fallBack();
+    _failed(isTusRefusal(status) ? 0 : status);
   }
 
   void _partEnded(PutResult result) {

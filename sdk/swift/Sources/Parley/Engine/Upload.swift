@@ -56,6 +56,7 @@ final class Upload: Unique {
     didSet { onChange(file) }
   }
   private(set) var sentBytes = 0
+  let fallback = Locked(TusFallback())
   private let context: Context
   private let session: Session
   private let message: JSONObject

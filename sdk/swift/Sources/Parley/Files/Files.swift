@@ -154,6 +154,7 @@ extension ParleyClient {
     _ progress: @escaping @Sendable (Int) -> Void
   ) async throws -> String {
     let retries = Locked(UploadRetries())
+    let fallback = Locked(TusFallback())
     var begun: String?
     while true {
       let request = UploadRequest(
@@ -163,7 +164,7 @@ extension ParleyClient {
       if link.complete { return link.ref }
       let attempt = try UploadAttempt(
         link: link, url: shell.address.resolve(link.url), content: content, attachment: attachment,
-        isNew: link.ref != begun, transport: shell.options.fileTransport)
+        isNew: link.ref != begun, transport: shell.options.fileTransport, fallback: fallback)
       begun = link.ref
       let outcome = try await attempt.run { stored, sent in
         retries.withLock { $0.stored(stored) }

@@ -1,6 +1,7 @@
 import Foundation
 
 private let patchBytesMax = 16 << 20  // URLSession takes a part of a file only from memory
+private let tus = ["Tus-Resumable": "1.0.0"]
 
 /// Sends what the file storage lacks: the rest with tus, the next part, or the whole file.
 struct UploadAttempt: Sendable {
@@ -16,6 +17,9 @@ struct UploadAttempt: Sendable {
   let isNew: Bool
   let transport: HTTPTransport
 
+  /// Shared by the attempts of one upload.
+  let fallback: Locked<TusFallback>
+
   /// Replaces `transport` for the PUT of a whole file.
   var uploader: Uploader?
 
@@ -23,9 +27,8 @@ struct UploadAttempt: Sendable {
   func run(progress: @escaping Progress) async throws -> UploadOutcome {
     if link.partSize > 0 { return try await sendPart(progress) }
     if link.resumable {
-      let outcome = try await sendRest(progress)
-      guard case .failed(let status) = outcome, status == 405 || status == 501 else { return outcome }
-      // A proxy has rejected the method.
+      if let outcome = try await sendRest(progress) { return outcome }
+      progress(fallback.withLock { $0.storedBytes }, 0)
     }
     let status = await put(progress) ?? 0
     return status / 100 == 2 || (status == 412 && link.writeOnce) ? .stored : .failed(status: status)
@@ -34,11 +37,12 @@ struct UploadAttempt: Sendable {
   private func put(_ progress: @escaping Progress) async -> Int? {
     let headers = ["Content-Type": attachment.contentType, "If-None-Match": link.writeOnce ? "*" : nil]
       .compactMapValues { $0 }
+    let stored = fallback.withLock { $0.storedBytes }  // the edge keeps them until the PUT is complete
     if let uploader, case .file(let file) = content {
-      return try? await uploader(FilePut(url: url, file: file, headers: headers)) { progress(0, $0) }
+      return try? await uploader(FilePut(url: url, file: file, headers: headers)) { progress(stored, $0) }
     }
     let call = HTTPCall(method: "PUT", url: url, headers: headers, body: content)
-    return try? await call.perform(with: transport) { progress(0, $0) }.status
+    return try? await call.perform(with: transport) { progress(stored, $0) }.status
   }
 
   private func sendPart(_ progress: @escaping Progress) async throws -> UploadOutcome {
@@ -48,24 +52,48 @@ struct UploadAttempt: Sendable {
     return status / 100 == 2 ? .partStored : .failed(status: status == 404 ? 0 : status)
   }
 
-  private func sendRest(_ progress: @escaping Progress) async throws -> UploadOutcome {
+  /// Returns nil if the file needs a single PUT.
+  private func sendRest(_ progress: @escaping Progress) async throws -> UploadOutcome? {
     var offset = 0
-    var headers = ["Tus-Resumable": "1.0.0"]
     if !isNew {
-      let head = try? await HTTPCall(method: "HEAD", url: url, headers: headers).perform(with: transport)
-      guard let head, head.status / 100 == 2 else { return .failed(status: head?.status ?? 0) }
-      guard let stored = head.uploadOffset, 0...attachment.size ~= stored else { return .failed(status: 0) }
+      let head = try? await HTTPCall(method: "HEAD", url: url, headers: tus).perform(with: transport)
+      guard let stored = validOffset(head?.status ?? 0, head?.uploadOffset) else {
+        return await tusFailed(head?.status ?? 0, isHead: true)
+      }
       offset = stored
     }
+    var headers = tus
     headers["Content-Type"] = "application/offset+octet-stream"
     while offset < attachment.size {
+      if fallback.withLock({ $0.isDue(at: offset) }) { return nil }
       let count = min(patchBytesMax, attachment.size - offset)
       headers["Upload-Offset"] = "\(offset)"
-      let (status, stored) = try await send("PATCH", headers, from: offset, count: count, progress)
+      let (status, reported) = try await send("PATCH", headers, from: offset, count: count, progress)
       offset += count
-      guard status / 100 == 2, stored == offset else { return .failed(status: status / 100 == 2 ? 0 : status) }
+      let stored = validOffset(status, reported)
+      if stored != offset { return await tusFailed(stored == nil ? status : 0, isHead: false) }
     }
     return .stored
+  }
+
+  private func validOffset(_ status: Int, _ offset: Int?) -> Int? {
+    guard status / 100 == 2, let offset, 0...attachment.size ~= offset else { return nil }
+    return offset
+  }
+
+  /// Returns nil if the file needs a single PUT.
+  private func tusFailed(_ status: Int, isHead: Bool) async -> UploadOutcome? {
+    let isRefusal = TusFallback.isRefusal(status)
+    if isHead, !isRefusal {
+      // The edge denies a GET of this URL, which shows that it is reachable.
+      let probe = try? await HTTPCall(url: url).perform(with: transport)
+      if isTemporary(status: probe?.status ?? 0) {
+        fallback.withLock { $0.reset() }
+        return .failed(status: status)
+      }
+    }
+    if fallback.withLock({ $0.isDue(after: status, isHead: isHead) }) { return nil }
+    return .failed(status: isRefusal ? 0 : status)
   }
 
   private func send(
