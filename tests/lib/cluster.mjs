@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import './ending.mjs';
-import { checkLog } from './sanitizers.mjs';
+import { checkExit } from './sanitizers.mjs';
 
 // fetch() parses HTTP with a WebAssembly module. Turn off V8's optimizing compiler for WebAssembly, because optimizing
 // that module takes longer than all the parsing in a test.
@@ -127,8 +127,6 @@ export function signToken(data, user, { seconds = 3600, name, ...extra } = {}) {
   return `${head}.${createHmac('sha256', key).update(head).digest('base64url')}`;
 }
 
-const QUIET_STOP_MS = 3000; // an edge may wait much longer for clients that a test has left open
-
 export class Cluster {
   // Creates a cluster without starting it.
   // env: settings such as { STORE_FREE_MIN_MIB: 0 }, keyed by node name, role or `all`.
@@ -217,7 +215,7 @@ export class Cluster {
     node.ended = child.ended.then((how) => {
       if (node.child === child) node.child = null;
       if (!child.expected) this.exits.push({ name, ...how });
-      checkLog(name, this.log(name).slice(logStart));
+      checkExit(name, how, this.log(name).slice(logStart), child.mustSucceed);
       return how;
     });
     return child;
@@ -266,13 +264,16 @@ export class Cluster {
     await ended;
   }
 
-  // Sends SIGTERM, and SIGKILL after `limitMs`. Resolves with { code, signal, ms } when the node has exited.
-  async term(name, limitMs = 40000) {
+  // Sends SIGTERM, and SIGKILL after 40 s. Resolves with { code, signal, ms } when the node has exited.
+  // The test file fails if the status is nonzero, unless `quiet` is set.
+  async term(name, { quiet = false } = {}) {
     const { child, ended } = this.nodes[name];
     const begin = now();
     child.expected = true;
+    child.mustSucceed = !quiet;
     signal(child, 'SIGTERM');
-    const timer = setTimeout(() => signal(child, 'SIGKILL'), limitMs);
+    signal(child, 'SIGCONT'); // a test may have left it paused
+    const timer = setTimeout(() => signal(child, 'SIGKILL'), 40000);
     const how = await ended;
     clearTimeout(timer);
     return { ...how, ms: Math.round(now() - begin) };
@@ -336,13 +337,13 @@ export class Cluster {
 
   // Stops all nodes and removes the data. Fails if a node exits with a nonzero status or exited unexpectedly. A sanitizer
   // report fails the file.
-  // quiet: ignore how the nodes exit, and kill those that are slow. With `keep`, kill all at once, as in a crash.
+  // quiet: ignore the nodes' exit statuses. With `keep`, kill the nodes, so that the data is that of a crash.
   // keep: keep the data until this process exits or stop() is called again.
   async stop({ quiet = false, keep = false } = {}) {
     const bad = [];
     const stopNode = async (name) => {
       // A killed node does not check for leaks.
-      const how = await (quiet && keep ? this.kill(name) : this.term(name, quiet ? QUIET_STOP_MS : undefined));
+      const how = await (quiet && keep ? this.kill(name) : this.term(name, { quiet }));
       if (how.code !== 0) bad.push(`${name} exited with ${how.code ?? how.signal}`);
     };
     for (const role of ['edge', 'router', 'push', 'store']) {

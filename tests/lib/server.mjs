@@ -8,7 +8,7 @@ import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { callApi } from './api.mjs';
 import { environment, freePort, parley, run, signToken, tempDir, until, within } from './cluster.mjs';
-import { checkLog, failFile } from './sanitizers.mjs';
+import { checkExit } from './sanitizers.mjs';
 
 /**
  * @typedef {object} ServerOptions
@@ -73,7 +73,8 @@ export class Server {
     this.child = run(command, args, { cwd, env: this.env, stdio: ['ignore', 'pipe', 'pipe'] });
     this.child.stdout.setEncoding('utf8').on('data', (text) => (this.output += text));
     this.child.stderr.setEncoding('utf8').on('data', (text) => (this.log += text));
-    this.child.ended.then(() => checkLog('parley serve', this.log));
+    const { child } = this;
+    child.ended.then((how) => checkExit('parley serve', how, this.log, child.mustSucceed));
     await this.until('parley serve is ready', () => {
       if (!this.running) throw new Error(`parley serve exited during startup\n${this.log}`);
       return ready(this);
@@ -84,12 +85,12 @@ export class Server {
   // The test file fails if the process responds to the signal with a nonzero status.
   async kill(signal = 'SIGKILL') {
     if (!this.child) return undefined;
-    const wasRunning = this.running;
-    if (wasRunning) this.child.kill(signal);
+    if (this.running) {
+      this.child.mustSucceed = true;
+      this.child.kill(signal);
+    }
     const status = await within(this.child.ended, 60000);
     if (!status) throw new Error(`parley serve is still running 60 s after ${signal}\n${this.log}`);
-    if (wasRunning && status.code)
-      failFile(`parley serve exited with ${status.code} after ${signal}`, this.log.slice(-4000));
     return status;
   }
 

@@ -222,9 +222,9 @@ test('the summary names a process that failed after the last test', (t) => {
   const tree = new Tree(t);
   copyFileSync(join(root, 'tests/lib/sanitizers.mjs'), tree.path('tests/lib/sanitizers.mjs'));
   const code =
-    "import { checkLog } from '../lib/sanitizers.mjs'; checkLog('store1', 'a.c:1: runtime error: overflow');";
-  writeFileSync(tree.path('tests/live/leaks.test.mjs'), code);
-  assert.match(tree.run('live').stdout, /^failed: .*leaks.test.mjs: store1: a.c:1: runtime error: overflow$/m);
+    "import { checkExit } from '../lib/sanitizers.mjs'; checkExit('store1', {}, 'a.c:1: runtime error: overflow');";
+  writeFileSync(tree.path('tests/live/serve.test.mjs'), code);
+  assert.match(tree.run('live').stdout, /^failed: .*serve.test.mjs: store1: a.c:1: runtime error: overflow$/m);
 });
 
 test('SDKS selects the test files of the native SDKs', (t) => {

@@ -26,11 +26,11 @@ function runFile(body) {
   return [status, stderr.match(/(?<=^process failed: ).*/m)?.[0]];
 }
 
-// Returns a stub of the server that responds to SIGTERM with this log line and exit status.
-function stub(line, status) {
+// Returns a stub of the server that responds to SIGTERM with this log line and shell command.
+function stub(line, end) {
   const script = `#!/bin/sh
     case $1 in init) exit ;; config) echo store1 store - 0; exit ;; esac
-    trap 'echo "${line}" >&2; exit ${status}' TERM
+    trap 'echo "${line}" >&2; ${end}' TERM
     echo ready >&2
     while :; do sleep 0.05; done`;
   writeFileSync(join(dir, 'server'), script, { mode: 0o755 });
@@ -42,31 +42,46 @@ const serve = (binary) => `
   t.after(() => server.stop())`;
 
 test('a server that stops cleanly passes', () => {
-  assert.deepEqual(runFile(serve(stub('stopped', 0))), [0, undefined]);
+  assert.deepEqual(runFile(serve(stub('stopped', 'exit 0'))), [0, undefined]);
 });
 
 test("a report in the server's log fails the file, whatever the exit status is", () => {
-  for (const status of [0, 23]) assert.deepEqual(runFile(serve(stub(REPORT, status))), [1, `parley serve: ${REPORT}`]);
+  for (const status of [0, 23])
+    assert.deepEqual(runFile(serve(stub(REPORT, `exit ${status}`))), [1, `parley serve: ${REPORT}`]);
 });
 
-test('a nonzero exit status after SIGTERM fails the file', () => {
-  assert.deepEqual(runFile(serve(stub('stopped', 23))), [1, 'parley serve exited with 23 after SIGTERM']);
+test('a nonzero exit status or a crash after SIGTERM fails the file', () => {
+  assert.deepEqual(runFile(serve(stub('stopped', 'exit 23'))), [1, 'parley serve exited with 23']);
+  assert.deepEqual(runFile(serve(stub('stopped', 'kill -SEGV $$'))), [1, 'parley serve exited with SIGSEGV']);
 });
+
+const startStore = (binary) => `
+  const cluster = await Cluster.make({ binary: ${binary} });
+  cluster.start('store1');
+  await until('the start', () => cluster.log('store1').includes('ready'));
+  t.after(() => cluster.stop({ quiet: true }))`;
 
 test('a quiet stop of a cluster lets the nodes report leaks', () => {
-  const body = `
-    const cluster = await Cluster.make({ binary: ${stub(REPORT, 23)} });
-    cluster.start('store1');
-    await until('the start', () => cluster.log('store1').includes('ready'));
-    t.after(() => cluster.stop({ quiet: true }))`;
-  assert.deepEqual(runFile(body), [1, `store1: ${REPORT}`]);
+  assert.deepEqual(runFile(startStore(stub(REPORT, 'exit 23'))), [1, `store1: ${REPORT}`]);
 });
 
-test('a leak fails the file even if the test ignores the output and status of the process', () => {
-  const program = join(dir, 'leaks');
-  const input = '#include <stdlib.h>\nint main(void) { for (int i = 0; i < 9; i++) malloc(9); return 1; }';
-  execFileSync('gcc', ['-w', '-fsanitize=address,undefined', '-o', program, '-xc', '-'], { input });
-  const [status, problem] = runFile(`spawnSync('${program}', { stdio: 'ignore' })`);
-  assert.equal(status, 1);
-  assert.match(problem, /^report\.leaks\.\d+: .*LeakSanitizer: detected memory leaks/);
+test('a node that fails to stop in the middle of a test fails the file', () => {
+  const body = `${startStore(stub('stopped', 'exit 23'))}; await cluster.term('store1')`;
+  assert.deepEqual(runFile(body), [1, 'store1 exited with 23']);
 });
+
+const BUGS = {
+  LeakSanitizer: 'for (int i = 0; i < 9; i++) malloc(9); return 1;',
+  UndefinedBehaviorSanitizer: 'volatile int n = 2147483647; return n + 1;',
+};
+
+for (const [sanitizer, code] of Object.entries(BUGS)) {
+  test(`a report of ${sanitizer} fails the file even if the test ignores the process's output and status`, () => {
+    const program = join(dir, 'buggy');
+    const input = `#include <stdlib.h>\nint main(void) { ${code} }`;
+    execFileSync('gcc', ['-w', '-no-pie', '-fsanitize=address,undefined', '-o', program, '-xc', '-'], { input });
+    const [status, problem] = runFile(`spawnSync('${program}', { stdio: 'ignore' })`);
+    assert.equal(status, 1);
+    assert.match(problem, new RegExp(`^report.buggy.\\d+: .*(${sanitizer}|runtime error)`));
+  });
+}
