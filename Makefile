@@ -225,8 +225,8 @@ check-build:
 # What CI runs after check-readme.
 check-ci:
 	+$(TEST_MAKE) build-crypto $(DRIVERS) all libparley build-random build-corpus build-push build-bench
-	LINT_STEPS='tsc dart ktlint swift python crypto recent:cppcheck recent:clang-tidy' \
-	    $(RUN) $(TEST_B) $(CHECK_LINT) gate random corpus optional
+	LINT_STEPS='dart ktlint swift python crypto $(if $(CHECK_LINT),tsc recent:cppcheck recent:clang-tidy)' \
+	    $(RUN) $(TEST_B) lint gate random corpus optional
 
 check-server: check-build
 	LINT_STEPS='clang-format shellcheck layout docs cppcheck clang-tidy' \

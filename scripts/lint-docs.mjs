@@ -102,7 +102,7 @@ for (const [, limits, lastCell] of read(LIMITS).matchAll(/^\| (`[^|]*)\|[^|]*\|[
 // ---- files named in comments and scripts ----
 
 for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makefile$/.test(name))) {
-  if (file === 'tests/scripts/quick.test.mjs') continue; // its paths refer to a temporary repository
+  if (/^tests\/scripts\/(quick|tiers)\./.test(file)) continue; // their paths refer to a temporary repository
   read(file)
     .split('\n')
     .forEach((line, i) => {

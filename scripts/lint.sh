@@ -177,12 +177,11 @@ step_clang-analyzer() {
 }
 
 run_step() { # STEP
-    local recent
     if [[ $1 == recent:* ]]; then
-        recent=$(scripts/recent-files.sh) && LINT_FILES=$recent "step_${1#recent:}"
-    else
-        "step_$1"
+        local +x LINT_FILES # the list may be too long for the environment of a command
+        LINT_FILES=$(scripts/recent-files.sh) || return
     fi
+    "step_${1#recent:}"
 }
 
 steps=(clang-format shellcheck layout docs biome tsc)

@@ -20,6 +20,7 @@
 # TEST_NAME             regular expression; only the C and Node tests with a matching name run
 # SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
 # CRYPTO_FILES (all)    paths of the Node files for the `crypto` stage
+# CRYPTO_DEVICES        the values of DEVICES for that stage
 # DEADLINE (none)       Unix time after which the stage `optional` starts no file
 # LEFT_OUT              text for the summary about what this run omits
 # LINT_STEPS            arguments of lint.sh
@@ -293,18 +294,18 @@ run_node_files() { # DEADLINE FILE…: the deadline may be empty
     fi
 }
 
-# Without FULL_SIZE, only the files in which two devices must cooperate closely run with both values of DEVICES.
+# By default, only the files in which two devices must cooperate closely run with both values of DEVICES.
 run_crypto() {
     local devices file kinds
     scripts/npm-install.sh web tests/http tests/client
     mkdir -p "$logs/traffic"
     for file in ${CRYPTO_FILES:-tests/client/agreement.test.mjs tests/client/encryption*.test.mjs}; do
-        case "${FULL_SIZE:+full}$file" in
-        full* | */encryption.* | *_missed.* | *_lying_server.*) kinds=(native mixed) ;;
+        case "$file" in
+        */encryption.* | *_missed.* | *_lying_server.*) kinds=(native mixed) ;;
         */agreement.* | *_faults.* | *_canary.*) kinds=(mixed) ;;
         *) kinds=(native) ;;
         esac
-        for devices in "${kinds[@]}"; do
+        for devices in ${CRYPTO_DEVICES:-${kinds[*]}}; do
             start_node_file "$file" "$devices"
         done
     done

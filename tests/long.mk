@@ -1,9 +1,11 @@
 # The parts of `make check-long`. Each is a target of its own, and must end within 30 minutes on two cores; split one
 # that does not. scripts/tiers.mjs has the Node files of each part, under the part's name.
+LONG_UPGRADES := $(addprefix long-upgrade-,42396cbe ffee437c 35c4deb3)
+LONG_AGREEMENT := $(addprefix long-agreement-,1 26 51 76)
 LONG := long-clang long-analyzer long-tsan long-valgrind long-fuzz long-bench long-docs \
     long-tests-server long-tests-clients long-random long-recovery long-live long-disasters long-client long-engines \
-    long-mixed-versions long-upgrade-42396cbe long-upgrade-ffee437c long-upgrade-35c4deb3 \
-    long-sdk long-mutants long-releases long-crypto long-agreement-1 long-agreement-26 long-agreement-51 long-agreement-76 \
+    long-mixed-versions $(LONG_UPGRADES) long-sdk long-mutants long-releases \
+    long-crypto long-crypto-native long-crypto-mixed $(LONG_AGREEMENT) \
     long-dist long-helm long-openapi \
     long-debian12 long-debian12-server long-debian12-clients long-debian13 long-debian13-server long-debian13-clients
 check-long:
@@ -68,15 +70,20 @@ long-recovery:
 	+$(TEST_MAKE) build-random
 	$(TEST_B)/tests/random/random --recovery --seeds 500
 
-# The encryption library at full size.
+# The tests of the encryption library at full size, and the JavaScript suite with each kind of devices.
 long-crypto:
 	+$(TEST_MAKE) build-sdk build-crypto
-	FULL_SIZE=1 FILE_SECONDS=3600 NODE_JOBS=2 SDKS=crypto $(RUN) $(TEST_B) sdk crypto
+	FULL_SIZE=1 FILE_SECONDS=3600 NODE_JOBS=2 SDKS=crypto $(RUN) $(TEST_B) sdk
+
+long-crypto-native long-crypto-mixed: long-crypto-%:
+	+$(TEST_MAKE) build-sdk build-crypto
+	FULL_SIZE=1 FILE_SECONDS=3600 NODE_JOBS=2 CRYPTO_DEVICES=$* $(RUN) $(TEST_B) crypto
 
 # 25 seeds of the agreement test from this one on, with native and with mixed devices.
-$(filter long-agreement-%,$(LONG)): long-agreement-%:
+$(LONG_AGREEMENT): long-agreement-%:
 	+$(TEST_MAKE) build-sdk build-crypto
-	FULL_SIZE=1 FIRST_SEED=$* SEEDS=25 FILE_SECONDS=3600 CRYPTO_FILES=tests/client/agreement.test.mjs $(RUN) $(TEST_B) crypto
+	FULL_SIZE=1 FIRST_SEED=$* SEEDS=25 FILE_SECONDS=3600 CRYPTO_DEVICES='native mixed' \
+	    CRYPTO_FILES=tests/client/agreement.test.mjs $(RUN) $(TEST_B) crypto
 
 # ---- the files in folders named `long` ----
 
@@ -88,8 +95,8 @@ $(LONG_NODE):
 	NODE_JOBS=1 $(RUN) $(TEST_B) $@
 
 # The upgrades from 1.1.0, 1.0.0 and 0.1.0. long-mixed-versions covers the previous release.
-long-upgrade: $(filter long-upgrade-%,$(LONG))
-$(filter long-upgrade-%,$(LONG)): long-upgrade-%:
+long-upgrade: $(LONG_UPGRADES)
+$(LONG_UPGRADES): long-upgrade-%:
 	PREVIOUS=$* $(MAKE) upgrade
 
 long-openapi:

@@ -1,7 +1,7 @@
 // Tests the lists of the tiers, the selection of recent files, and how `make check-long` resumes.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
@@ -51,12 +51,14 @@ function select(name) {
   return execFileSync('scripts/tiers.mjs', [name], options).trim().split('\n');
 }
 
-test('every test file of this tree belongs to a tier', () => {
+const needsClone = { skip: !existsSync('.git') && 'this tree is not a Git clone' };
+
+test('every test file of this tree belongs to a tier', needsClone, () => {
   const { status, stderr } = spawnSync('scripts/tiers.mjs', ['--check'], { encoding: 'utf8' });
   assert.deepEqual([status, stderr], [0, '']);
 });
 
-test("CI's tiers contain each regular file once, and the README's tier has a file of each part", () => {
+test("CI's tiers contain each regular file once, and the README's tier has a file of each part", needsClone, () => {
   assert.deepEqual(['readme', 'gate', 'optional'].flatMap(select).sort(), select('all').sort());
   const readme = select('readme');
   for (const folder of ['live', 'http', 'client']) assert.ok(readme.some((path) => path.includes(`/${folder}/`)));
@@ -108,6 +110,12 @@ test('recently changed files are linted, and come first among the optional ones'
   assert.equal(lint.lines[0], '--dry-run --Werror edited.c header.c header.h');
   const { lines } = repository.run('scripts/tiers.mjs', 'optional');
   assert.deepEqual([lines[0], lines.length], ['tests/live/e.test.mjs', names.length]);
+});
+
+test('a list of recent files that exceeds the size of an environment variable is linted', () => {
+  const repository = new Repository('a.c', ...Array.from({ length: 700 }, (_, i) => String(i).padEnd(200, 'x')));
+  repository.append('build/bin/clang-format', '#!/bin/sh\nexit 1\n');
+  assert.equal(repository.run('scripts/lint.sh', 'recent:clang-format').status, 1);
 });
 
 test('make check-long repeats only the parts that have not passed on this source', () => {
