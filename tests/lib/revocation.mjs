@@ -42,7 +42,8 @@ export async function assertLoginAfterRevocation({ url, data }, sign, { exact = 
   assert.equal(status, 200, text);
   // The next second may have begun by chance, and the server would then accept a rounded `iat` too.
   if (exact) assert.ok(claimsOf(fresh).iat >= startMs / 1000, 'iat is rounded down');
-  assert.match((await callApi(target, old, 'chats')).text, /revoked/);
+  // The edge caches a verified token for up to 4 s, and an earlier request may have used the same one.
+  await until('the old token is rejected', async () => /revoked/.test((await callApi(target, old, 'chats')).text));
 }
 
 /**
