@@ -14,6 +14,7 @@ import {
   sendRest,
   sleep,
   STORED,
+  StoredOffset,
   TusFallback,
 } from './transfer.js';
 
@@ -85,13 +86,12 @@ export class Files {
     let link;
     /** @type {string | undefined} */
     let ref;
-    let stored = 0;
+    const stored = new StoredOffset();
     let failures = 0;
     let wasDenied = false;
     const onSent = (/** @type {number} */ sent) => onProgress({ sent, size });
     const onStored = (/** @type {number} */ offset) => {
-      if (offset > stored) [failures, wasDenied, end] = [0, false, performance.now() + RETRY_FOR_MS];
-      stored = offset;
+      if (stored.growsTo(offset)) [failures, wasDenied, end] = [0, false, performance.now() + RETRY_FOR_MS];
     };
     const upload = { put: this.#put, type, size, fallback: new TusFallback(), signal, onSent, onStored };
     const request = () => this.#ask('upload', { chat, to, contentType: type, size, resumable: true, ref });

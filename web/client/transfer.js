@@ -20,6 +20,8 @@ const TUS = { 'Tus-Resumable': '1.0.0' };
 const FAILURES_IF_EMPTY = 2;
 const FAILURES_IF_BEGUN = 4;
 const FAILURES_IF_BUSY = 6;
+const FALLS_MAX = 3;
+const DONE = '{"type":"done"'; // the start of the edge's response to a PUT
 const RETRYABLE = [408, 409, 423, 425, 429];
 
 /** Results of sendRest(): the file is stored, or only a part, after which the next link is needed. */
@@ -84,12 +86,30 @@ const isRefusal = (answer) =>
   answer?.status === NOT_IMPLEMENTED || !(isTemporary(answer) || answer?.status === TOO_LARGE);
 
 /**
+ * Decides which reported offsets are progress. The file storage can lose an upload, so an offset may fall and grow
+ * again. Stale offsets from caches can do that for ever, so only the first few falls are believed.
+ */
+export class StoredOffset {
+  #bytes = 0;
+  #falls = 0;
+
+  /** Records an offset, and returns true if it is progress. @param {number} offset */
+  growsTo(offset) {
+    const grows = offset > this.#bytes;
+    if (offset >= this.#bytes || this.#falls++ < FALLS_MAX) this.#bytes = offset;
+    return grows;
+  }
+}
+
+/**
  * Decides when a single PUT replaces tus, which a proxy may block. The rule is the same in all SDKs
  * (docs/guides/files.md). A decision lasts for one attempt, so an upload still resumes if the PUT fails too.
  */
 export class TusFallback {
+  #offset = new StoredOffset();
   #storedBytes = 0;
   #failures = 0;
+  #isDueToRefusal = false;
   /** @type {Answer | undefined} */
   #last;
 
@@ -101,8 +121,9 @@ export class TusFallback {
 
   /** Returns true if a PUT replaces the PATCH from this offset. @param {number} offset */
   isDueAt(offset) {
-    if (offset > this.#storedBytes) this.reset();
+    if (this.#offset.growsTo(offset)) this.reset();
     this.#storedBytes = offset;
+    this.#isDueToRefusal = false;
     return this.#takeFailures(offset === 0);
   }
 
@@ -114,8 +135,19 @@ export class TusFallback {
     const wasRefused = isRefusal(this.#last);
     this.#last = answer;
     this.#failures++;
-    if (isRefusal(answer)) return wasRefused || (!isHead && this.#storedBytes === 0);
+    this.#isDueToRefusal = isRefusal(answer);
+    if (this.#isDueToRefusal) return wasRefused || (!isHead && this.#storedBytes === 0);
     return isHead && this.#takeFailures(false); // only the next HEAD shows what a PATCH has stored
+  }
+
+  /**
+   * Returns the attempt's result after the PUT. A firewall can respond with 200 too, and the PUT's error is final only
+   * if tus was refused.
+   * @param {Answer | undefined} answer
+   */
+  resultOfPut(answer) {
+    if (answer && answer.status < 300) return answer.text.startsWith(DONE) ? STORED : undefined;
+    return this.#isDueToRefusal ? answer : undefined;
   }
 
   /** @param {boolean} isEmpty */
@@ -199,6 +231,7 @@ export async function sendRest(file, attempt) {
   }
   const headers = { 'Content-Type': type, ...(writeOnce && { 'If-None-Match': '*' }) };
   const answer = await send(file, attempt, 'PUT', headers, 0, size);
+  if (link.resumable) return attempt.fallback.resultOfPut(answer);
   return answer && (answer.status < 300 || (writeOnce && answer.status === EXISTS)) ? STORED : answer;
 }
 

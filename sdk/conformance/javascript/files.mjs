@@ -35,9 +35,10 @@ export class FakeHttp {
     new Promise((resolve, reject) => {
       this.#start({ method, url, headers, base64: Buffer.from(bytes).toString('base64') }, signal, (command) => {
         const offset = command.headers?.['upload-offset'];
+        const text = Buffer.from(command.base64 ?? '', 'base64').toString();
         if (command.sent) onSent(command.sent);
         if (command.end === 'failed') reject(new Error('the connection failed'));
-        else if (command.end) resolve({ status: command.status, text: '', offset: offset && Number(offset) });
+        else if (command.end) resolve({ status: command.status, text, offset: offset && Number(offset) });
       });
     });
 

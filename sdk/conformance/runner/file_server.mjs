@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 
 const URL_MS = 15 * 60000;
 const REF_MS = 23 * 3600000;
+const DONE = Buffer.from('{"type":"done"}\n').toString('base64'); // the edge's response to a PUT
 
 export class FileServer {
   /** @type {Json} */
@@ -94,7 +95,7 @@ export class FileServer {
     );
     const request = { id, method, headers, body: Buffer.from(effect.base64 ?? '', 'base64') };
     const status = link.until_ms <= now ? 403 : this.#settings.statuses.shift();
-    const rule = this.#settings.proxy[method];
+    const rule = this.#nextRule(method);
     const reply = (/** @type {Json} */ fields) => [{ do: 'http', id, ...fields }];
     const replyWith = (/** @type {number} */ status) => reply(status ? { status, end: 'complete' } : { end: 'failed' });
     if (status !== undefined && status !== null) return replyWith(status);
@@ -102,6 +103,14 @@ export class FileServer {
     if (rule) return reply({ ...rule, end: 'complete' });
     if (method === 'GET' && link.resumable) return replyWith(403);
     return reply(method === 'GET' ? this.#download(request, link) : this.#upload(request, link));
+  }
+
+  /** Returns the proxy's response to a request, if any. Those of a list take turns. @param {string} method */
+  #nextRule(method) {
+    const rules = this.#settings.proxy[method];
+    if (!Array.isArray(rules)) return rules;
+    rules.push(rules.shift());
+    return rules.at(-1);
   }
 
   /** Returns how many bytes of a body pass the link, and how the request ends. @param {number} id @param {number} length */
@@ -144,6 +153,7 @@ export class FileServer {
     if (method === 'PATCH' || end === 'complete') file.bytes = Buffer.concat([before, body.subarray(0, count)]);
     if (end !== 'complete') return { sent: count, end };
     if (this.#settings.loses_response) return { sent: count, end: 'failed' };
-    return { sent: count, end, ...(method === 'PUT' ? { status: 200 } : { status: 204, headers: offset() }) };
+    if (method === 'PATCH') return { sent: count, end, status: 204, headers: offset() };
+    return { sent: count, end, status: 200, ...(link.resumable && { base64: DONE }) };
   }
 }

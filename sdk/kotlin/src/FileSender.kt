@@ -1,6 +1,7 @@
 package parley
 
 import parley.engine.*
+import java.io.ByteArrayOutputStream
 import java.io.InputStream
 import java.io.OutputStream
 
@@ -20,20 +21,30 @@ internal class FileSender(
     private val onStored: (Long) -> Unit,
     private val onSent: (Long) -> Unit = {},
 ) {
-    /** Returns the HTTP status, or null if the file needs a single PUT. [isNew] means that nothing is stored yet. */
+    /** Returns the HTTP status, or null if the link is for a single PUT. [isNew] means that nothing is stored yet. */
     suspend fun sendRest(isNew: Boolean): Int? = when {
         link.partSize > 0 -> {
             onStored(link.partOffset)
             send("PUT", emptyMap(), link.partOffset, link.partSize).status
         }
 
-        link.resumable -> sendByTus(isNew).also { if (it == null) onSent(0) }
+        link.resumable -> sendByTus(isNew) ?: fallBack()
 
         else -> null
     }
 
     suspend fun sendWhole(): Int = send("PUT", putHeaders(file.contentType, link.writeOnce), 0, file.size).status
 
+    private suspend fun fallBack(): Int {
+        onSent(0)
+        val body = ByteArrayOutputStream()
+        val response = send("PUT", putHeaders(file.contentType, link.writeOnce), 0, file.size) { status ->
+            body.takeIf { status / 100 == 2 }
+        }
+        return fallback.statusOfPut(response.status, body.toString("UTF-8"))
+    }
+
+    /** Returns the HTTP status, or null if the file needs a single PUT. */
     private suspend fun sendByTus(isNew: Boolean): Int? {
         val head = if (isNew) FileResponse(200, 0) else transport.exchange(FileRequest("HEAD", url, TUS))
         val offset = validOffset(head) ?: return tusFailed(head.status, isHead = true)
@@ -65,8 +76,15 @@ internal class FileSender(
     /** The edge denies a GET of this URL, which is enough. */
     private suspend fun isEdgeReachable() = !isTemporary(transport.exchange(FileRequest("GET", url, emptyMap())).status)
 
-    private suspend fun send(method: String, headers: Map<String, String>, from: Long, count: Long) =
-        transport.exchange(FileRequest(method, url, headers, count, { copy(from, count, it) }, { onSent(from + it) }))
+    private suspend fun send(
+        method: String,
+        headers: Map<String, String>,
+        from: Long,
+        count: Long,
+        receive: (Int) -> OutputStream? = { null },
+    ) = transport.exchange(
+        FileRequest(method, url, headers, count, { copy(from, count, it) }, { onSent(from + it) }, receive),
+    )
 
     private fun copy(from: Long, count: Long, output: OutputStream) = locally(ErrorKind.TRANSFER, open).use { input ->
         val block = ByteArray(BLOCK_BYTES)

@@ -68,7 +68,7 @@ const ENGINES = {
       ['files', 'transfer.js', 'answer.status >= 500', 'false'],
       ['files', 'offline/uploads.js', 'answer?.status === DENIED', 'false'],
       ['files', 'transfer.js', 'answer.status === EXISTS', 'false'],
-      ['resume', 'offline/uploads.js', 'offset > upload.storedBytes', 'false'],
+      ['resume', 'offline/uploads.js', 'upload.stored.growsTo(offset)', 'false'],
       ['resume', 'offline/uploads.js', '!upload.hasUnconfirmedPart', 'true'],
       ['file_cache', 'transfer.js', 'sink.size > most', 'false'],
       ['file_cache', 'offline/file_cache.js', 'keys.has(key)', 'false'],

@@ -2,7 +2,7 @@
 import { httpUrlOf } from '../address.js';
 import { isOffline, ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
-import { DENIED, isTemporary, PART_STORED, sendRest, sleep, STORED, TusFallback } from '../transfer.js';
+import { DENIED, isTemporary, PART_STORED, sendRest, sleep, STORED, StoredOffset, TusFallback } from '../transfer.js';
 import { copiesOf, extractCopies, filesOf, fromChunks, keysOf, readChunks, readCopies, toChunks } from './copies.js';
 
 /**
@@ -11,7 +11,7 @@ import { copiesOf, extractCopies, filesOf, fromChunks, keysOf, readChunks, readC
  * @typedef {object} Upload The state of an item's next file.
  * @property {number} failures
  * @property {number} sentBytes
- * @property {number} storedBytes As the file storage last reported them.
+ * @property {StoredOffset} stored
  * @property {TusFallback} [fallback]
  * @property {AbortController} [running]
  * @property {AbortController} [pause]
@@ -75,7 +75,7 @@ export class Uploads {
 
   /** Returns true if all files are uploaded. Otherwise makes an attempt when possible. @param {OutboxItem} item */
   advance(item) {
-    const upload = this.#uploads.get(item) ?? { failures: 0, sentBytes: 0, storedBytes: 0 };
+    const upload = this.#uploads.get(item) ?? { failures: 0, sentBytes: 0, stored: new StoredOffset() };
     if (upload.error) throw upload.error;
     if (upload.running || upload.pause) return false;
     const isEncrypted = this.#context.cache.isEncrypted(item.fields);
@@ -246,8 +246,7 @@ export class Uploads {
       mutations.notify();
     };
     const onStored = (/** @type {number} */ offset) => {
-      if (offset > upload.storedBytes) Object.assign(upload, { failures: 0, hasUnconfirmedPart: false });
-      upload.storedBytes = offset;
+      if (upload.stored.growsTo(offset)) Object.assign(upload, { failures: 0, hasUnconfirmedPart: false });
       onSent(offset);
     };
     const { put } = this.#options;

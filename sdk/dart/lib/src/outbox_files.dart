@@ -2,6 +2,7 @@ import 'dart:io';
 
 import 'engine/context.dart';
 import 'engine/outbox_item.dart';
+import 'engine/tus_fallback.dart';
 import 'errors.dart';
 import 'file_system.dart';
 import 'file_transport.dart';
@@ -122,9 +123,9 @@ final class OutboxFiles {
     if (FileStat.statSync(path).size != put.attachment.size)
       return fail(ErrorKind.storage, '$path is missing or damaged');
     void progress(int bytes) => run(() => put.progress(bytes));
-    void done(int status, [int? offset]) {
+    void done(int status, [int? offset, String body = '']) {
       _aborts.remove(put);
-      run(() => put.reply.done((status: status, offset: offset)));
+      run(() => put.reply.done((status: status, offset: offset, body: body)));
     }
 
     try {
@@ -136,7 +137,12 @@ final class OutboxFiles {
     }
   }
 
-  void Function() _start(StartPut put, String path, void Function(int) progress, void Function(int, [int?]) done) {
+  void Function() _start(
+    StartPut put,
+    String path,
+    void Function(int) progress,
+    void Function(int, [int?, String]) done,
+  ) {
     final StartPut(:link, :range, attachment: Attachment(:size, :contentType)) = put;
     final url = resolveLink(_server, link);
     if (_uploader case final uploader?) {
@@ -145,9 +151,15 @@ final class OutboxFiles {
     }
     final body = range == null ? null : (path: path, start: range.$1, end: range.$2, progress: progress);
     final call = _transport((method: put.method, url: url, headers: put.headers, body: body));
-    call.response
-        .then((it) => done(it.status, int.tryParse(it.headers['upload-offset'] ?? '')), onError: (_) => done(0))
-        .whenComplete(call.close);
+    Future<PutResult> read() async {
+      final response = await call.response;
+      final needsBody = link.resumable && put.method == 'PUT' && response.status ~/ 100 == 2;
+      final start = needsBody ? await response.body.expand((bytes) => bytes).take(putDone.length).toList() : <int>[];
+      final offset = int.tryParse(response.headers['upload-offset'] ?? '');
+      return (status: response.status, offset: offset, body: String.fromCharCodes(start));
+    }
+
+    read().then((it) => done(it.status, it.offset, it.body), onError: (_) => done(0)).whenComplete(call.close);
     return call.close;
   }
 

@@ -5,6 +5,8 @@ private const val FAILURES_IF_EMPTY = 2
 private const val FAILURES_IF_BEGUN = 4
 private const val FAILURES_IF_BUSY = 6
 
+private const val DONE = "{\"type\":\"done\"" // the start of the edge's response to a PUT
+
 /** Returns true if the status of a response without a valid offset suggests that a proxy blocks tus. */
 internal fun isTusRefusal(status: Int) = status == 501 || !(isTemporary(status) || status == 413)
 
@@ -14,9 +16,11 @@ internal fun isTusRefusal(status: Int) = status == 501 || !(isTemporary(status) 
  * Only the running attempt uses this object.
  */
 internal class TusFallback {
+    private val storedOffset = StoredOffset()
     private var storedBytes = 0L
     private var failures = 0
     private var lastStatus = 0
+    private var isDueToRefusal = false
 
     /** Forgets the failures, which tus has not caused. */
     fun reset() {
@@ -26,8 +30,9 @@ internal class TusFallback {
 
     /** Returns true if a PUT replaces the PATCH from this offset. */
     fun isDueAt(offset: Long): Boolean {
-        if (offset > storedBytes) reset()
+        if (storedOffset.growsTo(offset)) reset()
         storedBytes = offset
+        isDueToRefusal = false
         return takeFailures(isEmpty = offset == 0L)
     }
 
@@ -36,8 +41,18 @@ internal class TusFallback {
         val wasRefused = isTusRefusal(lastStatus)
         lastStatus = status
         failures++
-        if (isTusRefusal(status)) return wasRefused || (!isHead && storedBytes == 0L)
+        isDueToRefusal = isTusRefusal(status)
+        if (isDueToRefusal) return wasRefused || (!isHead && storedBytes == 0L)
         return isHead && takeFailures(isEmpty = false) // only the next HEAD shows what a PATCH has stored
+    }
+
+    /**
+     * Returns the status that ends the attempt after the PUT. A firewall can respond with 200 too, and the PUT's error
+     * is final only if tus was refused.
+     */
+    fun statusOfPut(status: Int, body: String): Int {
+        if (status / 100 == 2) return if (body.startsWith(DONE)) status else 0
+        return if (isDueToRefusal) status else 0
     }
 
     private fun takeFailures(isEmpty: Boolean): Boolean {

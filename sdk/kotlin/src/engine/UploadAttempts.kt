@@ -4,6 +4,7 @@ import parley.*
 
 internal const val TRANSFER_RETRY_MS = 1_000L // doubles with each failure
 private const val RETRIES_MAX = 7 // without progress on one connection, which shows that the network is not the cause
+private const val FALLS_MAX = 3
 private val TEMPORARY = setOf(0, 408, 409, 423, 425, 429)
 
 /** The status 0 stands for no complete response. */
@@ -15,6 +16,22 @@ internal fun transferFailed(what: String, status: Int) =
 /** The link of a single PUT is reused, because each one counts towards the quota. */
 internal val FileLink.isSinglePut get() = !resumable && partSize == 0L
 
+/**
+ * Decides which reported offsets are progress. The file storage can lose an upload, so an offset may fall and grow
+ * again. Stale offsets from caches can do that for ever, so only the first few falls are believed.
+ */
+internal class StoredOffset {
+    private var bytes = 0L
+    private var falls = 0
+
+    /** Records an offset, and returns true if it is progress. */
+    fun growsTo(offset: Long): Boolean {
+        val grows = offset > bytes
+        if (offset >= bytes || falls++ < FALLS_MAX) bytes = offset
+        return grows
+    }
+}
+
 /** Decides what follows each attempt to upload one file. */
 internal class UploadAttempts {
     sealed interface Next
@@ -24,17 +41,16 @@ internal class UploadAttempts {
     /** With [canContinue], the stored bytes are still of use. */
     class Failed(val error: ParleyException, val canContinue: Boolean) : Next
 
-    private var storedBytes = 0L
+    private val offset = StoredOffset()
     private var hasUnconfirmedPart = false
     var failures = 0
 
     /** Records how much the file storage has at the start of an attempt. */
     fun stored(bytes: Long) {
-        if (bytes > storedBytes) {
+        if (offset.growsTo(bytes)) {
             failures = 0
             hasUnconfirmedPart = false
         }
-        storedBytes = bytes
     }
 
     fun after(link: FileLink, status: Int, serverMs: Long): Next {

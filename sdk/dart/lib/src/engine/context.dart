@@ -29,8 +29,9 @@ final class Emit extends Action {
   final Model event;
 }
 
-/// `status` is 0 without a response. `offset` is the header `Upload-Offset`.
-typedef PutResult = ({int status, int? offset});
+/// `status` is 0 without a response. `offset` is the header `Upload-Offset`. `body` is the start of the body, if the
+/// edge has accepted a PUT.
+typedef PutResult = ({int status, int? offset, String body});
 
 /// Starts an HTTP request for the upload of a stored file. Its body is the [range] of the file's bytes.
 final class StartPut extends Action {

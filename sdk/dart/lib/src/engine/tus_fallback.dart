@@ -5,13 +5,18 @@ const _failuresIfEmpty = 2;
 const _failuresIfBegun = 4;
 const _failuresIfBusy = 6;
 
+/// The start of the edge's response to a PUT.
+const putDone = '{"type":"done"';
+
 /// Returns true if the status of a response without a valid offset suggests that a proxy blocks tus.
 bool isTusRefusal(int status) => status == 501 || !(isTemporaryStatus(status) || status == 413);
 
 /// Decides when a single PUT replaces tus, which a proxy may block. The rule is the same in all SDKs
 /// (docs/guides/files.md). A decision lasts for one attempt, so an upload still resumes if the PUT fails too.
 final class TusFallback {
+  final _offset = StoredOffset();
   int _storedBytes = 0, _failures = 0, _lastStatus = 0;
+  bool _isDueToRefusal = false;
 
   /// Forgets the failures, which tus has not caused.
   void reset() {
@@ -21,8 +26,9 @@ final class TusFallback {
 
   /// Returns true if a PUT replaces the PATCH from this offset.
   bool isDueAt(int offset) {
-    if (offset > _storedBytes) reset();
+    if (_offset.growsTo(offset)) reset();
     _storedBytes = offset;
+    _isDueToRefusal = false;
     return _takeFailures(isEmpty: offset == 0);
   }
 
@@ -31,8 +37,16 @@ final class TusFallback {
     final wasRefused = isTusRefusal(_lastStatus);
     _lastStatus = status;
     _failures++;
-    if (isTusRefusal(status)) return wasRefused || (!isHead && _storedBytes == 0);
+    _isDueToRefusal = isTusRefusal(status);
+    if (_isDueToRefusal) return wasRefused || (!isHead && _storedBytes == 0);
     return isHead && _takeFailures(isEmpty: false); // only the next HEAD shows what a PATCH has stored
+  }
+
+  /// Returns the status that ends the attempt after the PUT. A firewall can respond with 200 too, and the PUT's error is
+  /// final only if tus was refused.
+  int statusOfPut(int status, String body) {
+    if (status ~/ 100 == 2) return body.startsWith(putDone) ? status : 0;
+    return _isDueToRefusal ? status : 0;
   }
 
   bool _takeFailures({required bool isEmpty}) {

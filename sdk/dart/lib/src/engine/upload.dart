@@ -9,6 +9,7 @@ import 'tus_fallback.dart';
 const _retryMs = 1000; // doubles with each failure
 const _retriesMax = 7; // without progress on one connection, which shows that the network is not the cause
 const _delayMaxMs = 60000; // a longer delay is the daily quota, which must not hold back the chat's messages
+const _fallsMax = 3;
 const _tus = {'Tus-Resumable': '1.0.0'};
 
 /// The status 0 stands for a failed connection.
@@ -18,6 +19,19 @@ Map<String, String> putHeaders(String contentType, {required bool writeOnce}) =>
   'Content-Type': contentType,
   if (writeOnce) 'If-None-Match': '*',
 };
+
+/// Decides which reported offsets are progress. The file storage can lose an upload, so an offset may fall and grow
+/// again. Stale offsets from caches can do that for ever, so only the first few falls are believed.
+final class StoredOffset {
+  int _stored = 0, _falls = 0;
+
+  /// Records an offset, and returns true if it is progress.
+  bool growsTo(int bytes) {
+    final grows = bytes > _stored;
+    if (bytes >= _stored || _falls++ < _fallsMax) _stored = bytes;
+    return grows;
+  }
+}
 
 /// Uploads one file of a message. Each attempt sends what the file storage lacks: the rest with tus, the next part, or
 /// the whole file with a single PUT. The link says which.
@@ -33,13 +47,13 @@ final class Upload {
   final Reply<void> _reply;
   late final _pause = Alarm(_context);
   final _fallback = TusFallback();
+  final _offset = StoredOffset();
   Call? _call;
   FileLink? _link; // that of a single PUT is reused, because each one counts towards the quota
   StartPut? _put;
   bool _isNewRef = false, _hasUnconfirmedPart = false;
   int _failures = 0, _socket = 0;
   int _progressSocket = 0; // the session's socket when the request last made progress
-  int _stored = 0; // as the file storage has last reported it
 
   bool get _hasLink => (_link?.untilMs ?? 0) > _context.serverMs;
   bool get _resumes => _link!.resumable || _link!.partSize > 0;
@@ -120,7 +134,7 @@ final class Upload {
 
   void _putAll() => _start('PUT', putHeaders(_file.uploadType, writeOnce: _link!.writeOnce), (0, _size), (result) {
     _setProgress(0);
-    final status = result.status;
+    final status = _link!.resumable ? _fallback.statusOfPut(result.status, result.body) : result.status;
     status ~/ 100 == 2 || (status == 412 && _link!.writeOnce) ? _finish() : _failed(status);
   });
 
@@ -130,7 +144,7 @@ final class Upload {
   }
 
   void _tusEnded(PutResult result, {required bool isHead}) {
-    final (:status, :offset) = result;
+    final (:status, :offset, body: _) = result;
     if (status ~/ 100 == 2 && offset != null && offset >= 0 && offset <= _size) {
       if (offset == _size) return _finish();
       return isHead ? _patch(offset) : _tusFailed(0, isHead: false);
@@ -184,11 +198,11 @@ final class Upload {
   }
 
   void _setStored(int bytes) {
-    if (bytes > _stored) {
+    if (_offset.growsTo(bytes)) {
       _failures = 0;
       _hasUnconfirmedPart = false;
     }
-    _setProgress(_stored = bytes);
+    _setProgress(bytes);
   }
 
   void _setProgress(int bytes) {

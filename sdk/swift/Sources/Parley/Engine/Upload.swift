@@ -1,5 +1,6 @@
 private let retryMs = 1000  // doubles with each failure
 private let retriesMax = 7  // without progress on one connection, which shows that the network is not the cause
+private let fallsMax = 3
 private let delayMaxMs = 60_000  // a longer delay is the daily quota, which must not hold back the chat's messages
 
 enum UploadOutcome: Sendable {
@@ -16,6 +17,21 @@ extension FileLink {
   var continues: Bool { resumable || partSize > 0 }
 }
 
+/// Decides which reported offsets are progress. The file storage can lose an upload, so an offset may fall and grow
+/// again. Stale offsets from caches can do that for ever, so only the first few falls are believed.
+struct StoredOffset: Sendable {
+  private var storedBytes = 0
+  private var falls = 0
+
+  /// Records an offset, and returns true if it is progress.
+  mutating func grows(to bytes: Int) -> Bool {
+    let grows = bytes > storedBytes
+    if bytes < storedBytes { falls += 1 }
+    if grows || falls <= fallsMax { storedBytes = bytes }
+    return grows
+  }
+}
+
 /// Decides whether and when an upload is tried again.
 struct UploadRetries: Sendable {
   enum Verdict {
@@ -25,12 +41,11 @@ struct UploadRetries: Sendable {
   }
 
   var failures = 0
-  private var storedBytes = 0
+  private var offset = StoredOffset()
   private var hasUnconfirmedPart = false  // a bucket that confirms no part must not be flooded
 
   mutating func stored(_ bytes: Int) {
-    if bytes > storedBytes { (failures, hasUnconfirmedPart) = (0, false) }
-    storedBytes = bytes
+    if offset.grows(to: bytes) { (failures, hasUnconfirmedPart) = (0, false) }
   }
 
   mutating func judge(_ outcome: UploadOutcome, hasLinkExpired: Bool) -> Verdict {

@@ -3,6 +3,8 @@ private let failuresIfEmpty = 2
 private let failuresIfBegun = 4
 private let failuresIfBusy = 6
 
+private let done = #"{"type":"done""#  // the start of the edge's response to a PUT
+
 /// Decides when a single PUT replaces tus, which a proxy may block. The rule is the same in all SDKs
 /// (docs/guides/files.md). A decision lasts for one attempt, so an upload still resumes if the PUT fails too.
 struct TusFallback: Sendable {
@@ -10,6 +12,8 @@ struct TusFallback: Sendable {
   private(set) var storedBytes = 0
   private var failures = 0
   private var lastStatus = 0
+  private var storedOffset = StoredOffset()
+  private var isDueToRefusal = false
 
   /// Returns true if the status of a response without a valid offset suggests that a proxy blocks tus.
   static func isRefusal(_ status: Int) -> Bool { status == 501 || !(isTemporary(status: status) || status == 413) }
@@ -19,8 +23,9 @@ struct TusFallback: Sendable {
 
   /// Returns true if a PUT replaces the PATCH from this offset.
   mutating func isDue(at offset: Int) -> Bool {
-    if offset > storedBytes { reset() }
+    if storedOffset.grows(to: offset) { reset() }
     storedBytes = offset
+    isDueToRefusal = false
     return takeFailures(isEmpty: offset == 0)
   }
 
@@ -29,8 +34,16 @@ struct TusFallback: Sendable {
     let wasRefused = Self.isRefusal(lastStatus)
     lastStatus = status
     failures += 1
-    if Self.isRefusal(status) { return wasRefused || (!isHead && storedBytes == 0) }
+    isDueToRefusal = Self.isRefusal(status)
+    if isDueToRefusal { return wasRefused || (!isHead && storedBytes == 0) }
     return isHead && takeFailures(isEmpty: false)  // only the next HEAD shows what a PATCH has stored
+  }
+
+  /// Returns the attempt's outcome after the PUT. A firewall can respond with 200 too, and the PUT's error is final
+  /// only if tus was refused.
+  func outcomeOfPut(status: Int, body: some Sequence<UInt8>) -> UploadOutcome {
+    if status / 100 == 2 { return body.starts(with: done.utf8) ? .stored : .failed(status: 0) }
+    return .failed(status: isDueToRefusal ? status : 0)
   }
 
   private mutating func takeFailures(isEmpty: Bool) -> Bool {

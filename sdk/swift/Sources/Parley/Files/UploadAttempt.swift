@@ -28,21 +28,29 @@ struct UploadAttempt: Sendable {
     if link.partSize > 0 { return try await sendPart(progress) }
     if link.resumable {
       if let outcome = try await sendRest(progress) { return outcome }
-      progress(fallback.withLock { $0.storedBytes }, 0)
+      return await fallBack(progress)
     }
     let status = await put(progress) ?? 0
     return status / 100 == 2 || (status == 412 && link.writeOnce) ? .stored : .failed(status: status)
   }
 
-  private func put(_ progress: @escaping Progress) async -> Int? {
+  private var wholePut: HTTPCall {
     let headers = ["Content-Type": attachment.contentType, "If-None-Match": link.writeOnce ? "*" : nil]
-      .compactMapValues { $0 }
-    let stored = fallback.withLock { $0.storedBytes }  // the edge keeps them until the PUT is complete
+    return HTTPCall(method: "PUT", url: url, headers: headers.compactMapValues { $0 }, body: content)
+  }
+
+  private func put(_ progress: @escaping Progress) async -> Int? {
     if let uploader, case .file(let file) = content {
-      return try? await uploader(FilePut(url: url, file: file, headers: headers)) { progress(stored, $0) }
+      return try? await uploader(FilePut(url: url, file: file, headers: wholePut.headers)) { progress(0, $0) }
     }
-    let call = HTTPCall(method: "PUT", url: url, headers: headers, body: content)
-    return try? await call.perform(with: transport) { progress(stored, $0) }.status
+    return try? await wholePut.perform(with: transport) { progress(0, $0) }.status
+  }
+
+  private func fallBack(_ progress: @escaping Progress) async -> UploadOutcome {
+    let stored = fallback.withLock { $0.storedBytes }  // the edge keeps them until the PUT is complete
+    progress(stored, 0)
+    let response = try? await wholePut.perform(with: transport) { progress(stored, $0) }
+    return fallback.withLock { $0.outcomeOfPut(status: response?.status ?? 0, body: response?.body ?? Data()) }
   }
 
   private func sendPart(_ progress: @escaping Progress) async throws -> UploadOutcome {
