@@ -222,10 +222,11 @@ check: check-build
 check-build:
 	+$(TEST_MAKE) all libparley build-unit build-simulation build-random build-corpus build-push build-web build-bench
 
-# What CI runs after check-readme.
+# What CI runs after check-readme. The encryption library takes minutes to build, so its tests are all optional.
+check-ci: export OPTIONAL_SETUP := scripts/crypto.sh build
 check-ci:
-	+$(TEST_MAKE) build-crypto $(DRIVERS) all libparley build-random build-corpus build-push build-bench
-	LINT_STEPS='dart ktlint swift python crypto $(if $(CHECK_LINT),tsc recent:cppcheck recent:clang-tidy)' \
+	+$(TEST_MAKE) $(DRIVERS) all libparley build-random build-corpus build-push build-bench
+	LINT_STEPS='dart ktlint swift python recent:crypto $(if $(CHECK_LINT),tsc recent:cppcheck recent:clang-tidy)' \
 	    $(RUN) $(TEST_B) lint gate random corpus optional
 
 check-server: check-build

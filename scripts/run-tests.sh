@@ -22,6 +22,7 @@
 # CRYPTO_FILES (all)    paths of the Node files for the `crypto` stage
 # CRYPTO_DEVICES        the values of DEVICES for that stage
 # DEADLINE (none)       Unix time after which the stage `optional` starts no file
+# OPTIONAL_SETUP        a command that builds what only that stage needs
 # LEFT_OUT              text for the summary about what this run omits
 # LINT_STEPS            arguments of lint.sh
 # UNIT_SKIP             names of unit test programs to skip
@@ -262,6 +263,10 @@ start_node_file() { # FILE [DEVICES]
         ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$1"
 }
 
+is_past() { # DEADLINE: it may be empty
+    [ -n "$1" ] && ((EPOCHSECONDS >= $1))
+}
+
 run_selection() { # NAME [DEADLINE]
     local files
     files=$(node scripts/tiers.mjs "$1") || {
@@ -282,7 +287,7 @@ run_node_files() { # DEADLINE FILE…: the deadline may be empty
     mkdir "$logs/traffic"
     for file in "$@"; do
         wait_for_jobs $((NODE_JOBS - 1))
-        if [[ -n $deadline ]] && ((EPOCHSECONDS >= deadline)); then
+        if is_past "$deadline"; then
             unstarted+=("${file#tests/}")
         else
             start_node_file "$file"
@@ -368,6 +373,9 @@ for stage in "$@"; do
     crypto) run_crypto ;;
     optional)
         wait_for_background # at their low priority, they would otherwise end long after the deadline
+        if [ -n "${OPTIONAL_SETUP:-}" ] && ! is_past "$DEADLINE"; then
+            sh -c "$OPTIONAL_SETUP" || exit
+        fi
         run_selection optional "$DEADLINE"
         ;;
     corpus) # replays the corpus of each fuzz target without fuzzing

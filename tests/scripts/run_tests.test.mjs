@@ -196,13 +196,15 @@ test('optional files start only before the deadline, and the summary has the com
   tree.nodeFile('web', 'page', 1);
   tree.list('slow', 'web/page');
   tree.commit();
-  tree.env = { DEADLINE: '1' };
+  tree.env = { DEADLINE: '1', OPTIONAL_SETUP: 'echo built' };
   const late = tree.run('gate', 'optional');
   assert.deepEqual([late.status, late.summary], [0, '2 passed, 0 failed']);
   assert.match(late.stdout, /^left out for lack of time: make test T='web\/page.test.mjs'$/m);
-  tree.env = { DEADLINE: String(2 ** 40) };
+  assert.doesNotMatch(late.stdout, /built/);
+  tree.env.DEADLINE = String(2 ** 40);
   const early = tree.run('gate', 'optional');
   assert.deepEqual([early.status, early.summary], [1, '3 passed, 1 failed']);
+  assert.match(early.stdout, /^built$/m);
   assert.doesNotMatch(early.stdout, /left out/);
 });
 

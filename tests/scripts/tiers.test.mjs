@@ -70,6 +70,12 @@ test('only long checks build an earlier server', () => {
     assert.ok(!/\bversion\((?!'(later|apart|narrow)'|name\))\S+\)/.test(readFileSync(path, 'utf8')), path);
 });
 
+test('no file of the gate needs the encryption library', () => {
+  const needsLibrary = (path) =>
+    path.startsWith('tests/sdk/') && /\/crypto\/|lib\/(crypto|encrypted_members)\./.test(path + readFileSync(path));
+  assert.deepEqual(select('gate').filter(needsLibrary), []);
+});
+
 test('the check names test files that nothing runs, and errors in the lists', () => {
   const repository = new Repository('tests/live/new.test.mjs', 'tests/live/long/new.test.mjs', 'tests/unit/a/test_a.c');
   assert.deepEqual(repository.run('scripts/tiers.mjs', '--check'), { status: 0, lines: [] });
