@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test';
 import { callApi } from '../lib/api.mjs';
 import { Client } from '../lib/client.mjs';
 import { Cluster, freePort, get, parley, tempDir, until } from '../lib/cluster.mjs';
+import { checkExit } from '../lib/sanitizers.mjs';
 
 let cluster; // provides the directory, port and tokens; the script starts the nodes
 
@@ -35,6 +36,7 @@ after(async () => {
     } catch {
       // The process has already exited.
     }
+    checkExit(name, {}, cluster.log(name));
   }
   await cluster?.stop({ quiet: true });
 });
