@@ -39,10 +39,12 @@ command_build() {
     publish "$CARGO_TARGET_DIR/release/libparley_crypto.so" "$out/libparley_crypto.so"
 }
 
-# `cargo clippy` would check all dependencies again. This uses those of `build`, and links nothing.
+# `cargo clippy` checks all dependencies, which is quicker than building them. If `build` has run, its output is used
+# instead. Neither way links anything.
 command_lint() {
     [ -z "${LINT_FIX:-}" ] || exec cargo fmt
     cargo fmt --check
+    [ -e "$CARGO_TARGET_DIR/release/libparley_crypto.so" ] || exec cargo clippy --locked --quiet -- -D warnings
     RUSTC_WORKSPACE_WRAPPER=$(command -v clippy-driver) cargo rustc --release --locked --quiet --crate-type rlib \
         --config profile.release.package.parley-crypto.opt-level=0 -- -D warnings
 }
