@@ -132,13 +132,13 @@ function orphans() {
 function problems() {
   const listed = [...README, ...SLOW];
   const inAreas = Object.values(AREAS).flat();
-  const parts = readFileSync('tests/long.mk', 'utf8').match(/^LONG :=(.*\\\n)*.*/m)?.[0] ?? '';
+  const parts = readFileSync('tests/long.mk', 'utf8').match(/^LONG_PARTS :=(.*\\\n)*.*/m)?.[0] ?? '';
   return [
     ...orphans().map((path) => `${path} belongs to no tier`),
     ...without(REGULAR, ...inAreas).map((name) => `${pathOf(name)} belongs to no area`),
     ...without(listed, ...REGULAR).map((name) => `${name} is listed, but is no file of a regular test folder`),
     ...listed.filter((name, i) => listed.indexOf(name) < i).map((name) => `${name} is listed twice`),
-    ...without(Object.keys(LONG), ...parts.split(/\s+/)).map((part) => `LONG in tests/long.mk lacks ${part}`),
+    ...without(Object.keys(LONG), ...parts.split(/\s+/)).map((part) => `LONG_PARTS in tests/long.mk lacks ${part}`),
   ];
 }
 

@@ -2,12 +2,13 @@
 # that does not. scripts/tiers.mjs has the Node files of each part, under the part's name.
 LONG_UPGRADES := $(addprefix long-upgrade-,42396cbe ffee437c 35c4deb3)
 LONG_AGREEMENT := $(addprefix long-agreement-,1 26 51 76)
-LONG := long-clang long-analyzer long-tsan long-valgrind long-fuzz long-bench long-docs \
+LONG_PARTS := long-clang long-analyzer long-tsan long-valgrind long-fuzz long-bench long-docs \
     long-tests-server long-tests-clients long-random long-recovery long-live long-disasters long-client long-engines \
     long-mixed-versions $(LONG_UPGRADES) long-sdk long-mutants long-releases \
     long-crypto long-crypto-native long-crypto-mixed $(LONG_AGREEMENT) \
     long-dist long-helm long-openapi \
     long-debian12 long-debian12-server long-debian12-clients long-debian13 long-debian13-server long-debian13-clients
+LONG := $(LONG_PARTS)
 check-long:
 	@scripts/long.sh $(LONG)
 
@@ -129,4 +130,4 @@ long-debian12-server long-debian13-server: long-debian%-server:
 long-debian12-clients long-debian13-clients: long-debian%-clients:
 	scripts/debian.sh $* scripts/check.sh web
 
-.PHONY: check-long $(LONG) long-tests long-upgrade build-valgrind
+.PHONY: check-long $(LONG_PARTS) long-tests long-upgrade build-valgrind
