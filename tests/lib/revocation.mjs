@@ -25,7 +25,7 @@ export async function revoke(data, user, { exact = false } = {}) {
 }
 
 /**
- * Revokes the user for whom `sign` signs. The server must then reject an earlier token, and accept a new one.
+ * Revokes the subject of the tokens from `sign`. The server must then reject an earlier token, and accept a new one.
  *
  * @param {{ url: string, data: string }} server
  * @param {() => string | Promise<string>} sign
