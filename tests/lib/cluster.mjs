@@ -271,8 +271,10 @@ export class Cluster {
     const begin = now();
     child.expected = true;
     child.mustSucceed = !quiet;
+    // A test may have left the node paused. SIGCONT must come first: LeakSanitizer stops the threads at exit with
+    // SIGSTOP, and waits for ever if a SIGCONT cancels that signal.
+    signal(child, 'SIGCONT');
     signal(child, 'SIGTERM');
-    signal(child, 'SIGCONT'); // a test may have left it paused
     const timer = setTimeout(() => signal(child, 'SIGKILL'), 40000);
     const how = await ended;
     clearTimeout(timer);

@@ -70,6 +70,22 @@ test('a node that fails to stop in the middle of a test fails the file', () => {
   assert.deepEqual(runFile(body), [1, 'store1 exited with 23']);
 });
 
+test('a paused node stops cleanly', () => {
+  const body = `${startStore(stub('stopped', 'exit 0'))};
+    cluster.signal('store1', 'SIGSTOP');
+    if ((await cluster.term('store1')).code !== 0) throw new Error('the node was killed')`;
+  assert.deepEqual(runFile(body), [0, undefined]);
+});
+
+// The test process stalls after each signal, as on a busy machine.
+test('a stopping node receives no SIGCONT, which can hang its leak check', () => {
+  const body = `${startStore(stub('stopping', 'trap "exit 23" CONT; sleep 1; exit 0'))};
+    const kill = process.kill;
+    process.kill = (...args) => kill(...args) && spawnSync('sleep', ['0.3']);
+    await cluster.term('store1')`;
+  assert.deepEqual(runFile(body), [0, undefined]);
+});
+
 const BUGS = {
   LeakSanitizer: 'for (int i = 0; i < 9; i++) malloc(9); return 1;',
   UndefinedBehaviorSanitizer: 'volatile int n = 2147483647; return n + 1;',
