@@ -8,7 +8,7 @@ import { encryption } from '../../web/client/encryption/node.js';
 import { Client as PlainClient } from '../../web/client/node.js';
 import { Client } from '../../web/client/offline/node.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
-import { until } from '../lib/cluster.mjs';
+import { LONG_MS, until } from '../lib/cluster.mjs';
 import { DroppingLink } from '../lib/dropping_link.mjs';
 import { BLOCKS_TUS, Firewall } from '../lib/firewall.mjs';
 import { standIn } from '../lib/storage.mjs';
@@ -66,6 +66,15 @@ test('the plain client uploads through a proxy that blocks tus, and the progress
     const ofPut = counts.slice(counts.lastIndexOf(0));
     assert.ok(ofPut.every((sent, i) => i === 0 || sent > ofPut[i - 1]) && ofPut.at(-1) === FILE.length, name);
   }
+});
+
+test("the plain client reports a full disk from the PUT that follows a proxy's resets", async (t) => {
+  const firewall = await Firewall.open(real.port);
+  const eve = await enter(t, real, 'eve', { url: `ws://127.0.0.1:${firewall.port}/v1/ws` }, PlainClient);
+  t.after(() => firewall.close());
+  firewall.rule = (method) => ({ PATCH: 'reset', PUT: 'full' })[method] ?? method;
+  const upload = eve.upload({ to: 'bob' }, new Uint8Array(100), { signal: AbortSignal.timeout(LONG_MS) });
+  await assert.rejects(upload, { name: 'disk_full' });
 });
 
 test('an encrypted upload continues after a restart, and the cache has only its ciphertext', async (t) => {

@@ -6,7 +6,8 @@ import { connect } from 'node:net';
 export class Firewall {
   port = 0;
   /**
-   * Returns the method to forward the request with, `deny` for an immediate 403, or `reset`.
+   * Returns the method to forward the request with, `deny` for an immediate 403, `full` for the response of an edge
+   * whose disk is full, or `reset`.
    * @type {(method: string) => string}
    */
   rule = (method) => method;
@@ -44,6 +45,7 @@ export class Firewall {
     const method = path.startsWith('/v1/media/') ? this.rule(request.method) : request.method;
     if (method === 'reset') return request.socket.destroy();
     if (method === 'deny') return response.writeHead(403).end('<h1>403 Forbidden</h1>');
+    if (method === 'full') return response.writeHead(503).end('{"type":"error","name":"disk_full"}');
     const onward = forward({ host: '127.0.0.1', port, path, method, headers }, (answer) =>
       answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
     );

@@ -147,7 +147,7 @@ export class TusFallback {
    */
   resultOfPut(answer) {
     if (answer && answer.status < 300) return answer.text.startsWith(DONE) ? STORED : undefined;
-    return this.#isDueToRefusal ? answer : undefined;
+    return this.#isDueToRefusal || isTemporary(answer) ? answer : undefined;
   }
 
   /** @param {boolean} isEmpty */

@@ -52,7 +52,7 @@ internal class TusFallback {
      */
     fun statusOfPut(status: Int, body: String): Int {
         if (status / 100 == 2) return if (body.startsWith(DONE)) status else 0
-        return if (isDueToRefusal) status else 0
+        return if (isDueToRefusal || isTemporary(status)) status else 0
     }
 
     private fun takeFailures(isEmpty: Boolean): Boolean {

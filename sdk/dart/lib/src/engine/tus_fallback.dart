@@ -46,7 +46,7 @@ final class TusFallback {
   /// final only if tus was refused.
   int statusOfPut(int status, String body) {
     if (status ~/ 100 == 2) return body.startsWith(putDone) ? status : 0;
-    return _isDueToRefusal ? status : 0;
+    return _isDueToRefusal || isTemporaryStatus(status) ? status : 0;
   }
 
   bool _takeFailures({required bool isEmpty}) {

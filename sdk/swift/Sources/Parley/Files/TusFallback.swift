@@ -43,7 +43,7 @@ struct TusFallback: Sendable {
   /// only if tus was refused.
   func outcomeOfPut(status: Int, body: some Sequence<UInt8>) -> UploadOutcome {
     if status / 100 == 2 { return body.starts(with: done.utf8) ? .stored : .failed(status: 0) }
-    return .failed(status: isDueToRefusal ? status : 0)
+    return .failed(status: isDueToRefusal || isTemporary(status: status) ? status : 0)
   }
 
   private mutating func takeFailures(isEmpty: Bool) -> Bool {
