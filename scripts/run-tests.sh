@@ -374,7 +374,10 @@ for stage in "$@"; do
     optional)
         wait_for_background # at their low priority, they would otherwise end long after the deadline
         if [ -n "${OPTIONAL_SETUP:-}" ] && ! is_past "$DEADLINE"; then
-            sh -c "$OPTIONAL_SETUP" || exit
+            sh -c "$OPTIONAL_SETUP" >"$(log_of optional-setup)" 2>&1 || {
+                record_failure optional-setup 0 1
+                continue
+            }
         fi
         run_selection optional "$DEADLINE"
         ;;

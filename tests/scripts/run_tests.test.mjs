@@ -1,7 +1,7 @@
 // Tests scripts/run-tests.sh in a temporary tree, with fake tests that fail on their first runs and then pass.
 import assert from 'node:assert/strict';
 import { execSync, spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -196,16 +196,25 @@ test('optional files start only before the deadline, and the summary has the com
   tree.nodeFile('web', 'page', 1);
   tree.list('slow', 'web/page');
   tree.commit();
-  tree.env = { DEADLINE: '1', OPTIONAL_SETUP: 'echo built' };
+  tree.env = { DEADLINE: '1', OPTIONAL_SETUP: 'touch built' };
   const late = tree.run('gate', 'optional');
   assert.deepEqual([late.status, late.summary], [0, '2 passed, 0 failed']);
   assert.match(late.stdout, /^left out for lack of time: make test T='web\/page.test.mjs'$/m);
-  assert.doesNotMatch(late.stdout, /built/);
+  assert.ok(!existsSync(tree.path('built')));
   tree.env.DEADLINE = String(2 ** 40);
   const early = tree.run('gate', 'optional');
   assert.deepEqual([early.status, early.summary], [1, '3 passed, 1 failed']);
-  assert.match(early.stdout, /^built$/m);
+  assert.ok(existsSync(tree.path('built')));
   assert.doesNotMatch(early.stdout, /left out/);
+});
+
+test('a failed build for the optional files is a failure in the summary', (t) => {
+  const tree = new Tree(t);
+  tree.nodeFile('web', 'fast');
+  tree.env = { OPTIONAL_SETUP: 'echo no compiler; exit 1' };
+  const { status, summary, stdout } = tree.run('gate', 'optional');
+  assert.deepEqual([status, summary], [1, '2 passed, 1 failed']);
+  assert.match(stdout, /^no compiler$[^]*^failed: optional-setup: /m);
 });
 
 test('a stage that does not exist is an error', (t) => {
