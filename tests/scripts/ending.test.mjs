@@ -42,7 +42,7 @@ describe('the end of a test file', { concurrency: true }, () => {
 
   test('a test that follows a top-level await does not count as cleanup', async () => {
     const code = `
-      server.close();
+      server.unref();
       test('first', () => {});
       await sleep(200);
       test('second', () => sleep(1000));`;
