@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import './ending.mjs';
-import { checkExit } from './sanitizers.mjs';
+import { checkExit, failFile } from './sanitizers.mjs';
 
 // fetch() parses HTTP with a WebAssembly module. Turn off V8's optimizing compiler for WebAssembly, because optimizing
 // that module takes longer than all the parsing in a test.
@@ -265,7 +265,7 @@ export class Cluster {
   }
 
   // Sends SIGTERM, and SIGKILL after 40 s. Resolves with { code, signal, ms } when the node has exited.
-  // The test file fails if the status is nonzero, unless `quiet` is set.
+  // The test file fails if the status is nonzero or the node must be killed, unless `quiet` is set.
   async term(name, { quiet = false } = {}) {
     const { child, ended } = this.nodes[name];
     const begin = now();
@@ -275,7 +275,10 @@ export class Cluster {
     // SIGSTOP, and waits for ever if a SIGCONT cancels that signal.
     signal(child, 'SIGCONT');
     signal(child, 'SIGTERM');
-    const timer = setTimeout(() => signal(child, 'SIGKILL'), 40000);
+    const timer = setTimeout(() => {
+      if (!quiet) failFile(`${name} did not stop after SIGTERM`, this.tail(name));
+      signal(child, 'SIGKILL');
+    }, 40000);
     const how = await ended;
     clearTimeout(timer);
     return { ...how, ms: Math.round(now() - begin) };

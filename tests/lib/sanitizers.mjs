@@ -27,7 +27,7 @@ let failed = false;
  * @param {string} problem One line.
  * @param {string} details
  */
-function failFile(problem, details) {
+export function failFile(problem, details) {
   failed = true;
   writeSync(2, `${details.slice(0, REPORT_CHARACTERS)}\nprocess failed: ${problem}\n`);
 }

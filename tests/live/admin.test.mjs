@@ -141,7 +141,7 @@ test('a stalled node fails the liveness check, and an edge without a router fail
   cluster.signal('store1', 'SIGCONT');
   await ready('store1');
 
-  cluster.signal('router1', 'SIGTERM');
+  await cluster.term('router1');
   for (const edge of cluster.names('edge'))
     await until(`${edge} has no router`, () => curl(`${adminUrls[edge]}/health/ready`).code === 503);
   assert.equal(curl(`http://127.0.0.1:${cluster.port}/healthz`).code, 503);
@@ -157,6 +157,7 @@ test('parley serve has one admin port for all its nodes', async () => {
     checkPage(curl(`${adminUrl}/metrics`).body, ['edge1', 'router1', 'push1', 'store1']);
     server.child.kill('SIGTERM');
     await until('the admin port is closed', () => curl(`${adminUrl}/health/live`).exit === 7);
+    await server.child.ended;
   } finally {
     await server.kill();
   }

@@ -70,6 +70,15 @@ test('a node that fails to stop in the middle of a test fails the file', () => {
   assert.deepEqual(runFile(body), [1, 'store1 exited with 23']);
 });
 
+test('a node that hangs after SIGTERM fails the file', () => {
+  const body = `${startStore(stub('stopping', ':'))};
+    const { setTimeout } = globalThis;
+    globalThis.setTimeout = (callback) => setTimeout(callback, 100);
+    await cluster.term('store1');
+    globalThis.setTimeout = setTimeout`;
+  assert.deepEqual(runFile(body), [1, 'store1 did not stop after SIGTERM']);
+});
+
 test('a paused node stops cleanly', () => {
   const body = `${startStore(stub('stopped', 'exit 0'))};
     cluster.signal('store1', 'SIGSTOP');
