@@ -272,7 +272,7 @@ export class Cluster {
     child.expected = true;
     child.mustSucceed = !quiet;
     // A test may have left the node paused. SIGCONT must come first: LeakSanitizer stops the threads at exit with
-    // SIGSTOP, and waits for ever if a SIGCONT cancels that signal.
+    // SIGSTOP, and waits forever if a SIGCONT cancels that signal.
     signal(child, 'SIGCONT');
     signal(child, 'SIGTERM');
     const timer = setTimeout(() => {

@@ -18,7 +18,7 @@ internal val FileLink.isSinglePut get() = !resumable && partSize == 0L
 
 /**
  * Decides which reported offsets are progress. The file storage can lose an upload, so an offset may fall and grow
- * again. Stale offsets from caches can do that for ever, so only the first few falls are accepted.
+ * again. Stale offsets from caches can do that forever, so only the first few falls are accepted.
  */
 internal class StoredOffset {
     private var bytes = 0L

@@ -21,7 +21,7 @@ Map<String, String> putHeaders(String contentType, {required bool writeOnce}) =>
 };
 
 /// Decides which reported offsets are progress. The file storage can lose an upload, so an offset may fall and grow
-/// again. Stale offsets from caches can do that for ever, so only the first few falls are accepted.
+/// again. Stale offsets from caches can do that forever, so only the first few falls are accepted.
 final class StoredOffset {
   int _stored = 0, _falls = 0;
 

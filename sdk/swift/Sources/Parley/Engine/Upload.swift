@@ -18,7 +18,7 @@ extension FileLink {
 }
 
 /// Decides which reported offsets are progress. The file storage can lose an upload, so an offset may fall and grow
-/// again. Stale offsets from caches can do that for ever, so only the first few falls are accepted.
+/// again. Stale offsets from caches can do that forever, so only the first few falls are accepted.
 struct StoredOffset: Sendable {
   private var storedBytes = 0
   private var falls = 0
