@@ -157,7 +157,7 @@ test('parley serve has one admin port for all its nodes', async () => {
     checkPage(curl(`${adminUrl}/metrics`).body, ['edge1', 'router1', 'push1', 'store1']);
     server.child.kill('SIGTERM');
     await until('the admin port is closed', () => curl(`${adminUrl}/health/live`).exit === 7);
-    await server.child.ended;
+    await until('the server has exited', () => !server.running);
   } finally {
     await server.kill();
   }
