@@ -9,7 +9,6 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/resource.h>
 
 #include "edge/api/login.h"
 #include "edge/api/revocation_check.h"
@@ -353,16 +352,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 
 static size_t raise_file_limit(void)
 {
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
-        return 1024;
-    }
-    rlim_t wanted = mesh_min(limit.rlim_max, EDGE_LISTENER_FILES_MAX);
-    if (limit.rlim_cur != wanted) {
-        struct rlimit raised = { .rlim_cur = wanted, .rlim_max = limit.rlim_max };
-        wanted = setrlimit(RLIMIT_NOFILE, &raised) == 0 ? wanted : limit.rlim_cur;
-    }
-    return (size_t)wanted;
+    return mesh_min(mesh_system_raise_file_limit(EDGE_LISTENER_FILES_MAX), EDGE_LISTENER_FILES_MAX);
 }
 
 static size_t max_sockets(const mesh_conf *conf, size_t files)

@@ -1,4 +1,4 @@
-/* Minimum and maximum of sizes and of times. */
+/* Minimum and maximum of sizes and of times, and moving averages. */
 #ifndef MESH_NUM_H
 #define MESH_NUM_H
 
@@ -25,6 +25,12 @@ static inline mesh_ms mesh_earlier(mesh_ms a, mesh_ms b)
 static inline mesh_ms mesh_later(mesh_ms a, mesh_ms b)
 {
     return a > b ? a : b;
+}
+
+/* Returns an exponential moving average of about `n` samples, after adding one. */
+static inline uint64_t mesh_average(uint64_t average, uint64_t sample, uint64_t n)
+{
+    return (average * (n - 1) + sample) / n;
 }
 
 #endif

@@ -1,12 +1,15 @@
-/* Finds the system's certificate authorities, time zones, IP families and memory limit. */
+/* Finds the system's certificate authorities, time zones, IP families and resource limits. */
 #include "mesh/system.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#define USUAL_FILE_LIMIT 1024
 
 static const char *variable_or(const char *name, const char *fallback)
 {
@@ -88,4 +91,25 @@ uint64_t mesh_system_memory_limit(const char *root)
     }
     (void)fclose(f);
     return limit;
+}
+
+uint64_t mesh_system_memory(void)
+{
+    uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    uint64_t limit = mesh_system_memory_limit("");
+    return limit < machine ? limit : machine;
+}
+
+uint64_t mesh_system_raise_file_limit(uint64_t wanted)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
+        return USUAL_FILE_LIMIT;
+    }
+    struct rlimit raised = { .rlim_cur = wanted < limit.rlim_max ? wanted : limit.rlim_max,
+                             .rlim_max = limit.rlim_max };
+    if (raised.rlim_cur > limit.rlim_cur && setrlimit(RLIMIT_NOFILE, &raised) == 0) {
+        return raised.rlim_cur;
+    }
+    return limit.rlim_cur;
 }

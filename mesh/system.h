@@ -16,5 +16,10 @@ const char *mesh_system_listen_host(const char *host);
 /* Returns the lowest memory limit in bytes of this process's cgroup (v1 or v2) and its parents, or UINT64_MAX. `root`
  * is the directory that contains proc and sys. */
 uint64_t mesh_system_memory_limit(const char *root);
+/* Returns the bytes of memory that this process may use: the machine's memory, or its cgroup's limit if that is lower.
+ */
+uint64_t mesh_system_memory(void);
+/* Raises the soft limit on open files to `wanted`, as far as the hard limit allows. Returns the soft limit. */
+uint64_t mesh_system_raise_file_limit(uint64_t wanted);
 
 #endif

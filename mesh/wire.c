@@ -163,3 +163,18 @@ const char *mesh_msg_kind_name(const Mesh__Msg *msg)
     }
     return field != NULL ? field->name : "none";
 }
+
+const char *mesh_msg_body_text(const Mesh__Msg *msg, const char *name)
+{
+    const ProtobufCFieldDescriptor *body =
+        protobuf_c_message_descriptor_get_field(&mesh__msg__descriptor, (unsigned)msg->body_case);
+    const ProtobufCFieldDescriptor *field =
+        body != NULL ? protobuf_c_message_descriptor_get_field_by_name(body->descriptor, name) : NULL;
+    if (field == NULL || field->type != PROTOBUF_C_TYPE_STRING || field->label == PROTOBUF_C_LABEL_REPEATED) {
+        return "";
+    }
+    const char *message, *text;
+    memcpy(&message, (const char *)msg + body->offset, sizeof message);
+    memcpy(&text, message + field->offset, sizeof text);
+    return text;
+}

@@ -71,6 +71,8 @@ MESH_MUST mesh_err mesh_frame_next_kind(mesh_frame_reader *r, unsigned *kind_p);
 
 /* Returns the name of a Msg's kind for logging, such as "send" or "attach", or "none" if it has no body. */
 const char *mesh_msg_kind_name(const Mesh__Msg *msg);
+/* Returns the string field `name` of a Msg's body, or "" if the body has no such field. */
+const char *mesh_msg_body_text(const Mesh__Msg *msg, const char *name);
 /* Declares a Mesh__Msg variable `name` with a body, as in MESH_MSG(msg, SEND, send, &send). KIND and field name the
  * oneof member; value points to its struct, which is borrowed. Set corr, ttl_ms, epoch and key afterwards. */
 #define MESH_MSG(name, KIND, field, value)                                                                             \

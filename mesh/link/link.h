@@ -86,6 +86,8 @@ void mesh_link_require_level(mesh_link *link, uint32_t level);
 
 /* Calls the handler for received messages, control messages first. Returns true if more may be pending. */
 bool mesh_link_receive(mesh_link *link, mesh_time now);
+/* Call from the message handler. Returns how long the message has waited for earlier ones to be handled. */
+mesh_ms mesh_link_waited_ms(const mesh_link *link);
 /* Sends all frames in out. Frames for a peer that is not up are dropped and counted. */
 void mesh_link_send(mesh_link *link, mesh_out *out, mesh_time now);
 /* Sends pings and hellos, and takes silent peers down. Returns the deadline for the next call. */

@@ -14,13 +14,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 #include <zmq.h>
 
 #include "mesh/alloc.h"
 #include "mesh/link/link.h"
 #include "mesh/log.h"
+#include "mesh/system.h"
 #include "mesh/thread.h"
 
 #define RAW_KEY 32
@@ -285,16 +285,6 @@ static void load_known_keys(const mesh_conf *conf)
     }
 }
 
-/* Raises the soft limit on open files, because the usual 1,024 is enough for only about 250 links. */
-static void raise_file_limit(void)
-{
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < (rlim_t)FILES_WANTED) {
-        limit.rlim_cur = limit.rlim_max < (rlim_t)FILES_WANTED ? limit.rlim_max : (rlim_t)FILES_WANTED;
-        (void)setrlimit(RLIMIT_NOFILE, &limit);
-    }
-}
-
 static bool have_a_key(const mesh_conf *conf, const char *keys_dir)
 {
     for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
@@ -318,7 +308,7 @@ mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir)
     (void)snprintf(auth.node, sizeof auth.node, "%s", mesh_log_node());
     atomic_store(&auth.probe_set, false);
     load_known_keys(conf);
-    raise_file_limit();
+    (void)mesh_system_raise_file_limit(FILES_WANTED); /* the usual 1,024 is enough for only about 250 links */
     void *context = mesh_link_auth_context();
     void *handler = zmq_socket(context, ZMQ_REP);
     assert(handler != NULL);

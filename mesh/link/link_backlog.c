@@ -13,6 +13,7 @@ void mesh_link_backlog_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *fra
     size_t before = peer->in.bytes;
     peer->mixed += control == MESH_CONTROL_SOME;
     mesh_link_list_put(&peer->in, frame, control, false);
+    peer->in.last->received_at = peer->received_at;
     count(link, before, peer->in.bytes);
 }
 

@@ -27,6 +27,7 @@ typedef struct mesh_link_queued_frame { /* a queued frame, outgoing or incoming 
     zmq_msg_t frame;
     size_t size; /* bytes, including this struct */
     mesh_control control;
+    mesh_ms received_at; /* of an incoming frame */
 } mesh_link_queued_frame;
 
 typedef struct mesh_link_list {
@@ -131,6 +132,7 @@ struct mesh_link {
     bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */
     size_t backlog;     /* total bytes in the peers' `in` lists */
     size_t next_peer;   /* index of the peer whose backlog is served next (round-robin) */
+    mesh_ms waited_ms;  /* see mesh_link_waited_ms */
     mesh_arena *arena;
     struct {
         Mesh__Msg *msg;

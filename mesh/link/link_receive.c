@@ -299,9 +299,16 @@ static bool drain(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 static void handle_next(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 {
     zmq_msg_t frame;
+    link->waited_ms = now.mono - peer->in.first->received_at;
     mesh_link_backlog_take(link, peer, &frame);
     handle_peer_frame(link, peer, &frame, now);
     zmq_msg_close(&frame);
+    link->waited_ms = 0;
+}
+
+mesh_ms mesh_link_waited_ms(const mesh_link *link)
+{
+    return link->waited_ms;
 }
 
 /* Handles received frames from the backlog for up to LINK_TURN_MS. Returns true if frames remain. If a peer's
