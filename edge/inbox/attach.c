@@ -76,6 +76,16 @@ static void retry_in(const mesh_turn *turn, edge_core *core, edge_session *s, me
     edge_session_schedule(core, s);
 }
 
+/* Returns the delay before the next try: exponential backoff with 50% jitter. */
+static mesh_ms next_pause(edge_core *core, edge_session *s)
+{
+    mesh_ms pause = mesh_backoff(EDGE_ATTACH_RETRY_MS, EDGE_ATTACH_MS, s->attach_retry);
+    if (s->attach_retry < UINT8_MAX) {
+        s->attach_retry++;
+    }
+    return pause / 2 + (mesh_ms)mesh_rand_below(&core->rand, (uint64_t)pause);
+}
+
 void edge_attach_again(edge_core *core, edge_session *s)
 {
     if (s->attach_state != EDGE_ATTACH_QUEUED && s->attach_state != EDGE_ATTACH_SENT) {
@@ -119,7 +129,7 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
     edge_request *r = edge_pending_send(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_ATTACHED, &refused);
     if (r == NULL) {
         s->router = MESH_NO_PEER;
-        retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);
+        retry_in(turn, core, s, refused == FAULT_BUSY ? next_pause(core, s) : EDGE_ROUTER_WAIT_MS);
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
@@ -354,11 +364,7 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
         return;
     }
-    mesh_ms pause = mesh_backoff(EDGE_ATTACH_RETRY_MS, EDGE_ATTACH_MS, s->attach_retry);
-    if (s->attach_retry < UINT8_MAX) {
-        s->attach_retry++;
-    }
-    retry_in(turn, core, s, pause / 2 + (mesh_ms)mesh_rand_below(&core->rand, (uint64_t)pause));
+    retry_in(turn, core, s, next_pause(core, s));
 }
 
 void edge_attach_ring(const mesh_turn *turn, edge_core *core)

@@ -71,16 +71,25 @@ static shard *get(edge_load_shed *shed, uint32_t number, mesh_ms now)
     return s;
 }
 
+static size_t limit_of(const edge_load_shed *shed, const shard *s)
+{
+    return mesh_max(mesh_max(s->served, s->served_before), shed->minimum);
+}
+
 bool edge_load_shed_open(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
     shard *s = get(shed, number, now);
-    s->heard_at = s->open == 0 ? now : s->heard_at;
-    bool slow = s->slow || now - s->heard_at > EDGE_LOAD_SHED_SLOW;
-    if (slow && s->open >= mesh_max(mesh_max(s->served, s->served_before), shed->minimum)) {
+    if (edge_load_shed_is_slow(shed, number, now) && s->open >= limit_of(shed, s)) {
         return false;
     }
-    s->open++;
+    edge_load_shed_add(shed, number, now);
     return true;
+}
+
+bool edge_load_shed_is_half_full(edge_load_shed *shed, uint32_t number, mesh_ms now)
+{
+    const shard *s = get(shed, number, now);
+    return edge_load_shed_is_slow(shed, number, now) && 2 * s->open >= limit_of(shed, s);
 }
 
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t number, mesh_ms now)

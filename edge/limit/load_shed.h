@@ -34,6 +34,9 @@ void edge_load_shed_destroy(edge_load_shed **shed_p);
 void edge_load_shed_count_edges(edge_load_shed *shed, const mesh_conf *conf);
 /* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. */
 bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, mesh_ms now);
+/* Returns true if the shard is slow and half of its limit is in use. Logins and chat lists are then rejected, which
+ * leaves the other half to the users who are online. */
+bool edge_load_shed_is_half_full(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* Returns true if requests to the shard are queueing. This is an early signal: it can be true while edge_load_shed_open
  * still accepts requests. */
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t shard, mesh_ms now);

@@ -176,11 +176,16 @@ static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_req
     put(turn, core, r, &msg, copied->chat);
 }
 
-/* Returns false if load shedding rejects the request. Inbox subscriptions (attaches) are exempt, because a session
- * can do nothing without one. */
-static bool admit(const mesh_turn *turn, edge_core *core, uint32_t shard, Mesh__Msg__BodyCase answer)
+/* Returns false if load shedding rejects the request. Inbox subscriptions (attaches) do not count toward the limit.
+ * That of a running session is never rejected, because the session can do nothing without one. */
+static bool admit(const mesh_turn *turn, edge_core *core, uint32_t shard, const Mesh__Msg *msg)
 {
-    return answer == MESH__MSG__BODY_ATTACHED || edge_load_shed_open(core->load_shed, shard, turn->now.mono);
+    bool is_attach = msg->body_case == MESH__MSG__BODY_ATTACH;
+    bool starts_visit = is_attach ? msg->attach->fresh : msg->body_case == MESH__MSG__BODY_CHATS && !msg->follow_up;
+    if (starts_visit && edge_load_shed_is_half_full(core->load_shed, shard, turn->now.mono)) {
+        return false;
+    }
+    return is_attach || edge_load_shed_open(core->load_shed, shard, turn->now.mono);
 }
 
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
@@ -201,7 +206,7 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     if (copied != NULL) {
         peer = peer != MESH_NO_PEER ? edge_pending_router(core, copied->chat) : peer;
     }
-    if (peer == MESH_NO_PEER || (!waits && !admit(turn, core, shard, answer))) {
+    if (peer == MESH_NO_PEER || (!waits && !admit(turn, core, shard, msg))) {
         *refused_p = peer == MESH_NO_PEER ? FAULT_UNAVAILABLE : FAULT_BUSY;
         return NULL;
     }

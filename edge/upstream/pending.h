@@ -48,7 +48,7 @@ struct edge_request {
  * Returns NULL if the request is rejected, and sets *refused_p to the reason:
  * - FAULT_UNAVAILABLE: the router is down, msg is a write and the edge has just stalled (edge/session/stall.h), or too
  *   many attachments wait to be marked as in use (edge/media/media_marks.h).
- * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). Inbox subscriptions are exempt from this check.
+ * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). A running session's attach is exempt.
  *
  * Sending can be deferred. A read may be postponed (edge/upstream/backpressure.h). A message with attachments waits
  * until they are marked as in use (edge/handler/handle_media.h), and the session's later writes wait behind it. */

@@ -39,12 +39,22 @@ EDGE_TEST(added_edges_lower_the_load_shedding_minimum)
     edge_core_nodes_added(w->core, w->now, w->out);
     send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     w->now.mono += EDGE_LOAD_SHED_SLOW + 1;
-    for (int i = 1; i < MINIMUM; i++) {
+    for (int i = 1; i < MINIMUM / 2; i++) {
         send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     }
-    assert_int_equal(edge_collect(w), MINIMUM);
+    assert_int_equal(edge_collect(w), MINIMUM / 2);
+
+    /* The other half is reserved for users who are online. */
     send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
     assert_error(w, id, 2, FAULT_BUSY);
+    send_json(w, open_socket(w, EDGE_JSON, w->token), "{\"type\":\"hello\",\"device\":\"tablet\"}");
+    assert_mesh_idle(w);
+    for (int i = 0; i < MINIMUM / 2; i++) {
+        send_json(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m%d\",\"body\":\"hi\"}", i);
+    }
+    assert_int_equal(edge_collect(w), MINIMUM / 2);
+    send_json(w, id, "{\"type\":\"send\",\"id\":4,\"to\":\"bob\",\"client_msg_id\":\"last\",\"body\":\"hi\"}");
+    assert_error(w, id, 4, FAULT_BUSY);
 }
 
 EDGE_TEST(response_latency_is_recorded)
