@@ -81,6 +81,7 @@ static mesh_err open_at(const char *path, const store_kv_options *options, store
 {
     store_kv *kv = new (path);
     kv->purge_rate_max = options->purge_rate_max;
+    kv->read_threads = options->read_threads;
     mesh_err err = store_kv_settle(path, why, why_size);
     if (err == MESH_OK) {
         err = store_kv_database_open(&kv->base, path, options, why, why_size);
@@ -99,6 +100,7 @@ static mesh_err open_at(const char *path, const store_kv_options *options, store
         destroy(kv);
         return err;
     }
+    store_kv_disk_open(kv);
     *kv_p = kv;
     return MESH_OK;
 }
@@ -159,7 +161,9 @@ static mesh_err get_from_leveldb(store_kv *kv, mesh_slice key, mesh_buf *out)
         return err;
     }
     if (value == NULL) {
-        store_kv_filter_missed(kv->filter, key);
+        if (!kv->disk.is_bound) { /* the filter's scans save CPU time, which is not worth a disk read */
+            store_kv_filter_missed(kv->filter, key);
+        }
         return MESH_NOT_FOUND;
     }
     mesh_buf_put(out, value, size);
@@ -172,6 +176,15 @@ store_work *store_kv_work(store_kv *kv)
     return &kv->work;
 }
 
+const store_omap_node *store_kv_buffered_row(const store_kv *kv, mesh_slice key)
+{
+    const store_omap_node *node = store_omap_get(kv->filling->map, key);
+    if (node == NULL && kv->leaving != NULL) {
+        node = store_omap_get(kv->leaving->map, key);
+    }
+    return node;
+}
+
 mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
 {
     mesh_buf_clear(out);
@@ -182,10 +195,7 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     if (store_kv_cache_get(kv->cache, key, out)) {
         return MESH_OK;
     }
-    const store_omap_node *node = store_omap_get(kv->filling->map, key);
-    if (node == NULL && kv->leaving != NULL) {
-        node = store_omap_get(kv->leaving->map, key);
-    }
+    const store_omap_node *node = store_kv_buffered_row(kv, key);
     if (node == NULL) {
         return store_kv_filter_excludes(kv->filter, key) ? MESH_NOT_FOUND : get_from_leveldb(kv, key, out);
     }

@@ -53,6 +53,11 @@ bool store_kv_cache_get(const store_kv_cache *cache, mesh_slice key, mesh_buf *o
     return c != NULL;
 }
 
+bool store_kv_cache_has(const store_kv_cache *cache, mesh_slice key)
+{
+    return covers(key) && mesh_table_get(cache->rows, key) != NULL;
+}
+
 void store_kv_cache_prefetch(const store_kv_cache *cache, const mesh_slice *keys, size_t n)
 {
     void *rows[MESH_TABLE_MANY];

@@ -20,6 +20,7 @@ void store_kv_cache_destroy(store_kv_cache **cache_p);
 
 /* Appends the row's value to `out`. Returns false if the row is not cached. */
 bool store_kv_cache_get(const store_kv_cache *cache, mesh_slice key, mesh_buf *out);
+bool store_kv_cache_has(const store_kv_cache *cache, mesh_slice key);
 /* Implements store_kv_prefetch. */
 void store_kv_cache_prefetch(const store_kv_cache *cache, const mesh_slice *keys, size_t n);
 /* Danger: call for every row that is written or deleted. Otherwise a lookup could return an outdated value. */

@@ -19,7 +19,6 @@
 #define KV_MEMTABLE_SHARE 8
 #define KV_PREFETCH_ROWS 8
 #define KV_PREFETCH_BYTES 256u
-#define KV_LAST_PREFIX 0xfffffeu
 
 /* Each compaction rewrites the old rows among which the new ones sort, so a large database does less work if it merges
  * more new rows at a time. A small database has few old rows, and would gain nothing from the additional memory.

@@ -81,12 +81,17 @@ static bool cursor_valid(const store_kv_iter *it, unsigned source)
     return source == DB ? leveldb_iter_valid(it->db) : source == LOG ? it->entry != 0 : it->nodes[source] != NULL;
 }
 
+mesh_slice store_kv_iter_key_leveldb(const leveldb_iterator_t *it)
+{
+    size_t size;
+    const char *key = leveldb_iter_key(it, &size);
+    return (mesh_slice){ (const uint8_t *)key, size };
+}
+
 static mesh_slice key_at(const store_kv_iter *it, unsigned source)
 {
     if (source == DB) {
-        size_t size;
-        const char *key = leveldb_iter_key(it->db, &size);
-        return (mesh_slice){ (const uint8_t *)key, size };
+        return store_kv_iter_key_leveldb(it->db);
     }
     return source == LOG ? (mesh_slice){ it->entry_key, KV_LOG_KEY_SIZE } : it->nodes[source]->key;
 }
@@ -111,17 +116,16 @@ static void step_source(store_kv_iter *it, unsigned source)
     }
 }
 
-/* Seeks to the first key >= key, or to the last key <= key when moving backward. */
-static void seek_db(store_kv_iter *it, mesh_slice key)
+void store_kv_iter_seek_leveldb(leveldb_iterator_t *it, mesh_slice key, bool backward)
 {
-    leveldb_iter_seek(it->db, (const char *)key.data, key.size);
-    if (!it->backward) {
+    leveldb_iter_seek(it, (const char *)key.data, key.size);
+    if (!backward) {
         return;
     }
-    if (!leveldb_iter_valid(it->db)) {
-        leveldb_iter_seek_to_last(it->db);
-    } else if (store_omap_compare(key_at(it, DB), key) != 0) {
-        leveldb_iter_prev(it->db);
+    if (!leveldb_iter_valid(it)) {
+        leveldb_iter_seek_to_last(it);
+    } else if (store_omap_compare(store_kv_iter_key_leveldb(it), key) != 0) {
+        leveldb_iter_prev(it);
     }
 }
 
@@ -184,7 +188,7 @@ static void place(store_kv_iter *it, mesh_slice key, bool backward, bool beyond)
                                            : store_omap_lower_bound(it->maps[i], key);
     }
     seek_entry(it, key);
-    seek_db(it, key);
+    store_kv_iter_seek_leveldb(it->db, key, backward);
     for (unsigned i = 0; beyond && i < SOURCES; i++) {
         if (cursor_valid(it, i) && store_omap_compare(key_at(it, i), key) == 0) {
             step_source(it, i);

@@ -9,6 +9,7 @@
 #include "store/kv/kv_batch.h"
 #include "store/kv/kv_cache.h"
 #include "store/kv/kv_filter.h"
+#include "store/kv/kv_job.h"
 #include "store/kv/kv_log.h"
 #include "store/kv/kv_log_key.h"
 #include "store/kv/omap.h"
@@ -24,6 +25,7 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
     leveldb_writeoptions_t *write;           /* syncs every write */
     uint64_t write_buffer, write_buffer_max; /* as in store_kv_options */
     uint64_t table_bytes;                    /* size of the SSTables that compactions write */
+    uint64_t block_cache, tables_max;
 } kv_database;
 
 typedef struct kv_pending { /* one queued batch */
@@ -51,7 +53,8 @@ typedef struct kv_part {
     uint64_t log_file;    /* Raft log files below this number can be deleted after the flush; 0 if there are none */
 } kv_part;
 
-#define KV_COMPACT_PREFIX 3                  /* length of a key prefix: table and slot */
+#define KV_COMPACT_PREFIX 3 /* length of a key prefix: table and slot */
+#define KV_LAST_PREFIX 0xfffffeu
 #define KV_COMPACT_BYTES (16u * 1024 * 1024) /* smallest value that store_kv_compact_step returns */
 
 typedef struct kv_deleted { /* bytes deleted under one key prefix */
@@ -71,6 +74,25 @@ typedef struct kv_slots {
 
 typedef enum kv_merge { KV_MERGE_NONE, KV_MERGE_RUNS, KV_MERGE_DONE } kv_merge;
 
+typedef struct kv_disk_meter { /* one thread's counters at its last measurement */
+    uint64_t faults, sectors, sleeps, tables_opened;
+} kv_disk_meter;
+
+typedef struct kv_disk_use {
+    uint64_t reads, tables_opened;
+} kv_disk_use;
+
+typedef struct kv_disk { /* see kv_disk.h */
+    kv_disk_meter meter; /* of the event loop thread */
+    uint64_t loop_reads, warming_reads, read_us;
+    uint64_t tables_at_open, tables_opened;
+    uint64_t reads_before_window;
+    mesh_ms sampled_at, window_end, bound_until;
+    bool is_bound;
+} kv_disk;
+
+typedef struct kv_warm kv_warm;
+
 struct store_kv {
     /* The fields from here to `fd` are used only by the event loop thread. */
     char *path;
@@ -84,6 +106,9 @@ struct store_kv {
     store_kv_filter *filter; /* answers some lookups of absent keys; reads check it after the write buffers */
     store_kv_cache *cache;   /* reads check it before the write buffers */
     kv_log_places *places;   /* locates each Raft log entry by its index */
+    kv_disk disk;
+    kv_warm *warm;         /* NULL until the database is first disk-bound */
+    unsigned read_threads; /* as in store_kv_options */
     /* Number of the first Raft log file that is still needed. 0 while the log is stored as LevelDB rows instead of in
      * its own files (kv_log_begin.c). */
     uint64_t log_file;
@@ -150,15 +175,31 @@ bool store_kv_is_finished(const char *path);
 void store_kv_path_concat(char out[STORE_KV_PATH], const char *path, const char *suffix); /* out = path + suffix */
 /* Marks kv as failed with err. If kv has already failed, it keeps its first error. */
 void store_kv_fail(store_kv *kv, mesh_err err);
+/* Returns the key's row or tombstone in the write buffers, or NULL. */
+const store_omap_node *store_kv_buffered_row(const store_kv *kv, mesh_slice key);
+/* Seeks to the first key >= key, or to the last key <= key when moving backward. */
+void store_kv_iter_seek_leveldb(leveldb_iterator_t *it, mesh_slice key, bool backward);
+mesh_slice store_kv_iter_key_leveldb(const leveldb_iterator_t *it);
 
 /* ---- background threads ---- */
 
+/* Starts a thread whose argument is kv. On failure, returns false and sets errno. */
+bool store_kv_start_thread(store_kv *kv, void *(*run)(void *), pthread_t *thread);
 MESH_MUST mesh_err store_kv_start_threads(store_kv *kv); /* kv_writer.c */
 /* Stops the background threads after they finish their current writes. */
 void store_kv_stop_threads(store_kv *kv);
-void *store_kv_flush_main(void *kv);   /* kv_flush.c */
-void *store_kv_compact_main(void *kv); /* kv_compact.c */
-void store_kv_wake_loop(store_kv *kv); /* wakes the loop thread; call with the lock held */
+void *store_kv_flush_main(void *kv);    /* kv_flush.c */
+void *store_kv_compact_main(void *kv);  /* kv_compact.c */
+void store_kv_wake_loop(store_kv *kv);  /* wakes the loop thread; call with the lock held */
+void store_kv_warm_start(store_kv *kv); /* does nothing if it has been called before */
+void store_kv_warm_stop(store_kv *kv);
+
+/* ---- kv_disk.c ---- */
+
+void store_kv_disk_open(store_kv *kv);
+/* Returns what the calling thread has done since its last call with this meter. */
+kv_disk_use store_kv_disk_measure(kv_disk_meter *meter);
+void store_kv_disk_count_job(store_kv *kv, const store_kv_job *job);
 
 /* ---- kv_compact.c ---- */
 
@@ -178,6 +219,7 @@ uint64_t store_kv_memtable_factor(const kv_database *base, uint64_t stored_bytes
 
 /* Makes LevelDB's memtable `factor` times as large as configured, for all later writes of the calling thread. */
 void store_kv_overrides_scale_memtable(uint64_t factor);
+uint64_t store_kv_overrides_tables_opened(void); /* by the calling thread */
 
 /* ---- kv_purge.c ---- */
 

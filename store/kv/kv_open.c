@@ -8,11 +8,14 @@
 
 #include "mesh/file.h"
 #include "mesh/num.h"
+#include "mesh/system.h"
+#include "store/kv/kv_disk.h"
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_leveldb.h"
 
 #define KV_BLOOM_BITS 10
+#define KV_FILES_WANTED 250000 /* lets LevelDB keep its maximum number of tables open */
 /* The SSTable size is half of LevelDB's write buffer size, within these bounds. With large files, even a large replica
  * stays within max_open_files. A store with a small buffer gets small files, whose compactions need less free disk
  * space. */
@@ -121,8 +124,20 @@ static mesh_err check_permissions(const char *path, char *why, size_t why_size)
     return err;
 }
 
+static int tables_max(const store_kv_options *options, uint64_t table_bytes)
+{
+    if (options->max_open_files != 0) {
+        return options->max_open_files;
+    }
+    return store_kv_disk_tables_max(options->memory, table_bytes, mesh_system_raise_file_limit(KV_FILES_WANTED));
+}
+
 static void set_options(kv_database *base, const store_kv_options *options)
 {
+    base->table_bytes = mesh_min(mesh_max(options->write_buffer / 2, KV_TABLE_MIN), KV_TABLE_MAX);
+    /* LevelDB reads the limit on open files once, in the process's first call of leveldb_options_create. */
+    base->tables_max = (uint64_t)tables_max(options, base->table_bytes);
+    base->block_cache = options->block_cache;
     base->options = leveldb_options_create();
     base->cache = leveldb_cache_create_lru((size_t)options->block_cache);
     base->bloom = leveldb_filterpolicy_create_bloom(KV_BLOOM_BITS);
@@ -131,9 +146,8 @@ static void set_options(kv_database *base, const store_kv_options *options)
     leveldb_options_set_write_buffer_size(base->options, (size_t)options->write_buffer);
     base->write_buffer = options->write_buffer;
     base->write_buffer_max = options->write_buffer_max;
-    base->table_bytes = mesh_min(mesh_max(options->write_buffer / 2, KV_TABLE_MIN), KV_TABLE_MAX);
     leveldb_options_set_max_file_size(base->options, (size_t)base->table_bytes);
-    leveldb_options_set_max_open_files(base->options, options->max_open_files);
+    leveldb_options_set_max_open_files(base->options, (int)base->tables_max);
     leveldb_options_set_cache(base->options, base->cache);
     leveldb_options_set_filter_policy(base->options, base->bloom);
     base->read = leveldb_readoptions_create();

@@ -1,18 +1,21 @@
-/* Makes the compactions of a large store cheaper in ways for which LevelDB has no options, and names their thread.
+/* Makes the compactions and reads of a large store cheaper in ways for which LevelDB has no options. Also names
+ * LevelDB's thread, and counts the tables that it opens.
  *
- * The linker redirects LevelDB's calls of five functions to the functions below (see LEVELDB_WRAP in the
- * Makefile). */
+ * The linker redirects LevelDB's calls of some functions to the functions below (see LEVELDB_WRAP in the Makefile). */
 #include <pthread.h>
 #include <stdbool.h>
+#include <sys/mman.h>
 
 #include "store/kv/kv_crc.h"
 #include "store/kv/kv_leveldb.h"
+#include "store/kv/kv_read_ahead.h"
 
 #define UPDATE_STATS "__wrap__ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE"
 #define PICK_LEVEL "__wrap__ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_"
 #define MEMTABLE_USAGE "_ZN7leveldb8MemTable22ApproximateMemoryUsageEv"
 #define CRC_EXTEND "__wrap__ZN7leveldb6crc32c6ExtendEjPKcm"
 #define THREAD_DETACH "_ZNSt6thread6detachEv"
+#define FILTER_READER "_ZN7leveldb17FilterBlockReaderC1EPKNS_12FilterPolicyERKNS_5SliceE"
 
 __attribute__((used)) bool store_kv_overrides_seek_compaction_is_due(void *version,
                                                                      const void *stats) __asm__(UPDATE_STATS);
@@ -21,12 +24,22 @@ __attribute__((used)) int store_kv_overrides_level_of_new_table(void *version, c
 __attribute__((used)) uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n) __asm__(CRC_EXTEND);
 __attribute__((used)) size_t store_kv_overrides_memtable_usage(void *memtable) __asm__("__wrap_" MEMTABLE_USAGE);
 __attribute__((used)) void store_kv_overrides_detach(pthread_t *thread) __asm__("__wrap_" THREAD_DETACH);
-/* The original functions. The symbols are weak because they are not available with the shared LevelDB library. With
- * that library, nothing calls the functions in this file. */
+__attribute__((used)) void store_kv_overrides_filter_reader(void *reader, const void *policy,
+                                                            const void *block) __asm__("__wrap_" FILTER_READER);
+__attribute__((used)) void *store_kv_overrides_map(void *address, size_t size, int access, int flags, int fd,
+                                                   off_t offset) __asm__("__wrap_mmap");
+__attribute__((used)) int store_kv_overrides_unmap(void *address, size_t size) __asm__("__wrap_munmap");
+void *real_map(void *address, size_t size, int access, int flags, int fd, off_t offset) __asm__("__real_mmap");
+int real_unmap(void *address, size_t size) __asm__("__real_munmap");
+/* LevelDB's original functions. The symbols are weak because they are not available with the shared LevelDB library.
+ * That library calls none of the functions in this file. */
+__attribute__((weak)) void real_filter_reader(void *reader, const void *policy,
+                                              const void *block) __asm__("__real_" FILTER_READER);
 __attribute__((weak)) size_t real_memtable_usage(void *memtable) __asm__("__real_" MEMTABLE_USAGE);
 __attribute__((weak)) void real_detach(pthread_t *thread) __asm__("__real_" THREAD_DETACH);
 
 static _Thread_local uint64_t memtable_factor = 1;
+static _Thread_local uint64_t tables_opened;
 
 /* Replaces Version::UpdateStats, so that point reads never start a compaction.
  *
@@ -58,9 +71,14 @@ int store_kv_overrides_level_of_new_table(void *version, const void *smallest_ke
 }
 
 /* Replaces crc32c::Extend with a function that has the same results. A compaction computes the checksum of every block
- * that it reads or writes, and Debian's LevelDB does that without the processor's CRC instructions. */
+ * that it reads or writes, and Debian's LevelDB does that without the processor's CRC instructions.
+ *
+ * The checksum is also LevelDB's first pass over a block that it reads, so this is the place to start read-ahead. */
 uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n)
 {
+    if (before == 0) { /* not a record of the write-ahead log */
+        store_kv_read_ahead_block(bytes, n);
+    }
     return store_kv_crc_of(before, bytes, n);
 }
 
@@ -83,4 +101,32 @@ void store_kv_overrides_detach(pthread_t *thread)
 {
     (void)pthread_setname_np(*thread, "store-leveldb");
     real_detach(thread);
+}
+
+/* Replaces mmap. Only LevelDB maps files, and only its tables. */
+void *store_kv_overrides_map(void *address, size_t size, int access, int flags, int fd, off_t offset)
+{
+    void *mapped = real_map(address, size, access, flags, fd, offset);
+    if (fd >= 0 && mapped != MAP_FAILED) {
+        store_kv_read_ahead_mapped(mapped, size);
+    }
+    return mapped;
+}
+
+int store_kv_overrides_unmap(void *address, size_t size)
+{
+    store_kv_read_ahead_unmapped(address);
+    return real_unmap(address, size);
+}
+
+/* Replaces the constructor of FilterBlockReader, which runs once each time that a table is opened. */
+void store_kv_overrides_filter_reader(void *reader, const void *policy, const void *block)
+{
+    tables_opened++;
+    real_filter_reader(reader, policy, block);
+}
+
+uint64_t store_kv_overrides_tables_opened(void)
+{
+    return tables_opened;
 }

@@ -62,13 +62,6 @@ mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out)
     return MESH_OK;
 }
 
-static mesh_slice it_key(const store_kv_view *view)
-{
-    size_t size;
-    const char *key = leveldb_iter_key(view->it, &size);
-    return (mesh_slice){ (const uint8_t *)key, size };
-}
-
 /* Moves the iterator to the first row with a key greater than after. */
 static void place(store_kv_view *view, mesh_slice after)
 {
@@ -77,7 +70,7 @@ static void place(store_kv_view *view, mesh_slice after)
         return;
     }
     leveldb_iter_seek(view->it, (const char *)after.data, after.size);
-    if (leveldb_iter_valid(view->it) && store_omap_compare(it_key(view), after) == 0) {
+    if (leveldb_iter_valid(view->it) && store_omap_compare(store_kv_iter_key_leveldb(view->it), after) == 0) {
         leveldb_iter_next(view->it);
     }
 }
@@ -88,7 +81,7 @@ mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, size_t max_by
     place(view, after);
     while (leveldb_iter_valid(view->it)) {
         size_t size;
-        mesh_slice key = it_key(view);
+        mesh_slice key = store_kv_iter_key_leveldb(view->it);
         const char *data = leveldb_iter_value(view->it, &size);
         if (rows->size > before && rows->size - before + STORE_KV_ROW_HEAD + key.size + size > max_bytes) {
             break;

@@ -72,8 +72,7 @@ static uint64_t take_group(store_kv *kv)
 static void record_sync(store_kv *kv, uint64_t us)
 {
     kv->log_syncs++;
-    uint64_t weight = mesh_min(kv->log_syncs, SYNCS_AVERAGED);
-    kv->log_sync_us = (kv->log_sync_us * (weight - 1) + us) / weight;
+    kv->log_sync_us = mesh_average(kv->log_sync_us, us, mesh_min(kv->log_syncs, SYNCS_AVERAGED));
 }
 
 static void *writer_main(void *arg)
@@ -125,21 +124,28 @@ static void end_threads(store_kv *kv, pthread_t *const *threads, size_t n)
     }
 }
 
+bool store_kv_start_thread(store_kv *kv, void *(*run)(void *), pthread_t *thread)
+{
+    sigset_t all, before;
+    sigfillset(&all); /* Block all signals in the new thread, so that the main thread handles them. */
+    /* Leave SIGBUS unblocked, because the kernel sends it to the thread whose read failed (store/kv/kv_fault.h). */
+    sigdelset(&all, SIGBUS);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    int rc = pthread_create(thread, NULL, run, kv);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    errno = rc;
+    return rc == 0;
+}
+
 mesh_err store_kv_start_threads(store_kv *kv)
 {
     void *(*const mains[])(void *) = { writer_main, store_kv_flush_main, store_kv_compact_main };
     pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->compactor };
-    sigset_t all, before;
     size_t n = 0;
-    sigfillset(&all); /* Block all signals in the new threads, so that the main thread handles them. */
-    /* Leave SIGBUS unblocked, because the kernel sends it to the thread whose read failed (store/kv/kv_fault.h). */
-    sigdelset(&all, SIGBUS);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    while (n < sizeof mains / sizeof *mains && (errno = pthread_create(threads[n], NULL, mains[n], kv)) == 0) {
+    while (n < sizeof mains / sizeof *mains && store_kv_start_thread(kv, mains[n], threads[n])) {
         n++;
     }
     int rc = errno;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (n == sizeof mains / sizeof *mains) {
         return MESH_OK;
     }
@@ -151,5 +157,6 @@ mesh_err store_kv_start_threads(store_kv *kv)
 void store_kv_stop_threads(store_kv *kv)
 {
     pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->compactor };
+    store_kv_warm_stop(kv);
     end_threads(kv, threads, sizeof threads / sizeof *threads);
 }

@@ -1,0 +1,120 @@
+/* Derives the disk reads of a thread from the kernel's accounting, and the state of the tables from LevelDB's. */
+#include "store/kv/kv_disk.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+
+#include "mesh/num.h"
+#include "store/kv/kv_leveldb.h"
+
+#define WINDOW_MS 1000
+#define READS_AVERAGED 64
+#define PAGE_SECTORS 8
+#define LEVELS 7
+#define INDEX_SHARE 23 /* an open table's index and filter take 1/23 of its size */
+#define MEMORY_SHARE 4
+/* LevelDB maps up to 1,000 tables, which need no descriptor. For the others, it keeps up to a fifth of the process's
+ * descriptors. It supports at most 50,000 open tables. */
+#define TABLES_MAPPED 1000
+#define FILES_SHARE 5
+#define TABLES_MIN 256
+#define TABLES_MAX 50000
+
+kv_disk_use store_kv_disk_measure(kv_disk_meter *meter)
+{
+    struct rusage usage = { 0 };
+    (void)getrusage(RUSAGE_THREAD, &usage);
+    const kv_disk_meter now = { .faults = (uint64_t)usage.ru_majflt,
+                                .sectors = (uint64_t)usage.ru_inblock,
+                                .sleeps = (uint64_t)usage.ru_nvcsw,
+                                .tables_opened = store_kv_overrides_tables_opened() };
+    kv_disk_use use = { .reads = now.faults - meter->faults,
+                        .tables_opened = now.tables_opened - meter->tables_opened };
+    if (use.reads == 0) {
+        /* A table that is not mapped causes no page fault. Each of its reads fetches a page, and puts the thread to
+         * sleep. */
+        use.reads = mesh_min((now.sectors - meter->sectors) / PAGE_SECTORS, now.sleeps - meter->sleeps);
+    }
+    *meter = now;
+    return use;
+}
+
+void store_kv_disk_count_job(store_kv *kv, const store_kv_job *job)
+{
+    kv_disk *disk = &kv->disk;
+    disk->warming_reads += job->disk_reads;
+    disk->tables_opened += job->tables_opened;
+    if (job->disk_reads > 0) {
+        disk->read_us = mesh_average(disk->read_us, job->us / job->disk_reads, READS_AVERAGED);
+    }
+}
+
+void store_kv_disk_sample(store_kv *kv, mesh_ms now)
+{
+    kv_disk *disk = &kv->disk;
+    if (now == disk->sampled_at) {
+        return;
+    }
+    const kv_disk_use use = store_kv_disk_measure(&disk->meter);
+    disk->sampled_at = now;
+    disk->loop_reads += use.reads;
+    disk->tables_opened += use.tables_opened;
+    const uint64_t reads = disk->loop_reads + disk->warming_reads;
+    const bool is_reading = reads - disk->reads_before_window >= STORE_KV_DISK_BOUND_READS;
+    if (is_reading) {
+        store_kv_warm_start(kv);
+        disk->bound_until = now + STORE_KV_DISK_BOUND_MS;
+    }
+    if (is_reading || now >= disk->window_end) {
+        disk->window_end = now + WINDOW_MS;
+        disk->reads_before_window = reads;
+    }
+    disk->is_bound = now < disk->bound_until;
+}
+
+/* ---- tables ---- */
+
+static uint64_t count_tables(const kv_database *base)
+{
+    uint64_t tables = 0;
+    for (unsigned level = 0; level < LEVELS; level++) {
+        char name[64];
+        (void)snprintf(name, sizeof name, "leveldb.num-files-at-level%u", level);
+        char *value = leveldb_property_value(base->db, name);
+        tables += value != NULL ? strtoull(value, NULL, 10) : 0;
+        leveldb_free(value);
+    }
+    return tables;
+}
+
+void store_kv_disk_open(store_kv *kv)
+{
+    (void)store_kv_disk_measure(&kv->disk.meter);
+    kv->disk.tables_at_open = count_tables(&kv->base);
+}
+
+store_kv_disk_counts store_kv_disk_counted(store_kv *kv)
+{
+    const kv_disk *disk = &kv->disk;
+    const kv_database *base = &kv->base;
+    store_kv_disk_counts counts = { .loop_reads = disk->loop_reads,
+                                    .warming_reads = disk->warming_reads,
+                                    .read_us = disk->read_us,
+                                    .tables = count_tables(base),
+                                    .tables_max = base->tables_max };
+    /* LevelDB's thread opens each table that it writes, so a reader is the first to open only the older ones. */
+    counts.reopens = disk->tables_opened - mesh_min(disk->tables_opened, disk->tables_at_open);
+    const uint64_t bytes = store_kv_size(kv, 0, KV_LAST_PREFIX);
+    const uint64_t open_bytes = counts.tables > counts.tables_max ? bytes / counts.tables * counts.tables_max : bytes;
+    const uint64_t memtable = base->write_buffer * store_kv_memtable_factor(base, bytes, store_kv_free_bytes(kv));
+    counts.memory_needed = base->block_cache + 2 * memtable + open_bytes / INDEX_SHARE;
+    return counts;
+}
+
+int store_kv_disk_tables_max(uint64_t memory, uint64_t table_bytes, uint64_t files)
+{
+    const uint64_t by_memory = memory / MEMORY_SHARE / (table_bytes / INDEX_SHARE);
+    const uint64_t by_files = TABLES_MAPPED + files / FILES_SHARE;
+    return (int)mesh_min(mesh_max(mesh_min(by_memory, by_files), TABLES_MIN), TABLES_MAX);
+}

@@ -1,0 +1,89 @@
+/* A job stores each probe as the struct, followed by its key. */
+#include "store/kv/kv_job.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/alloc.h"
+
+store_kv_job *store_kv_job_new(void)
+{
+    return mesh_alloc(sizeof(store_kv_job));
+}
+
+void store_kv_job_destroy(store_kv_job **job_p)
+{
+    if (*job_p != NULL) {
+        mesh_buf_fini(&(*job_p)->probes);
+        free(*job_p);
+        *job_p = NULL;
+    }
+}
+
+void store_kv_job_add(store_kv_job *job, store_kv_probe probe)
+{
+    mesh_buf_put(&job->probes, &probe, sizeof probe);
+    mesh_buf_put(&job->probes, probe.key.data, probe.key.size);
+}
+
+bool store_kv_job_next(const store_kv_job *job, size_t *at, store_kv_probe *probe)
+{
+    if (*at == job->probes.size) {
+        return false;
+    }
+    memcpy(probe, job->probes.data + *at, sizeof *probe);
+    probe->key.data = job->probes.data + *at + sizeof *probe;
+    *at += sizeof *probe + probe->key.size;
+    return true;
+}
+
+store_kv_job *store_kv_job_take(store_kv_jobs *jobs)
+{
+    store_kv_job *job = STAILQ_FIRST(jobs);
+    if (job != NULL) {
+        STAILQ_REMOVE_HEAD(jobs, link);
+    }
+    return job;
+}
+
+void store_kv_job_destroy_all(store_kv_jobs *jobs)
+{
+    for (store_kv_job *job; (job = store_kv_job_take(jobs)) != NULL;) {
+        store_kv_job_destroy(&job);
+    }
+}
+
+void store_kv_job_queue_init(store_kv_job_queue *queue)
+{
+    for (size_t i = 0; i < STORE_KV_JOB_PRIORITIES; i++) {
+        STAILQ_INIT(&queue->by_priority[i]);
+    }
+}
+
+void store_kv_job_queue_fini(store_kv_job_queue *queue)
+{
+    for (size_t i = 0; i < STORE_KV_JOB_PRIORITIES; i++) {
+        store_kv_job_destroy_all(&queue->by_priority[i]);
+    }
+}
+
+void store_kv_job_queue_put(store_kv_job_queue *queue, store_kv_job **job_p)
+{
+    store_kv_job *job = *job_p;
+    assert(job->priority < STORE_KV_JOB_PRIORITIES);
+    STAILQ_INSERT_TAIL(&queue->by_priority[job->priority], job, link);
+    *job_p = NULL;
+}
+
+store_kv_job *store_kv_job_queue_take(store_kv_job_queue *queue, mesh_ms now)
+{
+    store_kv_jobs *next = NULL;
+    for (size_t i = 0; i < STORE_KV_JOB_PRIORITIES; i++) {
+        const store_kv_job *first = STAILQ_FIRST(&queue->by_priority[i]);
+        if (first != NULL && (next == NULL || first->until <= now)) {
+            next = &queue->by_priority[i];
+        }
+    }
+    return next != NULL ? store_kv_job_take(next) : NULL;
+}
