@@ -14,6 +14,8 @@
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/database_priv.h"
+#include "store/kv/kv_disk.h"
+#include "store/kv/kv_warm.h"
 
 /* Bytes that the path buffer must have left after the database path, for the suffixes that store/kv/ appends to it. */
 #define BESIDE_MAX 64
@@ -31,6 +33,21 @@ static const mesh_stat_info stat_infos[STATS] = {
                            NULL },
     [STAT_LOST] = { "parley_store_lost",
                     "1 if the data was quarantined and the replica has not rejoined its group yet.", MESH_GAUGE, NULL },
+    [STAT_DISK_BOUND] = { "parley_store_disk_bound", "1 if reads have recently waited for the disk.", MESH_GAUGE,
+                          NULL },
+    [STAT_LOOP_READS] = { "parley_store_disk_reads_total", "Reads that waited for the disk.", MESH_COUNTER,
+                          "thread=\"loop\"" },
+    [STAT_WARMING_READS] = { "parley_store_disk_reads_total", "Reads that waited for the disk.", MESH_COUNTER,
+                             "thread=\"warming\"" },
+    [STAT_READ_US] = { "parley_store_disk_read_microseconds", "Moving average of the time of one disk read.",
+                       MESH_GAUGE, NULL },
+    [STAT_TABLES] = { "parley_store_table_files", "Table files of the database.", MESH_GAUGE, NULL },
+    [STAT_TABLES_MAX] = { "parley_store_table_files_limit", "Table files that may be open.", MESH_GAUGE, NULL },
+    [STAT_REOPENS] = { "parley_store_table_reopens_total", "Times a closed table file was opened again.", MESH_COUNTER,
+                       NULL },
+    [STAT_MEMORY] = { "parley_store_memory_bytes", "This store's share of the memory.", MESH_GAUGE, NULL },
+    [STAT_MEMORY_NEEDED] = { "parley_store_memory_needed_bytes", "Memory for LevelDB's buffers and open tables.",
+                             MESH_GAUGE, NULL },
 };
 
 /* ---- link events ---- */
@@ -86,9 +103,23 @@ void store_database_down(store_database *d, mesh_peer peer, mesh_time now)
     }
 }
 
+static void count_disk(const store_database *d)
+{
+    const store_kv_disk_counts counts = store_kv_disk_counted(d->kv);
+    mesh_stats_set(d->stats, STAT_DISK_BOUND, store_kv_is_disk_bound(d->kv));
+    mesh_stats_set(d->stats, STAT_LOOP_READS, counts.loop_reads);
+    mesh_stats_set(d->stats, STAT_WARMING_READS, counts.warming_reads);
+    mesh_stats_set(d->stats, STAT_READ_US, counts.read_us);
+    mesh_stats_set(d->stats, STAT_TABLES, counts.tables);
+    mesh_stats_set(d->stats, STAT_TABLES_MAX, counts.tables_max);
+    mesh_stats_set(d->stats, STAT_REOPENS, counts.reopens);
+    mesh_stats_set(d->stats, STAT_MEMORY_NEEDED, counts.memory_needed);
+}
+
 void store_database_print_stats(const store_database *d, mesh_buf *out)
 {
     if (d->core != NULL) {
+        count_disk(d);
         mesh_stats_print(store_core_stats(d->core), d->node->name, out);
         store_core_print_group(d->core, out);
     }

@@ -10,8 +10,10 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
+#include "mesh/system.h"
 #include "store/apply/model/metrics.h"
 #include "store/database_priv.h"
+#include "store/kv/kv_disk.h"
 #include "store/refound.h"
 #include "store/reserve.h"
 
@@ -75,6 +77,20 @@ static void check_space(store_database *d, mesh_time now)
 #define WRITE_BUFFER_AUTO_MIN (STORE_WRITE_BUFFER_MIB * MIB)
 #define WRITE_BUFFER_AUTO_MAX (256 * MIB)
 
+/* Returns an equal share of the memory for each store on this host, as far as the endpoints show. */
+static uint64_t memory_share(const store_database *d)
+{
+    const size_t host_size = (size_t)(strrchr(d->node->endpoint, ':') - d->node->endpoint) + 1;
+    uint64_t stores = 0;
+    for (size_t i = 0; i < mesh_conf_nodes(d->conf); i++) {
+        const mesh_node_conf *node = mesh_conf_node(d->conf, (mesh_peer)i);
+        if (node->role == MESH_STORE && strncmp(node->endpoint, d->node->endpoint, host_size) == 0) {
+            stores++;
+        }
+    }
+    return mesh_min(mesh_system_memory_limit(""), mesh_system_memory() / mesh_max(stores, 1));
+}
+
 static store_kv_options kv_options(const store_database *d)
 {
     uint64_t fixed = (uint64_t)mesh_conf_int(d->conf, "store.write_buffer_mib") * MIB;
@@ -82,7 +98,15 @@ static store_kv_options kv_options(const store_database *d)
                                .write_buffer_max = fixed != 0 ? fixed : WRITE_BUFFER_AUTO_MAX,
                                .block_cache = (uint64_t)mesh_conf_int(d->conf, "store.block_cache_mib") * MIB,
                                .max_open_files = (int)mesh_conf_int(d->conf, "store.max_open_files"),
+                               .memory = memory_share(d),
+                               .read_threads = (unsigned)mesh_conf_int(d->conf, "store.read_threads"),
                                .purge_rate_max = (uint64_t)mesh_conf_int(d->conf, "store.forget_mib_s") * MIB };
+}
+
+static uint64_t clock_us(void *arg)
+{
+    (void)arg;
+    return mesh_clock_us();
 }
 
 static mesh_err open_core(store_database *d, mesh_time now, char *why)
@@ -93,6 +117,7 @@ static mesh_err open_core(store_database *d, mesh_time now, char *why)
     store_core_conf conf = {
         .conf = d->conf, .self = d->self, .seed = mesh_rand_seed(), .path = d->path, .options = kv_options(d)
     };
+    conf.clock.now_us = clock_us;
     conf.lost = d->lost;
     conf.peers = d->peers;
     conf.generations = &d->generations.known;
@@ -122,6 +147,7 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
         return err;
     }
     mesh_stats_set(d->stats, STAT_OPEN, 1);
+    mesh_stats_set(d->stats, STAT_MEMORY, options.memory);
     d->opens++;
     /* Called for its side effect: it deletes a sparse reserve file (store/reserve.h), which holds no disk space for
      * emergencies. check_space then recreates the file. */
@@ -428,6 +454,7 @@ mesh_ms store_database_turn(store_database *d, mesh_time now)
         check_space(d, now);
     }
     store_kv_fd_clear(d->kv);
+    store_kv_disk_sample(d->kv, now.mono);
     uint64_t before = d->opens;
     mesh_ms next = turn_core(d, now);
     check_error(d, now);

@@ -8,7 +8,26 @@
 #include "store/database.h"
 #include "store/generation_file.h"
 
-enum { STAT_FREE, STAT_USED, STAT_LOW, STAT_OPEN, STAT_FULLS, STAT_ANSWERED_FULL, STAT_QUARANTINES, STAT_LOST, STATS };
+enum {
+    STAT_FREE,
+    STAT_USED,
+    STAT_LOW,
+    STAT_OPEN,
+    STAT_FULLS,
+    STAT_ANSWERED_FULL,
+    STAT_QUARANTINES,
+    STAT_LOST,
+    STAT_DISK_BOUND,
+    STAT_LOOP_READS,
+    STAT_WARMING_READS,
+    STAT_READ_US,
+    STAT_TABLES,
+    STAT_TABLES_MAX,
+    STAT_REOPENS,
+    STAT_MEMORY,
+    STAT_MEMORY_NEEDED,
+    STATS
+};
 
 struct store_database {
     const mesh_conf *conf;

@@ -102,6 +102,9 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         mesh_log(MESH_DEBUG, "received", "trace=%016" PRIx64 " type=%s from=%s", msg->trace, mesh_msg_kind_name(msg),
                  mesh_conf_node(s->conf, from)->name);
     }
+    if (store_database_core(s->database) != NULL) {
+        store_core_set_link_delay(store_database_core(s->database), mesh_link_waited_ms(s->link));
+    }
     store_database_message(s->database, from, msg, packed, now);
 }
 

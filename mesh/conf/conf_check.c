@@ -542,6 +542,9 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem
         }
         mesh_conf_tenants_overriding(conf, setting->name, report_new_setting, &to);
     }
+    if (mesh_conf_int(conf, "store.max_open_files") < 64) {
+        report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "store.max_open_files below 64");
+    }
     for (size_t i = 0; i < conf->n_hooks; i++) {
         if ((conf->hooks[i].events & MESH_HOOK_STREAM) != 0) {
             report_new_setting(&(downgrade){ "1.0.0", problem, arg }, "the webhook event `stream`");

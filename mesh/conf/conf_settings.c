@@ -215,8 +215,12 @@ const mesh_setting mesh_conf_settings[] = {
         "uses up to twice its size in memory and lengthens a restart. With 0, the buffer has 64 MiB below 1 GiB of "
         "data, and grows with the data to 256 MiB at 2 GiB. It shrinks again below 2 GiB of free disk space."),
     INT("store.block_cache_mib", STORE, LOCAL, "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
-    INT("store.max_open_files", STORE, LOCAL, "4000", 64, 100000,
-        "Maximum number of table files that LevelDB keeps open."),
+    INT("store.max_open_files", STORE, LOCAL, "4000", 0, 100000,
+        "Maximum number of table files that LevelDB keeps open. 0 derives the number at startup from the memory and "
+        "the limit on open files. New configs set it to 0."),
+    INT("store.read_threads", STORE, LOCAL, "16", 0, 256,
+        "Threads that read rows ahead of requests while a store's data does not fit in memory. With 0, the store's "
+        "event loop waits for every disk read."),
     INT("store.cache_chats", STORE, LOCAL, "50000", 100, 50000000,
         "Maximum number of chats that a store keeps in memory. They may have 25 members each on average."),
     INT("store.cache_users", STORE, LOCAL, "100000", 100, 50000000,
@@ -461,6 +465,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "backup.interval_s", "1.1.0" },
     { "store.search_index", "1.1.0" },
     { "media.s3_part_mib", "1.1.0" },
+    { "store.read_threads", "1.2.0" },
     { NULL, NULL },
 };
 

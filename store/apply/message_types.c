@@ -37,6 +37,9 @@
 #include "store/apply/key_requests.h"
 #include "store/apply/last_backup.h"
 #include "store/apply/ownership.h"
+#include "store/apply/predict/predict_chat.h"
+#include "store/apply/predict/predict_read.h"
+#include "store/apply/predict/predict_user.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_preview.h"
 #include "store/apply/read/read_push.h"
@@ -283,64 +286,68 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_SEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send, .uses_outbox = always, .body_level = send_level,
-        .message_allowance = true, .posts = true },
+        .message_allowance = true, .posts = true, .predict = store_predict_chat_send },
     [MESH__MSG__BODY_SEND_MORE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_more, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_level, .message_allowance = true, .posts = true },
+        .body_level = send_level, .message_allowance = true, .posts = true, .predict = store_predict_chat_send },
     [MESH__MSG__BODY_SEND_PAST] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_past, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_level, .message_allowance = true },
+        .body_level = send_level, .message_allowance = true, .predict = store_predict_chat_send },
     [MESH__MSG__BODY_SEND_MANY] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send_many, .keyed = true, .validate = store_validate_send_many,
         .content = store_validate_content_send_many, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_many_level },
+        .body_level = send_many_level, .predict = store_predict_chat_entry },
     [MESH__MSG__BODY_SEND_JUDGED] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_judged, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_level, .message_allowance = true, .posts = true },
+        .body_level = send_level, .message_allowance = true, .posts = true, .predict = store_predict_chat_send },
     [MESH__MSG__BODY_CHANGE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
         .content = store_validate_content_change, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
         .body_level = change_level, .message_allowance = true, .purpose = store_purpose_change,
-        .from_operator = true },
+        .from_operator = true, .predict = store_predict_chat_change },
     [MESH__MSG__BODY_CHANGE_JUDGED] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
         .content = store_validate_content_change_judged, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = change_level, .message_allowance = true, .purpose = store_purpose_change },
+        .body_level = change_level, .message_allowance = true, .purpose = store_purpose_change,
+        .predict = store_predict_chat_change },
     [MESH__MSG__BODY_STREAM_WRITE] = {
         .kind = STORE_KIND_WRITE, .apply = store_stream_apply, .keyed = true, .validate = store_validate_stream_write,
         .level = STORE_GROUP_LEVEL_V1, .body_level = stream_level, .uses_outbox = always, .message_allowance = true },
     [MESH__MSG__BODY_CHAT_CREATE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_create, .keyed = true,
         .validate = store_validate_chat_create, .content = store_validate_content_chat_create,
-        .body_level = chat_create_level, .uses_outbox = always },
+        .body_level = chat_create_level, .uses_outbox = always, .predict = store_predict_chat_create },
     [MESH__MSG__BODY_CHAT_EDIT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
         .content = store_validate_content_chat_edit, .body_level = chat_edit_level, .uses_outbox = always,
-        .purpose = store_purpose_chat_edit },
+        .purpose = store_purpose_chat_edit, .predict = store_predict_chat_edit },
     [MESH__MSG__BODY_CHAT_EDIT_MORE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
         .content = store_validate_content_chat_edit_more, .level = STORE_GROUP_LEVEL_CONVERSATION,
-        .body_level = chat_edit_level, .uses_outbox = always, .purpose = store_purpose_chat_edit },
+        .body_level = chat_edit_level, .uses_outbox = always, .purpose = store_purpose_chat_edit,
+        .predict = store_predict_chat_edit },
     [MESH__MSG__BODY_CHAT_DELETE] = {
         .kind = STORE_KIND_WRITE, .apply = store_delete_chat_apply, .keyed = true,
         .validate = store_validate_chat_delete, .content = store_validate_content_chat_delete,
-        .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always, .purpose = store_purpose_removal },
+        .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always, .purpose = store_purpose_removal,
+        .predict = store_predict_chat_entry },
     [MESH__MSG__BODY_CHAT_CONVERT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_convert, .keyed = true,
         .validate = store_validate_chat_convert, .content = store_validate_content_chat_convert,
-        .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
+        .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always, .predict = store_predict_chat_entry },
     [MESH__MSG__BODY_READ] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_read, .keyed = true, .validate = store_validate_read,
-        .body_level = read_level, .uses_outbox = always },
+        .body_level = read_level, .uses_outbox = always, .predict = store_predict_chat_read },
     [MESH__MSG__BODY_CHAT_NOTIFY] = {
         .kind = STORE_KIND_WRITE, .apply = store_notices_apply_chat_notify, .keyed = true,
         .validate = store_validate_chat_notify, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
     [MESH__MSG__BODY_THREAD_REQUEST] = {
         .kind = STORE_KIND_WRITE, .apply = store_followers_apply, .keyed = true,
-        .validate = store_validate_thread_request, .level = STORE_GROUP_LEVEL_V1_2, .uses_outbox = always },
+        .validate = store_validate_thread_request, .level = STORE_GROUP_LEVEL_V1_2, .uses_outbox = always,
+        .predict = store_predict_chat_thread },
     [MESH__MSG__BODY_REPORT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report, .keyed = true, .validate = store_validate_report,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = report_level },
@@ -353,20 +360,21 @@ static const store_message_type types[] = {
      * so it does not set `keyed` (the slot ownership check). Its handler checks the slot of each recipient. */
     [MESH__MSG__BODY_APPEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_append, .validate = store_validate_append,
-        .body_level = append_level, .purpose = store_purpose_append },
+        .body_level = append_level, .purpose = store_purpose_append, .predict = store_predict_user_append },
     [MESH__MSG__BODY_ATTACH] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_attach, .keyed = true, .validate = store_validate_attach,
-        .purpose = store_purpose_essential },
+        .purpose = store_purpose_essential, .predict = store_predict_user_attach, .priority = STORE_PRIORITY_LOGIN },
     [MESH__MSG__BODY_INBOX_ACK] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_inbox_ack, .keyed = true, .validate = store_validate_inbox_ack,
-        .body_level = inbox_ack_level, .uses_outbox = ack_has_receipts, .purpose = store_purpose_essential },
+        .body_level = inbox_ack_level, .uses_outbox = ack_has_receipts, .purpose = store_purpose_essential,
+        .predict = store_predict_user_ack },
     [MESH__MSG__BODY_PROFILE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_profile, .keyed = true, .validate = store_validate_profile,
         .content = store_validate_content_profile },
     [MESH__MSG__BODY_STATE_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_state_set, .keyed = true, .validate = store_validate_state_set,
         .content = store_validate_content_state_set, .level = STORE_GROUP_LEVEL_CONVERSATION,
-        .body_level = state_set_level, .purpose = store_purpose_state_set },
+        .body_level = state_set_level, .purpose = store_purpose_state_set, .predict = store_predict_user_state_set },
     [MESH__MSG__BODY_LAST_SEEN] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_last_seen, .keyed = true, .validate = store_validate_last_seen,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
@@ -401,7 +409,8 @@ static const store_message_type types[] = {
     /* Joining, invite links and bans */
     [MESH__MSG__BODY_CHAT_JOIN] = {
         .kind = STORE_KIND_WRITE, .apply = store_join_apply, .keyed = true, .validate = store_validate_chat_join,
-        .content = store_validate_content_chat_join, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
+        .content = store_validate_content_chat_join, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always,
+        .predict = store_predict_chat_entry },
     [MESH__MSG__BODY_CHAT_PEEK] = {
         .kind = STORE_KIND_READ, .read = store_join_peek, .validate = store_validate_chat_peek },
     [MESH__MSG__BODY_INVITE_SET] = {
@@ -448,12 +457,14 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_BLOCKS] = {
         .kind = STORE_KIND_READ, .read = store_blocks_read, .validate = store_validate_blocks },
     [MESH__MSG__BODY_CARDS] = {
-        .kind = STORE_KIND_READ, .read = store_account_read_profiles, .validate = store_validate_cards },
+        .kind = STORE_KIND_READ, .read = store_account_read_profiles, .validate = store_validate_cards,
+        .predict = store_predict_read_cards },
     [MESH__MSG__BODY_CARD_ASK] = {
         .kind = STORE_KIND_READ, .read = store_account_read_profile, .validate = store_validate_card_ask,
         .from_operator = true },
     [MESH__MSG__BODY_CHANNEL_READ] = {
-        .kind = STORE_KIND_READ, .read = store_read_channel, .validate = store_validate_channel_read },
+        .kind = STORE_KIND_READ, .read = store_read_channel, .validate = store_validate_channel_read,
+        .predict = store_predict_read_channel },
     [MESH__MSG__BODY_CONTACTS] = {
         .kind = STORE_KIND_READ, .read = store_read_contacts, .validate = store_validate_contacts },
     [MESH__MSG__BODY_FILE_ASK] = {
@@ -461,39 +472,49 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_FILE_ASK_SENT] = {
         .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask_sent },
     [MESH__MSG__BODY_HEADS] = {
-        .kind = STORE_KIND_READ, .read = store_read_heads, .validate = store_validate_heads, .from_operator = true },
+        .kind = STORE_KIND_READ, .read = store_read_heads, .validate = store_validate_heads, .from_operator = true,
+        .predict = store_predict_read_heads, .priority = STORE_PRIORITY_LIST },
     [MESH__MSG__BODY_CHAT_EVENT] = {
         .kind = STORE_KIND_READ, .read = store_read_chat_event, .validate = store_validate_chat_event },
     [MESH__MSG__BODY_HISTORY] = {
         .kind = STORE_KIND_READ, .read = store_read_history, .validate = store_validate_history,
-        .from_operator = true },
+        .from_operator = true, .predict = store_predict_read_history, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_INBOX_READ] = {
-        .kind = STORE_KIND_READ, .read = store_read_inbox, .validate = store_validate_inbox_read },
+        .kind = STORE_KIND_READ, .read = store_read_inbox, .validate = store_validate_inbox_read,
+        .predict = store_predict_user_inbox },
     [MESH__MSG__BODY_MEMBERS] = {
-        .kind = STORE_KIND_READ, .read = store_read_members, .validate = store_validate_members },
+        .kind = STORE_KIND_READ, .read = store_read_members, .validate = store_validate_members,
+        .predict = store_predict_read_members },
     [MESH__MSG__BODY_PERMIT] = {
-        .kind = STORE_KIND_READ, .read = store_read_permit, .validate = store_validate_permit },
+        .kind = STORE_KIND_READ, .read = store_read_permit, .validate = store_validate_permit,
+        .predict = store_predict_read_permit },
     [MESH__MSG__BODY_PUSH_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_push_ask, .validate = store_validate_push_ask },
     [MESH__MSG__BODY_ROOM_ASK] = {
-        .kind = STORE_KIND_READ, .read = store_chat_quota_read, .validate = store_validate_room_ask },
+        .kind = STORE_KIND_READ, .read = store_chat_quota_read, .validate = store_validate_room_ask,
+        .predict = store_predict_read_quota },
     [MESH__MSG__BODY_STATE_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_state, .validate = store_validate_state_read,
-        .from_operator = true },
+        .from_operator = true, .predict = store_predict_read_state },
     [MESH__MSG__BODY_THREADS] = {
-        .kind = STORE_KIND_READ, .read = store_read_threads, .validate = store_validate_threads },
+        .kind = STORE_KIND_READ, .read = store_read_threads, .validate = store_validate_threads,
+        .predict = store_predict_read_threads, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_UNREAD_ASK] = {
-        .kind = STORE_KIND_READ, .read = store_read_unread, .validate = store_validate_unread_ask },
+        .kind = STORE_KIND_READ, .read = store_read_unread, .validate = store_validate_unread_ask,
+        .predict = store_predict_read_unread, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_DIRECTORY_SCAN] = {
-        .kind = STORE_KIND_READ, .read = store_read_directory, .validate = store_validate_directory_scan },
+        .kind = STORE_KIND_READ, .read = store_read_directory, .validate = store_validate_directory_scan,
+        .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_PRESENCE_QUERY] = {
         .kind = STORE_KIND_READ, .read = store_read_presence_query, .validate = store_validate_presence_query },
     [MESH__MSG__BODY_USER_CHATS] = {
         .kind = STORE_KIND_READ, .read = store_read_user_chats, .validate = store_validate_user_chats,
-        .from_operator = true },
+        .from_operator = true, .predict = store_predict_read_user_chats, .priority = STORE_PRIORITY_LIST },
     [MESH__MSG__BODY_PUSH_LOOKUP] = {
         .kind = STORE_KIND_READ, .read = store_read_preview, .validate = store_read_preview_validate },
-    [MESH__MSG__BODY_WHO] = { .kind = STORE_KIND_READ, .read = store_read_who, .validate = store_validate_who },
+    [MESH__MSG__BODY_WHO] = {
+        .kind = STORE_KIND_READ, .read = store_read_who, .validate = store_validate_who,
+        .predict = store_predict_read_who, .priority = STORE_PRIORITY_READ },
 
     /* Control messages from routers. mesh_ring_set validates a ring when it is applied. */
     [MESH__MSG__BODY_LEASE] = { .kind = STORE_KIND_OTHER, .validate = store_validate_lease },
@@ -517,10 +538,10 @@ static const store_message_type types[] = {
     /* Log entries that only the leader writes */
     [MESH__MSG__BODY_ATTACH_ONCE] = {
         .apply = store_apply_attach_once, .keyed = true, .validate = store_validate_attach,
-        .level = STORE_GROUP_LEVEL_ATTACH_ONCE, .body_level = attach_once_level },
+        .level = STORE_GROUP_LEVEL_ATTACH_ONCE, .body_level = attach_once_level, .predict = store_predict_user_attach },
     [MESH__MSG__BODY_UNREAD_LOAD] = {
         .apply = store_totals_apply_load, .keyed = true, .validate = store_validate_unread_ask,
-        .level = STORE_GROUP_LEVEL_OPERATIONS },
+        .level = STORE_GROUP_LEVEL_OPERATIONS, .predict = store_predict_read_unread },
     [MESH__MSG__BODY_GENESIS] = { .apply = store_apply_genesis, .validate = always, .body_level = genesis_level },
     [MESH__MSG__BODY_GENERATION_ID] = {
         .apply = store_apply_generation_id, .validate = always, .level = STORE_GROUP_LEVEL_V1_2 },
@@ -540,10 +561,10 @@ static const store_message_type types[] = {
         .level = STORE_GROUP_LEVEL_CONVERSATION },
     [MESH__MSG__BODY_DUE] = {
         .apply = store_apply_due, .keyed = true, .validate = store_due_index_validate,
-        .level = STORE_GROUP_LEVEL_V1 },
+        .level = STORE_GROUP_LEVEL_V1, .predict = store_predict_chat_due },
     [MESH__MSG__BODY_CHANNEL_PASS] = {
         .apply = store_notices_apply_pass, .keyed = true, .validate = store_validate_channel_pass,
-        .level = STORE_GROUP_LEVEL_CHANNELS },
+        .level = STORE_GROUP_LEVEL_CHANNELS, .predict = store_predict_chat_pass },
     [MESH__MSG__BODY_COLD_OFFLOAD] = {
         .apply = store_apply_cold_block, .validate = store_apply_cold_validate_offload, .level = STORE_GROUP_LEVEL_V1 },
     [MESH__MSG__BODY_COLD_RECALL] = {
@@ -596,4 +617,23 @@ uint32_t store_message_type_level(const Mesh__Msg *msg)
 size_t store_message_type_extra_count(const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_SEND_MANY && msg->send_many->n_sends > 0 ? msg->send_many->n_sends - 1 : 0;
+}
+
+store_priority store_message_type_priority(const Mesh__Msg *msg)
+{
+    bool is_running_session = msg->body_case == MESH__MSG__BODY_ATTACH && !msg->attach->fresh;
+    return is_running_session ? STORE_PRIORITY_ESSENTIAL : store_message_type_of(msg)->priority;
+}
+
+void store_message_type_predict(store_prediction *p, const Mesh__Msg *msg)
+{
+    const char *user = mesh_msg_body_text(msg, "user");
+    if (strcmp(mesh_msg_body_text(msg, "chat"), msg->key) == 0) {
+        store_predict_chat_subject(p, msg, user);
+    } else if (strcmp(user, msg->key) == 0) {
+        store_prediction_user(p, user);
+    }
+    if (store_message_type_of(msg)->predict != NULL) {
+        store_message_type_of(msg)->predict(p, msg);
+    }
 }

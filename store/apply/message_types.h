@@ -3,6 +3,7 @@
 #define STORE_MESSAGE_TYPES_H
 
 #include "store/apply/model/fsm_state.h"
+#include "store/apply/predict/prediction.h"
 #include "store/apply/purpose.h"
 #include "store/apply/validate.h"
 
@@ -15,6 +16,16 @@ typedef enum store_kind {
     STORE_KIND_RESPONSE /* response to a request that this store sent to another shard (store/leader/slot_move.h) */
 } store_kind;
 
+/* The order in which waiting requests continue. Under overload, all but the first are rejected, starting with the last
+ * (store/core/overload.h). */
+typedef enum store_priority {
+    STORE_PRIORITY_ESSENTIAL, /* writes, and the reads that serve online users */
+    STORE_PRIORITY_READ,
+    STORE_PRIORITY_LIST,
+    STORE_PRIORITY_LOGIN,
+    STORE_PRIORITIES
+} store_priority;
+
 typedef struct store_message_type {
     store_kind kind;
     store_fsm_handler *apply;                     /* NULL if this version cannot apply the type from the log */
@@ -25,6 +36,8 @@ typedef struct store_message_type {
     /* Returns true if the write must be rejected while the outbox backlog is full. NULL means never. */
     bool (*uses_outbox)(const Mesh__Msg *msg);
     store_purpose (*purpose)(const Mesh__Msg *msg); /* NULL means STORE_PURPOSE_OTHER */
+    store_predictor *predict;                       /* the rows beyond the message's chat or user; may be NULL */
+    store_priority priority;
     uint32_t level;     /* the STORE_GROUP_LEVEL that introduced the type; 0 if every version knows it */
     bool keyed;         /* applied only if this shard owns the slot of the message's key */
     bool from_operator; /* also accepted directly from operator commands, such as `parley user export` */
@@ -50,5 +63,9 @@ uint32_t store_message_type_level(const Mesh__Msg *msg);
 /* Returns the number of additional chat messages in msg: the count minus 1 for a send_many, and 0 for all other
  * types. */
 size_t store_message_type_extra_count(const Mesh__Msg *msg);
+
+store_priority store_message_type_priority(const Mesh__Msg *msg);
+/* Adds the message to a round of a prediction. Its fields must be valid. */
+void store_message_type_predict(store_prediction *p, const Mesh__Msg *msg);
 
 #endif

@@ -217,6 +217,21 @@ static bool await_check(store_cold_pass *pass)
     return pass->check == STORE_COLD_CHECKED;
 }
 
+static mesh_ms run_step(store_cold_pass *pass, store_pace *pace)
+{
+    store_cold_visit *v = &pass->visit;
+    store_cold_context *cx = v->cx;
+    for (; v->request.id == 0 && v->rows > 0 && store_pace_allows(pace); v->rows--) {
+        if (pass->done || cx->logging > 0 || store_kv_full(cx->fsm->kv) || cx->fsm->error != MESH_OK) {
+            return MESH_NEVER; /* the log and the kv cause a turn when they have caught up */
+        }
+        mesh_arena_reset(cx->arena);
+        advance(pass);
+        store_fsm_evict(cx->fsm);
+    }
+    return v->request.id != 0 ? v->request.deadline : pass->step_at;
+}
+
 mesh_ms store_cold_pass_turn(store_cold_pass *pass)
 {
     store_cold_visit *v = &pass->visit;
@@ -232,15 +247,13 @@ mesh_ms store_cold_pass_turn(store_cold_pass *pass)
         pass->step_at = cx->now.mono + (cx->busy ? STORE_COLD_PASS_BUSY_MS : STORE_COLD_PASS_STEP_MS);
         cx->busy = false;
     }
-    for (; v->request.id == 0 && v->rows > 0; v->rows--) {
-        if (pass->done || cx->logging > 0 || store_kv_full(cx->fsm->kv) || cx->fsm->error != MESH_OK) {
-            return MESH_NEVER; /* the log and the kv cause a turn when they have caught up */
-        }
-        mesh_arena_reset(cx->arena);
-        advance(pass);
-        store_fsm_evict(cx->fsm);
+    if (cx->now.mono < pass->resume_at) {
+        return pass->resume_at;
     }
-    return v->request.id != 0 ? v->request.deadline : pass->step_at;
+    store_pace pace = store_pace_begin(&cx->fsm->pacing);
+    mesh_ms next = run_step(pass, &pace);
+    pass->resume_at = cx->now.mono + store_pace_pause_ms(&pace, 0);
+    return pace.was_cut ? pass->resume_at : next;
 }
 
 void store_cold_pass_offloaded(store_cold_pass *pass, const Mesh__ColdOffload *offload)

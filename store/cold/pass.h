@@ -29,6 +29,7 @@ typedef struct store_cold_pass {
     bool visiting;
     unsigned first_slot, stage, failures;
     mesh_ms step_at;
+    mesh_ms resume_at; /* until then, the pass yields to requests */
     bool complete[MESH_SLOTS];
 } store_cold_pass;
 

@@ -135,7 +135,7 @@ void store_consensus_step(store_consensus *cons, mesh_time now)
 
 mesh_ms store_consensus_deadline(const store_consensus *cons)
 {
-    if (!stopped(cons) && store_consensus_is_behind(cons)) {
+    if (!stopped(cons) && store_consensus_is_behind(cons) && !cons->is_delayed) {
         return cons->now;
     }
     mesh_ms save = stopped(cons) ? MESH_NEVER : consensus_confirmed_due(cons);

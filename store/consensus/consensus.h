@@ -76,6 +76,10 @@ typedef void store_send(void *arg, uint64_t to, const char *to_address, const Me
  * no other function that modifies the store_consensus. */
 typedef void store_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own);
 
+/* Returns false to delay a committed entry that this replica has not submitted. The next store_consensus_step asks
+ * again. Opening the log and changing the configuration deliver entries without asking. */
+typedef bool store_is_ready(void *arg, uint64_t index);
+
 typedef struct store_consensus_conf {
     uint64_t raft_id;    /* used only for a new database; an existing database keeps its stored Raft ID */
     const char *cluster; /* cluster name; a database of another cluster is rejected */
@@ -92,6 +96,7 @@ typedef struct store_consensus_conf {
     /* Callback that sends Raft messages. It receives the `arg` passed to store_consensus_open. NULL if there are no
      * other replicas. */
     store_send *send;
+    store_is_ready *is_ready; /* receives the same `arg`; NULL if no entry is ever delayed */
 } store_consensus_conf;
 
 /* Loads the log from kv, or creates one if kv is empty, and starts Raft. `applied` is the last index that the state
@@ -290,6 +295,10 @@ typedef struct store_command {
  * MESH_CORRUPT. */
 MESH_MUST mesh_err store_consensus_next_command(store_consensus *cons, uint64_t after, mesh_buf *row,
                                                 store_command *command);
+
+/* Returns the payload of a state machine entry, committed or not, or an empty slice. It may point into `row`, and is
+ * valid until the log changes. */
+mesh_slice store_consensus_peek(store_consensus *cons, uint64_t index, mesh_buf *row);
 
 /* ---- disaster recovery: founding a new group and inspecting an old one ---- */
 

@@ -243,6 +243,7 @@ mesh_err store_consensus_open(const store_consensus_conf *conf, store_kv *kv, ui
     cons->shard = conf->shard;
     cons->committed = committed;
     cons->send = conf->send;
+    cons->is_ready = conf->is_ready;
     cons->arg = arg;
     cons->applied = applied;
     cons->heartbeat_ms = conf->heartbeat_ms > 0 ? conf->heartbeat_ms : STORE_HEARTBEAT_MS;

@@ -48,6 +48,8 @@ struct store_consensus {
     uint32_t shard;
     store_committed *committed;
     store_send *send;
+    store_is_ready *is_ready;
+    bool is_delayed; /* is_ready has rejected the next committed entry */
     void *arg;
     consensus_flight *flights, *flights_last;
     consensus_own *own, *own_last;

@@ -150,6 +150,16 @@ mesh_err store_consensus_next_command(store_consensus *cons, uint64_t after, mes
     return MESH_AGAIN;
 }
 
+mesh_slice store_consensus_peek(store_consensus *cons, uint64_t index, mesh_buf *row)
+{
+    consensus_entry entry;
+    mesh_buf_clear(row);
+    if (index < cons->log.first || index > cons->log.last || consensus_entry_get(cons, index, row, &entry) != MESH_OK) {
+        return (mesh_slice){ 0 };
+    }
+    return entry.type == RAFT_COMMAND ? entry.payload : (mesh_slice){ 0 };
+}
+
 /* ---- locally submitted entries ---- */
 
 void consensus_own_add(store_consensus *cons, consensus_own *own)
@@ -253,6 +263,12 @@ bool store_consensus_is_behind(const store_consensus *cons)
     return cons->passed < raft_commit_index(&cons->raft) && !cons->needs_snapshot;
 }
 
+static bool must_wait(const store_consensus *cons, uint64_t index)
+{
+    bool is_foreign = cons->own == NULL || cons->own->index > index;
+    return cons->is_ready != NULL && is_foreign && index > cons->applied && !cons->is_ready(cons->arg, index);
+}
+
 void consensus_deliver(store_consensus *cons, size_t most)
 {
     if (cons->delivering) {
@@ -262,6 +278,10 @@ void consensus_deliver(store_consensus *cons, size_t most)
     cons->delivering = true;
     while (store_consensus_is_behind(cons) && cons->delivered < most && !consensus_failed(cons)) {
         uint64_t index = cons->passed + 1;
+        cons->is_delayed = most != SIZE_MAX && must_wait(cons, index);
+        if (cons->is_delayed) {
+            break;
+        }
         /* Skip entries that are already applied. Configuration entries are never skipped, because libraft needs
          * them. */
         if ((index > cons->applied || consensus_log_is_change(&cons->log, index)) && !deliver_one(cons, index)) {

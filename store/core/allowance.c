@@ -170,7 +170,7 @@ static bool is_free(const store_allowance *allowance, const Mesh__Msg *msg, uint
                                   mesh_table_get(allowance->accounts, mesh_table_str(msg->payer->user)) == NULL);
 }
 
-uint32_t store_allowance_delay_ms(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now)
+static uint32_t delay_ms(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now)
 {
     if (is_free(allowance, msg, 0)) {
         return 0;
@@ -181,8 +181,19 @@ uint32_t store_allowance_delay_ms(store_allowance *allowance, const Mesh__Msg *m
     if (debt <= (msg->follow_up ? a->full : 0)) {
         return 0;
     }
-    mesh_stats_add(allowance->stats, STORE_M_WORK_LIMITED, 1);
     return (uint32_t)mesh_earlier(debt / a->rate + HEADROOM_MS, INT32_MAX);
+}
+
+bool store_allowance_is_exhausted(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now)
+{
+    return delay_ms(allowance, msg, now) > 0;
+}
+
+uint32_t store_allowance_delay_ms(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now)
+{
+    uint32_t delay = delay_ms(allowance, msg, now);
+    mesh_stats_add(allowance->stats, STORE_M_WORK_LIMITED, delay > 0 ? 1 : 0);
+    return delay;
 }
 
 static void deduct(store_allowance *allowance, account *a, category c, uint64_t units)

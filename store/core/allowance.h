@@ -34,6 +34,8 @@ void store_allowance_destroy(store_allowance **allowance_p);
 bool store_allowance_validate(const Mesh__Msg *msg);
 /* Returns 0 if the request may run, and otherwise the delay after which the client should retry. */
 uint32_t store_allowance_delay_ms(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now);
+/* Returns true if that delay is not 0, without counting a rejection. */
+bool store_allowance_is_exhausted(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now);
 void store_allowance_charge(store_allowance *allowance, const Mesh__Msg *msg, uint64_t units, mesh_ms now);
 /* Charges for a later step of a write. Does nothing if the user has not paid for a request recently. */
 void store_allowance_charge_step(store_allowance *allowance, const char *user, uint64_t units, mesh_ms now);

@@ -19,7 +19,7 @@
 struct store_batch {
     zlistx_t *open, *submitted; /* lists of store_batch_entry, oldest first */
     zlistx_t *spare;            /* released entries, kept for reuse */
-    size_t bytes;
+    size_t bytes, messages;
     size_t pipeline;
     uint64_t opened; /* number of entries so far */
 };
@@ -94,11 +94,17 @@ void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed)
     MESH_ARRAY_GROW(entry->waiters, entry->n, entry->cap, 64);
     entry->waiters[entry->n++] = waiter;
     entry->more += waiter.more;
+    batch->messages++;
 }
 
 size_t store_batch_bytes(const store_batch *batch)
 {
     return batch->bytes;
+}
+
+size_t store_batch_messages(const store_batch *batch)
+{
+    return batch->messages;
 }
 
 bool store_batch_waits(const store_batch *batch)
@@ -162,6 +168,7 @@ size_t store_batch_expire(store_batch *batch, mesh_ms now)
         }
         store_batch_done(batch, store_batch_drop(batch));
     }
+    batch->messages -= gone;
     return gone;
 }
 
@@ -199,6 +206,7 @@ store_batch_entry *store_batch_committed(store_batch *batch)
 
 void store_batch_done(store_batch *batch, store_batch_entry *entry)
 {
+    batch->messages -= entry->n;
     if (zlistx_size(batch->spare) >= SPARE_ENTRIES || entry->payload.cap > 4 * STORE_ENTRY_SOFT_MAX) {
         entry_free(entry);
     } else {

@@ -38,6 +38,7 @@ void store_batch_destroy(store_batch **batch_p);
 /* Adds a packed message to the newest open entry, or to a new entry if that one is full. */
 void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed);
 size_t store_batch_bytes(const store_batch *batch);               /* size of the unsubmitted messages */
+size_t store_batch_messages(const store_batch *batch);            /* number of messages that are not applied yet */
 bool store_batch_waits(const store_batch *batch);                 /* true if an entry waits to be submitted to Raft */
 bool store_batch_empty(const store_batch *batch);                 /* true if there is no open or submitted entry */
 uint64_t store_batch_mark(const store_batch *batch);              /* the number of entries opened so far */

@@ -1,7 +1,7 @@
 /* Creates and destroys one replica, and runs its work in each event loop iteration.
  *
  * The path of a write:
- *   1. core_message.c validates the request and adds its packed bytes to a batch of pending writes.
+ *   1. core_message.c validates the request. Once its rows are warm, its packed bytes join a batch of pending writes.
  *   2. At the end of the iteration, leader.c submits the batch as one or more Raft log entries. While STORE_PIPELINE
  *      entries are uncommitted, the batch keeps growing instead (group commit).
  *   3. The kv's writer thread syncs the entry, and Raft commits it on a majority.
@@ -143,6 +143,12 @@ static void on_send(void *arg, uint64_t to, const char *to_address, const Mesh__
     }
 }
 
+static bool is_entry_ready(void *arg, uint64_t index)
+{
+    const store_core *core = arg;
+    return store_follower_warming_is_ready(core->follower_warming, index);
+}
+
 /* Starts Raft on the database. `found` means "create a group" and matters only for a new database. If it is true, this
  * replica creates a single-member group. Otherwise the replica waits to be added to an existing group. */
 static mesh_err open_consensus(store_core *core, bool found, char *why, size_t why_size)
@@ -163,6 +169,7 @@ static mesh_err open_consensus(store_core *core, bool found, char *why, size_t w
         .election_ms = mesh_conf_int(core->conf, "store.election_ms"),
         .heartbeat_ms = mesh_conf_int(core->conf, "store.heartbeat_ms"),
         .send = on_send,
+        .is_ready = is_entry_ready,
     };
     return store_consensus_open(&conf, core->kv, core->fsm->applied, core->now, store_leader_committed, core,
                                 &core->cons, why, why_size);
@@ -234,6 +241,7 @@ static void hand_over(store_core *core)
 
 static mesh_ms turn_consensus(store_core *core)
 {
+    store_warming_collect(core->warming);
     store_consensus_step(core->cons, core->now);
     store_leader_check(core);
     store_generation_review(core);
@@ -270,6 +278,8 @@ mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
         next = mesh_earlier(next, store_snapshot_turn(core));
         next = mesh_earlier(next, store_group_send(core->group, core->cons, now, out));
     }
+    store_overload_next_phase(&core->overload);
+    store_core_set_link_delay(core, 0);
     core->out = NULL;
     return next;
 }
@@ -316,7 +326,8 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->announced_at = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->announced_at);
     core->enough_space = true;
     core->done_since = MESH_NEVER;
-    core->reads_end = &core->reads;
+    core->overload.clock = conf->clock;
+    core->held = store_held_new(core);
     core->group = store_group_new(core->conf, core->self, conf->lost);
     store_group_set_bootstrap(core->group, conf->may_bootstrap);
     core->retain = store_log_retention_new(core->conf, core->self);
@@ -337,6 +348,9 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
     core->transfer = store_transfer_new(&transfer, kv);
     mesh_err err = store_fsm_new(core->conf, shard, kv, core->stats, &core->fsm, why, why_size);
     if (err == MESH_OK) {
+        core->fsm->pacing.clock = conf->clock;
+        core->warming = store_warming_new(core->fsm, conf->options.block_cache);
+        core->follower_warming = store_follower_warming_new(core);
         core->outbox = store_outbox_new(core->fsm);
         core->slot_move = store_slot_move_new(core->fsm, mesh_rand_next(&core->rand));
         uint64_t seed = mesh_rand_next(&core->rand);
@@ -359,15 +373,6 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
     }
     *core_p = core;
     return MESH_OK;
-}
-
-static void drop_reads(store_core *core)
-{
-    while (core->reads != NULL) {
-        store_read_waiting *r = core->reads;
-        core->reads = r->next;
-        free(r);
-    }
 }
 
 void store_core_destroy(store_core **core_p)
@@ -394,10 +399,13 @@ void store_core_destroy(store_core **core_p)
     store_search_indexer_destroy(&core->indexer);
     store_cold_destroy(&core->cold);
     store_leases_destroy(&core->leases);
+    store_held_destroy(&core->held);
+    store_follower_warming_destroy(&core->follower_warming);
+    store_warming_destroy(&core->warming);
     store_fsm_destroy(&core->fsm);
     store_allowance_destroy(&core->allowance);
     store_batch_destroy(&core->batch);
-    drop_reads(core);
+    store_leader_reads_fini(&core->reads);
     mesh_arena_destroy(&core->arena);
     if (core->own_stats) {
         mesh_stats_destroy(&core->stats);
@@ -409,6 +417,11 @@ void store_core_destroy(store_core **core_p)
     free(core->announced_at);
     free(core);
     *core_p = NULL;
+}
+
+void store_core_set_link_delay(store_core *core, mesh_ms ms)
+{
+    core->overload.link_delay_ms = ms;
 }
 
 void store_core_set_spare(store_core *core, uint64_t bytes)
@@ -492,7 +505,8 @@ mesh_err store_core_error(const store_core *core)
 bool store_core_quiet(const store_core *core)
 {
     bool hands_over = core->leaving && core->leads && store_consensus_voters(core->cons) > 1;
-    return store_batch_empty(core->batch) && core->reads == NULL && !hands_over;
+    return store_batch_empty(core->batch) && core->reads.first == NULL && store_held_count(core->held) == 0 &&
+           !hands_over;
 }
 
 static void count(store_core *core)
@@ -502,6 +516,8 @@ static void count(store_core *core)
         routers += mesh_ring_has(core->fsm->ring, (mesh_peer)i) ? 1 : 0;
     }
     mesh_stats_set(core->stats, STORE_M_GATHERED_BYTES, store_batch_bytes(core->batch));
+    mesh_stats_set(core->stats, STORE_M_HELD, store_held_count(core->held));
+    mesh_stats_set(core->stats, STORE_M_BACKLOG_MS, store_overload_backlog_ms(core));
     mesh_stats_set(core->stats, STORE_M_RING_EPOCH, mesh_ring_epoch(core->fsm->ring));
     mesh_stats_set(core->stats, STORE_M_CLUSTER_LEVEL, mesh_ring_level(core->fsm->ring));
     mesh_stats_set(core->stats, STORE_M_RING_ROUTERS, routers);

@@ -13,9 +13,11 @@
  * Reads (STORE_KIND_READ) are served once this replica has confirmed that it is still the leader; see
  * store/core/leader_reads.h.
  *
+ * Before either, a request may wait for the disk (store/core/held.h).
+ *
  * Failure handling:
  *   - Not the leader: FAULT_NOT_LEADER.
- *   - The batch is full: FAULT_BUSY.
+ *   - The batch is full, or the request is shed under overload (store/core/overload.h): FAULT_BUSY.
  *   - Free disk space is below the watermark: writes get FAULT_DISK_FULL, and leadership moves to a replica with
  *     more space.
  *   - The kv has failed: store_core_error returns the error, and the core stops responding. The owner must also
@@ -29,6 +31,7 @@
 #include "mesh/msg/out.h"
 #include "mesh/msg/peer_levels.h"
 #include "mesh/stats.h"
+#include "store/apply/model/pace.h"
 #include "store/cold/job.h"
 #include "store/kv/kv.h"
 
@@ -45,7 +48,7 @@ typedef struct store_core_conf {
     const char *path; /* directory of the kv, copied; if NULL, this replica cannot fetch snapshots */
     /* This replica's data was moved aside as unusable, and the replica has not rejoined as a voter yet. */
     bool lost;
-    store_kv_options options; /* options for the temporary database that receives a snapshot */
+    store_kv_options options; /* those of the kv; also used for the database that receives a snapshot */
     mesh_stats *stats; /* from store_metrics_new, borrowed so that counters survive a reopen; NULL creates new ones */
     /* The feature level (mesh/version.h) that each peer's release supports, or NULL if peers report none. Borrowed, so
      * that the levels survive when the core is destroyed and created again. */
@@ -55,6 +58,7 @@ typedef struct store_core_conf {
     mesh_generations *generations;
     bool may_bootstrap; /* an operator lets this store found its shard again, if no replica has data */
     store_cold_conf cold;
+    store_clock clock; /* for bounding the work of a turn (store/core/overload.h) */
 } store_core_conf;
 
 /* What store/database_lifecycle.c must do with the database after store_core_turn returns. */
@@ -79,6 +83,9 @@ void store_core_destroy(store_core **core_p);
  * encoding. A malformed message is counted and rejected. msg and packed are not retained. */
 void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                         mesh_out *out);
+/* Sets how long the next messages have waited in this process before store_core_message. That time counts toward their
+ * deadlines and toward the backlog. The end of a turn resets it to 0. */
+void store_core_set_link_delay(store_core *core, mesh_ms ms);
 uint32_t store_core_cluster_level(const store_core *core); /* the cluster's feature level, or 0 if unknown */
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out);

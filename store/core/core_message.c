@@ -1,5 +1,5 @@
 /* Dispatches incoming messages after checking the sender. Writes go to the batch (store/core/batch.c), reads to
- * store/core/leader.c or store/apply/read/read.c, Raft messages to store/consensus/, operator commands to
+ * store/core/leader_reads.c, Raft messages to store/consensus/, operator commands to
  * store/core/command.c, and snapshot messages to store/core/snapshot.c. */
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +19,6 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/totals.h"
 #include "store/core/core_state.h"
-#include "store/core/leader_reads.h"
 
 /* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
 #define REANNOUNCE_MS 100
@@ -77,10 +76,9 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
  *
  * The store checks again when it applies the request, because an earlier log entry may still move the slot. An inbox
  * append is checked only when it is applied, because its recipients can be in several slots. */
-static bool stored_elsewhere(const store_core *core, store_kind kind, const Mesh__Msg *msg)
+static bool stored_elsewhere(const store_core *core, const Mesh__Msg *msg)
 {
-    return kind != STORE_KIND_OTHER && msg->key[0] != '\0' && msg->body_case != MESH__MSG__BODY_APPEND &&
-           !store_fsm_owns_id(core->fsm, msg->key);
+    return msg->key[0] != '\0' && msg->body_case != MESH__MSG__BODY_APPEND && !store_fsm_owns_id(core->fsm, msg->key);
 }
 
 static void refuse_elsewhere(store_core *core, mesh_peer from, const Mesh__Msg *msg)
@@ -102,12 +100,10 @@ static bool is_leaders_own(const Mesh__Msg *msg)
     return msg->body_case == MESH__MSG__BODY_OWNER_CHECK && msg->owner_check->store != MESH__OWNER_STORE__OWNER_MEDIA;
 }
 
-static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
+static void on_read(store_core *core, const store_request *request)
 {
-    if (store_consensus_voters(core->cons) == 1) {
-        store_core_read(core, from, msg);
-    } else if (store_leader_reads_add(core, from, packed) != MESH_OK) {
-        store_core_refuse(core, from, msg, FAULT_BUSY);
+    if (request->from != MESH_NO_PEER && store_leader_reads_add(core, request) != MESH_OK) {
+        store_core_refuse(core, request->from, request->msg, FAULT_BUSY);
     }
 }
 
@@ -165,7 +161,7 @@ static void batch_write(store_core *core, store_waiter waiter, const Mesh__Msg *
     }
     mesh_fault fault = store_message_type_check_content(msg);
     if (fault == FAULT_NONE && !store_identity_allows_logging(core->fsm, core->arena, msg)) {
-        on_read(core, from, msg, packed);
+        on_read(core, &(store_request){ from, msg, packed, waiter.until });
         return;
     }
     fault = fault == FAULT_NONE ? may_write(core, msg, packed.size) : fault;
@@ -209,15 +205,15 @@ static void start_write(store_core *core, store_waiter waiter, const Mesh__Msg *
     }
 }
 
-static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
+static void on_write(store_core *core, const store_request *request)
 {
-    mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;
-    store_waiter waiter = { from, msg->corr, until, store_message_type_extra_count(msg) };
-    mesh_err err = store_allowance_admit(core->allowance, msg, packed, waiter, core->now.mono);
+    const Mesh__Msg *msg = request->msg;
+    store_waiter waiter = { request->from, msg->corr, request->until, store_message_type_extra_count(msg) };
+    mesh_err err = store_allowance_admit(core->allowance, msg, request->packed, waiter, core->now.mono);
     if (err == MESH_OK) {
-        start_write(core, waiter, msg, packed);
+        start_write(core, waiter, msg, request->packed);
     } else if (err == MESH_FULL) {
-        store_core_refuse(core, from, msg, FAULT_BUSY);
+        store_core_refuse(core, request->from, msg, FAULT_BUSY);
     }
 }
 
@@ -270,6 +266,49 @@ static bool must_load_totals(store_core *core, const Mesh__Msg *msg)
     return must;
 }
 
+/* Runs a read or a write. Its slot may have moved while it was held. Losing the leadership would have rejected it. */
+static void run_request(store_core *core, const store_request *request)
+{
+    const Mesh__Msg *msg = request->msg;
+    mesh_arena_reset(core->arena);
+    if (store_generation_in_doubt(core)) {
+        store_core_refuse(core, request->from, msg, FAULT_UNAVAILABLE);
+    } else if (stored_elsewhere(core, msg)) {
+        refuse_elsewhere(core, request->from, msg);
+    } else if (has_unknown_target_shard(core, msg) || is_leaders_own(msg)) {
+        store_core_refuse(core, request->from, msg, FAULT_INVALID);
+    } else if (store_message_type_of(msg)->kind == STORE_KIND_READ && !must_load_totals(core, msg)) {
+        on_read(core, request);
+    } else {
+        on_write(core, request);
+    }
+}
+
+static void on_request(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
+{
+    store_overload *overload = &core->overload;
+    const mesh_ms arrived = core->now.mono - overload->link_delay_ms;
+    const store_request request = { from, msg, packed, msg->ttl_ms > 0 ? arrived + msg->ttl_ms : MESH_NEVER };
+    if (request.until <= core->now.mono) {
+        mesh_stats_add(core->stats, STORE_M_GIVEN_UP, 1);
+        return;
+    }
+    if (!store_overload_admit(core, from, msg)) {
+        return;
+    }
+    const bool has_time = store_overload_has_time(overload);
+    const uint64_t began_us = store_clock_us(overload->clock);
+    mesh_err err = store_held_admit(core->held, &request, run_request);
+    if (err == MESH_OK) {
+        run_request(core, &request);
+    } else if (err == MESH_FULL) {
+        store_core_refuse(core, from, msg, FAULT_BUSY);
+    }
+    if (has_time) {
+        store_overload_spend(overload, STORE_COST_REQUEST, began_us, 1);
+    }
+}
+
 static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
     store_kind kind = store_message_type_of(msg)->kind;
@@ -289,16 +328,10 @@ static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
         store_core_refuse(core, from, msg, FAULT_UNAVAILABLE);
     } else if (msg->term != 0 && msg->term < store_consensus_term(core->cons)) {
         on_late(core, from);
-    } else if (stored_elsewhere(core, kind, msg)) {
-        refuse_elsewhere(core, from, msg);
-    } else if (has_unknown_target_shard(core, msg) || is_leaders_own(msg)) {
-        store_core_refuse(core, from, msg, FAULT_INVALID);
-    } else if (kind == STORE_KIND_READ && !must_load_totals(core, msg)) {
-        on_read(core, from, msg, packed);
     } else if (kind == STORE_KIND_OTHER) {
         on_other(core, from, msg);
     } else {
-        on_write(core, from, msg, packed);
+        on_request(core, from, msg, packed);
     }
 }
 

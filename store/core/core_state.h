@@ -11,9 +11,14 @@
 #include "store/core/archiving.h"
 #include "store/core/batch.h"
 #include "store/core/core.h"
+#include "store/core/follower_warming.h"
 #include "store/core/generation.h"
+#include "store/core/held.h"
+#include "store/core/leader_reads.h"
 #include "store/core/low_disk.h"
+#include "store/core/overload.h"
 #include "store/core/purge.h"
+#include "store/core/warming.h"
 #include "store/leader/channel_passes.h"
 #include "store/leader/due_schedule.h"
 #include "store/leader/leases.h"
@@ -29,14 +34,6 @@
 #include "store/replica/tail.h"
 #include "store/replica/transfer.h"
 #include "store/webhooks/webhooks.h"
-
-typedef struct store_read_waiting { /* a read waiting for confirmation that this replica is still the leader */
-    struct store_read_waiting *next;
-    uint64_t index; /* the read is served when this Raft log entry commits; 0 if no entry is assigned yet */
-    mesh_peer from;
-    size_t size;
-    uint8_t packed[];
-} store_read_waiting;
 
 struct store_core {
     const mesh_conf *conf;
@@ -69,6 +66,9 @@ struct store_core {
     store_transfer_counts transfer_counts;
     store_fetch_counts fetch_counts;
     store_allowance *allowance;
+    store_overload overload;
+    store_warming *warming;
+    store_follower_warming *follower_warming;
     store_verdict verdict;
     uint32_t min_level; /* a leader raises older data to this level: STORE_GROUP_LEVEL_MIN, except in tests */
     mesh_rand rand;
@@ -120,8 +120,8 @@ struct store_core {
     store_due_schedule due;
     const mesh_peer_levels *peers;
     store_leases *leases; /* router leases; NULL except on shard 0 */
-    store_read_waiting *reads, **reads_end;
-    size_t reads_bytes;
+    store_held *held;
+    store_leader_reads reads;
     bool hooks_logged; /* this leader has written the list of webhooks to the Raft log */
     /* The highest ring version (epoch) that this leader has queued for the Raft log. Unused on shard 0, which creates
      * the ring itself. */

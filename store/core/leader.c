@@ -16,7 +16,6 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core/core_state.h"
-#include "store/core/leader_reads.h"
 #include "store/core/lost_tail.h"
 
 /* How long the deletion of a delivered outbox row waits for other writes with which it can share a log entry. If none
@@ -30,6 +29,24 @@ void store_leader_log(store_core *core, const Mesh__Msg *msg)
     store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, mesh_buf_slice(&core->scratch));
 }
 
+static void log_held(store_core *core, const store_request *request)
+{
+    store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, request->packed);
+}
+
+/* Like store_leader_log, but waits until the message's rows are warm. Its order among other messages must not matter.
+ */
+static void log_when_warm(store_core *core, const Mesh__Msg *msg)
+{
+    mesh_buf packed = { 0 };
+    mesh_wire_pack(msg, &packed);
+    const store_request request = { MESH_NO_PEER, msg, mesh_buf_slice(&packed), MESH_NEVER };
+    if (store_held_admit(core->held, &request, log_held) != MESH_AGAIN) {
+        log_held(core, &request);
+    }
+    mesh_buf_fini(&packed);
+}
+
 void store_leader_log_noop(store_core *core)
 {
     Mesh__OutboxDone nothing = MESH__OUTBOX_DONE__INIT;
@@ -41,7 +58,8 @@ void store_leader_cancel_peer(store_core *core, mesh_peer peer)
 {
     store_batch_cancel_peer(core->batch, peer);
     store_allowance_cancel_peer(core->allowance, peer);
-    store_leader_reads_cancel_peer(core, peer);
+    store_leader_reads_cancel_peer(&core->reads, peer);
+    store_held_cancel_peer(core->held, peer);
 }
 
 /* ---- gaining and losing leadership ---- */
@@ -74,6 +92,7 @@ void store_leader_refuse(store_core *core)
         refuse_waiter(core, held->waiter);
     }
     store_leader_reads_refuse(core);
+    store_held_refuse(core->held);
 }
 
 static void reset(store_core *core)
@@ -282,17 +301,17 @@ void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice
     }
     core->applying = own ? store_batch_committed(core->batch) : NULL;
     core->fsm->durable = core->cons != NULL && store_consensus_voters(core->cons) > 1 ? "quorum" : "disk";
+    const uint64_t began_us = store_clock_us(core->overload.clock);
     mesh_err err = store_fsm_apply(core->fsm, index, term, payload, on_answer, core);
     if (core->applying != NULL) {
         store_batch_entry *entry = core->applying;
         if (err == MESH_OK) {
             applied_own(core, index);
+            store_leader_reads_confirm(&core->reads, index);
+            store_overload_spend(&core->overload, STORE_COST_APPLY, began_us, entry->n);
         }
         core->applying = NULL;
         store_batch_done(core->batch, entry);
-        if (err == MESH_OK) {
-            store_leader_reads_answer(core, index);
-        }
     }
 }
 
@@ -357,7 +376,7 @@ static mesh_ms log_passes(store_core *core)
     for (size_t i = 0; i < n; i++) {
         MESH_MSG(msg, CHANNEL_PASS, channel_pass, &steps[i]);
         msg.key = steps[i].chat;
-        store_leader_log(core, &msg);
+        log_when_warm(core, &msg);
     }
     return store_channel_passes_deadline(&core->passes);
 }
@@ -374,7 +393,7 @@ static mesh_ms log_due(store_core *core)
     for (size_t i = 0; i < n; i++) {
         MESH_MSG(msg, DUE, due, &due[i]);
         msg.key = due[i].chat;
-        store_leader_log(core, &msg);
+        log_when_warm(core, &msg);
     }
     return store_due_schedule_deadline(&core->due, core->now);
 }
@@ -447,7 +466,7 @@ static void submit(store_core *core)
     if (!can_submit(core)) {
         return;
     }
-    if (!has_open_entry(core) && store_leader_reads_unstamped(core)) {
+    if (!has_open_entry(core) && store_leader_reads_unstamped(&core->reads)) {
         store_leader_log_noop(core);
     }
     while (can_submit(core) && has_open_entry(core)) {
@@ -459,7 +478,7 @@ static void submit(store_core *core)
             store_batch_recall(core->batch);
             break;
         }
-        store_leader_reads_stamp(core, index);
+        store_leader_reads_stamp(&core->reads, index);
     }
 }
 
@@ -474,7 +493,11 @@ mesh_ms store_leader_turn(store_core *core)
     }
     if (core->ready) {
         store_core_release_writes(core);
-        next = store_outbox_turn(core->outbox, core->now, core->out);
+        next = store_leader_reads_turn(core);
+        store_held_turn(core->held);
+        store_overload_next_phase(&core->overload);
+        store_overload_pace(core);
+        next = mesh_earlier(next, store_outbox_turn(core->outbox, core->now, core->out));
         log_ring(core);
         log_move(core);
         next = mesh_earlier(next, store_slot_move_turn(core->slot_move, core->up, core->now, core->out));
@@ -495,5 +518,5 @@ mesh_ms store_leader_turn(store_core *core)
         }
     }
     submit(core);
-    return next;
+    return store_held_ready(core->held) > 0 ? core->now.mono : next;
 }

@@ -211,14 +211,14 @@ static bool should_log(store_retention_scan *e, const found *f)
 
 /* Runs one step of the scan. Returns true if it found expired data, and describes the data in f. Otherwise sets *end
  * if it reached the end of the table, as opposed to the row limit for one step. */
-static bool scan_step(store_retention_scan *e, found *f, bool *end)
+static bool scan_step(store_retention_scan *e, found *f, store_pace *pace, bool *end)
 {
     size_t looks = 0;
     bool due = false;
     const char table = tables[e->table];
     store_scan scan = store_scan_resume(e->fsm->kv, table, &e->cursor, STORE_RETENTION_SCAN_ROWS);
     /* Stop on a row that is due, so that the next step starts with it. */
-    while (!due && store_scan_next(&scan) && looks < STORE_RETENTION_SCAN_LOOKS) {
+    while (!due && store_scan_next(&scan) && looks < STORE_RETENTION_SCAN_LOOKS && store_pace_allows(pace)) {
         mesh_arena_reset(f->arena);
         due = check_row(f, table, scan.key, scan.value) && should_log(e, f);
         looks += f->read ? 1 : 0;
@@ -289,13 +289,15 @@ mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_a
     if (tables[e->table] == '\0') {
         begin_table(e, 0);
     }
-    if (scan_step(e, &f, &end)) {
+    store_pace pace = store_pace_begin(&e->fsm->pacing);
+    if (scan_step(e, &f, &pace, &end)) {
         build_expire(e, &f, msg);
         e->logging = true;
     } else if (end) {
         begin_table(e, e->table + 1);
         e->due = now.wall + STORE_RETENTION_SCAN_EVERY_MS;
     }
-    e->look = now.mono + (e->keep_days > 0 || e->again ? STORE_RETENTION_SCAN_STEP_MS : STORE_RETENTION_SCAN_SLOW_MS);
+    mesh_ms usual_ms = e->keep_days > 0 || e->again ? STORE_RETENTION_SCAN_STEP_MS : STORE_RETENTION_SCAN_SLOW_MS;
+    e->look = now.mono + store_pace_pause_ms(&pace, usual_ms);
     return next_deadline(e, now);
 }

@@ -328,7 +328,9 @@ static void step(store_search_indexer *x)
 {
     x->effort = 0;
     x->has_built = false;
-    while (x->effort < STEP_EFFORT && work_due(x) <= x->now.mono && x->fsm->error == MESH_OK) {
+    store_pace pace = store_pace_begin(&x->fsm->pacing);
+    while (x->effort < STEP_EFFORT && work_due(x) <= x->now.mono && x->fsm->error == MESH_OK &&
+           store_pace_allows(&pace)) {
         if (x->build.seq != 0) {
             continue_build(x);
         } else if (queue_due(x) <= x->now.mono && !(x->is_pass_next && pass_due(x) <= x->now.mono)) {
@@ -341,7 +343,8 @@ static void step(store_search_indexer *x)
         }
     }
     store_fsm_evict(x->fsm);
-    x->step_at = x->now.mono + (x->has_built ? STORE_SEARCH_INDEXER_STEP_MS : STORE_SEARCH_INDEXER_IDLE_STEP_MS);
+    mesh_ms usual_ms = x->has_built ? STORE_SEARCH_INDEXER_STEP_MS : STORE_SEARCH_INDEXER_IDLE_STEP_MS;
+    x->step_at = x->now.mono + store_pace_pause_ms(&pace, usual_ms);
 }
 
 /* No timer is needed while a filter is in the log, or below the level: the entry that ends the wait causes a turn. */

@@ -39,10 +39,11 @@ static mesh_err look(store_pusher *p, const char *user, mesh_time now)
 
 static void scan_step(store_pusher *p, mesh_time now)
 {
+    store_pace pace = store_pace_begin(&p->fsm->pacing);
     store_scan scan = store_scan_resume(p->fsm->kv, STORE_TABLE_TARGET, &p->cursor, STORE_PUSH_SCAN_ROWS);
     mesh_err err = MESH_OK;
     char last[MESH_QID_MAX + 1] = "";
-    while (store_scan_next(&scan) && err == MESH_OK) {
+    while (store_scan_next(&scan) && err == MESH_OK && store_pace_allows(&pace)) {
         if (strcmp(user_of(scan.key), last) != 0) {
             (void)strncpy(last, user_of(scan.key), MESH_QID_MAX);
             err = look(p, last, now);
@@ -50,6 +51,7 @@ static void scan_step(store_pusher *p, mesh_time now)
     }
     p->scanning = !store_fsm_close_scan(p->fsm, &scan);
     p->fsm->error = err == MESH_OK ? p->fsm->error : MESH_CORRUPT;
+    p->step_at = now.mono + store_pace_pause_ms(&pace, 0);
 }
 
 mesh_ms store_pusher_scan_turn(store_pusher *p, mesh_time now)
@@ -59,9 +61,12 @@ mesh_ms store_pusher_scan_turn(store_pusher *p, mesh_time now)
         store_pusher_scan(p);
     }
     if (p->scanning && room) {
-        scan_step(p, now);
-        store_fsm_evict(p->fsm);
-        return p->scanning ? now.mono + 1 : MESH_NEVER; /* let the event loop handle messages first */
+        if (now.mono >= p->step_at) {
+            scan_step(p, now);
+            store_fsm_evict(p->fsm);
+        }
+        /* Let the event loop handle messages first. */
+        return p->scanning ? mesh_later(p->step_at, now.mono + 1) : MESH_NEVER;
     }
     return room ? p->scan_at : MESH_NEVER;
 }

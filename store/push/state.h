@@ -72,6 +72,7 @@ struct store_pusher {
     /* To save memory, a user whose notification is deferred for a long time may be dropped from `users`. This is the
      * time of the scan that finds such users again. */
     mesh_ms scan_at;
+    mesh_ms step_at;  /* the scan yields to requests until then */
     store_key cursor; /* where the scan resumes */
 };
 

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "mesh/rand.h"
+#include "mesh/system.h"
 #include "store/apply/model/metrics.h"
 #include "store/consensus/consensus.h"
 #include "store/core/core.h"
@@ -163,7 +164,8 @@ mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, si
     const mesh_conf *conf = r->conf;
     store_kv_options options = { .write_buffer = 64 * MIB,
                                  .block_cache = (uint64_t)mesh_conf_int(conf, "store.block_cache_mib") * MIB,
-                                 .max_open_files = (int)mesh_conf_int(conf, "store.max_open_files") };
+                                 .max_open_files = (int)mesh_conf_int(conf, "store.max_open_files"),
+                                 .memory = mesh_system_memory() };
     store_kv_log_damage damage = { 0 };
     /* Tolerate damaged Raft log files. The log is deleted below, so only its unapplied entries must be intact. */
     options.log_damage = &damage;

@@ -42,6 +42,9 @@ static void turns(store_core *core, sim_disk *disk, mesh_time now, mesh_out *out
         (void)store_core_turn(core, now, out);
         fuzz_drain(out, arena);
         sim_disk_flush(disk);
+        for (int64_t at = now.mono * 1000; at != INT64_MAX;) {
+            at = sim_disk_run_threads(disk, at);
+        }
     }
 }
 
@@ -106,6 +109,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     }
     core->min_level = STORE_GROUP_LEVEL; /* whatever level the input's leases report */
+    if (size % 2 == 1) {                 /* runs the predictors of store/apply/predict/ */
+        sim_disk_set_speed(disk, (sim_disk_speed){ .read_us = 1 });
+    }
     run_input(core, disk, now, (mesh_slice){ data, size }, out);
     store_core_destroy(&core);
     store_kv_close(&kv);

@@ -33,6 +33,9 @@
  * One run in COLD_ONE_IN, and every run with --cold, keeps offloading entries to a cold store that delays, fails and
  * corrupts. The workload recalls them. A store that ignores a miss fails the run.
  *
+ * In one run in WARM_ONE_IN, and in every run with --warm, the stores are disk-bound. Their page caches are emptied at
+ * random, and the jobs that warm rows finish late and out of order.
+ *
  * One run in ARCHIVE_ONE_IN, and every run with --archive, has an archiver that restarts and is cut off, and whose
  * archive is slow or away. In the end, each base plus the log must equal the next base or the leader's rows.
  *
@@ -92,12 +95,14 @@
 #define RECOVERY_ONE_IN 13
 #define COLD_ONE_IN 4
 #define ARCHIVE_ONE_IN 4
+#define WARM_ONE_IN 3
 #define RESTORE_ONE_IN 12 /* one run in RESTORE_ONE_IN restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
 static volatile uint64_t current_seed;
 static unsigned asked_shards, asked_replicas; /* 0 lets the seed choose */
 static bool asked_keep, asked_model, asked_channels, asked_encryption, asked_recovery, asked_cold, asked_archive;
+static bool asked_warm;
 
 typedef struct shape {
     unsigned shards, replicas;
@@ -406,6 +411,10 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .seed = seed,
                               .trace = trace,
                               .echo = echo });
+    if (asked_warm || seed / 5 % WARM_ONE_IN == 0) {
+        const int64_t late_us = mixed >> 20 & 1 ? 200000 : 10000;
+        sim_disk_speed_at(p.s, NULL, (sim_disk_speed){ .read_us = 1000, .late_us = late_us, .evict_one_in = 100 });
+    }
     if (upgrades) {
         begin_upgrade(&p, old_level);
     }
@@ -470,8 +479,8 @@ static void report(uint64_t seed, const char *complaints)
     if (asked_replicas) {
         snprintf(with + at, sizeof with - (size_t)at, " --replicas %u", asked_replicas);
     }
-    printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s%s%s)\n%s", seed, seed, with,
-           asked_cold ? " --cold" : "", asked_archive ? " --archive" : "",
+    printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s%s%s%s)\n%s", seed, seed, with,
+           asked_cold ? " --cold" : "", asked_archive ? " --archive" : "", asked_warm ? " --warm" : "",
            asked_channels     ? " --channels"
            : asked_encryption ? " --encryption"
            : asked_recovery   ? " --recovery"
@@ -564,6 +573,8 @@ int main(int argc, char **argv)
             asked_cold = true;
         } else if (strcmp(argv[i], "--archive") == 0) {
             asked_archive = true;
+        } else if (strcmp(argv[i], "--warm") == 0) {
+            asked_warm = true;
         } else if (strcmp(argv[i], "--model") == 0) {
             asked_model = true;
         } else if (strcmp(argv[i], "--channels") == 0) {
@@ -587,7 +598,7 @@ int main(int argc, char **argv)
             asked_replicas = (unsigned)strtoul(argv[++i], NULL, 10);
         } else {
             fprintf(stderr, "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
-                            "       both forms accept [--shards N] [--replicas N] [--cold] [--archive]\n"
+                            "       both forms accept [--shards N] [--replicas N] [--cold] [--archive] [--warm]\n"
                             "                         [--keep | --model | --channels | --encryption | --recovery]\n");
             return 2;
         }

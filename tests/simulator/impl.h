@@ -93,6 +93,7 @@ typedef struct sim_input {
     uint64_t boot;
     struct sim_socket *socket;
     mesh_buf bytes;
+    sim_us received_at; /* the first turn that saw it; 0 before that */
 } sim_input;
 
 typedef struct sim_side {

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/num.h"
 #include "store/kv/kv_batch.h"
 #include "store/kv/kv_log_key.h"
 #include "store/kv/kv_plan.h"
@@ -20,7 +21,8 @@
 
 typedef struct row { /* a row in one allocation, with the key followed by the value */
     size_t key_size, value_size;
-    uint64_t hash; /* of key and value */
+    uint64_t hash;                  /* of key and value */
+    unsigned written_in, cached_in; /* the disk's number of evictions at the last write, and at the last use */
     uint8_t bytes[];
 } row;
 
@@ -71,7 +73,17 @@ struct sim_disk {
     unsigned quarantines, reads;
     incoming_rows incoming;
     unsigned switch_steps; /* number of steps after which the next store_kv_switch crashes */
+    sim_disk_speed speed;
+    bool is_bound;
+    unsigned evictions;
+    char loop_reads[256];
+    int64_t loop_us;
 };
+
+typedef struct warm_thread {
+    store_kv_job *job; /* NULL if the thread is idle */
+    int64_t done_us;
+} warm_thread;
 
 struct store_kv {
     sim_disk *disk; /* NULL after a crash */
@@ -81,6 +93,11 @@ struct store_kv {
     unsigned iterators, views;
     store_work work;
     store_kv_counts counts;
+    uint64_t timed_work; /* the part of work.done that sim_disk_take_loop_us has returned */
+    store_kv_job_queue waiting;
+    warm_thread threads[SIM_DISK_THREADS];
+    store_kv_jobs finished;
+    uint64_t job_ns;
 };
 
 static sim_disk *registry; /* all disks, because store_kv_open receives only a path */
@@ -95,6 +112,8 @@ static sim_disk *find_disk(const char *path)
 }
 
 #include "tests/simulator/kv_mem_rows.h"
+
+#include "tests/simulator/kv_mem_warm.h"
 
 /* ---- the disk ---- */
 
@@ -325,6 +344,8 @@ mesh_err store_kv_open(const char *path, const store_kv_options *options, store_
     store_kv *kv = mesh_alloc(sizeof *kv);
     kv->disk = disk;
     kv->next_ticket = 1;
+    store_kv_job_queue_init(&kv->waiting);
+    STAILQ_INIT(&kv->finished);
     disk->open = kv;
     disk->there = true;
     *kv_p = kv;
@@ -344,6 +365,7 @@ void store_kv_close(store_kv **kv_p)
         disk->open = NULL;
         lose_tail(disk, &disk->rand, kv->logged); /* at this point, batches are still queued only if the disk failed */
     }
+    stop_threads(kv);
     free(kv);
     *kv_p = NULL;
 }
@@ -366,6 +388,7 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     if (is_flipped(kv->disk, key)) {
         return kv->error = MESH_CORRUPT;
     }
+    (void)load_on_loop(kv->disk, node, false);
     mesh_buf_put(out, node->value.data, node->value.size);
     return MESH_OK;
 }

@@ -11,7 +11,7 @@
 #define TESTS_KV_MEM_H
 
 #include "mesh/rand.h"
-#include "store/kv/kv.h"
+#include "store/kv/kv_warm.h"
 
 typedef struct sim_disk sim_disk;
 
@@ -74,5 +74,25 @@ uint64_t sim_disk_row_hash(const sim_disk *disk, mesh_slice key);
  * `fn` must not use the store_kv that is open on this disk. */
 typedef void sim_disk_wrote(void *arg, mesh_slice value);
 void sim_disk_watch(sim_disk *disk, mesh_slice key, sim_disk_wrote *fn, void *arg);
+
+/* ---- reads that take time (kv_mem_warm.h) ---- */
+
+#define SIM_DISK_THREADS 4 /* warming threads */
+
+typedef struct sim_disk_speed { /* all zero by default */
+    int64_t read_us;            /* for a row that is not cached; if not 0, the store is disk-bound */
+    int64_t work_us;            /* CPU time per unit of work (store/kv/work.h) */
+    int64_t late_us;            /* some warming jobs take up to this much longer, and so finish out of order */
+    unsigned evict_one_in;      /* how rarely sim_disk_run_threads empties the cache; 0 for never */
+    bool without_threads;       /* like store.read_threads = 0 */
+} sim_disk_speed;
+
+void sim_disk_set_speed(sim_disk *disk, sim_disk_speed speed);
+void sim_disk_evict(sim_disk *disk); /* empties the page cache */
+/* Returns the table letter of each read for which the event loop has waited since the last call, up to 255 of them. */
+const char *sim_disk_take_loop_reads(sim_disk *disk);
+int64_t sim_disk_take_loop_us(sim_disk *disk); /* the time of the loop's reads and work since the last call */
+/* Advances the warming threads to now_us. Returns the time at which the next job finishes, or INT64_MAX. */
+int64_t sim_disk_run_threads(sim_disk *disk, int64_t now_us);
 
 #endif

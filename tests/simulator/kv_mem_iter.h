@@ -7,6 +7,7 @@ struct store_kv_iter {
     const store_omap_node *node; /* the current row, or NULL outside the prefix */
     uint64_t deletes;            /* the disk's delete count when `node` was found */
     bool bad;                    /* the iterator reached the corrupt row */
+    bool has_waited;             /* for the disk */
     mesh_buf prefix, key;        /* `key` is the key of `node`, used to reposition after deletes */
 };
 
@@ -54,6 +55,7 @@ static void move_to(store_kv_iter *it, const store_omap_node *node)
         it->node = NULL;
     }
     if (it->node != NULL) {
+        it->has_waited = load_on_loop(it->kv->disk, node, it->has_waited);
         it->deletes = it->kv->disk->deletes;
         mesh_buf_clear(&it->key);
         mesh_buf_put(&it->key, node->key.data, node->key.size);

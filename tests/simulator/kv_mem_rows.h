@@ -78,6 +78,9 @@ static row *rows_set(sim_disk *disk, mesh_slice key, row *r)
 {
     row *old = map_set(disk->rows, key, r);
     disk->digest += share(r) - share(old);
+    if (r != NULL) {
+        r->written_in = r->cached_in = disk->evictions;
+    }
     if (is_flipped(disk, key)) {
         mesh_buf_clear(&disk->flipped);
     }

@@ -53,6 +53,14 @@ sim_input *sim_node_input(sim_node *n, sim_input_kind kind)
 
 static void reopen(sim *s, void *arg, uint64_t boot);
 
+/* A store's time within a turn, which its reads and its work advance. */
+static uint64_t store_now_us(void *arg)
+{
+    sim_node *n = arg;
+    n->busy_until += sim_disk_take_loop_us(n->disk);
+    return (uint64_t)n->busy_until;
+}
+
 static mesh_err try_open(sim_node *n, char *why, size_t why_size)
 {
     sim *s = n->s;
@@ -62,6 +70,7 @@ static mesh_err try_open(sim_node *n, char *why, size_t why_size)
         store_core_conf conf = {
             .conf = s->mesh, .self = n->self, .seed = mesh_rand_next(&s->rand), .path = n->disk_path, .options = options
         };
+        conf.clock = (store_clock){ store_now_us, n };
         conf.peers = &n->levels;
         conf.generations = &n->generations;
         conf.may_bootstrap = n->may_bootstrap;
@@ -230,6 +239,15 @@ void sim_node_plan_sync(sim_node *n)
     }
 }
 
+static void plan_warming(sim_node *n)
+{
+    (void)store_now_us(n);
+    sim_us next = sim_disk_run_threads(n->disk, n->s->now);
+    if (next != SIM_NEVER) {
+        sim_node_wake(n, next);
+    }
+}
+
 /* ---- a turn ---- */
 
 static mesh_ms core_turn(sim_node *n)
@@ -292,6 +310,10 @@ static void turn(sim *s, void *arg, uint64_t tag)
         sim_node_wake(n, n->paused_until);
         return;
     }
+    if (n->store) {
+        (void)sim_disk_take_loop_us(n->disk); /* forgets what the test itself has read */
+        (void)sim_disk_run_threads(n->disk, s->now);
+    }
     sim_node_take_inputs(n);
     s->in_core = true;
     mesh_ms next = core_turn(n);
@@ -326,6 +348,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
         }
         sim_cold_work(n);
         sim_node_plan_sync(n);
+        plan_warming(n);
     }
     if (n->inputs) {
         sim_node_wake(n, s->now);

@@ -127,6 +127,9 @@ static void take_in(sim_node *n, sim_input *in)
 {
     switch (in->kind) {
     case IN_FRAME:
+        if (n->store) {
+            store_core_set_link_delay(n->store, (n->s->now - in->received_at) / 1000);
+        }
         take_frame(n, in->peer, mesh_buf_slice(&in->bytes));
         break;
     case IN_UP:
@@ -172,6 +175,9 @@ static void take_control(sim_node *n)
     for (sim_input **at = &n->inputs; *at;) {
         sim_input *in = *at;
         bool frame = in->kind == IN_FRAME;
+        if (in->received_at == 0) {
+            in->received_at = n->s->now;
+        }
         if (frame && !changed[in->peer] && mesh_control_frame(mesh_buf_slice(&in->bytes)) == MESH_CONTROL_ONLY) {
             take_in(n, take_input(n, at));
             free_input(in);

@@ -33,6 +33,7 @@
 #include "mesh/clock.h"
 #include "router/core/core.h"
 #include "store/core/core.h"
+#include "tests/simulator/kv_mem.h"
 
 typedef struct sim sim;
 typedef struct sim_client sim_client;
@@ -136,9 +137,13 @@ typedef struct sim_noise_counts {
 void sim_noise_set(sim *s, sim_noise noise);
 sim_noise_counts sim_noise_counted(const sim *s); /* since sim_new */
 /* Disk faults. They apply to one store, or to all stores if `store` is NULL. */
-void sim_disk_slow_at(sim *s, const char *store, unsigned times); /* multiplies the sync time; 1 is normal */
-void sim_disk_fill_at(sim *s, const char *store);                 /* writes and opens fail with MESH_NO_SPACE */
-void sim_disk_free_at(sim *s, const char *store);                 /* repairs a disk that is full or broken */
+void sim_disk_slow_at(sim *s, const char *store, unsigned times);        /* multiplies the sync time; 1 is normal */
+void sim_disk_speed_at(sim *s, const char *store, sim_disk_speed speed); /* makes reads take time */
+void sim_disk_evict_at(sim *s, const char *store); /* empties the page cache, and the store's own caches */
+/* Returns the tables of the disk reads on the store's event loop since the last call; see sim_disk_take_loop_reads. */
+const char *sim_loop_reads_at(sim *s, const char *store);
+void sim_disk_fill_at(sim *s, const char *store); /* writes and opens fail with MESH_NO_SPACE */
+void sim_disk_free_at(sim *s, const char *store); /* repairs a disk that is full or broken */
 /* The next write fails with MESH_IO and the node exits. A restart repairs the disk. */
 void sim_disk_break_at(sim *s, const char *store);
 void sim_disk_wipe_at(sim *s, const char *store); /* gives a stopped store an empty disk */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "store/apply/model/metrics.h"
+#include "store/core/core_state.h"
 
 /* Returns true if `n` is the named store, or any store if `store` is NULL. */
 static bool is_meant(const sim_node *n, const char *store)
@@ -19,6 +20,40 @@ void sim_disk_slow_at(sim *s, const char *store, unsigned times)
             s->nodes[i].disk_times = times;
         }
     }
+}
+
+void sim_disk_speed_at(sim *s, const char *store, sim_disk_speed speed)
+{
+    for (size_t i = 0; i < s->n_nodes; i++) {
+        if (is_meant(&s->nodes[i], store)) {
+            sim_disk_set_speed(s->nodes[i].disk, speed);
+        }
+    }
+}
+
+static void evict_caches(store_fsm *fsm)
+{
+    for (mesh_slot slot = 0; slot < MESH_SLOTS; slot++) {
+        store_chats_evict_slot(fsm->chats, slot);
+        store_users_evict_slot(fsm->users, slot);
+        store_rows_evict_slot(fsm->rows, slot);
+    }
+}
+
+void sim_disk_evict_at(sim *s, const char *store)
+{
+    for (size_t i = 0; i < s->n_nodes; i++) {
+        sim_node *n = &s->nodes[i];
+        if (is_meant(n, store) && n->store) {
+            sim_disk_evict(n->disk);
+            evict_caches(n->store->fsm);
+        }
+    }
+}
+
+const char *sim_loop_reads_at(sim *s, const char *store)
+{
+    return sim_disk_take_loop_reads(sim_node_find(s, store)->disk);
 }
 
 void sim_disk_hold_at(sim *s, const char *store, bool hold)

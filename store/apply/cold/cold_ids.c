@@ -126,6 +126,12 @@ void store_cold_ids_remove(store_fsm *fsm, store_chat *chat, const Mesh__Entry *
     set_item(fsm, chat, entry, false);
 }
 
+void store_cold_ids_key(store_key *key, const store_fsm *fsm, const store_chat *chat, const char *sender,
+                        const char *client_msg_id)
+{
+    store_key_cold_ids(key, chat->slot, chat->id, bucket_of(hash_of(fsm, sender, client_msg_id), chat->cold_buckets));
+}
+
 store_cold_id store_cold_ids_find(store_fsm *fsm, const char *chat_id, const char *sender, const char *client_msg_id)
 {
     store_chat *chat;

@@ -17,6 +17,9 @@ typedef struct store_cold_id {
 } store_cold_id;
 
 store_cold_id store_cold_ids_find(store_fsm *fsm, const char *chat, const char *sender, const char *client_msg_id);
+/* Builds the key of the row that store_cold_ids_find reads. The chat must have cold entries. */
+void store_cold_ids_key(store_key *key, const store_fsm *fsm, const store_chat *chat, const char *sender,
+                        const char *client_msg_id);
 
 /* After these two functions, the caller saves the chat. */
 void store_cold_ids_add(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry);

@@ -30,6 +30,7 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/model/chat.h"
+#include "store/apply/model/pace.h"
 #include "store/apply/model/rows.h"
 #include "store/apply/model/slot_move_state.h"
 #include "store/apply/model/user.h"
@@ -221,6 +222,7 @@ typedef struct store_fsm {
     uint64_t cold_misses;    /* number of misses, including skipped ones */
     uint64_t cold_unhandled; /* number of misses that the code ignored; each one is a bug */
     uint64_t cold_expiries;  /* number of blocks recalled for retention, which must then scan again */
+    store_pacing pacing;     /* for the leader's background scans */
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
     store_fsm_entry entry;
     mesh_arena *arena;

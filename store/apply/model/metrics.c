@@ -8,6 +8,11 @@
                  .help = "Requests that failed, by error code group",                                                  \
                  .type = MESH_COUNTER,                                                                                 \
                  .labels = "group=\"" g "\"" }
+#define SHED(metric, r)                                                                                                \
+    [metric] = { .name = "parley_store_shed_total",                                                                    \
+                 .help = "Requests rejected because of the backlog",                                                   \
+                 .type = MESH_COUNTER,                                                                                 \
+                 .labels = "request=\"" r "\"" }
 #define UNOWNED(metric, s)                                                                                             \
     [metric] = { .name = "parley_store_deletion_stopped",                                                              \
                  .help = "1 while the cluster cannot prove that it owns the cold store or the file store",             \
@@ -77,7 +82,12 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     FAULTS(STORE_M_FAULTS_5, "node"),
     COUNTER(STORE_M_SPACE_REFUSED, "space_refused_total",
             "Writes rejected because free disk space is below the watermark"),
-    COUNTER(STORE_M_GIVEN_UP, "given_up_total", "Writes dropped before logging because the request had timed out"),
+    COUNTER(STORE_M_GIVEN_UP, "given_up_total", "Requests dropped before they ran, because they had timed out"),
+    SHED(STORE_M_SHED_LOGINS, "login"),
+    SHED(STORE_M_SHED_LISTS, "list"),
+    SHED(STORE_M_SHED_READS, "read"),
+    GAUGE(STORE_M_BACKLOG_MS, "backlog_ms", "Estimated time for the requests that wait for the disk or the event loop"),
+    GAUGE(STORE_M_HELD, "held_requests", "Requests that wait for the disk or the event loop before they run"),
     COUNTER(STORE_M_LATE, "late_requests_total", "Requests addressed to an earlier leader term"),
     COUNTER(STORE_M_WORK, "work_total", "Units of work done for reads and log entries"),
     COUNTER(STORE_M_WORK_CHARGED, "work_charged_total", "Units of work charged to users, including queued work"),

@@ -12,6 +12,7 @@
 #include "mesh/prefetch.h"
 #include "mesh/table.h"
 #include "mesh/wire.h"
+#include "store/kv/kv_warm.h"
 
 /* Most rows are cached for only one log entry. Small row structs are therefore reused, which saves two allocations per
  * row. */
@@ -197,6 +198,12 @@ mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_
     }
     memcpy(message, stored, message->descriptor->sizeof_message);
     return MESH_OK;
+}
+
+bool store_rows_is_in_memory(const store_rows *rows, const store_key *key)
+{
+    return (can_be_hot(key->data) && mesh_table_get(rows->table, store_key_slice(key)) != NULL) ||
+           store_kv_warm_is_buffered(rows->kv, store_key_slice(key));
 }
 
 void store_rows_prefetch(const store_rows *rows, const mesh_slice *keys, size_t n)

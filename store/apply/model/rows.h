@@ -35,6 +35,8 @@ MESH_MUST mesh_err store_rows_read(store_rows *rows, const store_key *key, const
  */
 MESH_MUST mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_arena *arena,
                                    ProtobufCMessage *message);
+/* Returns true if reading the row by its key cannot wait for the disk, because it is hot or was just written. */
+bool store_rows_is_in_memory(const store_rows *rows, const store_key *key);
 /* Loads those of n rows that are hot into the CPU's cache. n is at most MESH_TABLE_MANY. */
 void store_rows_prefetch(const store_rows *rows, const mesh_slice *keys, size_t n);
 

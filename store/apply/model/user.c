@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/num.h"
 #include "mesh/table.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
@@ -191,6 +192,11 @@ static mesh_err load_head(store_users *users, store_user *user, bool known)
     bool has_rows = known;
     mesh_err err = known ? MESH_OK : store_scan_any(users->kv, &prefix, &has_rows);
     return err == MESH_OK && has_rows ? store_scan_last_number(users->kv, &prefix, &user->head) : err;
+}
+
+store_user *store_users_cached(const store_users *users, const char *id)
+{
+    return mesh_table_get(users->table, mesh_table_str(id));
 }
 
 mesh_err store_users_get(store_users *users, const char *id, store_user **user_p)
@@ -378,6 +384,15 @@ store_device *store_user_device(store_user *user, const char *id)
         }
     }
     return NULL;
+}
+
+uint64_t store_user_highest_cursor(const store_user *user)
+{
+    uint64_t cursor = 0;
+    for (size_t i = 0; i < user->n_devices; i++) {
+        cursor = mesh_max(cursor, user->devices[i].cursor);
+    }
+    return cursor;
 }
 
 void store_user_unregister(store_user *user, store_device *device, store_rows *rows)

@@ -169,6 +169,7 @@ void store_users_destroy(store_users **users_p);
 const mesh_table *store_users_table(const store_users *users); /* the cached users by ID, for prefetching */
 /* Looks up a user, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_users_get(store_users *users, const char *id, store_user **user_p);
+store_user *store_users_cached(const store_users *users, const char *id); /* NULL if the user is not in the cache */
 MESH_MUST mesh_err store_users_load_devices(store_users *users, store_user *user);
 /* Returns the chat lists of all users. The result is borrowed. */
 store_recents *store_users_recents(store_users *users);
@@ -187,6 +188,7 @@ void store_user_save_device(const store_user *user, const store_device *device, 
 /* The following functions require the user's devices to be loaded. */
 /* Returns NULL if the user has no such device. */
 store_device *store_user_device(store_user *user, const char *id);
+uint64_t store_user_highest_cursor(const store_user *user); /* among the user's devices */
 /* Removes the device's push registration. The caller saves the user and the device. */
 void store_user_unregister(store_user *user, store_device *device, store_rows *rows);
 void store_user_drop_devices(store_user *user, store_rows *rows);

@@ -5,6 +5,14 @@
 
 #include "store/apply/model/fsm_state.h"
 
+#define STORE_HISTORY_ROWS 50 /* in a page, unless the request has a limit */
+/* One search request stops after this many entries or bytes, because the store handles no other messages while it
+ * runs. */
+#define STORE_SEARCH_ENTRIES 128
+#define STORE_SEARCH_BYTES 32768
+#define STORE_SEARCH_BLOCKS 256        /* likewise, the blocks that it skips with the search index */
+#define STORE_CHANNEL_COUNTED_ROWS 100 /* maximum entries examined for the reactions to a channel's newest posts */
+
 store_fsm_reader store_read_history;
 store_fsm_reader store_read_chat_event;
 store_fsm_reader store_read_user_chats;

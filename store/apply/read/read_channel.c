@@ -11,7 +11,6 @@
 #include "store/apply/read/read.h"
 
 #define COUNTED_POSTS 20 /* a response has reaction totals for this number of the newest posts */
-#define COUNTED_ROWS 100 /* maximum chat entries examined to find the newest COUNTED_POSTS posts */
 
 /* Returns NULL if the user may not read the channel. */
 static const store_member *reader_of(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
@@ -66,7 +65,7 @@ static mesh_err fill_entries(store_fsm *fsm, mesh_arena *arena, const store_chat
 
 static mesh_err fill_reactions(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__ChannelPage *page)
 {
-    uint64_t above = mesh_max(chat->expired_seq, chat->head_seq - mesh_min(chat->head_seq, COUNTED_ROWS));
+    uint64_t above = mesh_max(chat->expired_seq, chat->head_seq - mesh_min(chat->head_seq, STORE_CHANNEL_COUNTED_ROWS));
     page->reactions = mesh_arena_alloc(arena, COUNTED_POSTS * sizeof *page->reactions);
     for (uint64_t seq = chat->head_seq; seq > above && page->n_reactions < COUNTED_POSTS; seq--) {
         Mesh__Entry *entry;

@@ -27,16 +27,10 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/message_finder.h"
 #include "store/apply/read/read.h"
-#include "store/apply/read/search_filter.h"
+#include "store/apply/read/search_skipper.h"
 #include "store/apply/read/search_text.h"
 
-#define DEFAULT_ROWS 50
 #define STORE_EXPORT_BLOCKS 256 /* blocks that one page of an export may skip */
-/* One search request stops after this many entries or bytes, because the store handles no other messages while it
- * runs. */
-#define STORE_SEARCH_ENTRIES 128
-#define STORE_SEARCH_BYTES 32768
-#define STORE_SEARCH_BLOCKS 256 /* likewise, the blocks that it skips with the search index */
 /* A message is always searched whole. Beyond STORE_SEARCH_BYTES, this many bytes or comparisons are one unit of work.
  */
 #define SEARCH_BYTES_PER_UNIT 16
@@ -321,7 +315,7 @@ static void reverse(Mesh__Entry **list, size_t n)
 
 static mesh_err fill_page(view *v, const Mesh__History *history, Mesh__Page *page)
 {
-    size_t limit = history->limit == 0 ? DEFAULT_ROWS : history->limit;
+    size_t limit = history->limit == 0 ? STORE_HISTORY_ROWS : history->limit;
     limit = mesh_min(limit, STORE_PAGE_ROWS);
     page->entries = mesh_arena_alloc(v->arena, (limit + 1) * sizeof *page->entries);
     uint64_t next;
@@ -407,34 +401,10 @@ static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mes
     return err;
 }
 
-typedef struct filters { /* reads a chat's search index, from the newest block down */
-    store_search_filter_query query;
-    uint32_t format;
-    store_scan scan;
+typedef struct filters {
+    store_search_skipper skipper;
     uint64_t tested; /* first seq of the last block that was looked up */
 } filters;
-
-static bool is_excluded(const view *v, filters *f, uint64_t first_seq)
-{
-    if (f->scan.valid && store_key_number(f->scan.key) == first_seq + STORE_SEARCH_INDEX_ENTRIES) {
-        store_scan_prev(&f->scan);
-    } else {
-        store_key key;
-        store_key_search_filter(&key, v->chat->slot, v->chat->id, first_seq);
-        store_scan_seek_back(&f->scan, store_key_slice(&key));
-    }
-    /* The scan has counted the row's size, but only a few of its bytes are tested. It costs as much as a lookup. */
-    store_work *work = store_kv_work(v->fsm->kv);
-    work->done = work->done - f->scan.value.size / STORE_WORK_BYTES + STORE_WORK_STEP;
-    if (!f->scan.valid || store_key_number(f->scan.key) != first_seq) {
-        return false;
-    }
-    mesh_arena_reset(v->fsm->row_arena);
-    const Store__SearchFilterRow *row =
-        store_scan_unpack(&f->scan, &store__search_filter_row__descriptor, v->fsm->row_arena);
-    return row != NULL && row->format == f->format && row->bits.len > 0 &&
-           store_search_filter_excludes(&f->query, first_seq, (mesh_slice){ row->bits.data, row->bits.len });
-}
 
 /* Returns the last visible seq up to `seq` that the search index does not rule out, or at which the read must stop. */
 static uint64_t skip_blocks(const view *v, filters *f, uint64_t seq, Mesh__Page *page)
@@ -442,7 +412,7 @@ static uint64_t skip_blocks(const view *v, filters *f, uint64_t seq, Mesh__Page 
     seq = shown_upto(v, seq);
     while (seq != 0 && store_search_index_block_of(seq) != f->tested && page->skipped_blocks < STORE_SEARCH_BLOCKS) {
         f->tested = store_search_index_block_of(seq);
-        if (store_search_index_covers(v->chat, f->tested) && is_excluded(v, f, f->tested)) {
+        if (store_search_skipper_excludes(&f->skipper, f->tested)) {
             page->skipped_blocks++;
             seq = shown_upto(v, f->tested - 1);
         }
@@ -461,7 +431,7 @@ static bool has_budget(const view *v, const store_search_text *search, const Mes
 static mesh_err search_entries(view *v, store_search_text *search, filters *f, const Mesh__History *history,
                                Mesh__Page *page)
 {
-    size_t limit = history->limit == 0 ? DEFAULT_ROWS : mesh_min(history->limit, STORE_SEARCH_ENTRIES);
+    size_t limit = history->limit == 0 ? STORE_HISTORY_ROWS : mesh_min(history->limit, STORE_SEARCH_ENTRIES);
     page->entries = mesh_arena_alloc(v->arena, limit * sizeof *page->entries);
     store_entry_cursor cursor = store_entry_cursor_open(v->fsm, v->chat);
     uint64_t seq = skip_blocks(v, f, history->before > 0 ? history->before - 1 : UINT64_MAX, page);
@@ -499,15 +469,12 @@ static mesh_err search_entries(view *v, store_search_text *search, filters *f, c
 static mesh_err fill_matches(view *v, const Mesh__History *history, Mesh__Page *page)
 {
     store_search_text search;
-    store_key prefix;
-    store_key_search_filters(&prefix, v->chat->slot, v->chat->id);
-    filters f = { .format = store_search_filter_format(), .scan = store_scan_prefix(v->fsm->kv, &prefix) };
     mesh_err err = MESH_MALFORMED;
     if (store_search_text_init(&search, history->query)) {
-        store_search_filter_query_init(&f.query, &search);
+        filters f = { .skipper = store_search_skipper_open(v->fsm, v->chat, &search) };
         err = search_entries(v, &search, &f, history, page);
+        err = store_search_skipper_close(&f.skipper, err);
     }
-    err = store_scan_close(&f.scan, err);
     mesh_stats_add(v->fsm->stats, STORE_M_SEARCH_SKIPPED, page->skipped_blocks);
     size_t effort = v->bytes + search.comparisons;
     store_kv_work(v->fsm->kv)->done += (effort - mesh_min(effort, STORE_SEARCH_BYTES)) / SEARCH_BYTES_PER_UNIT;

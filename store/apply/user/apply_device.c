@@ -46,16 +46,6 @@ static store_user *find_user(store_fsm *fsm, const char *id, bool devices, Mesh_
     return user;
 }
 
-/* Returns the highest cursor among the user's devices. */
-static uint64_t acked_by_one(const store_user *user)
-{
-    uint64_t acked = 0;
-    for (size_t i = 0; i < user->n_devices; i++) {
-        acked = user->devices[i].cursor > acked ? user->devices[i].cursor : acked;
-    }
-    return acked;
-}
-
 /* Returns true if the device has been absent for so long that the inbox no longer keeps rows for it. Such a device is
  * typically a closed browser tab. If it returns after the rows were trimmed, it must resync. */
 static bool is_absent(const store_fsm *fsm, const store_user *user, const store_device *device)
@@ -186,10 +176,9 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (all_know) {
         store_blocks_set_token_name(fsm, user, attach->user_name);
     }
-    uint64_t had = acked_by_one(user), state_head;
+    uint64_t had = store_user_highest_cursor(user), state_head;
     bool hides;
-    bool resync = !attach->has_cursor || attach->era != store_fsm_era(fsm, user->slot) || attach->after > user->head ||
-                  attach->after < user->trimmed || store_inbox_row_is_offloaded(fsm, user, attach->after + 1);
+    bool resync = !store_inbox_resumes(fsm, user, attach) || store_inbox_row_is_offloaded(fsm, user, attach->after + 1);
     /* Determine the inbox position that the device has stored. A new session reports it in `after`. For a running
      * session that reattaches, `after` is the last entry sent, which the device may not have stored yet, so use
      * `acked` instead. */
@@ -350,7 +339,7 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     if (ack->inbox_seq > device->cursor) {
         uint64_t before = device->cursor;
         if (ack->marks) {
-            store_receipts_user_delivered(fsm, user, acked_by_one(user), ack->inbox_seq);
+            store_receipts_user_delivered(fsm, user, store_user_highest_cursor(user), ack->inbox_seq);
         }
         device->cursor = ack->inbox_seq;
         device->used_ms = fsm->stamp;

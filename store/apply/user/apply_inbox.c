@@ -29,9 +29,8 @@
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define TRIM_EVERY 128 /* the inbox is trimmed when a cursor or the head passes a multiple of this */
 /* From STORE_GROUP_LEVEL_EARLY_TRIM on, acknowledged rows are also deleted when a cursor passes a multiple of this.
- * Most rows of a busy inbox are then deleted in the write buffer and never reach LevelDB. */
+ * Most rows of a busy inbox are then deleted in the write buffer and never reach LevelDB. It divides TRIM_EVERY. */
 #define TRIM_ACKED_EVERY 16
-#define TRIM_ROWS 512     /* maximum rows deleted by one ack */
 #define ROW_BYTES 150     /* approximate size of an inbox row */
 #define TRIM_ROWS_OLD 256 /* maximum rows trimmed per user in one append; low because an append has many users */
 
@@ -82,16 +81,28 @@ static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t befo
     store_user_save(user, fsm->rows);
 }
 
-void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t to, uint64_t by_all)
+bool store_inbox_ack_trims(const store_fsm *fsm, const store_user *user, uint64_t from, uint64_t to)
 {
     /* A user with push registrations keeps the rows for longer, because `parley push why` needs them. */
     bool early = fsm->level >= STORE_GROUP_LEVEL_EARLY_TRIM && user->n_push_devices == 0;
-    if (from / TRIM_EVERY != to / TRIM_EVERY) {
-        trim(fsm, user, by_all, expiry_cutoff(fsm), TRIM_ROWS);
-    } else if (early && from / TRIM_ACKED_EVERY != to / TRIM_ACKED_EVERY) {
-        /* Do not look for expired rows this often. If another device lags, that would read an old row from disk. */
-        trim(fsm, user, by_all, 0, TRIM_ROWS);
+    uint64_t every = early ? TRIM_ACKED_EVERY : TRIM_EVERY;
+    return from / every != to / every;
+}
+
+void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t to, uint64_t by_all)
+{
+    if (store_inbox_ack_trims(fsm, user, from, to)) {
+        /* An early trim does not look for expired rows. If another device lags, that would read an old row from disk.
+         */
+        uint64_t before = from / TRIM_EVERY != to / TRIM_EVERY ? expiry_cutoff(fsm) : 0;
+        trim(fsm, user, by_all, before, STORE_INBOX_TRIM_ROWS);
     }
+}
+
+bool store_inbox_resumes(const store_fsm *fsm, const store_user *user, const Mesh__Attach *attach)
+{
+    return attach->has_cursor && attach->era == store_fsm_era(fsm, user->slot) && attach->after <= user->head &&
+           attach->after >= user->trimmed;
 }
 
 /* Reads the newest inbox row. That row is never deleted, because its key records the inbox's latest sequence number.
@@ -493,6 +504,10 @@ static mesh_err append_own(store_fsm *fsm, store_pending_entry *pending, const s
         store_user *user;
         Mesh__AppendResult result = MESH__APPEND_RESULT__INIT;
         if (!store_member_entitled(member, pending->entry->seq)) {
+            continue;
+        }
+        /* Loading a user of another shard would search the disk for rows that are not there. */
+        if (fsm->sharded && !store_fsm_owns_id(fsm, member->user)) {
             continue;
         }
         mesh_err err = store_users_get(fsm->users, member->user, &user);

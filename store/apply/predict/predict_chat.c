@@ -1,0 +1,282 @@
+/* Mirrors the handlers in store/apply/chat/ and store/apply/channel/. */
+#include "store/apply/predict/predict_chat.h"
+
+#include "mesh/num.h"
+#include "store/apply/channel/notice_queue.h"
+#include "store/apply/cold/cold_ids.h"
+#include "store/apply/common/search_index.h"
+#include "store/apply/predict/predict_member.h"
+
+/* The lookup of a new request's ID finds nothing, which LevelDB's Bloom filters answer from memory if the chat is in
+ * use. Waiting for a thread would delay every message of an online user. */
+static void dedupe(store_prediction *p, const char *id, const char *user, const char *client_msg_id)
+{
+    mesh_slot slot;
+    store_key key;
+    if (!store_prediction_owns(p, id, &slot) || !store_prediction_fits(user) || !mesh_id_valid(client_msg_id)) {
+        return;
+    }
+    const store_chat *chat = store_chats_cached(p->fsm->chats, id);
+    if (chat == NULL) {
+        store_key_dedupe(&key, slot, id, user, client_msg_id);
+        store_prediction_row(p, &key);
+    } else if (chat->cold_ids > 0) {
+        store_cold_ids_key(&key, p->fsm, chat, user, client_msg_id);
+        store_prediction_row(p, &key);
+    }
+}
+
+static void notice_queue(store_prediction *p, const store_chat *chat)
+{
+    if (chat->channel) {
+        store_key key;
+        store_key_waiting(&key, chat->slot, chat->id, 0);
+        store_prediction_row(p, &key);
+    }
+}
+
+/* A message that is about to change, with its reactions and its block of the search index. */
+static const Mesh__Entry *target(store_prediction *p, const store_chat *chat, uint64_t seq, const char *user)
+{
+    store_key key;
+    const Mesh__Entry *entry = store_prediction_entry(p, chat, seq);
+    if (entry != NULL && entry->noted) {
+        store_key_note(&key, chat->slot, chat->id, seq);
+        store_prediction_row(p, &key);
+    }
+    if (entry != NULL && entry->noted && store_prediction_fits(user)) {
+        store_key_own_note(&key, chat->slot, chat->id, seq, user);
+        store_prediction_row(p, &key);
+    }
+    return entry;
+}
+
+/* The references of this shard's inboxes to a message that a new entry quotes or changes. */
+static void copy_of(store_prediction *p, const store_chat *chat, uint64_t seq)
+{
+    if (seq != 0 && p->fsm->has_copies) {
+        store_key key;
+        store_key_copy(&key, chat->slot, chat->id, seq);
+        store_prediction_row(p, &key);
+    }
+}
+
+static void search_filter(store_prediction *p, const store_chat *chat, uint64_t seq)
+{
+    if (seq != 0 && store_search_index_covers(chat, store_search_index_block_of(seq))) {
+        store_key key;
+        store_key_search_filter(&key, chat->slot, chat->id, store_search_index_block_of(seq));
+        store_prediction_row(p, &key);
+    }
+}
+
+/* ---- threads ---- */
+
+static void thread_member(store_prediction *p, const store_chat *chat, const char *user)
+{
+    if (store_prediction_fits(user)) {
+        store_key key;
+        store_key_thread_member(&key, chat->slot, chat->id, user);
+        store_prediction_row(p, &key);
+    }
+}
+
+void store_predict_chat_followers(store_prediction *p, const store_chat *chat, uint64_t root, const char *user)
+{
+    store_key key;
+    store_key_followers(&key, chat->slot, chat->id, root);
+    const Store__FollowersRow *row = store_prediction_load(p, &key, &store__followers_row__descriptor);
+    for (size_t i = 0; row != NULL && i < row->n_followers; i++) {
+        thread_member(p, chat, row->followers[i]->user);
+    }
+    thread_member(p, chat, user);
+}
+
+/* The thread that starts with `message` at `seq`, or that has it as a reply. */
+static void thread_of(store_prediction *p, const store_chat *chat, const Mesh__Entry *message, uint64_t seq,
+                      const char *user)
+{
+    const uint64_t root = message->thread != 0 ? message->thread : seq;
+    const Mesh__Entry *first = root == seq ? message : target(p, chat, root, "");
+    store_predict_chat_followers(p, chat, root, user);
+    if (first != NULL) {
+        thread_member(p, chat, first->sender);
+        store_predict_member_access(p, chat, first->sender);
+    }
+}
+
+void store_predict_chat_thread(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__ThreadRequest *request = msg->thread_request;
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    const Mesh__Entry *message = chat != NULL ? target(p, chat, request->thread, request->user) : NULL;
+    if (message != NULL) {
+        thread_of(p, chat, message, request->thread, request->user);
+    }
+}
+
+/* ---- entries ---- */
+
+void store_predict_chat_subject(store_prediction *p, const Mesh__Msg *msg, const char *user)
+{
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat == NULL) {
+        return;
+    }
+    store_predict_member_access(p, chat, user);
+    for (size_t i = 0; i < msg->n_targets; i++) {
+        if (msg->targets[i]->seq < chat->head_seq) {
+            store_prediction_entries(p, chat, msg->targets[i]->seq, 1);
+        }
+    }
+}
+
+void store_predict_chat_entry(store_prediction *p, const Mesh__Msg *msg)
+{
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < chat->n_members; i++) {
+        if (store_member_present(chat->members[i])) {
+            store_predict_member_position(p, chat->members[i]->user, chat->id);
+        }
+    }
+    notice_queue(p, chat);
+}
+
+static void mentions(store_prediction *p, const store_chat *chat, char *const *users, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        store_predict_member_access(p, chat, users[i]);
+        store_predict_member_state(p, users[i], chat->id);
+    }
+}
+
+void store_predict_chat_send(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__Send *send = msg->send;
+    dedupe(p, msg->key, send->user, send->client_msg_id);
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat == NULL) { /* the message may create a direct chat */
+        store_predict_member_state(p, send->user, msg->key);
+        store_predict_member_state(p, send->peer, msg->key);
+        return;
+    }
+    store_predict_chat_entry(p, msg);
+    store_predict_member_author(p, send->user, chat->id);
+    mentions(p, chat, send->mentions, send->n_mentions);
+    copy_of(p, chat, send->reply_to);
+    const Mesh__Entry *quoted = target(p, chat, send->reply_to, "");
+    if (quoted != NULL) {
+        thread_of(p, chat, quoted, send->reply_to, send->user);
+        for (size_t i = 0; i < send->n_mentions; i++) {
+            thread_member(p, chat, send->mentions[i]);
+        }
+    }
+}
+
+void store_predict_chat_change(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__Change *change = msg->change;
+    dedupe(p, msg->key, change->user, change->client_msg_id);
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat == NULL) {
+        return;
+    }
+    store_predict_chat_entry(p, msg);
+    mentions(p, chat, change->mentions, change->n_mentions);
+    store_predict_member_author(p, change->user, chat->id);
+    copy_of(p, chat, change->seq);
+    const Mesh__Entry *message = target(p, chat, change->seq, change->user);
+    if (message == NULL) {
+        return;
+    }
+    search_filter(p, chat, change->seq);
+    if (message->thread != 0) {
+        thread_of(p, chat, message, change->seq, "");
+    }
+}
+
+void store_predict_chat_due(store_prediction *p, const Mesh__Msg *msg)
+{
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat != NULL && target(p, chat, msg->due->seq, "") != NULL) {
+        store_predict_chat_entry(p, msg);
+        search_filter(p, chat, msg->due->seq);
+    }
+}
+
+void store_predict_chat_read(store_prediction *p, const Mesh__Msg *msg)
+{
+    store_predict_member_receipt(p, msg->key, msg->read->user, msg->read->seq, true);
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat != NULL) {
+        notice_queue(p, chat);
+    }
+}
+
+/* ---- members ---- */
+
+static void newcomers(store_prediction *p, const char *chat, char *const *users, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        store_predict_member_state(p, users[i], chat);
+    }
+}
+
+void store_predict_chat_create(store_prediction *p, const Mesh__Msg *msg)
+{
+    newcomers(p, msg->key, &msg->chat_create->user, 1);
+    newcomers(p, msg->key, msg->chat_create->members, msg->chat_create->n_members);
+}
+
+void store_predict_chat_edit(store_prediction *p, const Mesh__Msg *msg)
+{
+    store_predict_chat_entry(p, msg);
+    newcomers(p, msg->key, msg->chat_edit->members, msg->chat_edit->n_members);
+}
+
+/* ---- channel notices ---- */
+
+static void waiting_subscribers(store_prediction *p, const store_chat *chat, uint64_t taken, uint64_t n)
+{
+    store_key key;
+    store_key_waiting(&key, chat->slot, chat->id, taken + 1);
+    if (n == 0 || !store_prediction_await(p, store_prediction_rows(p, &key, n))) {
+        return;
+    }
+    for (uint64_t i = 1; i <= n; i++) {
+        store_key_waiting(&key, chat->slot, chat->id, taken + i);
+        const Store__WaitingRow *row = store_prediction_read(p, &key, &store__waiting_row__descriptor);
+        if (row != NULL) {
+            store_predict_member_access(p, chat, row->user);
+        }
+    }
+}
+
+void store_predict_chat_pass(store_prediction *p, const Mesh__Msg *msg)
+{
+    const uint32_t limit = msg->channel_pass->limit;
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat == NULL) {
+        return;
+    }
+    store_key key;
+    store_key_waiting(&key, chat->slot, chat->id, 0);
+    const Store__NoticeQueueRow *queue = store_prediction_load(p, &key, &store__notice_queue_row__descriptor);
+    if (queue == NULL) {
+        return;
+    }
+    if (queue->post_seq != 0) {
+        store_prediction_entries(p, chat, queue->post_seq, 1);
+    }
+    if (queue->scan) {
+        store_predict_member_subscribers(p, chat, queue->scan_after, limit);
+        return;
+    }
+    waiting_subscribers(p, chat, queue->taken, mesh_min(queue->added - queue->taken, limit));
+    if (store_notice_queue_visits(queue) || queue->removed_count > 0 || queue->update_due) {
+        store_predict_member_subscribers(p, chat, queue->recount_after, limit);
+    }
+}

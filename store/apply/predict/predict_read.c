@@ -1,0 +1,378 @@
+/* Mirrors the handlers in store/apply/read/. */
+#include "store/apply/predict/predict_read.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/common/names.h"
+#include "store/apply/predict/predict_member.h"
+#include "store/apply/read/read.h"
+#include "store/apply/read/search_skipper.h"
+
+typedef struct reader { /* a user who reads a chat */
+    store_prediction *p;
+    const store_chat *chat;
+    const char *user;
+} reader;
+
+static store_kv_probe_kind direction(bool up)
+{
+    return up ? STORE_KV_FORWARD : STORE_KV_BACKWARD;
+}
+
+static bool seek(store_scan *scan, const store_key *key, bool up)
+{
+    return up ? store_scan_seek(scan, store_key_slice(key)) : store_scan_seek_back(scan, store_key_slice(key));
+}
+
+static bool step(store_scan *scan, bool up)
+{
+    return up ? store_scan_next(scan) : store_scan_prev(scan);
+}
+
+static uint64_t page_rows(uint32_t limit, uint64_t fallback)
+{
+    return mesh_min(limit != 0 ? limit : fallback, STORE_PAGE_ROWS);
+}
+
+/* ---- entries ---- */
+
+static void named_users(const reader *r, const Mesh__Entry *entry)
+{
+    for (size_t i = 0; i < mesh_min(entry->n_users, STORE_NAMED_USERS); i++) {
+        const store_member *member = store_chat_member(r->chat, entry->users[i]);
+        if (member == NULL || member->name == NULL) {
+            store_predict_member_profile(r->p, entry->users[i], true);
+        }
+    }
+}
+
+/* The rows that complete an entry: names, reactions, and the message that it quotes or edits unless that is `warm`. */
+static void details(const reader *r, const Mesh__Entry *entry, uint64_t seq, store_span warm)
+{
+    store_key key;
+    if (entry == NULL) {
+        return;
+    }
+    named_users(r, entry);
+    if (entry->noted) {
+        store_key_note(&key, r->chat->slot, r->chat->id, seq);
+        store_prediction_row(r->p, &key);
+        store_key_own_note(&key, r->chat->slot, r->chat->id, seq, store_prediction_fits(r->user) ? r->user : "");
+        store_prediction_row(r->p, &key);
+    }
+    uint64_t target = entry->quote != NULL ? entry->quote->seq : 0;
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED) {
+        target = entry->ref_seq;
+    }
+    if (target != 0 && (target < warm.from || target > warm.to)) {
+        store_prediction_entries(r->p, r->chat, target, 1);
+    }
+}
+
+/* Covers a scan of up to n entries from seq on. Returns the entries that are above cold storage, once they are warm,
+ * and otherwise a span whose `to` is 0. */
+static store_span scan_entries(const reader *r, uint64_t seq, bool up, uint64_t n)
+{
+    const store_chat *chat = r->chat;
+    store_key key;
+    seq = mesh_max(mesh_min(seq, chat->head_seq), chat->expired_seq + 1);
+    store_span span = { seq, mesh_min(seq + n - 1, chat->head_seq) };
+    if (!up) {
+        span = (store_span){ mesh_max(seq - mesh_min(seq, n), chat->expired_seq) + 1, seq };
+    }
+    if (span.from <= chat->cold_seq) {
+        store_key_cold_block(&key, chat->slot, chat->id, mesh_min(span.to, chat->cold_seq));
+        store_prediction_scan(r->p, &key, STORE_KV_BACKWARD, n / STORE_SEARCH_INDEX_ENTRIES + 2);
+        span.from = chat->cold_seq + 1;
+    }
+    if (span.from > span.to) {
+        return (store_span){ 0 };
+    }
+    store_key_entry(&key, chat->slot, chat->id, up ? span.from : span.to);
+    const bool is_warm = store_prediction_scan(r->p, &key, direction(up), span.to - span.from + 1);
+    return store_prediction_await(r->p, is_warm) ? span : (store_span){ 0 };
+}
+
+static void page(const reader *r, uint64_t seq, bool up, uint64_t n)
+{
+    const store_span span = scan_entries(r, seq, up, n);
+    if (span.to == 0) {
+        return;
+    }
+    store_key key;
+    store_key_entries(&key, r->chat->slot, r->chat->id);
+    store_scan scan = store_scan_prefix(r->p->fsm->kv, &key);
+    store_key_entry(&key, r->chat->slot, r->chat->id, up ? span.from : span.to);
+    bool found = seek(&scan, &key, up);
+    for (uint64_t left = span.to - span.from, bytes = 0; found && bytes < STORE_PAGE_BYTES; left--) {
+        bytes += scan.value.size;
+        details(r, store_scan_unpack(&scan, &mesh__entry__descriptor, r->p->arena), store_key_number(scan.key), span);
+        found = left > 0 && step(&scan, up); /* the row after the span may not be warm */
+    }
+    (void)!store_scan_close(&scan, MESH_OK);
+}
+
+/* A thread's entries are far apart, so the handler seeks each of them. */
+static void thread_entry(const reader *r, uint64_t seq, bool up)
+{
+    store_key key;
+    if (scan_entries(r, seq, up, 1).to == seq) {
+        store_key_entry(&key, r->chat->slot, r->chat->id, seq);
+        details(r, store_prediction_read(r->p, &key, &mesh__entry__descriptor), seq, (store_span){ 0 });
+    }
+}
+
+static void thread_page(const reader *r, uint64_t root, uint64_t seq, bool up, uint64_t n)
+{
+    store_key prefix, from;
+    thread_entry(r, root, up);
+    store_key_replies(&prefix, r->chat->slot, r->chat->id, root);
+    store_key_reply(&from, r->chat->slot, r->chat->id, root, seq);
+    if (!store_prediction_await(r->p, store_prediction_scan(r->p, &from, direction(up), n + 1))) {
+        return;
+    }
+    store_scan scan = store_scan_prefix(r->p->fsm->kv, &prefix);
+    bool found = seek(&scan, &from, up);
+    for (; found && n > 0; n--) {
+        thread_entry(r, store_key_number(scan.key), up);
+        found = step(&scan, up);
+    }
+    (void)!store_scan_close(&scan, MESH_OK);
+}
+
+/* The filters below `seq`, and the first entries that they do not rule out. */
+static void search_blocks(const reader *r, const store_search_text *text, uint64_t seq)
+{
+    store_key key;
+    store_key_search_filter(&key, r->chat->slot, r->chat->id, store_search_index_block_of(seq));
+    if (!store_prediction_await(r->p, store_prediction_scan(r->p, &key, STORE_KV_BACKWARD, STORE_SEARCH_BLOCKS + 2))) {
+        return;
+    }
+    store_search_skipper skipper = store_search_skipper_open(r->p->fsm, r->chat, text);
+    uint64_t left = STORE_SEARCH_ENTRIES;
+    for (size_t skipped = 0; seq > r->chat->expired_seq && left > 0 && skipped < STORE_SEARCH_BLOCKS;) {
+        const uint64_t first = store_search_index_block_of(seq), n = mesh_min(seq - first + 1, left);
+        if (store_search_skipper_excludes(&skipper, first)) {
+            skipped++;
+        } else {
+            page(r, seq, false, n);
+            left -= n;
+        }
+        seq = first - 1;
+    }
+    (void)!store_search_skipper_close(&skipper, MESH_OK);
+}
+
+static void search(const reader *r, const char *words, uint64_t seq)
+{
+    store_search_text text;
+    if (store_search_text_init(&text, words) && seq > 0) {
+        search_blocks(r, &text, seq);
+    }
+    store_search_text_fini(&text);
+}
+
+static void history_page(const reader *r, uint64_t thread, uint64_t seq, bool up, uint64_t n)
+{
+    if (thread != 0) {
+        thread_page(r, thread, seq, up, n);
+    } else {
+        page(r, seq, up, n + 1); /* the filters `messages_only` and `main` look one entry further */
+    }
+}
+
+void store_predict_read_history(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__History *ask = msg->history;
+    const reader r = { p, store_prediction_chat(p, ask->chat), ask->user };
+    if (r.chat == NULL) {
+        return;
+    }
+    const uint64_t head = r.chat->head_seq, n = page_rows(ask->limit, STORE_HISTORY_ROWS);
+    const uint64_t last = mesh_min(ask->before > 0 ? ask->before - 1 : head, head);
+    if (ask->query[0] != '\0') {
+        search(&r, ask->query, last);
+    } else if (ask->after > 0 || ask->from_start) {
+        history_page(&r, ask->thread, mesh_min(ask->after, head) + 1, true, n);
+    } else if (ask->around > 0 && ask->before == 0) {
+        history_page(&r, ask->thread, mesh_min(ask->around, head), false, (n + 1) / 2);
+        history_page(&r, ask->thread, mesh_min(ask->around, head) + 1, true, n);
+    } else {
+        history_page(&r, ask->thread, last, false, n);
+    }
+}
+
+/* ---- other reads of a chat ---- */
+
+static void preview(const reader *r, uint64_t seq)
+{
+    details(r, store_prediction_entry(r->p, r->chat, seq), seq, (store_span){ 0 });
+}
+
+static void summary(const reader *r)
+{
+    const store_chat *chat = r->chat;
+    store_predict_member_access(r->p, chat, r->user);
+    preview(r, chat->head_seq);
+    if (chat->timeline_seq != chat->head_seq) {
+        preview(r, chat->timeline_seq);
+    }
+    if (chat->preview_seq != chat->head_seq && chat->preview_seq != chat->timeline_seq) {
+        preview(r, chat->preview_seq);
+    }
+    for (size_t i = 0; chat->kind == MESH__CHAT_KIND__CHAT_DIRECT && i < chat->n_members; i++) {
+        if (strcmp(chat->members[i]->user, r->user) != 0) {
+            store_predict_member_profile(r->p, chat->members[i]->user, chat->members[i]->name == NULL);
+        }
+    }
+}
+
+void store_predict_read_heads(store_prediction *p, const Mesh__Msg *msg)
+{
+    for (size_t i = 0; i < msg->heads->n_chats; i++) {
+        const reader r = { p, store_prediction_chat(p, msg->heads->chats[i]->chat), msg->heads->user };
+        if (r.chat != NULL) {
+            summary(&r);
+        }
+    }
+}
+
+void store_predict_read_channel(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__ChannelRead *ask = msg->channel_read;
+    const reader r = { p, store_prediction_chat(p, ask->chat), "" };
+    if (r.chat == NULL || !r.chat->channel) {
+        return;
+    }
+    for (size_t i = 0; i < ask->n_check; i++) {
+        store_predict_member_access(p, r.chat, ask->check[i]);
+    }
+    if (ask->entries && ask->removals_after < r.chat->removals) {
+        store_key key;
+        store_key_removal(&key, r.chat->slot, r.chat->id, ask->removals_after + 1);
+        store_prediction_rows(p, &key, r.chat->removals - ask->removals_after);
+    }
+    if (ask->entries && ask->after < r.chat->head_seq) {
+        page(&r, ask->after + 1, true, STORE_PAGE_ROWS);
+    }
+    if (ask->counts) {
+        page(&r, r.chat->head_seq, false, STORE_CHANNEL_COUNTED_ROWS);
+    }
+}
+
+/* The names, and optionally the avatars, of a page of members. */
+static void listed_members(store_prediction *p, const store_chat *chat, const char *after, uint64_t n, bool profiles)
+{
+    const size_t first = store_chat_index_after(chat, after);
+    for (size_t i = first; i < mesh_min(first + n, chat->n_members); i++) {
+        if (profiles || chat->members[i]->name == NULL) {
+            store_predict_member_profile(p, chat->members[i]->user, chat->members[i]->name == NULL);
+        }
+    }
+}
+
+static void listed_subscribers(store_prediction *p, const store_chat *chat, const char *after, uint64_t n)
+{
+    char *users[STORE_PAGE_ROWS];
+    if (store_prediction_await(p, store_predict_member_subscribers(p, chat, after, n + 1))) {
+        n = store_subscriber_list(p->fsm, p->arena, chat, after, users, n);
+        for (size_t i = 0; i < n; i++) {
+            store_predict_member_profile(p, users[i], true);
+        }
+    }
+}
+
+void store_predict_read_members(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__Members *ask = msg->members;
+    const store_chat *chat = store_prediction_chat(p, ask->chat);
+    if (chat == NULL) {
+        return;
+    }
+    listed_members(p, chat, ask->after, page_rows(ask->limit, STORE_PAGE_ROWS), ask->profiles);
+    if (chat->channel) {
+        listed_subscribers(p, chat, ask->after, page_rows(ask->limit, STORE_PAGE_ROWS));
+    }
+}
+
+void store_predict_read_who(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__Who *ask = msg->who;
+    const store_chat *chat = store_prediction_chat(p, ask->chat);
+    if (chat != NULL) {
+        store_prediction_entries(p, chat, ask->seq, 1);
+        listed_members(p, chat, ask->after, page_rows(ask->limit, STORE_PAGE_ROWS), false);
+    }
+}
+
+/* ---- reads of a user ---- */
+
+/* A user's rows in one table are adjacent, so one scan is cheaper than looking up those that the request needs. */
+static void user_tables(store_prediction *p, const char *user, const char *tables)
+{
+    mesh_slot slot;
+    store_key prefix;
+    if (!store_prediction_owns(p, user, &slot)) {
+        return;
+    }
+    store_key_user_chats(&prefix, slot, user);
+    for (const char *table = tables; *table != '\0'; table++) {
+        prefix.data[0] = (uint8_t)*table;
+        store_prediction_prefix(p, &prefix);
+    }
+}
+
+void store_predict_read_user_chats(store_prediction *p, const Mesh__Msg *msg)
+{
+    const char tables[] = { STORE_TABLE_USER_CHAT, msg->user_chats->filter != NULL ? STORE_TABLE_STATE : '\0', '\0' };
+    user_tables(p, msg->user_chats->user, tables);
+}
+
+void store_predict_read_state(store_prediction *p, const Mesh__Msg *msg)
+{
+    static const char tables[] = { STORE_TABLE_CHANGE, STORE_TABLE_STATE, '\0' };
+    user_tables(p, msg->state_read->user, tables);
+}
+
+void store_predict_read_unread(store_prediction *p, const Mesh__Msg *msg)
+{
+    static const char tables[] = { STORE_TABLE_FOLLOWED, STORE_TABLE_TOTALS, STORE_TABLE_USER_CHAT, STORE_TABLE_STATE,
+                                   '\0' };
+    const store_user *user = store_prediction_user(p, msg->unread_ask->user);
+    user_tables(p, msg->unread_ask->user, tables);
+    if (user != NULL) {
+        store_key key;
+        store_key_totals(&key, user->slot, user->id);
+        store_prediction_row(p, &key);
+    }
+}
+
+void store_predict_read_threads(store_prediction *p, const Mesh__Msg *msg)
+{
+    static const char tables[] = { STORE_TABLE_FOLLOWED, '\0' };
+    user_tables(p, msg->threads->user, tables);
+}
+
+void store_predict_read_permit(store_prediction *p, const Mesh__Msg *msg)
+{
+    static const char tables[] = { STORE_TABLE_STATE,  STORE_TABLE_BLOCKER, STORE_TABLE_USER_CHAT,
+                                   STORE_TABLE_DEVICE, STORE_TABLE_PEERS,   '\0' };
+    user_tables(p, msg->permit->user, tables);
+}
+
+void store_predict_read_cards(store_prediction *p, const Mesh__Msg *msg)
+{
+    for (size_t i = 0; i < msg->cards->n_users; i++) {
+        store_prediction_user(p, msg->cards->users[i]);
+        store_predict_member_profile(p, msg->cards->users[i], false);
+    }
+}
+
+void store_predict_read_quota(store_prediction *p, const Mesh__Msg *msg)
+{
+    for (size_t i = 0; i < msg->room_ask->n_users; i++) {
+        store_prediction_user(p, msg->room_ask->users[i]);
+    }
+}

@@ -1,0 +1,20 @@
+/* The predictors of the read requests. store/apply/message_types.c assigns them to message types. */
+#ifndef STORE_PREDICT_READ_H
+#define STORE_PREDICT_READ_H
+
+#include "store/apply/predict/prediction.h"
+
+store_predictor store_predict_read_history; /* also a thread's history, and a search */
+store_predictor store_predict_read_heads;
+store_predictor store_predict_read_channel;
+store_predictor store_predict_read_members;
+store_predictor store_predict_read_who;
+store_predictor store_predict_read_user_chats;
+store_predictor store_predict_read_state;
+store_predictor store_predict_read_unread;
+store_predictor store_predict_read_threads;
+store_predictor store_predict_read_permit;
+store_predictor store_predict_read_cards;
+store_predictor store_predict_read_quota;
+
+#endif

@@ -1,0 +1,14 @@
+/* The predictors of the messages that change or read a user's inbox. store/apply/message_types.c assigns them to
+ * message types. */
+#ifndef STORE_PREDICT_USER_H
+#define STORE_PREDICT_USER_H
+
+#include "store/apply/predict/prediction.h"
+
+store_predictor store_predict_user_attach;
+store_predictor store_predict_user_ack;
+store_predictor store_predict_user_inbox;
+store_predictor store_predict_user_append; /* an entry or notices from another shard */
+store_predictor store_predict_user_state_set;
+
+#endif

@@ -1,0 +1,43 @@
+/* Keeps one scan open, because a search tests adjacent blocks. */
+#include "store/apply/read/search_skipper.h"
+
+store_search_skipper store_search_skipper_open(store_fsm *fsm, const store_chat *chat, const store_search_text *search)
+{
+    store_key prefix;
+    store_key_search_filters(&prefix, chat->slot, chat->id);
+    store_search_skipper skipper = {
+        .fsm = fsm, .chat = chat, .format = store_search_filter_format(), .scan = store_scan_prefix(fsm->kv, &prefix)
+    };
+    store_search_filter_query_init(&skipper.query, search);
+    return skipper;
+}
+
+mesh_err store_search_skipper_close(store_search_skipper *skipper, mesh_err err)
+{
+    return store_scan_close(&skipper->scan, err);
+}
+
+bool store_search_skipper_excludes(store_search_skipper *s, uint64_t first_seq)
+{
+    if (!store_search_index_covers(s->chat, first_seq)) {
+        return false;
+    }
+    if (s->scan.valid && store_key_number(s->scan.key) == first_seq + STORE_SEARCH_INDEX_ENTRIES) {
+        store_scan_prev(&s->scan);
+    } else {
+        store_key key;
+        store_key_search_filter(&key, s->chat->slot, s->chat->id, first_seq);
+        store_scan_seek_back(&s->scan, store_key_slice(&key));
+    }
+    /* The scan has counted the row's size, but only a few of its bytes are tested. It costs as much as a lookup. */
+    store_work *work = store_kv_work(s->fsm->kv);
+    work->done = work->done - s->scan.value.size / STORE_WORK_BYTES + STORE_WORK_STEP;
+    if (!s->scan.valid || store_key_number(s->scan.key) != first_seq) {
+        return false;
+    }
+    mesh_arena_reset(s->fsm->row_arena);
+    const Store__SearchFilterRow *row =
+        store_scan_unpack(&s->scan, &store__search_filter_row__descriptor, s->fsm->row_arena);
+    return row != NULL && row->format == s->format && row->bits.len > 0 &&
+           store_search_filter_excludes(&s->query, first_seq, (mesh_slice){ row->bits.data, row->bits.len });
+}

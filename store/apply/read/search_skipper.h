@@ -1,0 +1,22 @@
+/* Reads a chat's search index from the newest block down, and finds the blocks that a search can skip. */
+#ifndef STORE_SEARCH_SKIPPER_H
+#define STORE_SEARCH_SKIPPER_H
+
+#include "store/apply/read/search_filter.h"
+
+typedef struct store_search_skipper {
+    store_fsm *fsm;
+    const store_chat *chat;
+    store_search_filter_query query;
+    uint32_t format;
+    store_scan scan;
+} store_search_skipper;
+
+/* Borrows fsm and chat. Close the skipper before returning to the event loop. */
+store_search_skipper store_search_skipper_open(store_fsm *fsm, const store_chat *chat, const store_search_text *search);
+/* Returns err, or the error of reading the index if err is MESH_OK. Errors: MESH_CORRUPT, MESH_IO. */
+MESH_MUST mesh_err store_search_skipper_close(store_search_skipper *skipper, mesh_err err);
+/* Returns true if no entry in the block at first_seq can match. Resets fsm->row_arena. */
+bool store_search_skipper_excludes(store_search_skipper *skipper, uint64_t first_seq);
+
+#endif

@@ -1,0 +1,393 @@
+/* A store whose data is not in memory: threads warm the rows of each request, and the event loop does not wait. */
+#include "mesh/num.h"
+#include "scenario.h"
+
+#define READ_US 1000
+#define SETTLE_MS 15000 /* the scans of a new leader have ended by then */
+
+static const sim_disk_speed slow = { .read_us = READ_US };
+
+typedef struct world {
+    sim *s;
+    sim_client *ann, *bob, *cyd;
+} world;
+
+static sim_client *connect_user(sim *s, const char *user)
+{
+    sim_client *c = sim_client_new(s, user, "phone");
+    c->threads = c->channels = true;
+    sim_hello(c, "edge1");
+    WITHIN(s, 1000, sim_live(c));
+    return c;
+}
+
+static world world_new(unsigned shards, unsigned replicas)
+{
+    world w = { .s = sim_new(
+                    (sim_conf){ .edges = 1, .routers = 1, .shards = shards, .replicas = replicas, .seed = 5 }) };
+    w.ann = connect_user(w.s, "ann");
+    w.bob = connect_user(w.s, "bob");
+    w.cyd = connect_user(w.s, "cyd");
+    sim_run(w.s, SETTLE_MS);
+    sim_disk_speed_at(w.s, NULL, slow);
+    return w;
+}
+
+/* Unlike scenario_end, this allows threads and any number of users. */
+static void world_end(world w)
+{
+    sim_settle(w.s);
+    sim_check_replicas(w.s);
+    assert_string_equal(sim_violations(w.s), "");
+    sim_destroy(&w.s);
+}
+
+static sim_op *done(sim *s, sim_op *op)
+{
+    WITHIN(s, 2000, op->state != OP_WAITING);
+    if (op->state != OP_DONE) {
+        fail_msg("the request was rejected with the code %d", (int)op->code);
+    }
+    return op;
+}
+
+static void check_loop_reads(sim *s, const char *step)
+{
+    for (unsigned i = 1; i <= sim_stores(s); i++) {
+        char store[16];
+        snprintf(store, sizeof store, "store%u", i);
+        const char *tables = sim_loop_reads_at(s, store);
+        if (step != NULL && tables[0] != '\0') {
+            fail_msg("%s: the loop of %s has read the tables %s", step, store, tables);
+        }
+    }
+}
+
+/* Lets all earlier work end, and then leaves nothing in memory. */
+static void evict(sim *s)
+{
+    sim_run(s, 2500);
+    sim_disk_evict_at(s, NULL);
+    check_loop_reads(s, NULL);
+}
+
+/* Runs a request on cold stores, and fails if it or any of its effects makes a leader or a follower wait. */
+#define COLD(s, request) (evict(s), done(s, request), sim_run(s, 900), check_loop_reads(s, #request))
+
+static void log_in_cold(sim *s, sim_client *c, const char *step)
+{
+    evict(s);
+    sim_hello(c, "edge1");
+    WITHIN(s, 2000, sim_live(c));
+    sim_run(s, 900);
+    check_loop_reads(s, step);
+}
+
+static void on_each_shape(void (*check)(world w))
+{
+    static const unsigned shapes[][2] = { { 1, 1 }, { 1, 3 }, { 3, 3 } };
+    for (size_t i = 0; i < sizeof shapes / sizeof *shapes; i++) {
+        world w = world_new(shapes[i][0], shapes[i][1]);
+        check(w);
+        world_end(w);
+    }
+}
+
+static const char *chat_with_messages(world w, unsigned n)
+{
+    const char *chat = sim_chat(done(w.s, sim_create(w.ann, "a group", "bob cyd", false)));
+    for (unsigned i = 0; i < n; i++) {
+        done(w.s, sim_post(i % 2 == 0 ? w.ann : w.bob, chat, i == 3 ? "a quokka" : "some words"));
+    }
+    return chat;
+}
+
+/* ---- which reads leave the loop ---- */
+
+static void check_visit(world w)
+{
+    const char *direct = sim_chat(done(w.s, sim_send(w.bob, "ann", "hi")));
+    const char *group = chat_with_messages(w, 70);
+    done(w.s, sim_change_message(w.bob, SIM_REACT, group, 60, "+1"));
+    done(w.s, sim_change_message(w.ann, SIM_EDIT, group, 2, "other words"));
+    COLD(w.s, sim_chats(w.ann, 0));
+    COLD(w.s, sim_heads(w.ann, group));
+    COLD(w.s, sim_history(w.ann, group, 0, 0, false, 0));
+    COLD(w.s, sim_history(w.ann, group, 0, 10, false, 20));
+    COLD(w.s, sim_members(w.ann, group));
+    COLD(w.s, sim_send(w.ann, "bob", "to an old chat"));
+    COLD(w.s, sim_send(w.ann, "cyd", "to a new chat"));
+    COLD(w.s, sim_post(w.cyd, group, "to a group"));
+    COLD(w.s, sim_mention(w.cyd, group, "bob", "look"));
+    COLD(w.s, sim_change_message(w.cyd, SIM_REACT, group, 60, "+1"));
+    COLD(w.s, sim_change_message(w.ann, SIM_EDIT, group, 4, "new words"));
+    COLD(w.s, sim_read(w.ann, direct, 2));
+    COLD(w.s, sim_read(w.bob, group, 40));
+    COLD(w.s, sim_who(w.ann, group, 4));
+    COLD(w.s, sim_chat_mute(w.ann, group, UINT64_C(4000000000000)));
+    COLD(w.s, sim_read_all(w.cyd));
+}
+
+TEST(a_visit_makes_no_loop_wait_for_the_disk)
+{
+    on_each_shape(check_visit);
+}
+
+static void miss_messages(world w, const char *group)
+{
+    sim_run(w.s, 500);
+    sim_bye(w.cyd);
+    for (unsigned i = 0; i < 20; i++) {
+        done(w.s, sim_post(i % 2 == 0 ? w.ann : w.bob, group, "while cyd is away"));
+    }
+    done(w.s, sim_send(w.bob, "cyd", "and directly"));
+}
+
+static void check_logins(world w)
+{
+    const char *group = chat_with_messages(w, 4);
+    miss_messages(w, group);
+    log_in_cold(w.s, w.cyd, "a login that catches up and acknowledges");
+    miss_messages(w, group);
+    sim_client *tablet = sim_client_new(w.s, "cyd", "tablet");
+    log_in_cold(w.s, tablet, "a login that resyncs");
+    assert_int_equal(tablet->resyncs, 1);
+}
+
+TEST(logins_acks_and_receipts_make_no_loop_wait_for_the_disk)
+{
+    on_each_shape(check_logins);
+}
+
+static sim_op *search(sim_client *c, const char *chat, const char *query)
+{
+    Client__Search ask = CLIENT__SEARCH__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    ask.chat = (char *)(uintptr_t)chat;
+    ask.query = (char *)(uintptr_t)query;
+    request.body_case = CLIENT__REQUEST__BODY_SEARCH;
+    request.search = &ask;
+    return sim_ask(c, &request, false);
+}
+
+TEST(a_search_makes_no_loop_wait_for_the_disk)
+{
+    world w = world_new(1, 1);
+    const char *group = chat_with_messages(w, 600);
+    COLD(w.s, search(w.cyd, group, "quokka"));
+    assert_true(scenario_store_metric(w.s, "store1", "parley_store_search_blocks_skipped_total") >= 3);
+    COLD(w.s, search(w.cyd, group, "words"));
+    scenario_end(&w.s);
+}
+
+static sim_op *thread_history(sim_client *c, const char *chat, uint64_t thread)
+{
+    Client__History ask = CLIENT__HISTORY__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    ask.chat = (char *)(uintptr_t)chat;
+    ask.thread = thread;
+    request.body_case = CLIENT__REQUEST__BODY_HISTORY;
+    request.history = &ask;
+    return sim_ask(c, &request, false);
+}
+
+static void check_threads(world w)
+{
+    const char *group = chat_with_messages(w, 6);
+    COLD(w.s, sim_thread_reply(w.bob, group, 2, "cyd", "the first reply"));
+    done(w.s, sim_post(w.ann, group, "in between"));
+    COLD(w.s, sim_thread_reply(w.cyd, group, 8, "", "a reply to the reply"));
+    COLD(w.s, thread_history(w.ann, group, 2));
+    COLD(w.s, sim_threads(w.ann));
+    COLD(w.s, sim_thread_read(w.ann, group, 2, 10));
+    COLD(w.s, sim_thread_follow(w.bob, group, 2, true));
+}
+
+TEST(threads_make_no_loop_wait_for_the_disk)
+{
+    on_each_shape(check_threads);
+}
+
+static void check_channel(world w)
+{
+    const char *channel = sim_chat(done(w.s, sim_create_channel(w.ann, "news")));
+    done(w.s, sim_add(w.ann, channel, "bob cyd"));
+    const uint64_t first = sim_sent(done(w.s, sim_post(w.ann, channel, "the first post")))->seq;
+    done(w.s, sim_read(w.cyd, channel, first));
+    sim_run(w.s, 10000);
+    COLD(w.s, sim_history(w.bob, channel, 0, 0, false, 0));
+    COLD(w.s, sim_read(w.bob, channel, first));
+    COLD(w.s, sim_members(w.ann, channel));
+    COLD(w.s, sim_chats(w.bob, 0));
+    const unsigned long long notices = scenario_store_metric(w.s, "store1", "parley_store_channel_notices_total");
+    COLD(w.s, sim_post(w.ann, channel, "the second post"));
+    assert_true(sim_stores(w.s) > 3 ||
+                scenario_store_metric(w.s, "store1", "parley_store_channel_notices_total") == notices + 2);
+}
+
+TEST(channels_make_no_loop_wait_for_the_disk)
+{
+    on_each_shape(check_channel);
+}
+
+TEST(without_threads_the_loop_reads_the_disk)
+{
+    world w = world_new(1, 1);
+    done(w.s, sim_send(w.bob, "ann", "hi"));
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ .read_us = READ_US, .without_threads = true });
+    evict(w.s);
+    done(w.s, sim_chats(w.ann, 0));
+    assert_non_null(strchr(sim_loop_reads_at(w.s, "store1"), 'm'));
+    scenario_end(&w.s);
+}
+
+/* ---- who waits for whom ---- */
+
+TEST(a_request_that_waits_for_the_disk_delays_no_other_user)
+{
+    world w = world_new(1, 3);
+    const char *group = chat_with_messages(w, 4);
+    evict(w.s);
+    done(w.s, sim_send(w.ann, "bob", "loads their chat"));
+    sim_run(w.s, 500);
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ .read_us = 200000 });
+    sim_op *history = sim_history(w.cyd, group, 0, 0, false, 0);
+    sim_run(w.s, 10);
+    sim_op *send = done(w.s, sim_send(w.ann, "bob", "needs no disk"));
+    assert_in_range(send->answered - send->asked, 0, 20);
+    assert_int_equal(history->state, OP_WAITING);
+    done(w.s, history);
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ 0 });
+    scenario_end(&w.s);
+}
+
+#define PEERS 6
+
+static void peer_name(char name[16], unsigned i)
+{
+    snprintf(name, 16, "peer%u", i % PEERS);
+}
+
+/* The first send needs the disk, the next one does not, and so on. A message's ID shows its place in the log. */
+TEST(a_users_requests_keep_their_order_when_warming_finishes_out_of_order)
+{
+    world w = world_new(1, 3);
+    char peer[16];
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ .read_us = READ_US, .late_us = 100000 });
+    for (unsigned round = 0; round < 20; round++) {
+        sim_op *sends[2 * PEERS];
+        evict(w.s);
+        done(w.s, sim_send(w.ann, "bob", "loads their chat"));
+        for (unsigned i = 0; i < 2 * PEERS; i++) {
+            peer_name(peer, i / 2);
+            sends[i] = sim_send(w.ann, i % 2 == 0 ? peer : "bob", "in order");
+        }
+        for (unsigned i = 0; i < 2 * PEERS; i++) {
+            assert_int_equal(done(w.s, sends[i])->tries, 1);
+            assert_true(i == 0 || sim_sent(sends[i - 1])->message_id < sim_sent(sends[i])->message_id);
+        }
+    }
+    scenario_end(&w.s);
+}
+
+/* Sends to a cold chat without waiting, and calls `disturb` while the leader holds those sends. */
+static void check_held_sends(void (*disturb)(sim *s, const char *leader, const char *chat))
+{
+    world w = world_new(2, 3);
+    sim_op *sends[8];
+    char leader[32], chat[100];
+    const char *group = chat_with_messages(w, 2);
+    snprintf(chat, sizeof chat, "default/%s", group);
+    scenario_leader(w.s, sim_shard(w.s, chat), leader);
+    evict(w.s);
+    sim_disk_speed_at(w.s, leader, (sim_disk_speed){ .read_us = 300000 });
+    for (size_t i = 0; i < 8; i++) {
+        sends[i] = sim_post(w.ann, group, "held");
+    }
+    WITHIN(w.s, 100, scenario_store_metric(w.s, leader, "parley_store_held_requests") == 8);
+    disturb(w.s, leader, chat);
+    for (size_t i = 0; i < 8; i++) {
+        WITHIN(w.s, 20000, sends[i]->state == OP_DONE);
+        assert_int_equal(sim_sent(sends[i])->seq, 4 + i);
+    }
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ 0 });
+    scenario_end(&w.s);
+}
+
+static void kill_leader(sim *s, const char *leader, const char *chat)
+{
+    (void)chat;
+    sim_kill(s, leader);
+}
+
+static void hand_over(sim *s, const char *leader, const char *chat)
+{
+    (void)chat;
+    store_core_leave(sim_store_at(s, leader));
+    sim_run(s, 1000);
+    sim_kill(s, leader);
+}
+
+static void move_chat(sim *s, const char *leader, const char *chat)
+{
+    sim_disk_speed_at(s, leader, slow); /* the jobs that have started remain slow */
+    assert_true(sim_move_slot(s, sim_slot(s, chat), 1 - sim_shard(s, chat)));
+}
+
+TEST(held_sends_survive_a_failover_in_order)
+{
+    check_held_sends(kill_leader);
+    check_held_sends(hand_over);
+}
+
+TEST(held_sends_follow_their_slot_in_order)
+{
+    check_held_sends(move_chat);
+}
+
+TEST(a_follower_that_waits_for_the_disk_still_acknowledges_entries)
+{
+    world w = world_new(1, 3);
+    char leader[32];
+    scenario_leader(w.s, 0, leader);
+    const char *follower = strcmp(leader, "store1") == 0 ? "store2" : "store1";
+    done(w.s, sim_send(w.ann, "bob", "hi"));
+    evict(w.s);
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ .read_us = 1000000 });
+    sim_disk_speed_at(w.s, leader, slow);
+    const unsigned long long stored = scenario_store_metric(w.s, follower, "parley_store_messages_total");
+    for (unsigned i = 0; i < 10; i++) {
+        sim_op *send = done(w.s, sim_send(w.ann, "bob", "again"));
+        assert_in_range(send->answered - send->asked, 0, 50);
+    }
+    assert_int_equal(scenario_store_metric(w.s, follower, "parley_store_messages_total"), stored);
+    sim_disk_speed_at(w.s, NULL, slow);
+    WITHIN(w.s, 10000, scenario_store_metric(w.s, follower, "parley_store_messages_total") == stored + 10);
+    scenario_end(&w.s);
+}
+
+TEST(the_scans_of_a_new_leader_yield_to_requests)
+{
+    world w = world_new(1, 1);
+    mesh_ms slowest = 0;
+    for (unsigned i = 0; i < 150; i++) {
+        char peer[16];
+        snprintf(peer, sizeof peer, "peer%u", i);
+        done(w.s, sim_send(w.cyd, peer, "one more chat to scan"));
+    }
+    sim_run(w.s, 2000);
+    sim_kill(w.s, "store1");
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ .read_us = 5000 });
+    sim_start(w.s, "store1");
+    sim_disk_evict_at(w.s, NULL);
+    scenario_acked(w.s, sim_send(w.ann, "bob", "loads their chat"), 10000);
+    unsigned sends = 0;
+    for (; scenario_store_metric(w.s, "store1", "parley_store_search_index_backlog") > 0; sends++) {
+        sim_op *send = done(w.s, sim_send(w.ann, "bob", "during the scan"));
+        slowest = mesh_later(slowest, send->answered - send->asked);
+        sim_run(w.s, 50);
+    }
+    assert_in_range(sends, 20, 1000);
+    assert_in_range(slowest, 0, 50); /* a whole step would take 640 ms */
+    world_end(w);
+}
