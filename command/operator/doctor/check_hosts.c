@@ -62,6 +62,65 @@ void cmd_check_fsync(cmd_diagnosis *d)
     }
 }
 
+/* ---- disk reads ---- */
+
+static bool warn_of_reopens(cmd_diagnosis *d, size_t node)
+{
+    int64_t tables = metric(d, node, "parley_store_table_files");
+    int64_t limit = metric(d, node, "parley_store_table_files_limit");
+    int64_t reopens = metric(d, node, "parley_store_table_reopens_total");
+    if (tables <= limit || reopens < CMD_DIAGNOSIS_REOPENS_WARN) {
+        return false;
+    }
+    cmd_diagnosis_add(d, CMD_WARNING,
+                      "%s has reopened table files %" PRId64 " times, because it keeps only %" PRId64 " of %" PRId64
+                      " open. Set store.max_open_files to 0. If it is 0, add memory or raise LimitNOFILE.",
+                      cmd_diagnosis_node(d, node), reopens, limit, tables);
+    return true;
+}
+
+static bool warn_of_slow_reads(cmd_diagnosis *d, size_t node)
+{
+    int64_t us = metric(d, node, "parley_store_disk_read_microseconds");
+    if (metric(d, node, "parley_store_disk_bound") == 0 || us <= CMD_DIAGNOSIS_READ_WARN_MS * 1000) {
+        return false;
+    }
+    cmd_diagnosis_add(d, CMD_WARNING,
+                      "%s waits %.1f ms for each disk read, more than %d ms. Use a disk with more IOPS, or add memory.",
+                      cmd_diagnosis_node(d, node), (double)us / 1000, CMD_DIAGNOSIS_READ_WARN_MS);
+    return true;
+}
+
+static bool warn_of_memory(cmd_diagnosis *d, size_t node)
+{
+    int64_t mib = metric(d, node, "parley_store_memory_bytes") >> 20;
+    int64_t needed_mib = metric(d, node, "parley_store_memory_needed_bytes") >> 20;
+    if (needed_mib <= mib) {
+        return false;
+    }
+    cmd_diagnosis_add(d, CMD_WARNING,
+                      "%s has %" PRId64 " MiB of memory, but its buffers and open table files need up to %" PRId64
+                      " MiB. Add memory, or lower store.block_cache_mib.",
+                      cmd_diagnosis_node(d, node), mib, needed_mib);
+    return true;
+}
+
+/* These warnings are advisories, so that a script that passed with an earlier release still passes. */
+void cmd_check_disk_reads(cmd_diagnosis *d)
+{
+    size_t warnings = 0, bound = 0;
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        warnings += warn_of_reopens(d, i);
+        warnings += warn_of_slow_reads(d, i);
+        warnings += warn_of_memory(d, i);
+        bound += metric(d, i, "parley_store_disk_bound") != 0;
+    }
+    d->advisories += warnings;
+    if (warnings == 0 && bound > 0) {
+        cmd_diagnosis_add(d, CMD_OK, "no store waits more than %d ms for a disk read", CMD_DIAGNOSIS_READ_WARN_MS);
+    }
+}
+
 /* ---- clocks ---- */
 
 /* A node read its clock at an unknown time between the request and the response. Its offset from the operator's

@@ -183,6 +183,7 @@ static const struct {
     { "ownership", check_ownership, NULL },
     { "file limits", cmd_check_file_limits, "every node can open enough files" },
     { "fsync", cmd_check_fsync, NULL },
+    { "disk reads", cmd_check_disk_reads, NULL },
     { "clocks", cmd_check_clocks, NULL },
     { "certificates", cmd_check_certificates, NULL },
     { "web app", cmd_check_web_app, NULL },

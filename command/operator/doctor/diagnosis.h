@@ -7,6 +7,8 @@
 #include "mesh/buf.h"
 
 #define CMD_DIAGNOSIS_SYNC_WARN_MS 25
+#define CMD_DIAGNOSIS_READ_WARN_MS 10
+#define CMD_DIAGNOSIS_REOPENS_WARN 100
 #define CMD_DIAGNOSIS_SKEW_WARN_MS 1000
 #define CMD_DIAGNOSIS_SKEW_FAIL_MS 30000 /* half of the largest edge.token_skew_s */
 #define CMD_DIAGNOSIS_CERTIFICATE_WARN_DAYS 14
@@ -69,6 +71,7 @@ void cmd_check_recovery(cmd_diagnosis *d);
 /* check_hosts.c */
 void cmd_check_file_limits(cmd_diagnosis *d);
 void cmd_check_fsync(cmd_diagnosis *d);
+void cmd_check_disk_reads(cmd_diagnosis *d);
 void cmd_check_clocks(cmd_diagnosis *d);
 void cmd_check_certificates(cmd_diagnosis *d);
 void cmd_check_web_app(cmd_diagnosis *d);

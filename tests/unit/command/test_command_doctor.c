@@ -156,6 +156,36 @@ TEST_WITH(slow_fsync_is_a_warning, setup, teardown)
     expect(w, CMD_WARNING, "e1 needs 25.1 ms to sync its log");
 }
 
+TEST_WITH(reopened_table_files_are_a_warning_while_the_limit_is_too_low, setup, teardown)
+{
+    world *w = *state;
+    w->metrics[0] = "parley_store_table_files{} 4100\nparley_store_table_files_limit{} 4000\n"
+                    "parley_store_table_reopens_total{} 100\n";
+    expect(w, CMD_OK,
+           "warning  disk reads   e0 has reopened table files 100 times, because it keeps only 4000 of 4100");
+    w->metrics[0] = "parley_store_table_files{} 3900\nparley_store_table_files_limit{} 4000\n"
+                    "parley_store_table_reopens_total{} 100\n";
+    expect(w, CMD_OK, "0 warnings");
+}
+
+TEST_WITH(slow_reads_are_a_warning_while_the_store_is_disk_bound, setup, teardown)
+{
+    world *w = *state;
+    w->metrics[0] = "parley_store_disk_bound{} 1\nparley_store_disk_read_microseconds{} 10000\n";
+    expect(w, CMD_OK, "no store waits more than 10 ms for a disk read");
+    w->metrics[0] = "parley_store_disk_bound{} 1\nparley_store_disk_read_microseconds{} 10100\n";
+    expect(w, CMD_OK, "warning  disk reads   e0 waits 10.1 ms for each disk read");
+    w->metrics[0] = "parley_store_disk_bound{} 0\nparley_store_disk_read_microseconds{} 10100\n";
+    expect(w, CMD_OK, "0 warnings");
+}
+
+TEST_WITH(too_little_memory_for_a_store_is_a_warning, setup, teardown)
+{
+    world *w = *state;
+    w->metrics[1] = "parley_store_memory_bytes{} 134217728\nparley_store_memory_needed_bytes{} 268435456\n";
+    expect(w, CMD_OK, "e1 has 128 MiB of memory, but its buffers and open table files need up to 256 MiB");
+}
+
 TEST_WITH(clock_skew_is_measured_against_the_median_node, setup, teardown)
 {
     world *w = *state;
