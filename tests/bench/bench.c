@@ -24,6 +24,7 @@ static const struct {
     { "slots_move", figure_slots_move },
     { "slot_pause", figure_slot_pause },
     { "overload", figure_overload },
+    { "storm", figure_storm },
     { "presence", figure_presence },
     { "push_sent", figure_push_sent },
     { "http", figure_http },

@@ -115,6 +115,7 @@ void figure_store_users(const bench_options *options); /* run_store.c */
 void figure_leader_kill(const bench_options *options); /* run_kills.c */
 void figure_router_kill(const bench_options *options);
 void figure_overload(const bench_options *options);   /* run_overload.c */
+void figure_storm(const bench_options *options);      /* run_storm.c */
 void figure_presence(const bench_options *options);   /* run_presence.c */
 void figure_push_sent(const bench_options *options);  /* run_push_node.c */
 void figure_slots_move(const bench_options *options); /* run_slots.c */

@@ -28,6 +28,12 @@ bench-cold: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/cold.mjs
 
+# Prints how a store behaves whose data does not fit in memory. DISK_ARGS passes options to the script.
+bench-disk: $(B)/parley
+	scripts/npm-install.sh tests/http
+	PARLEY=$(B)/parley node tests/bench/disk.mjs $(DISK_ARGS)
+.PHONY: bench-disk
+
 # Prints how the cost of reads grows with the data. GROWTH_ARGS passes options to the script.
 bench-growth: $(B)/parley
 	scripts/npm-install.sh tests/http
