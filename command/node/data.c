@@ -17,6 +17,7 @@
 #include "command/node/paths.h"
 #include "edge/auth/jwt.h"
 #include "mesh/alloc.h"
+#include "mesh/conf/notes.h"
 #include "mesh/file.h"
 #include "mesh/link/link.h"
 
@@ -254,6 +255,17 @@ void cmd_data_warn_ineffective(const mesh_conf *conf)
     }
 }
 
+static void warn_notes(const mesh_conf *conf)
+{
+    const mesh_note *note;
+    for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_WORKING_DIR, i)) != NULL; i++) {
+        fprintf(stderr,
+                "parley: warning: %s: using %s, which is in the working directory instead of beside %s; write the "
+                "full path in the config\n",
+                note->name, note->text, mesh_conf_path(conf));
+    }
+}
+
 mesh_conf *cmd_data_conf(const char *path)
 {
     char why[512] = "";
@@ -266,6 +278,7 @@ mesh_conf *cmd_data_conf(const char *path)
         mesh_conf_destroy(&conf);
     } else {
         mesh_conf_check_environment(environ, warn, NULL);
+        warn_notes(conf);
     }
     return conf;
 }

@@ -41,7 +41,7 @@ bool cmd_data_exists(const char *dir, const char *name);
 MESH_MUST mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t why_size);
 
 /* Loads a config, which the caller owns. Warns on stderr about environment variables that look like misspelled
- * settings. Returns NULL after printing an error. */
+ * settings, and about paths that were found in the working directory. Returns NULL after printing an error. */
 mesh_conf *cmd_data_conf(const char *path);
 mesh_conf *cmd_data_conf_of(const char *dir); /* like cmd_data_conf, for dir/cluster.conf */
 

@@ -13,9 +13,11 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "command/node/data_dirs.h"
 #include "mesh/alloc.h"
 #include "mesh/buf.h"
 #include "mesh/conf/environment.h"
+#include "mesh/conf/notes.h"
 
 static bool has_page(const char *dir)
 {
@@ -72,17 +74,28 @@ static char *beside(const char *conf_path, const char *path)
     return full;
 }
 
+/* The setting itself stays relative, because ownership checks take another value for another location. */
+static void note_working_dir(mesh_conf *conf, const char *setting, const char *path)
+{
+    char cwd[PATH_MAX];
+    const char *dir = getcwd(cwd, sizeof cwd) != NULL ? cwd : ".";
+    char *full = cmd_data_path(strcmp(dir, "/") == 0 ? "" : dir, path);
+    mesh_notes_add(conf, MESH_NOTE_WORKING_DIR, setting, full);
+    free(full);
+}
+
 /* Returns the resolved path of the file that a setting refers to, or NULL if the path needs no change. The caller frees
  * it. */
-static char *find(const char *setting, const char *path, const char *conf_path)
+static char *find(mesh_conf *conf, const char *setting, const char *path, const char *conf_path)
 {
     char web[PATH_MAX];
     if (path[0] != '/') {
         char *here = beside(conf_path, path);
-        if (exists(here) || !exists(path)) {
+        if (exists(here) || !exists(path) || cmd_data_dirs_is_unused(conf, setting, path)) {
             return here;
         }
         free(here);
+        note_working_dir(conf, setting, path);
         /* If the token key is missing at its absolute path, the data directory may have been moved. Look for the key
          * next to the config. */
     } else if (!exists(path) && strcmp(setting, "edge.token_key_file") == 0) {
@@ -109,7 +122,7 @@ bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path)
         if (path[0] == '\0' || mesh_environment_get(setting->name, variable) != NULL) {
             continue;
         }
-        char *found = find(setting->name, path, conf_path);
+        char *found = find(conf, setting->name, path, conf_path);
         ok = found == NULL || mesh_conf_set(conf, setting->name, found) == MESH_OK;
         if (!ok) {
             cmd_args_fail(
@@ -119,7 +132,9 @@ bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path)
         free(found);
     }
     for (size_t i = 0; ok && i < mesh_conf_webhooks(conf); i++) {
-        char *found = find("hook", mesh_conf_hook(conf, i)->secret_file, conf_path);
+        char name[MESH_NODE_NAME_MAX + sizeof "hook..secret_file"];
+        snprintf(name, sizeof name, "hook.%s.secret_file", mesh_conf_hook(conf, i)->name);
+        char *found = find(conf, name, mesh_conf_hook(conf, i)->secret_file, conf_path);
         ok = found == NULL || mesh_conf_hook_secret(conf, i, found) == MESH_OK;
         if (!ok) {
             cmd_args_fail("%s: webhook %s: the path is too long: %s", conf_path, mesh_conf_hook(conf, i)->name, found);

@@ -17,7 +17,8 @@ bool cmd_paths_web_dir(char *out, size_t size);
  * A relative path is resolved against the config's directory, so that the directory can be moved or copied. There
  * are two exceptions, in which the path stays relative to the working directory:
  * - The path comes from an environment variable.
- * - The file exists only relative to the working directory. Older installations rely on this.
+ * - The file exists only relative to the working directory. Older installations rely on this. A directory for data must
+ *   also hold such data (data_dirs.h). `conf` receives a MESH_NOTE_WORKING_DIR (mesh/conf/notes.h).
  *
  * If the web app is missing, it is looked up next to the executable. If the token key is missing, it is looked up
  * next to the config. */

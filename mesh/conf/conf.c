@@ -222,6 +222,7 @@ void mesh_conf_destroy(mesh_conf **conf_p)
     free(conf->nodes);
     free(conf->hooks);
     free(conf->tenants);
+    mesh_notes_fini(conf);
     free(conf->path);
     free(conf);
     *conf_p = NULL;

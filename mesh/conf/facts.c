@@ -11,6 +11,7 @@
 
 #include "mesh/clock.h"
 #include "mesh/conf/conf_priv.h"
+#include "mesh/conf/notes.h"
 #include "mesh/file.h"
 
 #define FILE_MAX (1024u * 1024)
@@ -131,6 +132,10 @@ void mesh_facts_print(const mesh_conf *conf, const mesh_conf *reloaded, mesh_rol
     }
     if (role == MESH_EDGE) {
         print_tenants(reloaded, out);
+    }
+    const mesh_note *note;
+    for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_WORKING_DIR, i)) != NULL; i++) {
+        mesh_buf_printf(out, "working_dir.%s=%.*s\n", note->name, (int)strcspn(note->text, "\n"), note->text);
     }
     mesh_buf_printf(out, "key_rotation=%d\n", (int)mesh_facts_rotation_of(conf));
     print_host(conf, role, out);

@@ -5,6 +5,7 @@
  *   file.NAME         the fingerprint of a file that must be equal on all nodes that report it, or "missing"
  *   unusable.NAME     the path of a file that the node needs and cannot use, and the reason
  *   suspect.NAME      a warning about a file that the node uses
+ *   working_dir.NAME  the full path of a setting that the node found in its working directory, not beside the config
  *   key_rotation      the mesh_facts_rotation of the node's config
  *   clock_ms          the node's Unix time
  *   files_limit       the process's limit on open files

@@ -1,9 +1,11 @@
-/* The checks of `parley doctor` that compare nodes with each other: settings, key files and the media directory. */
+/* The checks of `parley doctor` that compare nodes with each other: settings, key files, paths and the media
+ * directory. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "command/operator/doctor/diagnosis.h"
 #include "mesh/conf/facts.h"
+#include "mesh/conf/notes.h"
 #include "mesh/num.h"
 
 #define NAMES_SHOWN 4  /* node names per value */
@@ -202,6 +204,34 @@ void cmd_check_keys(cmd_diagnosis *d)
     report_differences(d, "file.", "Copy the correct file to every host.");
     check_token_key(d);
     check_rotation(d);
+}
+
+/* ---- paths ---- */
+
+static bool is_reported_by_a_node(const cmd_diagnosis *d, const mesh_note *note)
+{
+    char name[CMD_FACT_SIZE], path[CMD_FACT_SIZE];
+    snprintf(name, sizeof name, "working_dir.%s", note->name);
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        if (strcmp(cmd_diagnosis_text(d->in->facts[i].text, name, path), note->text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void cmd_check_paths(cmd_diagnosis *d)
+{
+    const size_t before = d->counts[CMD_WARNING];
+    const mesh_note *note;
+    report_files(d, "working_dir.", CMD_WARNING, "used the working directory to find");
+    for (size_t i = 0; (note = mesh_notes_get(d->in->conf, MESH_NOTE_WORKING_DIR, i)) != NULL; i++) {
+        if (!is_reported_by_a_node(d, note)) {
+            cmd_diagnosis_add(d, CMD_WARNING, "this command used the working directory to find %s: %s", note->name,
+                              note->text);
+        }
+    }
+    d->advisories += d->counts[CMD_WARNING] - before; /* such an installation works, and passed --strict before */
 }
 
 /* ---- the media directory ---- */

@@ -175,6 +175,7 @@ static const struct {
     { "recovery", cmd_check_recovery, NULL },
     { "settings", cmd_check_settings, "the nodes agree on their settings" },
     { "keys", cmd_check_keys, "the key files are readable and equal on all nodes that use them" },
+    { "paths", cmd_check_paths, NULL },
     { "media", cmd_check_media, NULL },
     { "attachments", cmd_check_attachments, NULL },
     { "backup", cmd_check_backup, NULL },

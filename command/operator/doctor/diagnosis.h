@@ -59,6 +59,7 @@ const char *cmd_diagnosis_date(uint64_t seconds, char out[CMD_DATE_SIZE]);
 /* check_agreement.c */
 void cmd_check_settings(cmd_diagnosis *d);
 void cmd_check_keys(cmd_diagnosis *d);
+void cmd_check_paths(cmd_diagnosis *d);
 void cmd_check_media(cmd_diagnosis *d);
 /* check_archive.c */
 void cmd_check_archive(cmd_diagnosis *d);
