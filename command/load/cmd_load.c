@@ -23,7 +23,7 @@
 
 static bool read_key(const load_options *o, mesh_buf *key)
 {
-    char *path = o->key != NULL ? mesh_strdup(o->key) : cmd_data_path(o->data, "token.key");
+    char *path = o->key != NULL ? mesh_strdup(o->key) : cmd_data_token_key(o->data);
     mesh_err err = edge_jwt_read_key(path, key);
     if (err != MESH_OK) {
         cmd_args_fail("%s: %s (--key names the cluster's token key)", path,

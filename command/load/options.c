@@ -242,7 +242,7 @@ bool load_options_parse(load_options *o, int argc, char **argv, int *exit_code)
           "ws:// or wss:// URLs of the cluster, separated by commas (default: the installation in --data)", &t.url },
         { "data", "DIR", "data directory of a local installation, for its port and token key (default: data)",
           &o->data },
-        { "key", "FILE", "token key of the cluster (default: token.key in --data)", &o->key },
+        { "key", "FILE", "token key of the cluster (default: the key of the config in --data)", &o->key },
         { "tenant", "TENANT", "tenant of the test's users (default: default)", &o->tenant },
         { "users", "N", "number of connected users", &t.users },
         { "devices", "N", "connections per user", &t.devices },

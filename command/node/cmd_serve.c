@@ -29,6 +29,7 @@
 #include "store/serve.h"
 
 #define START_MS 30000
+#define START_POLL_US 20000
 /* Period in milliseconds over which the edge disconnects its clients at shutdown. In a cluster, a long period
  * protects the other edges from a wave of reconnects. `parley serve` has only one edge, so a short period is enough. */
 #define DRAIN_MS "1000"
@@ -52,14 +53,36 @@ static void *run(void *arg)
     return NULL;
 }
 
+/* With only a provider's key set, the server verifies tokens but cannot create any. */
+static bool can_sign(const mesh_conf *conf)
+{
+    return mesh_conf_str(conf, "edge.token_key_file")[0] != '\0';
+}
+
+static void print_demo(const char *dir, const char *page, int port, const char *parley, const char *data)
+{
+    static const char log[] = "tests/data/ubuntu-irc/2004-12-25.train-c.txt"; /* exists only in the source tree */
+    char *ann = cmd_data_code(dir, "ann", "Ann");
+    char *bob = cmd_data_code(dir, "bob", "Bob");
+    printf("or use a one-time login link, valid for 24 hours:\n"
+           "  ann   %s#code=%s\n"
+           "  bob   %s#code=%s\n\n"
+           "next, in other terminals:\n"
+           "  %s chat --user ann --port %d --data %s\n"
+           "  %s chat --user bob --port %d --data %s\n",
+           page, ann ? ann : "", page, bob ? bob : "", parley, port, data, parley, port, data);
+    if (access(log, R_OK) == 0) {
+        printf("  %s replay %s --port %d --data %s\n", parley, log, port, data);
+    }
+    free(ann);
+    free(bob);
+}
+
 static void print_banner(const char *dir, const mesh_conf *conf)
 {
     const client_url edge = cmd_data_edge(conf);
     int port = edge.port;
     char program[PATH_MAX];
-    static const char log[] = "tests/data/ubuntu-irc/2004-12-25.train-c.txt"; /* exists only in the source tree */
-    char *ann = cmd_data_code(dir, "ann", "Ann");
-    char *bob = cmd_data_code(dir, "bob", "Bob");
     char *parley = cmd_paths_quote(cmd_paths_program(program) ? program : "parley");
     char *data = cmd_paths_quote(dir);
     char page[MESH_SETTING_MAX + 2];
@@ -69,17 +92,11 @@ static void print_banner(const char *dir, const mesh_conf *conf)
     } else {
         snprintf(page, sizeof page, "http://%s:%d/", client_url_host(&edge).s, port);
     }
-    printf("parley is up in this process; data in %s\n\n"
-           "  open  %s\n\n"
-           "or use a one-time login link, valid for 24 hours:\n"
-           "  ann   %s#code=%s\n"
-           "  bob   %s#code=%s\n\n"
-           "next, in other terminals:\n"
-           "  %s chat --user ann --port %d --data %s\n"
-           "  %s chat --user bob --port %d --data %s\n",
-           dir, page, page, ann ? ann : "", page, bob ? bob : "", parley, port, data, parley, port, data);
-    if (access(log, R_OK) == 0) {
-        printf("  %s replay %s --port %d --data %s\n", parley, log, port, data);
+    printf("parley is up in this process; data in %s\n\n  open  %s\n\n", dir, page);
+    if (can_sign(conf)) {
+        print_demo(dir, page, port, parley, data);
+    } else {
+        puts("next, in another terminal:");
     }
     printf("  %s cluster status --data %s\n", parley, data);
     uint32_t level = store_serve_cluster_level();
@@ -87,8 +104,6 @@ static void print_banner(const char *dir, const mesh_conf *conf)
         printf("\n%s\n  %s cluster finalize --data %s\n", cmd_upgrade_pending(level), parley, data);
     }
     fflush(stdout);
-    free(ann);
-    free(bob);
     free(parley);
     free(data);
 }
@@ -138,6 +153,41 @@ static bool await_message(const char *dir, const mesh_conf *conf)
     return err == MESH_OK;
 }
 
+static bool is_listening(const client_url *url)
+{
+    char port[12];
+    const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV };
+    struct addrinfo *all = NULL;
+    snprintf(port, sizeof port, "%d", url->port);
+    if (getaddrinfo(url->host, port, &hints, &all) != 0) {
+        return false;
+    }
+    bool connected = false;
+    for (const struct addrinfo *info = all; info != NULL && !connected; info = info->ai_next) {
+        int fd = socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        if (fd >= 0) {
+            connected = connect(fd, info->ai_addr, info->ai_addrlen) == 0;
+            close(fd);
+        }
+    }
+    freeaddrinfo(all);
+    return connected;
+}
+
+/* Replaces await_message if the server cannot sign. Returns true once the store and the edge have started. */
+static bool await_roles(const mesh_conf *conf)
+{
+    const client_url url = cmd_data_edge(conf);
+    fputs("parley: the self-test is skipped, because there is no edge.token_key_file to sign its token\n", stderr);
+    while (!mesh_loop_stopping()) { /* a role that cannot start stops all others */
+        if ((store_serve_is_open() || store_serve_lacks_space()) && is_listening(&url)) {
+            return true;
+        }
+        (void)usleep(START_POLL_US);
+    }
+    return false;
+}
+
 typedef struct supervisor {
     mesh_loop *loop;
     cmd_archive_child archiver;
@@ -176,7 +226,7 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
         }
         started++;
     }
-    bool up = started == n && await_message(dir, conf);
+    bool up = started == n && (can_sign(conf) ? await_message(dir, conf) : await_roles(conf));
     if (up) {
         print_banner(dir, conf);
         await_stop(dir, conf);

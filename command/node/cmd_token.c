@@ -38,8 +38,8 @@ int cmd_token_run(int argc, char **argv)
         { "ttl", "SECONDS", "lifetime of the token (default: 30 days, or 1 day with --once)", &ttl },
         { "once", NULL, "create a one-time login code for a web app link, /#code=CODE", &once },
         { "app", NULL, "add the `app` claim, which is required to act as the user of an API key", &app },
-        { "data", "DIR", "cluster data directory, which contains token.key (default: data)", &dir },
-        { "key", "FILE", "sign with this key file instead of the token.key in the data directory", &key },
+        { "data", "DIR", "cluster data directory, whose config names the token key (default: data)", &dir },
+        { "key", "FILE", "sign with this key file instead of edge.token_key_file or DIR/token.key", &key },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
@@ -63,7 +63,7 @@ int cmd_token_run(int argc, char **argv)
         return cmd_args_fail("--name must be 1 to %d characters and at most %zu bytes long", MESH_USER_NAME_MAX,
                              MESH_NAME_BYTES(MESH_USER_NAME_MAX));
     }
-    char *path = key ? mesh_strdup(key) : cmd_data_path(dir, "token.key");
+    char *path = key ? mesh_strdup(key) : cmd_data_token_key(dir);
     unsigned flags = (once ? EDGE_JWT_AS_CODE : 0u) | (app ? EDGE_JWT_AS_APP : 0u);
     code = print_token(path, user, tenant, name, seconds, flags);
     free(path);

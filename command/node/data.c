@@ -291,10 +291,39 @@ mesh_conf *cmd_data_conf_of(const char *dir)
     return conf;
 }
 
+static void ignore(void *arg, const char *setting)
+{
+    (void)arg;
+    (void)setting;
+}
+
+static bool is_readable_key(const char *path)
+{
+    mesh_buf key = { 0 };
+    const bool is_readable = edge_jwt_read_key(path, &key) != MESH_IO;
+    mesh_buf_fini(&key);
+    return is_readable;
+}
+
+char *cmd_data_token_key(const char *dir)
+{
+    char why[512];
+    char *conf_path = cmd_data_path(dir, "cluster.conf");
+    mesh_conf *conf = mesh_conf_new();
+    const bool is_configured = mesh_conf_load_known(conf, conf_path, ignore, NULL, why, sizeof why) == MESH_OK &&
+                               cmd_paths_resolve(conf, conf_path) &&
+                               is_readable_key(mesh_conf_str(conf, "edge.token_key_file"));
+    char *path =
+        is_configured ? mesh_strdup(mesh_conf_str(conf, "edge.token_key_file")) : cmd_data_path(dir, "token.key");
+    mesh_conf_destroy(&conf);
+    free(conf_path);
+    return path;
+}
+
 static char *make(const char *dir, const char *user, const char *tenant, const char *name, int64_t ttl_s,
                   unsigned flags)
 {
-    char *path = cmd_data_path(dir, "token.key");
+    char *path = cmd_data_token_key(dir);
     char *token = NULL;
     mesh_buf key = { 0 };
     mesh_err err = edge_jwt_read_key(path, &key);

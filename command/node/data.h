@@ -51,8 +51,12 @@ void cmd_data_warn_open(const char *path);
 /* Prints a warning for each setting that has no effect. conf may be NULL. */
 void cmd_data_warn_ineffective(const mesh_conf *conf);
 
-/* Returns a token signed with dir/token.key, which the caller frees. name and tenant may be NULL. Returns NULL after
- * printing an error. */
+/* Returns the path of the key with which commands sign tokens, which the caller frees. That is the edge.token_key_file
+ * of dir/cluster.conf if both files are readable, and otherwise dir/token.key. */
+char *cmd_data_token_key(const char *dir);
+
+/* Returns a token signed with the key of cmd_data_token_key, which the caller frees. name and tenant may be NULL.
+ * Returns NULL after printing an error. */
 char *cmd_data_token(const char *dir, const char *user, const char *tenant, const char *name, int64_t ttl_s);
 
 /* Like cmd_data_token, but valid for CMD_TOKEN_TTL_S and with the `app` claim. With this claim, the token can also act

@@ -221,7 +221,7 @@ static bool load_cluster(prober *p, mesh_buf *key)
                       mesh_conf_str(p->conf, "cluster.tenants"));
         return false;
     }
-    char *path = cmd_data_path(p->dir, "token.key");
+    char *path = cmd_data_token_key(p->dir);
     mesh_err err = edge_jwt_read_key(path, key);
     if (err != MESH_OK) {
         cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
@@ -236,7 +236,7 @@ int cmd_probe_run(int argc, char **argv)
     const char *dir = "data", *url = NULL, *admin = "7900", *name = "probe", *tenant = "default", *interval = NULL,
                *timeout = NULL, *once = NULL;
     const cmd_option options[] = {
-        { "data", "DIR", "directory with cluster.conf, token.key and keys/operator.key (default: data)", &dir },
+        { "data", "DIR", "directory with cluster.conf, its token key and keys/operator.key (default: data)", &dir },
         { "url", "URL", "reach all edges through this URL (default: each edge's url, or edge.host and edge.port)",
           &url },
         { "admin", "ADDRESS", "serve /metrics on this PORT or HOST:PORT (default: 7900)", &admin },

@@ -100,7 +100,7 @@ static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
             ok = place(from, cmd_contents_path(to, "%s/%s", f->home, setting->fallback), f->same_cluster);
             continue;
         }
-        /* Commands such as `parley token` expect the token key in a file named token.key. */
+        /* Backends, and commands without a config, expect the token key in a file named token.key. */
         const char *fallback = strcmp(name, "edge.token_key_file") == 0 ? "token.key"
                                : setting->fallback[0] != '\0'           ? setting->fallback
                                                                         : name;

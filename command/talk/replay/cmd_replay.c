@@ -102,7 +102,7 @@ static int play(player *p, talk_replay_conf *conf, const char **files, int n_fil
 
 static bool load_key(player *p, const char *dir)
 {
-    char *path = cmd_data_path(dir, "token.key");
+    char *path = cmd_data_token_key(dir);
     bool ok = edge_jwt_read_key(path, &p->key) == MESH_OK;
     if (!ok) {
         cmd_args_fail("cannot read a valid token key from %s", path);
