@@ -13,6 +13,7 @@
 #include "command/node/args.h"
 #include "command/node/conf_text.h"
 #include "mesh/conf/environment.h"
+#include "mesh/conf/notes.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/owner.h"
@@ -104,6 +105,10 @@ static void add_conf(mesh_buf *rows, const mesh_conf *conf, mesh_slice saved)
         } else {
             add_missing(rows, variable, "set in the environment, not in the config");
         }
+    }
+    const mesh_note *note;
+    for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_HOOK_VARIABLE, i)) != NULL; i++) {
+        add_missing(rows, note->name, "set in the environment, not in the config");
     }
     store_kv_rows_put(rows, slice_of(CMD_CONTENTS_CONF), (mesh_slice){ text.data, text.size - 1 });
     mesh_buf_fini(&text);

@@ -20,6 +20,7 @@
 #include "edge/media/media_damage.h"
 #include "mesh/alloc.h"
 #include "mesh/conf/environment.h"
+#include "mesh/conf/notes.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
 
@@ -111,6 +112,10 @@ static void list_environment(const saver *s)
         if (mesh_environment_get(setting->name, variable) != NULL) {
             missing(s, variable, "set in the environment, not in the config");
         }
+    }
+    const mesh_note *note;
+    for (size_t i = 0; (note = mesh_notes_get(s->files->conf, MESH_NOTE_HOOK_VARIABLE, i)) != NULL; i++) {
+        missing(s, note->name, "set in the environment, not in the config");
     }
 }
 

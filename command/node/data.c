@@ -258,6 +258,9 @@ void cmd_data_warn_ineffective(const mesh_conf *conf)
 static void warn_notes(const mesh_conf *conf)
 {
     const mesh_note *note;
+    for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_IGNORED, i)) != NULL; i++) {
+        fprintf(stderr, "parley: warning: %s: ignored: %s\n", note->name, note->text);
+    }
     for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_WORKING_DIR, i)) != NULL; i++) {
         fprintf(stderr,
                 "parley: warning: %s: using %s, which is in the working directory instead of beside %s; write the "

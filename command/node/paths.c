@@ -112,6 +112,19 @@ static char *find(mesh_conf *conf, const char *setting, const char *path, const 
     return NULL;
 }
 
+static bool is_from_hook_variable(const mesh_conf *conf, const char *setting)
+{
+    char variable[MESH_VARIABLE_SIZE];
+    const mesh_note *note;
+    mesh_environment_name(setting, variable);
+    for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_HOOK_VARIABLE, i)) != NULL; i++) {
+        if (strcmp(note->name, variable) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path)
 {
     const mesh_setting *setting;
@@ -134,6 +147,9 @@ bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path)
     for (size_t i = 0; ok && i < mesh_conf_webhooks(conf); i++) {
         char name[MESH_NODE_NAME_MAX + sizeof "hook..secret_file"];
         snprintf(name, sizeof name, "hook.%s.secret_file", mesh_conf_hook(conf, i)->name);
+        if (is_from_hook_variable(conf, name)) {
+            continue;
+        }
         char *found = find(conf, name, mesh_conf_hook(conf, i)->secret_file, conf_path);
         ok = found == NULL || mesh_conf_hook_secret(conf, i, found) == MESH_OK;
         if (!ok) {

@@ -82,6 +82,24 @@ static bool is_dropped(const cmd_restore_files *f, const mesh_conf *conf, const 
 
 /* ---- the files of settings and webhooks ---- */
 
+static bool write_hook_secret(const cmd_restore_files *f, const mesh_hook_conf *hook)
+{
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH], name[MESH_FILE_PATH], setting[MESH_FILE_PATH];
+    char value[MESH_SETTING_MAX + 1];
+    cmd_contents_path(name, "hook.%s", hook->name);
+    if (!exists(cmd_contents_path(from, "%s/secrets/%s", f->dir, name))) {
+        return true;
+    }
+    if (cmd_conf_text_get((const char *)f->text->data, name, value)) {
+        choose_path(f, cmd_contents_path(setting, "%s.secret_file", name), name, to);
+    } else {
+        /* Only variables define this webhook, so the config has no place for the path. */
+        cmd_contents_path(to, "%s/%s", f->home, name);
+        printf("the backup's secret of the webhook %s goes to %s\n", hook->name, to);
+    }
+    return place(from, to, f->same_cluster);
+}
+
 static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
 {
     char from[MESH_FILE_PATH], to[MESH_FILE_PATH];
@@ -107,11 +125,7 @@ static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
         ok = place(from, choose_path(f, name, fallback, to), f->same_cluster);
     }
     for (size_t i = 0; ok && i < mesh_conf_webhooks(conf); i++) {
-        char name[MESH_FILE_PATH], key[MESH_FILE_PATH];
-        cmd_contents_path(name, "hook.%s", mesh_conf_hook(conf, i)->name);
-        if (exists(cmd_contents_path(from, "%s/secrets/%s", f->dir, name))) {
-            ok = place(from, choose_path(f, cmd_contents_path(key, "%s.secret_file", name), name, to), f->same_cluster);
-        }
+        ok = write_hook_secret(f, mesh_conf_hook(conf, i));
     }
     return ok;
 }

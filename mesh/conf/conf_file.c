@@ -319,22 +319,8 @@ static mesh_err load_hook(load *l, zconfig_t *item)
                           known ? mesh_conf_webhooks_expected(zconfig_name(key)) : "");
         }
     }
-    switch (mesh_conf_add_hook(l->conf, &hook)) {
-    case MESH_OK:
-        return MESH_OK;
-    case MESH_CONFLICT:
-        return reject(
-            l, "%s: another webhook has the same name, or also sets before_default or undelivered (only one may)",
-            where);
-    case MESH_FULL:
-        return reject(l, "%s: more than %d webhooks", where, MESH_HOOKS_MAX);
-    default:
-        return reject(l,
-                      "%s: invalid webhook: the name must be 1 to %d characters from [a-z0-9-]; url (http:// or "
-                      "https://) and secret_file are required; set either events or undelivered (or both), or else "
-                      "before_default without a tenant",
-                      where, MESH_NODE_NAME_MAX);
-    }
+    mesh_err err = mesh_conf_add_hook(l->conf, &hook);
+    return err == MESH_OK ? MESH_OK : reject(l, "%s: %s", where, mesh_conf_webhooks_problem(err));
 }
 
 static mesh_err load_tenant(load *l, zconfig_t *item)
@@ -398,6 +384,7 @@ static mesh_err load_environment(load *l)
             return err;
         }
     }
+    mesh_conf_hook_variables_load(l->conf);
     return MESH_OK;
 }
 

@@ -62,6 +62,14 @@ bool mesh_conf_next_word(const char **list_p, char word[MESH_SETTING_MAX + 1]);
  * numbers are preserved. Returns NULL on success, or a description of the problem in line *line. */
 const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line);
 
+/* Like mesh_conf_add_hook, but replaces webhook `at` if that exists. Requires at <= conf->n_hooks. */
+MESH_MUST mesh_err mesh_conf_webhooks_put(mesh_conf *conf, size_t at, const mesh_hook_conf *hook);
+const char *mesh_conf_webhooks_problem(mesh_err err); /* describes an error of mesh_conf_webhooks_put */
+extern const char *const mesh_conf_webhooks_keys[];   /* the keys of a webhook section; ends with NULL */
+/* Applies the variables PARLEY_HOOK_<NAME>_<SETTING>. Each gets a note (notes.h), or the invalid webhook does. */
+void mesh_conf_hook_variables_load(mesh_conf *conf);
+/* Splits `text`, the <NAME>_<SETTING> of such a variable. Returns the key, or NULL if either part is invalid. */
+const char *mesh_conf_hook_variables_split(const char *text, char name[MESH_NODE_NAME_MAX + 1]);
 /* Applies one key of a webhook section to hook. Returns false on error. Sets *known to whether the key exists. */
 bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known);
 const char *mesh_conf_webhooks_expected(const char *key); /* describes the valid values of a known key */

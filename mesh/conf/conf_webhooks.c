@@ -72,28 +72,51 @@ static bool are_in_conflict(const mesh_hook_conf *a, const mesh_hook_conf *b)
            (a->undelivered_s != 0 && b->undelivered_s != 0);
 }
 
-mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook)
+mesh_err mesh_conf_webhooks_put(mesh_conf *conf, size_t at, const mesh_hook_conf *hook)
 {
     if (!mesh_conf_name_valid(hook->name) || !mesh_conf_url_valid(hook->url) || hook->secret_file[0] == '\0' ||
         !mesh_conf_text_valid(hook->secret_file) || !purpose_valid(hook)) {
         return MESH_MALFORMED;
     }
     for (size_t i = 0; i < conf->n_hooks; i++) {
-        if (are_in_conflict(&conf->hooks[i], hook)) {
+        if (i != at && are_in_conflict(&conf->hooks[i], hook)) {
             return MESH_CONFLICT;
         }
     }
-    if (conf->n_hooks == MESH_HOOKS_MAX) {
+    if (at == MESH_HOOKS_MAX) {
         return MESH_FULL;
     }
     if (conf->hooks == NULL) {
         conf->hooks = mesh_alloc(MESH_HOOKS_MAX * sizeof *conf->hooks);
     }
-    mesh_hook_conf *new = &conf->hooks[conf->n_hooks++];
+    if (at == conf->n_hooks) {
+        conf->n_hooks++;
+    }
+    mesh_hook_conf *new = &conf->hooks[at];
     *new = *hook;
     new->events |= hook->undelivered_s != 0 ? MESH_HOOK_UNDELIVERED : 0;
     new->before_ms = hook->before_ms != 0 ? hook->before_ms : MESH_MODERATION_MS;
     return MESH_OK;
+}
+
+mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook)
+{
+    return mesh_conf_webhooks_put(conf, conf->n_hooks, hook);
+}
+
+const char *mesh_conf_webhooks_problem(mesh_err err)
+{
+    _Static_assert(MESH_HOOKS_MAX == 8 && MESH_NODE_NAME_MAX == 32, "the texts below name these limits");
+    switch (err) {
+    case MESH_CONFLICT:
+        return "another webhook has the same name, or also sets before_default or undelivered (only one may)";
+    case MESH_FULL:
+        return "more than 8 webhooks";
+    default:
+        return "invalid webhook: the name must be 1 to 32 characters from [a-z0-9-]; url (http:// or https://) and "
+               "secret_file are required; set either events or undelivered (or both), or else before_default without "
+               "a tenant";
+    }
 }
 
 const mesh_hook_conf *mesh_conf_moderation_hook(const mesh_conf *conf)
@@ -175,6 +198,11 @@ static bool number_field(uint32_t *to, uint32_t min, uint32_t max, const char *v
     *to = (uint32_t)number;
     return true;
 }
+
+const char *const mesh_conf_webhooks_keys[] = {
+    "url",          "secret_file",          "events",          "undelivered",    "tenant", "before_ms",
+    "before_chats", "before_custom_events", "before_profiles", "before_default", NULL
+};
 
 bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known)
 {

@@ -6,6 +6,8 @@
 
 #define MESH_VARIABLE_SIZE 96
 
+/* Stores the name of the variable for a setting such as edge.port or hook.my-app.url. */
+void mesh_environment_name(const char *setting, char variable[MESH_VARIABLE_SIZE]);
 /* Returns the value that overrides a setting, or NULL. Stores the name of the setting's variable. */
 const char *mesh_environment_get(const char *setting, char variable[MESH_VARIABLE_SIZE]);
 /* Returns true for a variable that Kubernetes sets in every pod to describe a Service, such as one named parley-edge.
