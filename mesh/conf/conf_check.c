@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
-#include "mesh/conf/environment.h"
 #include "mesh/conf/s3_source.h"
 #include "mesh/host.h"
 #include "mesh/num.h"
@@ -469,55 +468,7 @@ uint32_t mesh_conf_names_checksum(const mesh_conf *conf)
     return sum;
 }
 
-/* ---- environment ---- */
-
-/* Returns true if text, the part of a variable name after PARLEY_, begins with a section name and '_'. */
-static bool of_a_section(const char *text)
-{
-    const mesh_setting *setting;
-    for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
-        size_t n = strcspn(setting->name, ".");
-        if (strncasecmp(text, setting->name, n) == 0 && text[n] == '_') {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_setting(const char *text, size_t size)
-{
-    const mesh_setting *setting;
-    for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
-        size_t n = strcspn(setting->name, ".");
-        if (strlen(setting->name) == size && strncasecmp(text, setting->name, n) == 0 && text[n] == '_' &&
-            strncasecmp(text + n + 1, setting->name + n + 1, size - n - 1) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *problem, void *arg)
-{
-    check c = { .problem = problem, .arg = arg };
-    for (; *environment != NULL; environment++) {
-        const char *text = *environment;
-        size_t size = strcspn(text, "=");
-        if (strncmp(text, "PARLEY_", 7) != 0 || !of_a_section(text + 7)) {
-            continue;
-        }
-        char name[201];
-        (void)snprintf(name, sizeof name, "%.*s", (int)mesh_min(size, sizeof name - 1), text);
-        bool known = is_setting(text + 7, size - 7);
-        bool service = text[size] == '=' && mesh_environment_is_service(name, text + size + 1);
-        if (known && service) {
-            report(&c, "%s: ignored, because it holds the address of a Kubernetes Service", name);
-        } else if (!known && !service) {
-            report(&c, "%s: this environment variable does not match any setting", name);
-        }
-    }
-    return c.found;
-}
+/* ---- notes and warnings ---- */
 
 typedef struct downgrade {
     const char *release;
