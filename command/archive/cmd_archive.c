@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "command/archive/archiver.h"
@@ -13,8 +14,10 @@
 #include "command/node/account.h"
 #include "command/node/args.h"
 #include "command/node/audit.h"
+#include "command/node/conf_mount.h"
 #include "command/node/conf_text.h"
 #include "command/node/data.h"
+#include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/text_file.h"
 
@@ -72,7 +75,7 @@ static bool make_dir(const mesh_conf *conf, const char *data)
 }
 
 /* The archive has no copy of a bucket, so the bucket must keep unused objects for as long. */
-static void raise_trash_days(const mesh_conf *conf, mesh_buf *text, const char *section)
+static void raise_trash_days(const mesh_conf *conf, mesh_buf *text, const char *section, mesh_buf *report)
 {
     char setting[MESH_FILE_PATH];
     const char *days = mesh_conf_str(conf, "backup.keep_days");
@@ -80,7 +83,7 @@ static void raise_trash_days(const mesh_conf *conf, mesh_buf *text, const char *
     if (mesh_conf_section_str(conf, section, "s3_url")[0] != '\0' &&
         mesh_conf_int(conf, setting) < mesh_conf_int(conf, "backup.keep_days")) {
         cmd_conf_text_set(text, setting, days);
-        printf("raised %s to %s; restart the nodes for that to apply\n", setting, days);
+        mesh_buf_printf(report, "raised %s to %s; restart the nodes for that to apply\n", setting, days);
     }
 }
 
@@ -88,17 +91,20 @@ static bool save_conf(const char *path, const mesh_buf *text)
 {
     char draft[MESH_FILE_PATH];
     cmd_contents_path(draft, "%s.next", path);
-    return (mesh_file_write(draft, 0600, (mesh_slice){ text->data, text->size - 1 }) == MESH_OK &&
-            cmd_account_copy_access(path, draft) && mesh_file_rename(draft, path) == MESH_OK) ||
-           failed(path);
+    if (mesh_file_write(draft, 0600, (mesh_slice){ text->data, text->size - 1 }) == MESH_OK &&
+        cmd_account_copy_access(path, draft) && mesh_file_rename(draft, path) == MESH_OK) {
+        return true;
+    }
+    cmd_conf_mount_fail(path, (const char *)text->data);
+    (void)unlink(draft);
+    return false;
 }
 
 static void print_next_steps(const mesh_conf *conf, const char *data)
 {
-    printf("wrote the section backup to %s\n\n"
-           "Store a copy of %s on another machine now, such as in your password manager.\n"
+    printf("\nStore a copy of %s on another machine now, such as in your password manager.\n"
            "Without that key, the archive cannot be restored.\n\n",
-           mesh_conf_path(conf), mesh_conf_str(conf, "backup.key_file"));
+           mesh_conf_str(conf, "backup.key_file"));
     if (mesh_conf_one_process(conf)) {
         printf("`parley serve` now archives by itself. `parley doctor --data %s` shows how far it is.\n", data);
     } else {
@@ -106,8 +112,9 @@ static void print_next_steps(const mesh_conf *conf, const char *data)
     }
 }
 
-static bool set_up(mesh_conf *conf, mesh_buf *text, const char *data, const cmd_location *location,
-                   const char *keep_days)
+/* Applies the options to `conf` and to its text. Changes no file. */
+static bool edit_conf(mesh_conf *conf, mesh_buf *text, const char *data, const cmd_location *location,
+                      const char *keep_days)
 {
     char key[MESH_FILE_PATH];
     int64_t days;
@@ -122,7 +129,16 @@ static bool set_up(mesh_conf *conf, mesh_buf *text, const char *data, const cmd_
         mesh_conf_set(conf, "backup.key_file", cmd_contents_path(key, "%s/" KEY_NAME, data)) == MESH_OK) {
         cmd_conf_text_set(text, "backup.key_file", KEY_NAME);
     }
-    if (!cmd_location_apply(location, conf, text) || !make_dir(conf, data)) {
+    if (!cmd_location_apply(location, conf, text)) {
+        return false;
+    }
+    cmd_conf_text_set(text, "backup.create", "off");
+    return true;
+}
+
+static bool create_archive(const mesh_conf *conf, const char *data)
+{
+    if (!make_dir(conf, data)) {
         return false;
     }
     const char *key_file = mesh_conf_str(conf, "backup.key_file");
@@ -134,10 +150,33 @@ static bool set_up(mesh_conf *conf, mesh_buf *text, const char *data, const cmd_
         creates ? (void)unlink(key_file) : (void)0;
         return false;
     }
-    cmd_conf_text_set(text, "backup.create", "off");
-    raise_trash_days(conf, text, "cold");
-    raise_trash_days(conf, text, "media");
-    return save_conf(mesh_conf_path(conf), text);
+    return true;
+}
+
+static bool set_up(mesh_conf *conf, mesh_buf *text, const char *data, const cmd_location *location,
+                   const char *keep_days)
+{
+    const char *path = mesh_conf_path(conf);
+    char *old = mesh_strdup((const char *)text->data);
+    mesh_buf report = { 0 };
+    bool ok = edit_conf(conf, text, data, location, keep_days);
+    raise_trash_days(conf, text, "cold", &report);
+    raise_trash_days(conf, text, "media", &report);
+    if (ok && cmd_conf_mount_can_replace(path)) {
+        ok = create_archive(conf, data) && save_conf(path, text);
+        mesh_buf_printf(&report, "wrote the section backup to %s\n", path);
+    } else if (ok && strcmp(old, (const char *)text->data) == 0) { /* the operator has added the lines */
+        ok = create_archive(conf, data);
+        mesh_buf_printf(&report, "%s already has the section backup\n", path);
+    } else if (ok) {
+        ok = cmd_conf_mount_fail(path, (const char *)text->data);
+    }
+    if (ok) {
+        (void)fwrite(report.data, 1, report.size, stdout);
+    }
+    mesh_buf_fini(&report);
+    free(old);
+    return ok;
 }
 
 static int init(const char *data, const cmd_location *location, const char *keep_days)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define INDENT 4
+#define DEPTH 3 /* as in hook.app.url */
 #define NAME_END " \t\n=#"
 #define NAME_SIZE 256
 
@@ -154,4 +155,41 @@ void cmd_conf_text_merge(mesh_buf *text, const char *from)
             put_block(text, name, (mesh_slice){ (const uint8_t *)line, (size_t)(block_end(line) - line) });
         }
     }
+}
+
+/* Appends the lines of `text` that `other` lacks, each below the heads of its blocks. With `by_value`, that includes
+ * the settings whose values differ. */
+static void put_lacking(const char *text, const char *other, bool by_value, mesh_buf *out)
+{
+    const char *heads[DEPTH] = { "", "", "" };
+    size_t printed = 0; /* the number of leading heads that `out` already has */
+    for (const char *line = text; *line != '\0'; line = next_line(line)) {
+        const size_t depth = indent_of(line) / INDENT;
+        if (is_blank(line) || depth >= DEPTH) {
+            continue;
+        }
+        heads[depth] = line;
+        printed = printed < depth ? printed : depth;
+        char name[NAME_SIZE] = "", ours[MESH_SETTING_MAX + 1], theirs[MESH_SETTING_MAX + 1];
+        for (size_t i = 0; i <= depth; i++) {
+            const size_t n = strlen(name);
+            snprintf(name + n, sizeof name - n, "%s%.*s", i > 0 ? "." : "", (int)strcspn(name_of(heads[i]), NAME_END),
+                     name_of(heads[i]));
+        }
+        if (cmd_conf_text_get(other, name, theirs) &&
+            (!by_value || (cmd_conf_text_get(text, name, ours) && strcmp(ours, theirs) == 0))) {
+            continue;
+        }
+        for (; printed <= depth; printed++) {
+            mesh_buf_printf(out, "%.*s\n", (int)strcspn(heads[printed], "\n"), heads[printed]);
+        }
+    }
+}
+
+void cmd_conf_text_diff(const char *old, const char *next, mesh_buf *added, mesh_buf *removed)
+{
+    put_lacking(next, old, true, added);
+    put_lacking(old, next, false, removed);
+    mesh_buf_put(added, "", 1);
+    mesh_buf_put(removed, "", 1);
 }

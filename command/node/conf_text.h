@@ -19,5 +19,8 @@ void cmd_conf_text_remove(mesh_buf *text, const char *name); /* with the lines t
 /* Adds to `text` the settings, webhooks and tenants that only `from` has. Does not add nodes or edge.host, because
  * those addresses may belong to other machines. */
 void cmd_conf_text_merge(mesh_buf *text, const char *from);
+/* Appends the lines that are new or changed in `next` to `added`, and those that only `old` has to `removed`. Each line
+ * comes below the heads of its section and its node or webhook. */
+void cmd_conf_text_diff(const char *old, const char *next, mesh_buf *added, mesh_buf *removed);
 
 #endif

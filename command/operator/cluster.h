@@ -85,6 +85,6 @@ bool cmd_cluster_exec(const char *command, const char *mark, const char *value);
 /* Returns the text of a config file, which the caller frees, or NULL after printing an error. */
 char *cmd_cluster_read_conf(const char *path);
 /* Replaces a config file if the text is valid, and keeps its owner and mode. Returns false after printing an error. */
-bool cmd_cluster_write_conf(const char *path, mesh_slice text);
+bool cmd_cluster_write_conf(const char *path, const char *text);
 
 #endif

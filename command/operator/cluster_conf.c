@@ -7,6 +7,7 @@
 
 #include "command/node/account.h"
 #include "command/node/args.h"
+#include "command/node/conf_mount.h"
 #include "command/node/data.h"
 #include "command/node/install.h"
 #include "command/node/paths.h"
@@ -109,18 +110,18 @@ static bool check(const char *draft)
     return ok;
 }
 
-bool cmd_cluster_write_conf(const char *path, mesh_slice text)
+bool cmd_cluster_write_conf(const char *path, const char *text)
 {
     char *draft = mesh_alloc(strlen(path) + 6);
     sprintf(draft, "%s.next", path);
-    bool ok = mesh_file_write(draft, 0600, text) == MESH_OK && cmd_account_copy_access(path, draft);
+    bool ok = mesh_file_write(draft, 0600, (mesh_slice){ (const uint8_t *)text, strlen(text) }) == MESH_OK &&
+              cmd_account_copy_access(path, draft);
     if (!ok) {
         cmd_args_fail("%s: %s", draft, strerror(errno));
     }
     ok = ok && check(draft);
     if (ok && mesh_file_rename(draft, path) != MESH_OK) {
-        cmd_args_fail("%s: %s", path, strerror(errno));
-        ok = false;
+        ok = cmd_conf_mount_fail(path, text);
     }
     if (!ok) {
         (void)unlink(draft);
@@ -136,9 +137,26 @@ static bool put_in_place(const char *path, const char *text, const mesh_node_con
     if (!ok) {
         cmd_args_fail("%s: the config has no node section", path);
     }
-    ok = ok && cmd_cluster_write_conf(path, mesh_buf_slice(&next));
+    mesh_buf_put(&next, "", 1);
+    ok = ok && cmd_cluster_write_conf(path, (const char *)next.data);
     mesh_buf_fini(&next);
     return ok;
+}
+
+/* Checks the config before the key is created, because the key's directory may be read-only too. */
+static bool can_add(const char *path, const char *text, const mesh_node_conf *node)
+{
+    if (cmd_conf_mount_can_replace(path)) {
+        return true;
+    }
+    const int error = errno;
+    mesh_buf next = { 0 };
+    const bool has_nodes = cmd_cluster_insert(text, node, &next);
+    mesh_buf_put(&next, "", 1);
+    errno = error;
+    cmd_conf_mount_fail(path, has_nodes ? (const char *)next.data : NULL);
+    mesh_buf_fini(&next);
+    return false;
 }
 
 static void print_next(const char *dir, const mesh_node_conf *node)
@@ -167,16 +185,18 @@ int cmd_cluster_extend(const char *dir, const mesh_node_conf *node)
     char *text = cmd_cluster_read_conf(path);
     int code = 1;
     sprintf(key, "%s/%s.key", keys, node->name);
-    if (text != NULL && access(key, F_OK) == 0) {
-        cmd_args_fail("%s already exists", key);
-    } else if (text != NULL && mesh_link_make_key(keys, node->name, full.public_key) != MESH_OK) {
-        cmd_args_fail("%s: %s", key, strerror(errno));
-    } else if (text != NULL && put_in_place(path, text, &full)) {
-        cmd_install_assign(dir, began);
-        print_next(dir, &full);
-        code = 0;
-    } else if (text != NULL) {
-        (void)unlink(key);
+    if (text != NULL && can_add(path, text, node)) {
+        if (access(key, F_OK) == 0) {
+            cmd_args_fail("%s already exists", key);
+        } else if (mesh_link_make_key(keys, node->name, full.public_key) != MESH_OK) {
+            cmd_args_fail("%s: %s", key, strerror(errno));
+        } else if (put_in_place(path, text, &full)) {
+            cmd_install_assign(dir, began);
+            print_next(dir, &full);
+            code = 0;
+        } else {
+            (void)unlink(key);
+        }
     }
     free(text);
     free(key);

@@ -17,6 +17,7 @@
 #include "command/node/account.h"
 #include "command/node/args.h"
 #include "command/node/bundle.h"
+#include "command/node/conf_mount.h"
 #include "command/node/conf_text.h"
 #include "command/node/data.h"
 #include "command/node/paths.h"
@@ -141,7 +142,7 @@ static bool change_files(const char *dir, size_t step)
     for (size_t i = 0; ok && i < mesh_conf_nodes(conf); i++) {
         ok = steps[step].change(dir, mesh_conf_node(conf, (mesh_peer)i), &text);
     }
-    ok = ok && cmd_cluster_write_conf(path, (mesh_slice){ text.data, text.size - 1 });
+    ok = ok && cmd_cluster_write_conf(path, (const char *)text.data);
     mesh_buf_fini(&text);
     free(old);
     mesh_conf_destroy(&conf);
@@ -222,6 +223,11 @@ int cmd_cluster_rotate(const cmd_rotation *rotation)
     size_t step = cmd_cluster_open(&c, rotation->dir) && can_copy(rotation, c.conf) ? find_step(&c) : STEPS;
     cmd_cluster_close(&c);
     if (step == STEPS) {
+        return 1;
+    }
+    char path[MESH_FILE_PATH];
+    if (!cmd_conf_mount_can_replace(cmd_bundle_path(path, "%s/cluster.conf", rotation->dir))) {
+        cmd_conf_mount_fail(path, NULL);
         return 1;
     }
     for (; step < STEPS; step++) {

@@ -13,6 +13,7 @@
 #include "command/node/account.h"
 #include "command/node/args.h"
 #include "command/node/audit.h"
+#include "command/node/conf_mount.h"
 #include "command/node/conf_text.h"
 #include "command/node/data.h"
 #include "command/node/install.h"
@@ -233,9 +234,29 @@ static bool is_changed(const restore_job *r)
 
 static bool write_draft(const restore_job *r)
 {
-    return (mesh_file_make_dirs(r->home) == MESH_OK && mesh_file_make_dirs(r->data) == MESH_OK &&
-            mesh_file_write(r->draft, 0600, (mesh_slice){ r->text.data, r->text.size - 1 }) == MESH_OK) ||
-           failed(r->draft);
+    if (mesh_file_make_dirs(r->home) != MESH_OK || mesh_file_make_dirs(r->data) != MESH_OK) {
+        return failed(r->draft);
+    }
+    if (mesh_file_write(r->draft, 0600, (mesh_slice){ r->text.data, r->text.size - 1 }) == MESH_OK) {
+        return true;
+    }
+    return r->files.own[0] != '\0' ? cmd_conf_mount_fail(r->path, (const char *)r->text.data) : failed(r->draft);
+}
+
+/* Restoring the files adds their paths to the config. If that cannot be saved, no file must be written either. */
+static bool can_save_conf(const restore_job *r, const mesh_conf *conf)
+{
+    if (cmd_conf_mount_can_replace(r->path)) {
+        return true;
+    }
+    const int error = errno;
+    cmd_restore_files files = r->files;
+    files.dry_run = true;
+    if (!cmd_restore_files_write(&files, conf)) {
+        return false;
+    }
+    errno = error;
+    return !is_changed(r) || cmd_conf_mount_fail(r->path, (const char *)r->text.data);
 }
 
 /* Replaces the config with r->text, and keeps its owner and mode. An unchanged config is not rewritten, so it may be
@@ -252,7 +273,9 @@ static bool save_conf(const restore_job *r)
         return failed(r->draft);
     }
     if (mesh_file_rename(r->draft, r->path) != MESH_OK) {
-        return failed(r->path);
+        cmd_conf_mount_fail(r->path, (const char *)r->text.data);
+        (void)unlink(r->draft);
+        return false;
     }
     printf("wrote %s\n", r->path);
     return true;
@@ -329,7 +352,7 @@ static bool restore(restore_job *r, const mesh_conf *conf)
     if (err == MESH_OK) {
         r->files.bad_segments = (cmd_contents_lacks(r->backup, r->files.dir, true) & CMD_CONTENTS_LACKS_COLD) != 0;
         print_differences(r);
-        if (!cmd_restore_files_write(&r->files, conf) || !save_conf(r)) {
+        if (!can_save_conf(r, conf) || !cmd_restore_files_write(&r->files, conf) || !save_conf(r)) {
             return false;
         }
         cmd_install_assign(r->home, began);

@@ -95,9 +95,11 @@ static bool write_hook_secret(const cmd_restore_files *f, const mesh_hook_conf *
     } else {
         /* Only variables define this webhook, so the config has no place for the path. */
         cmd_contents_path(to, "%s/%s", f->home, name);
-        printf("the backup's secret of the webhook %s goes to %s\n", hook->name, to);
+        if (!f->dry_run) {
+            printf("the backup's secret of the webhook %s goes to %s\n", hook->name, to);
+        }
     }
-    return place(from, to, f->same_cluster);
+    return f->dry_run || place(from, to, f->same_cluster);
 }
 
 static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
@@ -115,14 +117,15 @@ static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
         char value[MESH_SETTING_MAX + 1];
         if (setting->fallback[0] != '\0' && !cmd_conf_text_get((const char *)f->text->data, name, value)) {
             /* The setting uses its default path, so the config needs no line for it. */
-            ok = place(from, cmd_contents_path(to, "%s/%s", f->home, setting->fallback), f->same_cluster);
+            ok = f->dry_run || place(from, cmd_contents_path(to, "%s/%s", f->home, setting->fallback), f->same_cluster);
             continue;
         }
         /* Backends, and commands without a config, expect the token key in a file named token.key. */
         const char *fallback = strcmp(name, "edge.token_key_file") == 0 ? "token.key"
                                : setting->fallback[0] != '\0'           ? setting->fallback
                                                                         : name;
-        ok = place(from, choose_path(f, name, fallback, to), f->same_cluster);
+        choose_path(f, name, fallback, to);
+        ok = f->dry_run || place(from, to, f->same_cluster);
     }
     for (size_t i = 0; ok && i < mesh_conf_webhooks(conf); i++) {
         ok = write_hook_secret(f, mesh_conf_hook(conf, i));
@@ -199,13 +202,16 @@ static bool write_media(const cmd_restore_files *f, const mesh_conf *conf)
         return false;
     }
     bool in_bucket = mesh_conf_str(conf, "media.s3_url")[0] != '\0';
-    if (job.saved && in_bucket) {
+    if (job.saved && in_bucket && !f->dry_run) {
         printf("not restored: uploaded files, because the config has media.s3_url\n");
     }
     if (!job.used || in_bucket) {
         return true;
     }
     cmd_account_enter(choose_path(f, "media.dir", "media", job.to));
+    if (f->dry_run) {
+        return true;
+    }
     if (mesh_file_make_dirs(job.to) != MESH_OK) {
         return failed(job.to);
     }
@@ -253,7 +259,7 @@ static bool write_cold(const cmd_restore_files *f, const mesh_conf *conf)
         cmd_conf_text_set(f->text, "cold.dir", "");
         in_dir = false;
     }
-    if (saved && in_bucket) {
+    if (saved && in_bucket && !f->dry_run) {
         printf("not restored: old messages; copy the contents of %s into the bucket cold.s3_url\n", segments);
     }
     if (in_bucket || (!saved && !in_dir)) {
@@ -261,7 +267,7 @@ static bool write_cold(const cmd_restore_files *f, const mesh_conf *conf)
     }
     cold_job job = { .f = f };
     cmd_account_enter(choose_path(f, "cold.dir", "cold", job.to));
-    return !saved || (cmd_contents_each(f->dir, copy_segment, &job) && cmd_contents_sync(job.to));
+    return !saved || f->dry_run || (cmd_contents_each(f->dir, copy_segment, &job) && cmd_contents_sync(job.to));
 }
 
 /* ---- node keys ---- */
@@ -281,7 +287,7 @@ static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, bo
     if (f->dir != NULL &&
         mesh_link_public_key(cmd_contents_path(from, "%s/secrets/node.%s", f->dir, node->name), saved) &&
         strcmp(saved, node->public_key) == 0) {
-        return place(from, to, false);
+        return f->dry_run || place(from, to, false);
     }
     ++*lacking;
     if (keep) {
@@ -291,11 +297,16 @@ static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, bo
         cmd_args_fail("restore failed: %s is unreadable or not a key; delete it, or use --keep-keys", to);
         return false;
     }
+    cmd_contents_path(name, "node.%s.public_key", node->name);
+    if (f->dry_run) {
+        cmd_conf_text_set(f->text, name, has_key ? key : "");
+        return true;
+    }
     if (!has_key &&
         (mesh_file_make_dirs(f->keys) != MESH_OK || mesh_link_make_key(f->keys, node->name, key) != MESH_OK)) {
         return failed(to);
     }
-    cmd_conf_text_set(f->text, cmd_contents_path(name, "node.%s.public_key", node->name), key);
+    cmd_conf_text_set(f->text, name, key);
     printf("new key for %s: %s\n", node->name, to);
     return true;
 }
@@ -336,6 +347,9 @@ bool cmd_restore_files_write(const cmd_restore_files *f, const mesh_conf *conf)
     for (size_t i = 0; ok && i < mesh_conf_nodes(conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
         ok = node->public_key[0] == '\0' || write_key(f, node, keep, &lacking);
+    }
+    if (f->dry_run) {
+        return ok;
     }
     if (ok && lacking > 0 && !keep) {
         printf("copy each new key to its node's host, and the config to every host\n");

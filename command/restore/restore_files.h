@@ -18,6 +18,7 @@ typedef struct cmd_restore_files {
     bool bad_segments; /* the backup may have damaged segments, which must not replace existing ones */
     bool keep_keys;    /* do not generate node keys */
     bool new_keys;     /* generate missing node keys even if a key on this host matches the existing config */
+    bool dry_run;      /* only edit `text`, and write no file; a key that would be generated is empty there */
     mesh_buf *text;    /* the new config, NUL-terminated; receives the paths and the public keys */
 } cmd_restore_files;
 
