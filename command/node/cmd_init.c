@@ -73,7 +73,7 @@ static void print_next_steps(const cmd_data_plan *plan)
 int cmd_init_run(int argc, char **argv)
 {
     const char *dir = NULL, *edges = NULL, *routers = NULL, *shards = NULL, *replicas = NULL, *push = NULL,
-               *port = NULL, *hosts = NULL, *media = NULL, *from = NULL, *node = NULL;
+               *port = NULL, *hosts = NULL, *media = NULL, *from = NULL, *node = NULL, *token_key = NULL;
     cmd_pod_seeds seeds = { 0 };
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory to create (required)", &dir },
@@ -88,6 +88,8 @@ int cmd_init_run(int argc, char **argv)
           "client port shared by all edges; other nodes use loopback ports from PORT+1000 (default: 8080)", &port },
         { "media", "DIR",
           "directory for uploaded files, shared by all edges; relative to the data directory (default: none)", &media },
+        { "token-key", NULL, "only create the token key that an existing DIR/cluster.conf names, if it is missing",
+          &token_key },
         { "from", "FILE", "prepare DIR for one node from this config without keys, as the Helm chart does", &from },
         { "seed", "FILE", "with --from: secret of at least 32 bytes from which all node keys are derived",
           &seeds.current },
@@ -116,9 +118,16 @@ int cmd_init_run(int argc, char **argv)
     if (!dir) {
         return cmd_args_fail("--data is required (usage: %s)", args.usage);
     }
-    if (from || seeds.current || seeds.next || seeds.previous || node) {
-        if (!from || !seeds.current || (seeds.next && seeds.previous) || hosts || edges || routers || shards ||
-            replicas || push || port || media) {
+    const bool is_for_pod = from || seeds.current || seeds.next || seeds.previous || node;
+    const bool has_plan = hosts || edges || routers || shards || replicas || push || port || media;
+    if (token_key) {
+        if (is_for_pod || has_plan) {
+            return cmd_args_fail("--token-key allows only --data");
+        }
+        return cmd_data_create_token_key(dir) ? 0 : 1;
+    }
+    if (is_for_pod) {
+        if (!from || !seeds.current || (seeds.next && seeds.previous) || has_plan) {
             return cmd_args_fail("--from and --seed need each other, and allow only --data and --node, and either "
                                  "--next-seed or --previous-seed");
         }

@@ -285,6 +285,22 @@ static bool make_data(const char *dir, int port)
     return ok;
 }
 
+/* A config that was mounted into an empty volume has no key yet. The server does not create one by itself, because the
+ * real key may only have failed to mount, and a new one would reject every token. */
+static bool has_token_key(const mesh_conf *conf, const char *dir)
+{
+    const char *path = mesh_conf_str(conf, "edge.token_key_file");
+    if (!can_sign(conf) || access(path, F_OK) == 0 || errno != ENOENT) {
+        return true;
+    }
+    char *data = cmd_paths_quote(dir);
+    cmd_args_fail("edge.token_key_file: %s: %s. Put your key there, or create a new one with: parley init --token-key "
+                  "--data %s",
+                  path, strerror(ENOENT), data);
+    free(data);
+    return false;
+}
+
 static mesh_conf *prepare(const char *dir, int64_t port)
 {
     if (!cmd_data_exists(dir, "cluster.conf") && !make_data(dir, port ? (int)port : 8080)) {
@@ -309,7 +325,7 @@ static mesh_conf *prepare(const char *dir, int64_t port)
     if (ok) {
         cmd_account_share_dirs(conf);
     }
-    if (!ok || !cmd_local_open(conf, dir, true) || !port_is_free(conf)) {
+    if (!ok || !has_token_key(conf, dir) || !cmd_local_open(conf, dir, true) || !port_is_free(conf)) {
         mesh_conf_destroy(&conf);
     }
     return conf;

@@ -294,6 +294,29 @@ mesh_conf *cmd_data_conf_of(const char *dir)
     return conf;
 }
 
+bool cmd_data_create_token_key(const char *dir)
+{
+    mesh_conf *conf = cmd_data_conf_of(dir);
+    if (conf == NULL) {
+        return false;
+    }
+    const char *path = mesh_conf_str(conf, "edge.token_key_file");
+    bool ok = false;
+    if (path[0] == '\0') {
+        cmd_args_fail("%s does not set edge.token_key_file", mesh_conf_path(conf));
+    } else if (access(path, F_OK) == 0) {
+        printf("kept %s, which already exists\n", path);
+        ok = true;
+    } else if (make_token_key(path) == MESH_OK) {
+        printf("created %s\n", path);
+        ok = true;
+    } else {
+        cmd_args_fail("%s: %s", path, strerror(errno));
+    }
+    mesh_conf_destroy(&conf);
+    return ok;
+}
+
 static void ignore(void *arg, const char *setting)
 {
     (void)arg;

@@ -51,6 +51,8 @@ void cmd_data_warn_open(const char *path);
 /* Prints a warning for each setting that has no effect. conf may be NULL. */
 void cmd_data_warn_ineffective(const mesh_conf *conf);
 
+/* Creates the token key that dir/cluster.conf names, unless it exists. Returns false after printing an error. */
+bool cmd_data_create_token_key(const char *dir);
 /* Returns the path of the key with which commands sign tokens, which the caller frees. That is the edge.token_key_file
  * of dir/cluster.conf if both files are readable, and otherwise dir/token.key. */
 char *cmd_data_token_key(const char *dir);

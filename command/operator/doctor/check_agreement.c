@@ -288,6 +288,19 @@ static void report_unshared(cmd_diagnosis *d, size_t reader, size_t missed)
     mesh_buf_fini(&names);
 }
 
+/* An edge without a directory and without a bucket has no key to sign file references. */
+static bool are_uploads_off(const cmd_diagnosis *d)
+{
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        char key[CMD_FACT_SIZE];
+        cmd_diagnosis_text(d->in->facts[i].text, "setting.the signing key of file storage", key);
+        if (strcmp(key, "none") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void cmd_check_media(cmd_diagnosis *d)
 {
     size_t edges = 0, passed = 0;
@@ -308,7 +321,11 @@ void cmd_check_media(cmd_diagnosis *d)
             passed++;
         }
     }
-    if (passed == edges) {
+    if (edges == 0 && are_uploads_off(d)) {
+        cmd_diagnosis_add(d, CMD_OK,
+                          "no edge uses a media.dir, and file uploads are off. To enable them, set media.dir or "
+                          "media.s3_url.");
+    } else if (passed == edges) {
         cmd_diagnosis_add(d, CMD_OK, "%s",
                           edges > 0 ? "all edges write to the same media.dir" : "no edge uses a media.dir");
     }
