@@ -6,6 +6,7 @@
 #include "command/operator/doctor/diagnosis.h"
 #include "mesh/alloc.h"
 #include "mesh/conf/facts.h"
+#include "mesh/conf/notes.h"
 #include "tests/fixtures/test.h"
 
 #define EDGES 7
@@ -123,6 +124,25 @@ TEST_WITH(media_directory_must_be_shared_writable_and_responsive, setup, teardow
     expect(w, CMD_PROBLEM, "1 problem, 0 warnings\nproblem  media        the media.dir of e1 does not respond");
     report(w, 1, CLOCK "media_marker=bb\nmedia_error=Read-only file system\n");
     expect(w, CMD_PROBLEM, "e1 cannot write to media.dir: Read-only file system");
+}
+
+TEST_WITH(paths_from_the_working_directory_are_advisories, setup, teardown)
+{
+    world *w = *state;
+    report(w, 0, CLOCK "working_dir.media.dir=/media\n");
+    mesh_notes_add(w->conf, MESH_NOTE_WORKING_DIR, "media.dir", "/media");
+    expect(w, CMD_OK, "1 warning\nwarning  paths        e0 used the working directory to find media.dir: /media\n");
+    mesh_notes_add(w->conf, MESH_NOTE_WORKING_DIR, "backup.dir", "/srv/archive");
+    expect(w, CMD_OK, "this command used the working directory to find backup.dir: /srv/archive\n");
+}
+
+TEST_WITH(uploads_are_off_only_without_directory_and_bucket, setup, teardown)
+{
+    world *w = *state;
+    report(w, 0, CLOCK "setting.the signing key of file storage=aa\n");
+    expect(w, CMD_OK, "no edge uses a media.dir\n");
+    report(w, 0, CLOCK "setting.the signing key of file storage=none\n");
+    expect(w, CMD_OK, "file uploads are off");
 }
 
 TEST_WITH(low_file_limits_are_warnings, setup, teardown)
