@@ -168,6 +168,7 @@ static void on_readable(driver *d, driver_conn *c, uint64_t now)
             driver_mark(d, c); /* schedules the output that was waiting for the handshake */
         }
         c->heard_us = now;
+        load_watchdog_received(&c->watchdog, now);
         driver_read(d, c, now);
     }
     if (c->in.size == 0 && c->in.cap >= READ_BYTES && d->n > 2000) {

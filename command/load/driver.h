@@ -12,6 +12,7 @@
 
 #include "client.pb-c.h"
 #include "client/url.h"
+#include "command/load/watchdog.h"
 #include "mesh/wire.h"
 
 #define DRIVER_ACK_ENTRIES 32
@@ -51,7 +52,9 @@ typedef struct driver_conn {
     uint64_t due_us; /* when to connect (in DRIVER_IDLE) or to close the connection (in other states); 0 for never */
     /* when the client last lost a live connection or driver_redial was called; login latency is measured from here */
     uint64_t wanted_us;
-    uint64_t heard_us, pinged_us;
+    uint64_t dialed_us, heard_us, pinged_us;
+    uint64_t answered_id; /* the highest request ID with a response on this connection */
+    load_watchdog watchdog;
 } driver_conn;
 
 typedef struct driver_handler { /* every callback may be NULL */
@@ -96,9 +99,9 @@ void driver_want_state(driver *d);    /* declares the feature "state" */
 void driver_want_channels(driver *d); /* declares the feature "channels" */
 void driver_want_json(driver *d);     /* uses the JSON subprotocol instead of protobuf */
 void driver_want_tls(driver *d);      /* uses TLS without verifying the certificate */
-/* Makes the clients send heartbeats, reconnect with backoff and resume from their cursors. The handler gets every inbox
- * entry, even one that is out of order. Requests of a disconnected client are dropped, so resend them in
- * handler->live. */
+/* Makes the clients send heartbeats, detect dead connections, reconnect with backoff and resume from their cursors. The
+ * handler gets every inbox entry, even one that is out of order. Requests of a disconnected client are dropped, so
+ * resend them in handler->live. */
 void driver_want_reconnect(driver *d);
 /* Closes the client's connection, if any, and connects again during driver_run. Requires driver_want_reconnect. Call it
  * only outside driver_run or from handler->turn. */

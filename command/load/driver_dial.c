@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -118,7 +119,8 @@ void driver_dial(driver *d, driver_conn *c)
 {
     c->dials++;
     c->state = DRIVER_CONNECTING_TCP;
-    c->due_us = mesh_clock_us() + HANDSHAKE_US;
+    c->dialed_us = mesh_clock_us();
+    c->due_us = c->dialed_us + HANDSHAKE_US;
     d->handshakes++;
     const driver_target *t = driver_target_of(d, c);
     int yes = 1;
@@ -152,10 +154,21 @@ void driver_upgrade(driver *d, driver_conn *c)
     c->state = DRIVER_UPGRADING;
 }
 
+/* An overloaded driver may not have read the pong yet. */
+static bool has_input(const driver_conn *c)
+{
+    return poll(&(struct pollfd){ .fd = c->fd, .events = POLLIN }, 1, 0) > 0;
+}
+
 static void keep_alive(driver *d, driver_conn *c, uint64_t now)
 {
     uint64_t interval = (uint64_t)c->heartbeat_ms * 1000;
-    if (now > c->heard_us + interval * 5 / 2) {
+    const load_watchdog_action action = load_watchdog_turn(&c->watchdog, now);
+    if (action == LOAD_WATCHDOG_PING) {
+        driver_ping(d, c);
+    } else if (action == LOAD_WATCHDOG_CLOSE && !has_input(c)) {
+        driver_fail(d, c, "the server answered neither a request nor a ping");
+    } else if (now > c->heard_us + interval * 5 / 2) {
         driver_fail(d, c, "the server was silent for 2.5 heartbeat intervals");
     } else if (c->pinged_us == 0) {
         c->pinged_us = now - mesh_rand_below(&d->rand, interval < now ? interval : now); /* spreads the pings */

@@ -45,6 +45,9 @@ static void on_error(driver *d, driver_conn *c, const Client__Event *event)
 
 static void on_event(driver *d, driver_conn *c, const Client__Event *event, uint64_t now)
 {
+    if (event->id > c->answered_id) {
+        c->answered_id = event->id;
+    }
     if (d->handler != NULL && d->handler->event != NULL) {
         d->handler->event(d->arg, c, event, now);
     }
@@ -85,6 +88,8 @@ static void on_event(driver *d, driver_conn *c, const Client__Event *event, uint
             c->state = DRIVER_LIVE;
             c->failures = 0;
             c->due_us = 0;
+            c->answered_id = c->next_id;
+            load_watchdog_start(&c->watchdog, now > c->dialed_us ? now - c->dialed_us : 0);
             d->handshakes--;
             d->counts.live++;
             if (d->handler != NULL && d->handler->live != NULL) {
@@ -97,6 +102,9 @@ static void on_event(driver *d, driver_conn *c, const Client__Event *event, uint
         break;
     default:
         break;
+    }
+    if (c->answered_id < c->next_id && event->body_case != CLIENT__EVENT__BODY_PONG) {
+        load_watchdog_expect(&c->watchdog, 0, now);
     }
 }
 

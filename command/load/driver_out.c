@@ -100,6 +100,9 @@ uint64_t driver_request(driver *d, driver_conn *c, Client__Request *request)
     }
     add_request(d, request);
     queue_added(d, c);
+    if (d->reconnects && request->id != 0) {
+        load_watchdog_expect(&c->watchdog, d->frame.size, mesh_clock_us());
+    }
     return request->id;
 }
 

@@ -59,6 +59,11 @@ async function tamperingProxy(change) {
       while (input.length >= 4) {
         const [head, size] = input[1] === 126 ? [4, input.readUInt16BE(2)] : [2, input[1]];
         if (input.length < head + size) return;
+        if ((input[0] & 0x0f) >= OP.close) {
+          client.write(input.subarray(0, head + size));
+          input = input.subarray(head + size);
+          continue;
+        }
         const events = input
           .toString('utf8', head, head + size)
           .trim()
@@ -110,6 +115,21 @@ test('lost, duplicated, reordered and corrupted deliveries are counted and fail 
   const { code, out } = await load(`direct --url ${url} --users 2 --rate 20 --duration 500ms --timeout 5s`);
   assert.match(out, /2 lost, 1 duplicated, 1 reordered, 1 corrupted/);
   assert.equal(code, 1);
+});
+
+test('clients leave an edge that falls silent long before the heartbeat would', async (t) => {
+  let hasVanished = false;
+  const proxy = await tamperingProxy((event, client) => {
+    if (hasVanished) return [event];
+    hasVanished = true;
+    client.unpipe().resume();
+    client.write = () => true;
+    return [];
+  });
+  t.after(() => void proxy.close());
+  const url = `ws://127.0.0.1:${proxy.address().port}`;
+  const result = await passes(`direct --users 2 --rate 40 --duration 2s --protocol json --url ${url}`);
+  assert.match(JSON.stringify(result.problems), /answered neither a request nor a ping/);
 });
 
 test('wss:// verifies the certificate and the host name', async (t) => {

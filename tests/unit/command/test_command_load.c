@@ -10,6 +10,7 @@
 #include "command/load/result.h"
 #include "command/load/text.h"
 #include "command/load/verify.h"
+#include "command/load/watchdog.h"
 #include "tests/fixtures/test.h"
 
 int cmd_load_run(int argc, char **argv);
@@ -257,4 +258,50 @@ TEST(report_escapes_text_from_the_server)
     assert_null(strstr((const char *)page.data, "<script"));
     mesh_buf_fini(&page);
     load_result_destroy(&r);
+}
+
+#define SECOND_US UINT64_C(1000000)
+
+/* Returns the time of the watchdog's next action, to a millisecond. */
+static uint64_t await_action(load_watchdog *w, uint64_t now, load_watchdog_action expected)
+{
+    const uint64_t limit = now + 600 * SECOND_US;
+    load_watchdog_action action;
+    while ((action = load_watchdog_turn(w, now)) == LOAD_WATCHDOG_WAIT && now < limit) {
+        now += 1000;
+    }
+    assert_int_equal(action, expected);
+    return now;
+}
+
+static uint64_t time_to_close(load_watchdog *w, size_t bytes, uint64_t now)
+{
+    load_watchdog_expect(w, bytes, now);
+    return await_action(w, await_action(w, now, LOAD_WATCHDOG_PING), LOAD_WATCHDOG_CLOSE) - now;
+}
+
+TEST(silent_request_causes_a_ping_and_a_pong_keeps_the_connection)
+{
+    load_watchdog w = { 0 };
+    load_watchdog_expect(&w, 0, SECOND_US);
+    load_watchdog_expect(&w, 0, SECOND_US + 500000);
+    assert_int_equal(await_action(&w, SECOND_US, LOAD_WATCHDOG_PING), 2 * SECOND_US);
+    load_watchdog_received(&w, 2 * SECOND_US + 1000);
+    (void)await_action(&w, 3 * SECOND_US, LOAD_WATCHDOG_WAIT);
+}
+
+TEST(each_timeout_doubles_the_next_until_a_minute_passes_without_one)
+{
+    load_watchdog w = { 0 };
+    assert_int_equal(time_to_close(&w, 0, SECOND_US), 4 * SECOND_US);
+    assert_int_equal(time_to_close(&w, 0, 10 * SECOND_US), 7 * SECOND_US);
+    assert_int_equal(time_to_close(&w, 0, 80 * SECOND_US), 4 * SECOND_US);
+}
+
+TEST(slow_links_and_large_requests_get_more_time)
+{
+    load_watchdog slow = { 0 }, loaded = { 0 };
+    load_watchdog_start(&slow, 2 * SECOND_US);
+    assert_int_equal(time_to_close(&slow, 0, SECOND_US), 12 * SECOND_US);
+    assert_int_equal(time_to_close(&loaded, 8000, SECOND_US), 6 * SECOND_US);
 }
