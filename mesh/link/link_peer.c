@@ -141,6 +141,12 @@ bool mesh_link_peer_has_moved(mesh_link_peer *peer, mesh_time now)
     return all.n > 0 && strcmp(all.at[(peer->socket_n - 1) % all.n], peer->address) != 0;
 }
 
+/* Each command connects to every node of `parley serve`, and a container's health check runs one twice a minute. */
+static mesh_level log_level_of(const mesh_link *link, const mesh_link_peer *peer)
+{
+    return peer->node->role == MESH_OPERATOR && link->node->local[0] != '\0' ? MESH_DEBUG : MESH_INFO;
+}
+
 static void come_up(mesh_link *link, mesh_link_peer *peer, const Mesh__NodeHello *hello, mesh_time now)
 {
     uint64_t boot = hello->boot;
@@ -156,7 +162,7 @@ static void come_up(mesh_link *link, mesh_link_peer *peer, const Mesh__NodeHello
     peer->next_ping = now.mono + LINK_PING_MS;
     mesh_stats_add(link->stats, LINK_STAT_UPS, 1);
     mesh_stats_set(link->stats, LINK_STAT_PEERS_UP, mesh_stats_get(link->stats, LINK_STAT_PEERS_UP) + 1);
-    mesh_log(MESH_INFO, "peer_up", "peer=%s boot=%016" PRIx64, peer->node->name, boot);
+    mesh_log(log_level_of(link, peer), "peer_up", "peer=%s boot=%016" PRIx64, peer->node->name, boot);
     if (link->handler.up != NULL) {
         link->handler.up(link->arg, peer->index, boot, now);
     }
@@ -176,7 +182,7 @@ void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, c
     }
     mesh_stats_add(link->stats, LINK_STAT_DOWNS, 1);
     mesh_stats_set(link->stats, LINK_STAT_PEERS_UP, mesh_stats_get(link->stats, LINK_STAT_PEERS_UP) - 1);
-    mesh_log(MESH_INFO, "peer_down", "peer=%s reason=%s", peer->node->name, reason);
+    mesh_log(log_level_of(link, peer), "peer_down", "peer=%s reason=%s", peer->node->name, reason);
     if (link->handler.down != NULL) {
         link->handler.down(link->arg, peer->index, now);
     }
