@@ -52,9 +52,9 @@ void cmd_roles_check_memory(const mesh_conf *conf, bool store, bool router)
     }
     int64_t limit = (int64_t)(mesh_system_memory_limit("") >> 20);
     if (caches >= limit) {
-        mesh_log(MESH_WARN, "memory_limit_low", "limit_mib=%" PRId64 " caches_mib=%" PRId64 " next=%s%s", limit, caches,
-                 "raise the cgroup's memory limit, or lower ",
-                 store ? "store.block_cache_mib and store.write_buffer_mib" : "router.presence_cache_mib");
+        mesh_log(MESH_WARN, "memory_limit_low", "limit_mib=%" PRId64 " caches_mib=%" PRId64 " next=%s", limit, caches,
+                 store ? "raise the cgroup's memory limit, or lower store.block_cache_mib and store.write_buffer_mib"
+                       : "raise the cgroup's memory limit, or lower router.presence_cache_mib");
     }
 }
 

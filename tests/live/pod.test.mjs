@@ -62,7 +62,7 @@ test('a process warns if its caches exceed the memory limit', { skip: noMounts }
   const limit = `mount -t tmpfs none /sys/fs/cgroup && (cd /sys/fs/cgroup && mkdir memory &&
     echo ${300 << 20} | tee memory.max >memory/memory.limit_in_bytes) && exec "$@"`;
   const server = await serve(t, { wrap: ['unshare', '--mount', 'sh', '-c', limit, '-'] });
-  await server.logged(/memory_limit_low.*limit_mib=300 caches_mib=384/);
+  await server.logged(/memory_limit_low.*limit_mib=300 caches_mib=384 next="[^"]*"\n/);
   await server.restart({ STORE_BLOCK_CACHE_MIB: 16 });
   assert.doesNotMatch(server.log, /memory_limit_low/);
 });
