@@ -94,6 +94,7 @@ async function setUpJob(t) {
     const result = spawnSync('sh', ['-ec', jobScript(data, backups)], { encoding: 'utf8', env });
     assert.equal(result.status, status, result.stdout + result.stderr);
     assert.match(result.stdout, pattern);
+    assert.doesNotMatch(result.stdout, /backup done: .*incomplete/);
     return /restore.from=chat\/(.*)\n$/.exec(result.stdout)?.[1];
   };
   return { server, backups, list, job };

@@ -55,11 +55,13 @@ spec:
                   }
                   [ ! -e incomplete/manifest ] || file_as -incomplete
                   status=0
-                  parley backup --data /data --to incomplete || status=$?
+                  output=$(parley backup --data /data --to incomplete) || status=$?
+                  printf '%s\n' "$output" | sed '/^backup done: /d' # it names the working directory
                   if [ "$status" = 0 ]; then
                     file_as ''
                     ls -d ????????T??????Z | head -n -{{ int .Values.backup.keep }} | xargs rm -rf
                     rm -rf ????????T??????Z-incomplete
+                    echo "backup done: $PWD/$name"
                   elif [ -e incomplete/manifest ]; then
                     file_as -incomplete
                     drop_repeats
