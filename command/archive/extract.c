@@ -17,6 +17,7 @@
 #include "command/node/args.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "mesh/permission.h"
 
 #define PROGRESS_MS 2000
 #define CHANGES_MAX (64u * 1024 * 1024)
@@ -365,7 +366,7 @@ static outcome begin(job *j, cmd_storage *storage)
         return FAILED;
     }
     if (mesh_file_make_dirs(j->e->dir) != MESH_OK) {
-        cmd_args_fail("restore failed: %s: %s", j->e->dir, strerror(errno));
+        cmd_args_fail("restore failed: %s: %s", j->e->dir, mesh_permission_strerror(j->e->dir));
         return FAILED;
     }
     return REPEAT;
@@ -424,7 +425,7 @@ bool cmd_extract_report(const cmd_extract *e)
     (void)unlink(cmd_contents_path(to, "%s/undone.sent", e->data));
     (void)unlink(cmd_contents_path(to, "%s/" CMD_UNDONE_FILE, e->data));
     if (lists && mesh_file_rename(cmd_contents_path(from, "%s/" CMD_UNDONE_FILE, e->dir), to) != MESH_OK) {
-        cmd_args_fail("%s: %s", to, strerror(errno));
+        cmd_args_fail("%s: %s", to, mesh_permission_strerror(to));
         return false;
     }
     printf("restored to %s\n", cmd_point_in_time_format(time, (mesh_ms)e->reached_ms));

@@ -9,6 +9,7 @@
 #include "command/archive/undone.h"
 #include "command/backup/backup_files.h"
 #include "command/backup/contents.h"
+#include "mesh/permission.h"
 #include "mesh/utf8.h"
 #include "store/kv/kv_files.h"
 
@@ -19,7 +20,7 @@ char *cmd_extract_shard_file(char out[STORE_BACKUP_PATH], const char *dir, const
 
 static mesh_err failed(cmd_storage *storage, const char *path)
 {
-    return cmd_storage_fail(storage, MESH_CLOSED, "%s: %s", path, strerror(errno));
+    return cmd_storage_fail(storage, MESH_CLOSED, "%s: %s", path, mesh_permission_strerror(path));
 }
 
 /* Returns in *next_p the first step that has not been applied completely. The times in the entries count only after

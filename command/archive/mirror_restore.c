@@ -7,6 +7,7 @@
 #include "command/archive/mirror_priv.h"
 #include "edge/media/media_dir.h"
 #include "mesh/file.h"
+#include "mesh/permission.h"
 #include "mesh/utf8.h"
 
 typedef struct output {
@@ -21,7 +22,7 @@ typedef struct output {
 
 static mesh_err unwritable(const output *o)
 {
-    return cmd_storage_fail(o->storage, MESH_CLOSED, "%s: %s", o->path, strerror(errno));
+    return cmd_storage_fail(o->storage, MESH_CLOSED, "%s: %s", o->path, mesh_permission_strerror(o->path));
 }
 
 static bool create(output *o, const Store__ArchiveFile *header)

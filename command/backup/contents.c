@@ -12,6 +12,7 @@
 #include "command/backup/backup_cold.h"
 #include "command/node/args.h"
 #include "mesh/clock.h"
+#include "mesh/permission.h"
 
 #define BLOCK (64 * 1024)
 
@@ -168,7 +169,7 @@ bool cmd_contents_sync(const char *dir)
     int fd = open(dir, O_RDONLY | O_CLOEXEC);
     bool ok = fd >= 0 && syncfs(fd) == 0;
     if (!ok) {
-        cmd_args_fail("%s: %s", dir, strerror(errno));
+        cmd_args_fail("%s: %s", dir, mesh_permission_strerror(dir));
     }
     if (fd >= 0) {
         (void)close(fd);
@@ -202,7 +203,7 @@ bool cmd_contents_each(const char *dir, bool (*visit)(void *arg, const cmd_conte
     char path[MESH_FILE_PATH], text[2 * MESH_FILE_PATH];
     FILE *list = fopen(cmd_contents_path(path, "%s/" CMD_CONTENTS_LIST, dir), "re");
     if (list == NULL) {
-        cmd_args_fail("%s: %s", path, strerror(errno));
+        cmd_args_fail("%s: %s", path, mesh_permission_strerror(path));
         return false;
     }
     bool valid = true, ok = true;
@@ -223,7 +224,7 @@ static bool has_digest(const char *path, const char *want)
 {
     char hex[STORE_BACKUP_HEX];
     if (!cmd_contents_digest(path, hex)) {
-        cmd_args_fail("backup bad: %s: %s", path, strerror(errno));
+        cmd_args_fail("backup bad: %s: %s", path, mesh_permission_strerror(path));
         return false;
     }
     if (strcmp(hex, want) != 0) {

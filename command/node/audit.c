@@ -13,6 +13,7 @@
 #include "command/node/data.h"
 #include "mesh/log.h"
 #include "mesh/os_user.h"
+#include "mesh/permission.h"
 
 bool cmd_audit(const char *dir, const char *action, const char *on, const char *result)
 {
@@ -22,7 +23,7 @@ bool cmd_audit(const char *dir, const char *action, const char *on, const char *
     bool done = fd >= 0 && mesh_log_audit(fd, "by=%s action=%s on=%s result=%s", mesh_os_user(), action, on, result) &&
                 fdatasync(fd) == 0;
     if (!done) {
-        cmd_args_fail("cannot write the audit log %s: %s", path, strerror(errno));
+        cmd_args_fail("cannot write the audit log %s: %s", path, mesh_permission_strerror(path));
     }
     if (fd >= 0) {
         close(fd);

@@ -17,6 +17,7 @@
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "mesh/file.h"
+#include "mesh/permission.h"
 
 #define FILE_SETTING "edge.api_key_file"
 
@@ -44,7 +45,7 @@ static bool read_file(const char *path, edge_api_keys *keys)
     if (err == MESH_MALFORMED) {
         cmd_args_fail("%s: line %u is not a valid API key entry", path, line);
     } else if (err != MESH_OK) {
-        cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : "too many keys");
+        cmd_args_fail("%s: %s", path, err == MESH_IO ? mesh_permission_strerror(path) : "too many keys");
     }
     return err == MESH_OK;
 }
@@ -62,7 +63,7 @@ static bool replace_file(const mesh_conf *conf, const edge_api_keys *keys)
                 cmd_account_copy_access(model, draft) && mesh_file_rename(draft, path) == MESH_OK;
     mesh_buf_fini(&text);
     if (!done) {
-        cmd_args_fail("%s: %s", path, strerror(errno));
+        cmd_args_fail("%s: %s", path, mesh_permission_strerror(path));
         return false;
     }
     fprintf(stderr, "%s updated; edges that use this file reload it within 4 s\n", path);

@@ -10,6 +10,7 @@
 #include "command/node/cmd_salvage.h"
 #include "command/node/data.h"
 #include "mesh/alloc.h"
+#include "mesh/permission.h"
 #include "mesh/text_file.h"
 #include "store/generation_file.h"
 #include "store/recovery/salvage.h"
@@ -113,7 +114,7 @@ int cmd_salvage_run(int argc, char **argv)
     if (acks_path &&
         (mesh_text_file_read(acks_path, SIZE_MAX, &text) != MESH_OK || !(acks = fmemopen(text.data, text.size, "r")))) {
         mesh_buf_fini(&text);
-        return cmd_args_fail("%s: %s", acks_path, strerror(errno));
+        return cmd_args_fail("%s: %s", acks_path, mesh_permission_strerror(acks_path));
     }
     mesh_conf *conf = find_conf(conf_path, words[0]);
     store_salvage_replica replica = {
@@ -187,7 +188,7 @@ int cmd_salvage_bootstrap(int argc, char **argv)
     }
     cmd_account_begin(words[0]);
     if (store_generation_file_allow_bootstrap(words[0]) != MESH_OK || store_kv_clear_lost(words[0]) != MESH_OK) {
-        cmd_args_fail("%s: %s", words[0], strerror(errno));
+        cmd_args_fail("%s: %s", words[0], mesh_permission_strerror(words[0]));
         return 1;
     }
     printf("the store in %s starts its shard empty, unless it or another store of the shard has data\n", words[0]);

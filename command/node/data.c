@@ -20,6 +20,7 @@
 #include "mesh/conf/notes.h"
 #include "mesh/file.h"
 #include "mesh/link/link.h"
+#include "mesh/permission.h"
 
 #define TOKEN_KEY_BYTES 32
 /* Routers and stores listen on loopback ports that start this far above the client port, or this far below it if the
@@ -223,7 +224,7 @@ mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t why_size)
         err = make_conf(plan, conf_path, keys);
     }
     if (err != MESH_OK && err != MESH_CONFLICT) {
-        snprintf(why, why_size, "%s: %s", plan->dir, strerror(errno));
+        snprintf(why, why_size, "%s: %s", plan->dir, mesh_permission_strerror(plan->dir));
     }
     free(conf_path);
     free(keys);
@@ -242,6 +243,11 @@ static void warn(void *arg, const char *what)
 void cmd_data_warn_open(const char *path)
 {
     unsigned mode;
+    struct stat st;
+    /* The mode of another user's directory, such as a pod's volume, cannot be changed. New files in it are private. */
+    if (geteuid() != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid != geteuid()) {
+        return;
+    }
     if (mesh_file_is_world_accessible(path, &mode)) {
         fprintf(stderr, "parley: warning: %s is accessible to all users on this host (mode %04o); run chmod o-rwx %s\n",
                 path, mode, path);

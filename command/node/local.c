@@ -14,6 +14,7 @@
 #include "command/node/args.h"
 #include "command/node/data.h"
 #include "mesh/file.h"
+#include "mesh/permission.h"
 
 #define LOCK_TRIES 10
 #define LOCK_PAUSE_US 20000
@@ -77,9 +78,10 @@ bool cmd_local_open(mesh_conf *conf, const char *dir, bool serves)
     int fd = open_dir(path, serves);
     bool ok = fd >= 0;
     if (!ok && serves) {
-        cmd_args_fail("%s: %s", path, strerror(errno));
+        cmd_args_fail("%s: %s", path, mesh_permission_strerror(path));
     } else if (!ok) {
-        cmd_args_fail("cannot reach a running `parley serve` for %s (%s: %s)", dir, path, strerror(errno));
+        cmd_args_fail("cannot reach a running `parley serve` for %s (%s: %s)", dir, path,
+                      mesh_permission_strerror(path));
     }
     if (ok && serves && !lock(fd)) {
         cmd_args_fail("another `parley serve` is already running on %s", dir);

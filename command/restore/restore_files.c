@@ -13,6 +13,7 @@
 #include "command/node/conf_text.h"
 #include "edge/media/media_sum.h"
 #include "mesh/link/link.h"
+#include "mesh/permission.h"
 
 static bool exists(const char *path)
 {
@@ -21,7 +22,7 @@ static bool exists(const char *path)
 
 static bool failed(const char *path)
 {
-    cmd_args_fail("restore failed: %s: %s", path, strerror(errno));
+    cmd_args_fail("restore failed: %s: %s", path, mesh_permission_strerror(path));
     return false;
 }
 

@@ -12,6 +12,7 @@
 #include "mesh/conf/conf_priv.h"
 #include "mesh/conf/environment.h"
 #include "mesh/file.h"
+#include "mesh/permission.h"
 
 #define FILE_MAX (1024u * 1024)
 
@@ -47,7 +48,7 @@ static mesh_err read_file(const load *l, mesh_buf *text)
         return reject(l, "%s: the file is larger than 1 MiB", l->path);
     }
     if (err != MESH_OK) {
-        (void)reject(l, "%s: %s", l->path, strerror(errno));
+        (void)reject(l, "%s: %s", l->path, mesh_permission_strerror(l->path));
         return MESH_IO;
     }
     return MESH_OK;

@@ -15,6 +15,7 @@
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "mesh/file.h"
+#include "mesh/permission.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
@@ -403,12 +404,15 @@ mesh_err store_backup_load(const char *dir, store_backup **backup_p, char *why, 
     mesh_err err = read_manifest(path, &text);
     err = err == MESH_OK ? parse(backup, (char *)text.data) : err;
     mesh_buf_fini(&text);
-    if (err != MESH_OK) {
+    if (err == MESH_IO) {
+        snprintf(why, why_size, "%s cannot be read: %s", path, mesh_permission_strerror(path));
+    } else if (err != MESH_OK) {
         snprintf(why, why_size, "%s %s", path,
                  err == MESH_NOT_FOUND     ? "is missing: this is not a backup, or the backup did not complete"
                  : err == MESH_UNSUPPORTED ? "has a format that this version does not support"
-                 : err == MESH_MALFORMED   ? "is truncated or was modified"
-                                           : "cannot be read");
+                                           : "is truncated or was modified");
+    }
+    if (err != MESH_OK) {
         store_backup_destroy(&backup);
         return err;
     }
