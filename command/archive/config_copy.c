@@ -17,6 +17,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/owner.h"
+#include "mesh/permission.h"
 #include "mesh/utf8.h"
 #include "store/kv/kv_rows.h"
 
@@ -97,7 +98,7 @@ static void add_conf(mesh_buf *rows, const mesh_conf *conf, mesh_slice saved)
     mesh_buf_put(&text, "", 1);
     for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
         char variable[MESH_VARIABLE_SIZE];
-        if (mesh_environment_get(setting->name, variable) == NULL) {
+        if (!cmd_conf_files_lack(setting->name, variable)) {
             continue;
         }
         if (strncmp(setting->name, "cluster.", 8) == 0 && (setting->flags & MESH_FACT_LOCAL) == 0) {
@@ -177,7 +178,8 @@ mesh_err cmd_config_copy_update(cmd_config_copy *copy, cmd_storage *storage, con
     }
     cmd_config_copy next = { mesh_max(copy->time_ms + 1, now_ms), collect(source, mesh_buf_slice(&copy->rows)) };
     if (access(mesh_conf_path(conf), R_OK) != 0) { /* the optional files may have vanished with it */
-        err = cmd_storage_fail(storage, MESH_CLOSED, "%s: %s", mesh_conf_path(conf), strerror(errno));
+        err = cmd_storage_fail(storage, MESH_CLOSED, "%s: %s", mesh_conf_path(conf),
+                               mesh_permission_strerror(mesh_conf_path(conf)));
     } else if (next.rows.size != copy->rows.size || memcmp(next.rows.data, copy->rows.data, next.rows.size) != 0) {
         store_archive_name name;
         mesh_utf8_format(name.s, sizeof name.s, DIR_NAME "%013" PRIu64 "-%04zu-%08" PRIx32, next.time_ms,
@@ -254,7 +256,7 @@ static bool write_row(const char *dir, const char *name, mesh_slice bytes, FILE 
                     mesh_file_write(path, 0600, bytes) == MESH_OK &&
                     (contents == NULL || cmd_contents_add(contents, dir, name));
     if (!ok) {
-        cmd_args_fail("%s: %s", path, strerror(errno));
+        cmd_args_fail("%s: %s", path, mesh_permission_strerror(path));
     }
     return ok;
 }

@@ -22,6 +22,7 @@
 #include "mesh/conf/environment.h"
 #include "mesh/conf/notes.h"
 #include "mesh/num.h"
+#include "mesh/permission.h"
 #include "mesh/version.h"
 
 #define BUCKET_SCAN_MS 60000 /* the edges' daily sweep checks the rest of a large bucket */
@@ -59,7 +60,7 @@ static int save(saver *s, const char *from, const char *name)
         fprintf(s->list, "file %s %s\n", hex, name);
         s->saved++;
     } else if (err != MESH_NOT_FOUND) {
-        cmd_args_fail("backup failed: %s: %s", to, strerror(errno));
+        cmd_args_fail("backup failed: %s: %s", to, mesh_permission_strerror(to));
         s->failed = true;
     }
     return err == MESH_NOT_FOUND ? errno : 0;
@@ -109,7 +110,7 @@ static void list_environment(const saver *s)
     const mesh_setting *setting;
     for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
         char variable[MESH_VARIABLE_SIZE];
-        if (mesh_environment_get(setting->name, variable) != NULL) {
+        if (cmd_conf_files_lack(setting->name, variable)) {
             missing(s, variable, "set in the environment, not in the config");
         }
     }
@@ -320,7 +321,7 @@ bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup)
                   0600);
     saver s = { .files = files, .list = fd >= 0 ? fdopen(fd, "w") : NULL };
     if (s.list == NULL) {
-        cmd_args_fail("backup failed: %s: %s", path, strerror(errno));
+        cmd_args_fail("backup failed: %s: %s", path, mesh_permission_strerror(path));
         return false;
     }
     int error = save(&s, mesh_conf_path(files->conf), CMD_CONTENTS_CONF);
@@ -338,7 +339,7 @@ bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup)
     save_media(&s, backup);
     bool written = !ferror(s.list);
     if (fclose(s.list) != 0 || !written || !cmd_contents_digest(path, hex)) {
-        cmd_args_fail("backup failed: %s: %s", path, strerror(errno));
+        cmd_args_fail("backup failed: %s: %s", path, mesh_permission_strerror(path));
         return false;
     }
     if (s.failed || !cmd_contents_sync(files->dir)) {
@@ -360,7 +361,7 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
 bool cmd_backup_files_remove(const char *path)
 {
     if (nftw(path, remove_one, 4, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT) {
-        cmd_args_fail("cannot delete %s: %s", path, strerror(errno));
+        cmd_args_fail("cannot delete %s: %s", path, mesh_permission_strerror(path));
         return false;
     }
     return true;

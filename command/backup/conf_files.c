@@ -52,3 +52,9 @@ void cmd_conf_files_each(const mesh_conf *conf, const char *data, void (*visit)(
         }
     }
 }
+
+bool cmd_conf_files_lack(const char *setting, char variable[MESH_VARIABLE_SIZE])
+{
+    const char *value = mesh_environment_get(setting, variable);
+    return value != NULL && (strcmp(setting, "edge.host") != 0 || strcmp(value, "::") != 0);
+}

@@ -4,6 +4,7 @@
 #define CMD_CONF_FILES_H
 
 #include "mesh/conf/conf.h"
+#include "mesh/conf/environment.h"
 
 typedef enum cmd_conf_file_need {
     CMD_CONF_FILE_REQUIRED,
@@ -20,5 +21,8 @@ typedef struct cmd_conf_file {
 /* `data` is the cluster's data directory. */
 void cmd_conf_files_each(const mesh_conf *conf, const char *data, void (*visit)(void *arg, const cmd_conf_file *file),
                          void *arg);
+/* Returns true if a variable overrides the setting, so that a copy of the config lacks its value. Stores the variable's
+ * name. The image's PARLEY_EDGE_HOST does not count, because the image also sets it for the restored server. */
+bool cmd_conf_files_lack(const char *setting, char variable[MESH_VARIABLE_SIZE]);
 
 #endif
