@@ -14,6 +14,7 @@
 #include "command/archive/session.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "command/node/mount_point.h"
 #include "command/operator/operator.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
@@ -103,6 +104,10 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
 static mesh_err open_archive(const archiver *a, bool creates, cmd_storage *storage, cmd_catalog *catalog)
 {
     const char *dir = mesh_conf_str(a->conf, "backup.dir");
+    char why[MESH_FILE_PATH];
+    if (dir[0] != '\0' && !cmd_mount_point_allows(dir, why)) {
+        return cmd_storage_fail(storage, MESH_IO, "%s", why);
+    }
     if (dir[0] != '\0' && creates) {
         (void)mkdir(dir, 0700);
     }

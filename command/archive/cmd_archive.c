@@ -17,8 +17,10 @@
 #include "command/node/conf_mount.h"
 #include "command/node/conf_text.h"
 #include "command/node/data.h"
+#include "command/node/mount_point.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/permission.h"
 #include "mesh/text_file.h"
 
 #define CONF_MAX (1024u * 1024)
@@ -29,7 +31,7 @@
 
 static bool failed(const char *path)
 {
-    cmd_args_fail("%s: %s", path, strerror(errno));
+    cmd_args_fail("%s: %s", path, mesh_permission_strerror(path));
     return false;
 }
 
@@ -63,6 +65,9 @@ static bool make_dir(const mesh_conf *conf, const char *data)
     const char *dir = mesh_conf_str(conf, "backup.dir");
     if (dir[0] == '\0') {
         return true;
+    }
+    if (!cmd_mount_point_check(dir)) {
+        return false;
     }
     if (mesh_file_make_dirs(dir) != MESH_OK || stat(dir, &archive) != 0) {
         return failed(dir);

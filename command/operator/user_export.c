@@ -6,10 +6,12 @@
 
 #include "command/node/account.h"
 #include "command/node/args.h"
+#include "command/node/mount_point.h"
 #include "command/operator/user.h"
 #include "edge/api/export_walk.h"
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
+#include "mesh/permission.h"
 
 typedef struct export_file {
     const char *user;
@@ -101,9 +103,12 @@ static const char *write_all(cmd_user *u, export_file *e)
 int cmd_user_export(cmd_user *u, const char *user, const char *file)
 {
     cmd_account_share(file);
+    if (!cmd_mount_point_check(file)) {
+        return 1;
+    }
     export_file e = { .user = user, .to = fopen(file, "wx"), .at = EDGE_EXPORT_START };
     if (e.to == NULL) {
-        cmd_args_fail("%s: %s", file, strerror(errno));
+        cmd_args_fail("%s: %s", file, mesh_permission_strerror(file));
         return 1;
     }
     e.arena = mesh_arena_new();
