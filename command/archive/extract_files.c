@@ -14,9 +14,11 @@
 #include "command/backup/backup_files.h"
 #include "command/backup/contents.h"
 #include "command/backup/workers.h"
+#include "command/node/account.h"
 #include "command/node/args.h"
 #include "command/node/conf_text.h"
 #include "mesh/array.h"
+#include "mesh/permission.h"
 #include "store/kv/kv_rows.h"
 
 #define FILE_WORKERS 8 /* they mostly wait for the archive */
@@ -24,7 +26,7 @@
 
 static bool failed(const char *path)
 {
-    cmd_args_fail("restore failed: %s: %s", path, strerror(errno));
+    cmd_args_fail("restore failed: %s: %s", path, mesh_permission_strerror(path));
     return false;
 }
 
@@ -69,7 +71,9 @@ static bool complete_config(const cmd_extract *e, mesh_slice rows, mesh_buf *out
         store_kv_rows_put(out, name, (mesh_slice){ bytes.data, bytes.size - 1 });
     }
     mesh_buf_clear(&bytes);
+    cmd_account_begin_read();
     const bool ok = mesh_file_read(key_file, MESH_FILE_PATH, &bytes) == MESH_OK || failed(key_file);
+    cmd_account_end_read();
     store_kv_rows_put(out, (mesh_slice){ (const uint8_t *)key_name, strlen(key_name) }, mesh_buf_slice(&bytes));
     mesh_buf_fini(&bytes);
     return ok;

@@ -8,8 +8,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "command/node/account.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
+#include "mesh/permission.h"
 #include "mesh/utf8.h"
 #include "store/cold_io/cold_dir.h"
 #include "store/cold_io/cold_s3.h"
@@ -79,10 +81,14 @@ void cmd_storage_protect(cmd_storage *s, cmd_backup_space space)
 
 mesh_err cmd_storage_read_key(cmd_storage *s)
 {
+    cmd_account_begin_read();
     const mesh_err err = cmd_seal_key_read(s->key_file, &s->key);
-    return err == MESH_OK ? err
-                          : cmd_storage_fail(s, MESH_IO, "%s: %s", s->key_file,
-                                             err == MESH_MALFORMED ? CMD_SEAL_KEY_RULE : strerror(errno));
+    cmd_account_end_read();
+    if (err == MESH_OK) {
+        return err;
+    }
+    return cmd_storage_fail(s, MESH_IO, "%s: %s", s->key_file,
+                            err == MESH_MALFORMED ? CMD_SEAL_KEY_RULE : mesh_permission_strerror(s->key_file));
 }
 
 const cmd_seal_key *cmd_storage_key(const cmd_storage *s)
@@ -95,12 +101,21 @@ static mesh_err run(cmd_storage *s, store_cold_job_op op, const char *name, size
 {
     store_cold_job job = { .op = op, .size = size, .data = *data };
     snprintf(job.name, sizeof job.name, "%s", name);
+    if (op == STORE_COLD_GET || op == STORE_COLD_LIST) {
+        cmd_account_begin_read();
+    }
     if (s->client != NULL) {
         store_cold_s3_run(&s->bucket, s->client, &job);
     } else {
         store_cold_dir_run(s->location, s->location, &job);
     }
+    cmd_account_end_read();
     *data = job.data;
+    if (job.err == MESH_IO && s->client == NULL && errno == EACCES) {
+        char path[MESH_FILE_PATH];
+        mesh_utf8_format(path, sizeof path, "%s/%s", s->location, name);
+        return cmd_storage_fail(s, MESH_IO, "%s: %s", path, mesh_permission_strerror(path));
+    }
     if (job.err == MESH_NOT_FOUND) {
         return cmd_storage_fail(s, job.err, "%s is missing", name);
     }

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
@@ -19,7 +20,9 @@
 #include "command/node/account.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "command/node/mount_point.h"
 #include "mesh/log.h"
+#include "mesh/permission.h"
 #include "mesh/version.h"
 #include "store/recovery/restore.h"
 
@@ -84,6 +87,9 @@ static int check(const char *const *dirs, int n)
     char why[WHY_SIZE] = "";
     store_backup *backup = NULL;
     mesh_err err = MESH_OK;
+    for (int i = 0; i < n && cmd_account_lacks_reads(); i++) {
+        cmd_account_share(dirs[i]);
+    }
     for (int i = 0; i < n && err == MESH_OK; i++) {
         store_backup *part = NULL;
         err = store_backup_load(dirs[i], &part, why, sizeof why);
@@ -187,12 +193,15 @@ static bool link_shard(const backup_job *c, size_t shard)
     if (realpath(link, linked) != NULL && realpath(to, real) != NULL && strcmp(linked, real) == 0) {
         return true;
     }
+    if (!cmd_mount_point_check(to)) {
+        return false;
+    }
     if (mkdir(to, 0700) != 0 || realpath(to, real) == NULL || mesh_file_sync_parent(real) != MESH_OK) {
-        cmd_args_fail("%s: %s; --shard-to needs a new directory in an existing one", to, strerror(errno));
+        cmd_args_fail("%s: %s; --shard-to needs a new directory in an existing one", to, mesh_permission_strerror(to));
         return false;
     }
     if (symlink(real, link) != 0) {
-        cmd_args_fail("%s: %s", link, strerror(errno));
+        cmd_args_fail("%s: %s", link, mesh_permission_strerror(link));
         (void)rmdir(real);
         return false;
     }
@@ -241,8 +250,11 @@ static int give_up(const backup_job *c)
 static int make(backup_job *c)
 {
     const mesh_ms started = mesh_clock_now().mono;
-    if (mkdir(c->dir, 0700) != 0 && errno != EEXIST) {
-        cmd_args_fail("%s: %s", c->dir, strerror(errno));
+    if (!cmd_mount_point_check(c->dir)) {
+        return 1;
+    }
+    if ((mkdir(c->dir, 0700) != 0 && errno != EEXIST) || faccessat(AT_FDCWD, c->dir, W_OK | X_OK, AT_EACCESS) != 0) {
+        cmd_args_fail("%s: %s", c->dir, mesh_permission_strerror(c->dir));
         return 1;
     }
     cmd_data_warn_open(c->dir);

@@ -28,6 +28,7 @@ typedef struct account {
 
 static const account root;
 static account chosen, current; /* they differ after cmd_account_enter */
+static bool lacks_reads;        /* `current` is confined, and the process lacks READS */
 
 /* Writes "dir/name" to `out`, or "" if it does not fit, and returns `out`. */
 static const char *join(char out[PATH_MAX], const char *dir, const char *name)
@@ -124,7 +125,7 @@ static void become(const account *a)
         (void)setfsuid(a->uid);
         (void)prctl(PR_SET_PDEATHSIG, signal_number);
         current = *a;
-        set_capabilities(is_confined() ? READS : READS | WRITES);
+        lacks_reads = !set_capabilities(is_confined() ? READS : READS | WRITES) && is_confined();
     }
 }
 
@@ -211,6 +212,30 @@ void cmd_account_allow_reads(void)
     if (is_confined()) {
         set_capabilities(READS);
     }
+}
+
+bool cmd_account_lacks_reads(void)
+{
+    return lacks_reads;
+}
+
+static void set_override(unsigned wanted)
+{
+    if (lacks_reads) {
+        const int why = errno;
+        set_capabilities(wanted);
+        errno = why;
+    }
+}
+
+void cmd_account_begin_read(void)
+{
+    set_override(1u << CAP_DAC_OVERRIDE);
+}
+
+void cmd_account_end_read(void)
+{
+    set_override(0);
 }
 
 /* ---- files ---- */

@@ -33,6 +33,14 @@ void cmd_account_leave(void);
 void cmd_account_limit_reads(const char *source);
 void cmd_account_allow_reads(void);
 
+/* Returns true if the command can read only what the account can, because root lacks CAP_DAC_READ_SEARCH, as in Docker.
+ */
+bool cmd_account_lacks_reads(void);
+/* Lets such a command read what root can read, until cmd_account_end_read. The kernel checks no writes in between, so
+ * enclose only reads. cmd_account_end_read may be called alone. Both keep errno. */
+void cmd_account_begin_read(void);
+void cmd_account_end_read(void);
+
 /* Gives `draft` the owner and mode of the file `path` that it will replace, if that exists. Sets errno on failure. */
 bool cmd_account_copy_access(const char *path, const char *draft);
 /* If the command's account is root, gives the directory `dir`, which it has created, to the owner of `model`. */

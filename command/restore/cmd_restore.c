@@ -17,11 +17,14 @@
 #include "command/node/conf_text.h"
 #include "command/node/data.h"
 #include "command/node/install.h"
+#include "command/node/mount_point.h"
 #include "command/node/roles.h"
+#include "command/restore/restore_copy.h"
 #include "command/restore/restore_files.h"
 #include "command/restore/restore_shared.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/permission.h"
 #include "mesh/text_file.h"
 #include "store/recovery/restore.h"
 
@@ -30,6 +33,7 @@
 #define EXTRACTED "restore.tmp"
 
 typedef struct restore_job {
+    const char *name;   /* the archive or the first backup, as the operator has named it */
     const char *source; /* the directory of the first backup */
     const char *data;
     const char *archive; /* the option of this name, or NULL */
@@ -41,11 +45,12 @@ typedef struct restore_job {
     mesh_buf own, saved, text;
     mesh_conf *original; /* the backup's config; has no nodes if there is none */
     cmd_restore_files files;
+    cmd_restore_copy copy;
 } restore_job;
 
 static bool failed(const char *path)
 {
-    cmd_args_fail("restore failed: %s: %s", path, strerror(errno));
+    cmd_args_fail("restore failed: %s: %s", path, mesh_permission_strerror(path));
     return false;
 }
 
@@ -372,7 +377,7 @@ static bool restore(restore_job *r, const mesh_conf *conf)
     return true;
 }
 
-static int run(restore_job *r, const char *name, bool has_conf)
+static int run(restore_job *r, bool has_conf)
 {
     if (!draft_text(r, has_conf) || (is_changed(r) && !write_draft(r))) {
         return 1;
@@ -380,8 +385,8 @@ static int run(restore_job *r, const char *name, bool has_conf)
     int code = 1;
     mesh_conf *conf = cmd_data_conf(is_changed(r) ? r->draft : r->path);
     (void)unlink(r->draft);
-    if (conf != NULL && cmd_roles_set_store_path(conf, r->data) && cmd_audit(r->data, "restore", name, "asked")) {
-        code = cmd_audit_end(r->data, "restore", name, restore(r, conf) ? 0 : 1);
+    if (conf != NULL && cmd_roles_set_store_path(conf, r->data) && cmd_audit(r->data, "restore", r->name, "asked")) {
+        code = cmd_audit_end(r->data, "restore", r->name, restore(r, conf) ? 0 : 1);
     }
     mesh_conf_destroy(&conf);
     return code;
@@ -404,8 +409,9 @@ static void choose_paths(restore_job *r, const char *conf_path, const char *keys
 
 static int restore_backups(restore_job *r, const char *const *dirs, int n, bool has_conf)
 {
+    r->source = dirs[0];
     cmd_account_limit_reads(r->source);
-    return load(r, dirs, n) ? run(r, r->archive != NULL ? r->archive : dirs[0], has_conf) : 1;
+    return load(r, dirs, n) ? run(r, has_conf) : 1;
 }
 
 /* Saves the operator from waiting for an archive that could not be restored afterwards. */
@@ -430,12 +436,25 @@ static int restore_archive(restore_job *r, cmd_extract *extract, const char **di
     extract->data = r->data;
     extract->backups = dirs;
     extract->n_backups = (size_t)n;
-    r->source = dirs[0];
     r->extract = extract;
-    const bool is_extracted = (!has_conf || has_empty_stores(r)) && cmd_extract_run(extract);
+    const bool is_extracted =
+        (!has_conf || has_empty_stores(r)) && cmd_extract_run(extract) && cmd_restore_copy_add(&r->copy, &dirs[n]);
     const int code = is_extracted ? restore_backups(r, dirs, n + 1, has_conf) : 1;
     cmd_extract_finish(extract);
     return code;
+}
+
+static int restore_all(restore_job *r, cmd_extract *extract, const char **dirs, int n, bool has_conf)
+{
+    bool ok = cmd_mount_point_check(r->data);
+    for (int i = 0; i < n && ok; i++) {
+        ok = cmd_restore_copy_add(&r->copy, &dirs[i]);
+    }
+    if (!ok) {
+        mesh_conf_destroy(&extract->conf);
+        return 1;
+    }
+    return r->archive != NULL ? restore_archive(r, extract, dirs, n, has_conf) : restore_backups(r, dirs, n, has_conf);
 }
 
 int cmd_restore_run(int argc, char **argv)
@@ -494,9 +513,10 @@ int cmd_restore_run(int argc, char **argv)
         return CMD_EXIT_USAGE;
     }
     mesh_log_setup("restore", MESH_ERROR);
-    restore_job r = { .source = n > 0 ? words[0] : NULL,
+    restore_job r = { .name = location.archive != NULL ? location.archive : words[0],
                       .archive = location.archive,
                       .data = data,
+                      .copy = { .data = data },
                       .cluster = cluster != NULL,
                       .trial = trial != NULL,
                       .original = mesh_conf_new() };
@@ -507,8 +527,8 @@ int cmd_restore_run(int argc, char **argv)
     r.files.keep_keys = keep_keys != NULL;
     r.files.new_keys = new_keys != NULL;
     const bool has_conf = conf_path != NULL || access(r.path, F_OK) == 0;
-    code =
-        r.archive != NULL ? restore_archive(&r, &extract, words, n, has_conf) : restore_backups(&r, words, n, has_conf);
+    code = restore_all(&r, &extract, words, n, has_conf);
+    cmd_restore_copy_fini(&r.copy);
     store_backup_destroy(&r.backup);
     mesh_conf_destroy(&r.original);
     mesh_buf_fini(&r.own);

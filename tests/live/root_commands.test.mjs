@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { parley, tempDir } from '../lib/cluster.mjs';
+import { Site } from '../lib/archive_site.mjs';
+import { freePort, parley, tempDir } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const USER = 65534;
@@ -118,5 +119,87 @@ describe('commands that root runs', { skip }, () => {
     asRoot(`key make backend --rights send --data ${data}`);
     asRoot(`revoke --user ann --data ${data}`);
     assert.equal(statSync(`${data}/api.keys`).uid, 0);
+  });
+});
+
+describe("Docker's owners and capabilities", { skip }, () => {
+  /** @type {(privileges: string, program: string, words: string) => { status: number | null, text: string }} */
+  function runWith(privileges, program, words) {
+    const args = [...privileges.split(' '), program, ...words.split(' ')];
+    const { status, stdout, stderr } = spawnSync('setpriv', args, { encoding: 'utf8', env });
+    return { status, text: stdout + stderr };
+  }
+  /** @param {string} words */
+  const inDocker = (words) => runWith('--bounding-set -dac_read_search', parley, words);
+  /** @param {string} dir */
+  const uploadIn = (dir) => execFileSync('find', [`${dir}/media`, '-size', '4321c'], { encoding: 'utf8' }).trim();
+
+  test("root restores its own backup and archive into the user's volume", async (t) => {
+    const { home, roots, service } = makeHost();
+    const site = await Site.archiving(t);
+    await site.say('kept');
+    await site.sendFile(Buffer.alloc(4321));
+    await site.archived();
+    asRoot(`backup --data ${site.data} --to ${roots}/backup`);
+    await site.stop();
+    utimesSync(uploadIn(`${roots}/backup`), 1700000000, 1700000000);
+    assert.match(inDocker(`backup --check ${roots}/backup --data ${home}`).text, /backup good/);
+
+    for (const [name, source] of [
+      ['backup', `${roots}/backup`],
+      ['archive', `--archive ${site.dir} --key ${site.key}`],
+    ]) {
+      const data = `${home}/${name}`;
+      assert.match(inDocker(`restore ${source} --data ${data}`).text, /^restore done/m);
+      assert.match(inDocker(`restore ${source} --data ${data}`).text, /restore failed/);
+      assert.equal(foreign(home), '');
+      assert.doesNotMatch(readdirSync(data).join(), /restore\./);
+      const server = await startServer({ ...service, data });
+      t.after(() => server.stop());
+      const ask = async (type, fields) => (await server.call(server.token('ann'), type, fields)).frame;
+      const { chat } = (await ask('chats', {})).chats.find(({ peer }) => peer === 'bob');
+      assert.ok((await ask('history', { chat })).messages.some(({ body }) => body === 'kept'));
+      await server.stop();
+    }
+    assert.equal(statSync(uploadIn(`${home}/backup`)).mtimeMs, 1700000000000);
+
+    // The kernel still checks each write against the user's permissions.
+    execFileSync('install', ['-d', '-o', `${USER}`, `${home}/linked`]);
+    mkdirSync(`${roots}/private`);
+    symlinkSync(`${roots}/private`, `${home}/linked/media`);
+    execFileSync('chown', ['-h', `${USER}`, `${home}/linked/media`]);
+    assert.match(inDocker(`restore ${roots}/backup --data ${home}/linked`).text, /Permission denied/);
+    assert.deepEqual([readdirSync(`${roots}/private`), foreign(home)], [[], '']);
+
+    rmSync(`${roots}/backup/shard-0/CURRENT`);
+    assert.equal(inDocker(`restore ${roots}/backup --data ${home}/damaged`).status, 1);
+    assert.equal(foreign(home), '');
+  });
+
+  test('a permission error names the path, its owner and the fix', async (t) => {
+    const { home, roots, service } = makeHost();
+    const server = await startServer({ ...service, data: `${home}/data` });
+    t.after(() => server.stop());
+    asRoot(`backup --data ${server.data} --to ${roots}/backup`);
+    /** @type {(words: string, path: string) => void} */
+    const blames = (words, path) =>
+      assert.match(
+        runWith(service.wrap.slice(1).join(' '), service.binary, words).text,
+        new RegExp(`Permission denied: ${path} belongs to root .*chown (-R )?${USER} ${path}\``),
+      );
+    blames(`backup --data ${server.data} --to ${roots}/new`, roots);
+    blames(`archive init --data ${server.data} --to ${roots}`, roots);
+    blames(`restore ${roots}/backup --data ${home}/new`, roots);
+    blames(`serve --data ${roots} --port ${await freePort(0)}`, roots);
+    chownSync(`${server.data}/cluster.conf`, 0, 0);
+    blames(`serve --data ${server.data}`, `${server.data}/cluster.conf`);
+  });
+
+  test('the server asks for no chmod of a volume that it does not own', async (t) => {
+    const { roots, service } = makeHost();
+    chmodSync(roots, 0o777);
+    const server = await startServer({ ...service, data: roots });
+    t.after(() => server.stop());
+    assert.doesNotMatch(server.log, /chmod/);
   });
 });
