@@ -7,7 +7,11 @@ services:
       context: ..
       dockerfile: packaging/Containerfile
     restart: unless-stopped
+    init: true
     stop_grace_period: 30s
+    logging:
+      driver: json-file
+      options: { max-size: 10m, max-file: "5" }
     ports: ["8080:8080"]
     environment:
       PARLEY_EDGE_PUBLIC_URL: http://127.0.0.1:8080 # the address in the login links

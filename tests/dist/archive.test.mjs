@@ -193,7 +193,8 @@ test("the image's commands work as PID 1, for any UID and on a read-only root", 
   for (const uid of [all('USER')[0], UID]) {
     output('find', join(root, 'data'), '-mindepth', 1, '-delete');
     fs.mkdirSync(join(root, 'data/lost+found'), 0o700);
-    const container = inside(root, all('VOLUME')[0], { uid, env });
+    const container = [...inside(root, all('VOLUME')[0], { uid, env }), ...JSON.parse(all('ENTRYPOINT')[0])];
+    assert.match(output(...container, '--version'), /^parley \d/);
     for (const signal of ['SIGKILL', 'SIGINT', 'SIGTERM']) {
       const server = await serve(t, [...container, ...JSON.parse(all('CMD')[0]), '--port', port]);
       assert.match(server.text, /http:\/\/chat\.test:9000\/#code=/);
@@ -201,6 +202,7 @@ test("the image's commands work as PID 1, for any UID and on a read-only root", 
         output(...container, 'parley', 'wait', '--url', `ws://${host}:${port}`);
       output(...container, ...JSON.parse(all('HEALTHCHECK .* CMD')[0]));
       output(...container, 'parley', 'backup', '--to', `/data/backup-${signal}`);
+      assert.throws(() => output(...container, 'backup', '--to', '/backups/today'), /no volume is mounted/);
       assert.equal((await server.stop(signal)) === 0, signal !== 'SIGKILL');
     }
   }
