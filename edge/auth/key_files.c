@@ -13,6 +13,7 @@
 #include "mesh/conf/conf.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
+#include "mesh/permission.h"
 #include "mesh/text_file.h"
 #include "mesh/utf8.h"
 
@@ -24,6 +25,9 @@
 
 static mesh_err refuse(const char *setting, const char *path, const char *why, mesh_err err)
 {
+    if (err == MESH_IO && errno == EACCES) {
+        why = mesh_permission_strerror(path);
+    }
     mesh_log(MESH_ERROR, "token_key_refused", "file=%s error=%s setting=%s", path, why, setting);
     return err;
 }

@@ -191,6 +191,8 @@ describe("Docker's owners and capabilities", { skip }, () => {
     blames(`archive init --data ${server.data} --to ${roots}`, roots);
     blames(`restore ${roots}/backup --data ${home}/new`, roots);
     blames(`serve --data ${roots} --port ${await freePort(0)}`, roots);
+    chownSync(`${server.data}/token.key`, 0, 0);
+    await server.reload(/token_key_refused.*token\.key belongs to root/);
     chownSync(`${server.data}/cluster.conf`, 0, 0);
     blames(`serve --data ${server.data}`, `${server.data}/cluster.conf`);
   });
