@@ -7,8 +7,10 @@ Mesh__LinkReport *router_links_report(const mesh_turn *turn, const router_core *
 {
     mesh_peer_set *linked = mesh_arena_alloc(turn->arena, sizeof *linked);
     mesh_peer_set *leaders = mesh_arena_alloc(turn->arena, sizeof *leaders);
+    char **names = mesh_arena_alloc(turn->arena, mesh_conf_nodes(core->conf) * sizeof *names);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(core->conf, (mesh_peer)i);
+        names[i] = (char *)node->name;
         if (core->up[i] && node->role != MESH_OPERATOR) {
             mesh_peer_set_add(linked, i);
         }
@@ -22,6 +24,8 @@ Mesh__LinkReport *router_links_report(const mesh_turn *turn, const router_core *
     report->config = mesh_conf_names_checksum(core->conf);
     report->linked = (ProtobufCBinaryData){ mesh_peer_set_bytes(core->conf), linked->bits };
     report->leaders = (ProtobufCBinaryData){ mesh_peer_set_bytes(core->conf), leaders->bits };
+    report->n_nodes = mesh_conf_nodes(core->conf);
+    report->nodes = names;
     return report;
 }
 

@@ -10,12 +10,18 @@
 
 #define CUT_TICKS (STORE_REACH_CUT_MS / STORE_REACH_TICK_MS)
 
+/* A router's report, translated to this store's node list. */
+typedef struct links {
+    mesh_peer_set listed; /* the nodes that are also in the router's config */
+    mesh_peer_set linked, leaders;
+} links;
+
 typedef struct router {
     mesh_peer peer;
     uint64_t boot; /* 0 until the first lease request */
-    bool reported; /* `linked` and `leaders` are valid; otherwise they are empty */
+    bool reported; /* `links` is valid; otherwise its sets are empty */
     bool member;   /* was in the ring at the last evaluation */
-    mesh_peer_set linked, leaders;
+    links links;
     uint8_t cut_ticks[MESH_NODES_MAX]; /* by peer: the age of the cut; 0 if there is none */
     mesh_ms hold_ms, held_until;
     bool lapsed;         /* has lost its lease since it last had one */
@@ -76,27 +82,61 @@ static void add_new_nodes(store_reach *reach)
     }
 }
 
+/* Finds a node by name. The search starts at position `first`, because two lists mostly have the same order. */
+static mesh_peer find_node(const store_reach *reach, const char *name, size_t first)
+{
+    for (size_t i = 0; i < reach->n_nodes; i++) {
+        mesh_peer peer = (mesh_peer)((first + i) % reach->n_nodes);
+        if (strcmp(mesh_conf_node(reach->conf, peer)->name, name) == 0) {
+            return peer;
+        }
+    }
+    return MESH_NO_PEER;
+}
+
+/* Fills the empty sets of `out`. Returns false if the report is malformed, or has another node list and no names. */
+static bool read_links(const store_reach *reach, const Mesh__LinkReport *report, links *out)
+{
+    bool named = report->n_nodes > 0;
+    size_t n = named ? report->n_nodes : reach->n_nodes;
+    size_t size = (n + 7) / 8;
+    if ((!named && report->config != reach->checksum) || n > MESH_NODES_MAX || report->linked.len != size ||
+        report->leaders.len != size) {
+        return false;
+    }
+    mesh_peer_set linked = { 0 }, leaders = { 0 };
+    memcpy(linked.bits, report->linked.data, size);
+    memcpy(leaders.bits, report->leaders.data, size);
+    for (size_t i = 0, next = 0; i < n; i++) {
+        mesh_peer peer = named ? find_node(reach, report->nodes[i], next) : (mesh_peer)i;
+        if (peer == MESH_NO_PEER) {
+            continue;
+        }
+        next = (size_t)peer + 1;
+        mesh_peer_set_add(&out->listed, peer);
+        if (mesh_peer_set_has(&linked, i)) {
+            mesh_peer_set_add(&out->linked, peer);
+        }
+        if (mesh_peer_set_has(&leaders, i)) {
+            mesh_peer_set_add(&out->leaders, peer);
+        }
+    }
+    return true;
+}
+
 void store_reach_report(store_reach *reach, mesh_peer from, const Mesh__Lease *lease)
 {
     add_new_nodes(reach);
     router *r = reach->of[from];
-    const Mesh__LinkReport *links = lease->links;
-    size_t size = mesh_peer_set_bytes(reach->conf);
-    mesh_peer_set linked = { 0 };
     if (r->boot != lease->boot) {
         *r = (router){ .peer = from, .boot = lease->boot };
         reach->changed = true;
     }
-    r->leaders = (mesh_peer_set){ 0 };
-    r->reported =
-        links != NULL && links->config == reach->checksum && links->linked.len == size && links->leaders.len == size;
-    if (r->reported) {
-        memcpy(linked.bits, links->linked.data, size);
-        memcpy(r->leaders.bits, links->leaders.data, size);
-    }
+    const mesh_peer_set before = r->links.linked;
+    r->links = (links){ 0 };
+    r->reported = lease->links != NULL && read_links(reach, lease->links, &r->links);
     /* A router that waits to join is evaluated at once. The others can wait for the next tick. */
-    reach->changed = reach->changed || (!r->member && memcmp(&linked, &r->linked, sizeof linked) != 0);
-    r->linked = linked;
+    reach->changed = reach->changed || (!r->member && memcmp(&before, &r->links.linked, sizeof before) != 0);
 }
 
 /* ---- finding cuts ---- */
@@ -109,13 +149,13 @@ static void find_cuts(const store_reach *reach, const router_list *live, bool ti
     for (size_t peer = 0; peer < reach->n_nodes; peer++) {
         bool reached = false, leads = false;
         for (size_t i = 0; i < live->n; i++) {
-            bool linked = mesh_peer_set_has(&live->at[i]->linked, peer);
+            bool linked = mesh_peer_set_has(&live->at[i]->links.linked, peer);
             reached = reached || linked;
-            leads = leads || (linked && mesh_peer_set_has(&live->at[i]->leaders, peer));
+            leads = leads || (linked && mesh_peer_set_has(&live->at[i]->links.leaders, peer));
         }
         for (size_t i = 0; i < live->n; i++) {
             router *r = live->at[i];
-            if (!reached || !r->reported || mesh_peer_set_has(&r->linked, peer)) {
+            if (!reached || !mesh_peer_set_has(&r->links.listed, peer) || mesh_peer_set_has(&r->links.linked, peer)) {
                 r->cut_ticks[peer] = 0;
             } else if (r->cut_ticks[peer] == 0 || (tick && r->cut_ticks[peer] <= CUT_TICKS)) {
                 r->cut_ticks[peer]++;

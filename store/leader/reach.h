@@ -2,7 +2,8 @@
  * leader of shard 0, as a part of store/leader/leases.h. docs/internals/partitions.md explains the rules.
  *
  * A link counts as cut if one router lacks it while another router reaches the same node. A node that is down
- * therefore causes no cut. A router without a usable report counts as having no cut. */
+ * therefore causes no cut. Neither does a node that the router's config lacks: while a shard is being added, the first
+ * router to restart would otherwise be the only one in the ring. A router without a usable report has no cut. */
 #ifndef STORE_REACH_H
 #define STORE_REACH_H
 
@@ -26,7 +27,7 @@ typedef struct store_reach store_reach;
 store_reach *store_reach_new(const mesh_conf *conf, const mesh_ring *ring); /* both are borrowed */
 void store_reach_destroy(store_reach **reach_p);
 
-/* Records the links in a router's lease request. A report for a different node list is ignored. */
+/* Records the links in a router's lease request. A report for a different node list is usable only with its names. */
 void store_reach_report(store_reach *reach, mesh_peer from, const Mesh__Lease *lease);
 /* Returns the routers that belong in the ring: a subset of `live` that is empty only if `live` is. Call at least every
  * STORE_REACH_TICK_MS. */

@@ -104,11 +104,18 @@ test('an incomplete shard is rejected, and a single store then gets two replicas
   assert.match(await done('status'), /3 of 3 voters/);
 });
 
-test('a router that starts before the others get SIGHUP joins, in any order of reloads', async () => {
+test('a router that starts before the others get SIGHUP joins once the edges reach it', async () => {
   const old = cluster.names();
   await add('router', 'router3');
   cluster.start('router3');
-  for (const name of old.filter((name) => name.startsWith('store'))) cluster.signal(name, 'SIGHUP');
+  const reload = (role) => {
+    for (const name of old.filter((name) => name.startsWith(role))) cluster.signal(name, 'SIGHUP');
+  };
+  reload('store');
+  await until('router3 is left out', () =>
+    cluster.names('store').some((name) => /event=router_left_out router=router3/.test(cluster.log(name))),
+  );
+  reload('edge'); // the other routers still lack router3 when it joins
   await until('router3 is in the ring', async () => !/router3 is not in the ring/.test((await operate('status')).text));
   for (const name of old.reverse()) cluster.signal(name, 'SIGHUP');
   await healthy();

@@ -148,6 +148,17 @@ TEST_WITH(leader_of_an_old_term_is_ignored, retry_fixture_table_setup, retry_fix
     assert_int_equal(router_leaders_leading(f->leaders, S1, 9), MESH_STALE); /* S1 is down */
 }
 
+TEST_WITH(the_lease_names_the_nodes_of_its_bitmaps, retry_fixture_setup, router_teardown)
+{
+    fixture *f = *state;
+    router_advance(f, ROUTER_LEASE_RENEW_MS);
+    const Mesh__LinkReport *links = retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE)->lease->links;
+    assert_int_equal(links->n_nodes, mesh_conf_nodes(f->conf));
+    for (size_t i = 0; i < links->n_nodes; i++) {
+        assert_string_equal(links->nodes[i], mesh_conf_node(f->conf, (mesh_peer)i)->name);
+    }
+}
+
 TEST_WITH(the_lease_follows_the_leader, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
