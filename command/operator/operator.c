@@ -4,6 +4,10 @@
  * edges. It therefore requests each edge's metrics from every connected router and uses the first response. An
  * edge counts as connected until each of these routers has replied that it has no link to the edge.
  *
+ * A poll does not wait for a node that is known to be absent, because commands such as `move-slots` poll many times a
+ * second. It waits for missing links only while they may be about to connect: after opening, after a link went down,
+ * and after a period in which the links were not serviced.
+ *
  * Each poll or command has a sequence number (`round`) that is part of its correlation IDs. Late responses to an
  * earlier poll or command are recognized by that number and dropped. */
 #include "command/operator/operator.h"
@@ -26,15 +30,16 @@
 #include "mesh/version.h"
 
 #define POLL_MS 2
-/* Once all connected nodes have responded, a poll waits this long for the remaining nodes to connect. */
-#define REST_MS 400
+#define RECONNECT_MS 400 /* how long polls wait for links that may be about to reconnect */
 
 struct cmd_operator {
     mesh_conf *conf;
     mesh_link *link;
     mesh_out *out;
-    mesh_ms opened, polled_at;
-    uint64_t round; /* incremented for each poll and each command */
+    mesh_ms opened;
+    mesh_ms serviced_at;     /* when the links were last serviced */
+    mesh_ms reconnect_until; /* polls wait for missing links until this time */
+    uint64_t round;          /* incremented for each poll and each command */
     bool polling, is_idle;
     bool *up;       /* whether the link to each node is connected */
     char **texts;   /* metrics text of each node */
@@ -159,9 +164,9 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
 
 static void on_down(void *arg, mesh_peer peer, mesh_time now)
 {
-    (void)now;
     cmd_operator *op = arg;
     op->up[peer] = false;
+    op->reconnect_until = now.mono + RECONNECT_MS;
 }
 
 /* ---- driving the links ---- */
@@ -172,6 +177,10 @@ static void drive(cmd_operator *op, mesh_ms end, is_done *done)
 {
     for (;;) {
         mesh_time now = mesh_clock_now();
+        if (now.mono - op->serviced_at > LINK_PING_MS) {
+            op->reconnect_until = now.mono + RECONNECT_MS;
+        }
+        op->serviced_at = now.mono;
         bool more = mesh_link_receive(op->link, now);
         (void)mesh_link_tick(op->link, now);
         bool over = now.mono >= end || mesh_loop_stopping() || (done != NULL && done(op));
@@ -197,14 +206,13 @@ static bool all_up(cmd_operator *op)
 
 static bool all_responded(cmd_operator *op)
 {
-    bool all = true, all_up_responded = true;
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
-        bool responded = op->texts[i] != NULL || role_of(op, i) == MESH_OPERATOR || !is_wanted(op, i);
-        bool is_connected = op->up[i] || op->relays[i] > 0;
-        all = all && responded;
-        all_up_responded = all_up_responded && (responded || !is_connected);
+        bool may_connect = listens(op, i) && op->serviced_at < op->reconnect_until;
+        if (op->texts[i] == NULL && (op->up[i] || op->relays[i] > 0 || may_connect)) {
+            return false;
+        }
     }
-    return all || (all_up_responded && mesh_clock_now().mono - op->polled_at >= REST_MS);
+    return true;
 }
 
 /* Waits for the links to connect, which takes a moment after opening. */
@@ -225,7 +233,6 @@ const char *const *cmd_operator_poll(cmd_operator *op)
 {
     wait_for_links(op);
     op->round++;
-    op->polled_at = mesh_clock_now().mono;
     op->polling = true;
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
         free(op->texts[i]);
@@ -241,7 +248,7 @@ const char *const *cmd_operator_poll(cmd_operator *op)
             ask(op, (mesh_peer)i);
         }
     }
-    drive(op, op->polled_at + CMD_OPERATOR_POLL_TIMEOUT_MS, all_responded);
+    drive(op, mesh_clock_now().mono + CMD_OPERATOR_POLL_TIMEOUT_MS, all_responded);
     op->polling = false;
     return (const char *const *)op->texts;
 }
@@ -375,7 +382,7 @@ static cmd_operator *open_for(const char *dir, int64_t shard)
     op->up = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->up + 1);
     op->texts = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->texts + 1);
     op->relays = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->relays + 1);
-    op->opened = mesh_clock_now().mono;
+    op->opened = op->serviced_at = mesh_clock_now().mono;
     if (!open_links(op, dir, local)) {
         cmd_operator_close(&op);
         return NULL;

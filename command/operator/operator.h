@@ -30,8 +30,8 @@ cmd_operator *cmd_operator_open_shard(const char *dir, uint32_t shard);
 void cmd_operator_close(cmd_operator **op_p);
 const mesh_conf *cmd_operator_conf(const cmd_operator *op); /* borrowed */
 
-/* Polls the metrics of every node. Returns an array indexed by node, with NULL for nodes that timed out. The array is
- * valid until the next poll. */
+/* Polls the metrics of every node. Returns an array indexed by node, with NULL for nodes that are absent or timed
+ * out. The array is valid until the next poll. */
 const char *const *cmd_operator_poll(cmd_operator *op);
 typedef struct cmd_operator_facts {
     /* See mesh/conf/facts.h. NULL if the node did not respond. Empty if the node's release is too old to report

@@ -1,9 +1,11 @@
 // Tests what an orchestrator needs: derived keys, node names from host names, /health/rollout and the edge pool.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { Cluster, environment, freePort, get, parley, run, tempDir, until } from '../lib/cluster.mjs';
 
@@ -97,6 +99,28 @@ test('absent members of the pool are no problem', async () => {
   await expect('status', 0, /^edge2 +edge +up/m);
   await expect('doctor', 0, /^0 problems/);
   await expect('probe --once --timeout 1', 0, /^pool shard 0: delivered.*\n$/);
+});
+
+// The console polls once for each request. A busy machine can only delay a poll, so one fast poll is proof enough.
+test('a poll waits neither for absent edges nor for a store that is down', async (t) => {
+  const FORMER_WAIT_MS = 400;
+  await cluster.kill('store3');
+  const server = run(parley, ['console', '--data', cluster.data], { stdio: ['ignore', 'pipe', 'ignore'] });
+  t.after(async () => {
+    server.kill('SIGTERM');
+    await server.ended;
+    cluster.start('store3');
+    await expect('cluster status', 0, /^green/);
+  });
+  const [line] = await once(createInterface(server.stdout), 'line');
+  const { origin, hash } = new URL(/http\S+/.exec(line)[0]);
+  await until('a poll is fast and complete', async () => {
+    const start = performance.now();
+    const response = await fetch(`${origin}/cluster`, { headers: { 'X-Console-Key': hash.slice(1) } });
+    const { nodes } = await response.json();
+    const up = nodes.filter((node) => node.up).map((node) => node.name);
+    return performance.now() - start < FORMER_WAIT_MS && up.sort().join() === 'edge2,router1,store1,store2';
+  });
 });
 
 test('connect and the probe use a member only while it runs', async () => {
