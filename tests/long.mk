@@ -115,6 +115,7 @@ long-dist:
 # The pods use the release build, because the test limits the length of pauses.
 long-helm:
 	$(MAKE) -s -j$(JOBS) MODE=release all
+	scripts/npm-install.sh tests/http
 	$(call run_each,build/release/parley)
 
 # Runs the two commands of the README in a new, minimal Debian tree. They must enable no service.

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs a command as a container would: in a read-only root, with the host's /usr in place of the image.
+# Runs a command as a container would: in a read-only root, with Debian's top-level directories, and with the
+# host's /usr in place of the image's.
 # pod.mjs calls it in new mount and UTS namespaces.
 #
 # usage: container.sh EMPTY_DIR HOST_NAME UID:GID GROUP [ro|rw SOURCE TARGET]… -- COMMAND…
@@ -9,8 +10,8 @@ hostname "$2"
 shift 4
 
 mount -t tmpfs -o mode=755 root "$root"
-ln -s usr/{bin,lib,lib64} "$root"
-mkdir "$root"/{dev,proc}
+ln -s usr/{bin,lib,lib64,sbin} "$root"
+mkdir "$root"/{boot,dev,etc,home,media,mnt,opt,proc,root,run,srv,sys,tmp,usr,var}
 mount --rbind /dev "$root/dev"
 mount --rbind /proc "$root/proc"
 while [ "$1" != -- ]; do

@@ -9,18 +9,44 @@ export const DOMAIN = 'default.svc.cluster.local';
 let lastHost = 1;
 export const newAddress = () => `10.56.0.${++lastHost}`;
 
-/** @type {{ silent: boolean, dropped: number, lookup: (name: string) => string | undefined }} */
-export const dns = { silent: false, dropped: 0, lookup: () => undefined };
+export const DNS_CACHE_S = 30; // as in the CoreDNS of kubeadm
+
+/** @typedef {(name: string) => string | undefined} Lookup */
+/** @type {{ silent: boolean, dropped: number, outdated: number }} Counts the dropped queries and outdated answers. */
+export const dns = { silent: false, dropped: 0, outdated: 0 };
+/** @type {Lookup} */
+let lookup = () => undefined;
+/** @type {Map<string, { address: string | undefined, expires: number }>} */
+const cache = new Map();
+
+/**
+ * Starts the DNS of a new cluster, with an empty cache.
+ * @param {Lookup} records Returns the current address of a name.
+ */
+export function serveNames(records) {
+  lookup = records;
+  cache.clear();
+}
+
+/** @type {Lookup} Caches failures too, which hides a pod whose name was requested while it was being replaced. */
+function cachedLookup(name) {
+  const now = performance.now();
+  const current = lookup(name);
+  if (now >= (cache.get(name)?.expires ?? 0)) cache.set(name, { address: current, expires: now + DNS_CACHE_S * 1000 });
+  const { address } = cache.get(name);
+  if (address !== current) dns.outdated++;
+  return address;
+}
 
 /** @param {Buffer} query */
 function respond(query) {
   const labels = [];
   let end = 12;
   for (; query[end] > 0; end += query[end] + 1) labels.push(query.toString('latin1', end + 1, end + 1 + query[end]));
-  const address = dns.lookup(labels.join('.'));
+  const address = cachedLookup(labels.join('.'));
   const answers = address && query.readUInt16BE(end + 1) === 1 ? 1 : 0; // only type A
   const header = [query[0], query[1], 0x85, address ? 0x80 : 0x83, 0, 1, 0, answers, 0, 0, 0, 0];
-  const record = answers ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, ...address.split('.').map(Number)] : [];
+  const record = answers ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, DNS_CACHE_S, 0, 4, ...address.split('.').map(Number)] : [];
   return Buffer.from([...header, ...query.subarray(12, end + 5), ...record]);
 }
 

@@ -1,12 +1,21 @@
 // Does a kubelet's work for one pod of the rendered chart: network, volumes, containers, readiness and termination.
 import assert from 'node:assert/strict';
-import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parley, run, tempDir, within } from '../lib/cluster.mjs';
 import { tool } from './chart.mjs';
 import { BRIDGE, DOMAIN, GATEWAY, newAddress } from './network.mjs';
+
+// The variables that the image's last stage sets.
+const lastStage = readFileSync('packaging/Containerfile', 'utf8')
+  .split(/^FROM /m)
+  .at(-1)
+  .replaceAll('\\\n', ' ');
+const imageEnv = Object.fromEntries(
+  [...lastStage.matchAll(/^ENV +(.*)/gm)].flatMap(([, pairs]) => pairs.split(/ +/).map((pair) => pair.split('='))),
+);
 
 const claims = tempDir('claims');
 /** @param {string} name */
@@ -77,7 +86,7 @@ export class Pod {
         mountPath,
       ]),
     ];
-    const env = { PATH: '/opt/parley/bin:/usr/sbin:/usr/bin' };
+    const env = { PATH: '/opt/parley/bin:/usr/sbin:/usr/bin', HOME: '/data', HOSTNAME: this.name, ...imageEnv };
     const fields = { 'status.podIP': this.address };
     for (const { name, value, valueFrom } of container.env ?? [])
       env[name] = value ?? fields[valueFrom.fieldRef.fieldPath];

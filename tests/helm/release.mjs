@@ -2,9 +2,9 @@
 import { connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import { until } from '../lib/cluster.mjs';
+import { LONG_MS, until } from '../lib/cluster.mjs';
 import { render } from './chart.mjs';
-import { dns, DOMAIN, GATEWAY } from './network.mjs';
+import { DNS_CACHE_S, DOMAIN, GATEWAY, serveNames } from './network.mjs';
 import { Pod } from './pod.mjs';
 
 export class Release {
@@ -21,7 +21,7 @@ export class Release {
   constructor(name, secrets = []) {
     this.name = name;
     this.secrets = secrets;
-    dns.lookup = (host) => this.lookup(host);
+    serveNames((host) => this.lookup(host));
   }
 
   /** @type {(kind: string, name: string) => any} */
@@ -99,7 +99,7 @@ export class Release {
       await until(
         `${name} is ready`,
         () => this.pods.get(name).ready,
-        undefined,
+        LONG_MS + DNS_CACHE_S * 1000,
         () => this.logs(),
       );
     }

@@ -113,6 +113,8 @@ async function backUpAndRestore(t, release, values) {
 
 test('the single pod keeps its data through an upgrade, and is restored from a backup', async (t) => {
   const release = await install(t, 'parley-one', {});
+  await release.pod('single-0').exec(['ls', '-d', '/media', '/data/media']);
+  assert.match(await release.pod('single-0').exec(['env']), /^PARLEY_EDGE_HOST=::$/m);
   assert.match(await (await fetch(release.url, { headers: { connection: 'close' } })).text(), /<html/);
   const { chat } = await request(release, 'send', { to: 'bob', body: 'kept', client_msg_id: 'first' });
   const values = { backup, settings: { router: { sessions_max: 2000000 }, cluster: { recreate_chats: false } } };
@@ -252,7 +254,9 @@ test('a cluster loses nothing, and pauses for at most 5 s', async (t) => {
 
   await step('a shard is added', async () => {
     await upgrade({ edges: { replicas: 2 } });
+    dns.outdated = 0;
     await upgrade({ stores: { shards: 2 } });
+    assert.ok(dns.outdated > 0, 'DNS has hidden the restarted pods');
     await release.command('cluster move-slots --to 1 --count 8');
     assert.match(await eventually(release, 'cluster status'), /shard 1: .* 3 of 3 voters, 8 slots/);
   });
