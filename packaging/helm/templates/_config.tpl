@@ -20,15 +20,25 @@ edge:
 {{- end }}
 
 {{/*
-The default of media.trash_days for an installation whose keys this chart has created, or nothing. The keys' Secret
-records it, because that outlives the release. Earlier installations keep their 3 days, and 1.1.0 rejects the setting.
+A default that only an installation gets whose keys this chart has created, or nothing. Earlier releases reject these
+settings, so existing installations keep theirs. The keys' Secret records the value, because it outlives the release.
+Arguments: the context, the name of the annotation, and the value for a new installation.
 */}}
-{{- define "parley.trashDays" -}}
-{{- with lookup "v1" "Secret" .Release.Namespace (include "parley.keys" .) }}
-{{- dig "metadata" "annotations" "parley/trash-days" "" . }}
+{{- define "parley.recorded" -}}
+{{- $root := index . 0 }}
+{{- with lookup "v1" "Secret" $root.Release.Namespace (include "parley.keys" $root) }}
+{{- dig "metadata" "annotations" (index $ 1) "" . }}
 {{- else }}
-{{- if and .Release.IsInstall (not .Values.keys.existingSecret) }}35{{ end }}
+{{- if and $root.Release.IsInstall (not $root.Values.keys.existingSecret) }}{{ index $ 2 }}{{ end }}
 {{- end }}
+{{- end }}
+
+{{- define "parley.trashDays" -}}
+{{- include "parley.recorded" (list . "parley/trash-days" "35") }}
+{{- end }}
+
+{{- define "parley.maxOpenFiles" -}}
+{{- include "parley.recorded" (list . "parley/max-open-files" "0") }}
 {{- end }}
 
 {{/* The settings on which the templates depend. An empty value is not written. */}}
@@ -64,6 +74,7 @@ backup:
 {{- $name := include "parley.name" . }}
 {{- $settings := mergeOverwrite (include "parley.defaults" . | fromYaml) (deepCopy .Values.settings) }}
 {{- with include "parley.trashDays" . }}{{ $_ := merge $settings (dict "media" (dict "trash_days" (int .))) }}{{ end }}
+{{- with include "parley.maxOpenFiles" . }}{{ $_ := merge $settings (dict "store" (dict "max_open_files" .)) }}{{ end }}
 {{- range $section, $fixed := include "parley.fixed" . | fromYaml }}
 {{- range $key, $value := $fixed }}
 {{- if $value }}{{ $_ := merge $settings (dict $section (dict $key $value)) }}{{ end }}

@@ -271,6 +271,19 @@ test('only a new installation gets the longer media.trash_days, and keeps it', a
   assert.doesNotMatch(await template('rendered', { keys: { existingSecret: 'own' } }), /trash_days/);
 });
 
+test('only a new installation derives store.max_open_files', async () => {
+  const filesAfter = async (verb, values) => {
+    await helm(verb, 'tables', { mode: 'single', ...values });
+    const config = await kubectl('get configmap tables-parley -o jsonpath={.data.cluster\\.conf}');
+    return /^ +max_open_files = "?(\d+)/m.exec(config)?.[1];
+  };
+  assert.equal(await filesAfter('install'), '0');
+  assert.equal(await filesAfter('upgrade', { settings: { store: { max_open_files: 9000 } } }), '9000');
+  assert.equal(await filesAfter('upgrade'), '0');
+  await kubectl('annotate secret tables-parley-keys parley/max-open-files-'); // as the chart of 1.2.0 has created it
+  assert.equal(await filesAfter('upgrade'), undefined);
+});
+
 test('a restored volume outlives its job, a new volume size and the release', async () => {
   await kubectl('create secret generic own-keys --from-literal hash.key=0');
   await helm('install', 'new', { ...options, restore });
