@@ -6,10 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
+#include "mesh/num.h"
 
 static bool same(char a, char b)
 {
@@ -30,9 +27,9 @@ size_t mesh_edit_distance(const char *a, const char *b)
                 continue;
             }
             size_t substitution = same(a[i - 1], b[j - 1]) ? 0 : 1;
-            d[i][j] = smaller(smaller(d[i - 1][j], d[i][j - 1]) + 1, d[i - 1][j - 1] + substitution);
+            d[i][j] = mesh_min(mesh_min(d[i - 1][j], d[i][j - 1]) + 1, d[i - 1][j - 1] + substitution);
             if (i > 1 && j > 1 && same(a[i - 1], b[j - 2]) && same(a[i - 2], b[j - 1])) {
-                d[i][j] = smaller(d[i][j], d[i - 2][j - 2] + 1);
+                d[i][j] = mesh_min(d[i][j], d[i - 2][j - 2] + 1);
             }
         }
     }

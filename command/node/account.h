@@ -33,8 +33,7 @@ void cmd_account_leave(void);
 void cmd_account_limit_reads(const char *source);
 void cmd_account_allow_reads(void);
 
-/* Returns true if the command can read only what the account can, because root lacks CAP_DAC_READ_SEARCH, as in Docker.
- */
+/* Returns true if the command can read only what the account can, because root lacks CAP_DAC_READ_SEARCH (Docker). */
 bool cmd_account_lacks_reads(void);
 /* Lets such a command read what root can read, until cmd_account_end_read. The kernel checks no writes in between, so
  * enclose only reads. cmd_account_end_read may be called alone. Both keep errno. */

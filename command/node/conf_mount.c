@@ -9,6 +9,7 @@
 #include "command/node/args.h"
 #include "command/node/conf_text.h"
 #include "mesh/file.h"
+#include "mesh/permission.h"
 #include "mesh/text_file.h"
 
 #define CONF_MAX (1024u * 1024)
@@ -69,7 +70,8 @@ bool cmd_conf_mount_fail(const char *path, const char *text)
 {
     const int error = errno;
     mesh_buf old = { 0 };
-    cmd_args_fail("cannot replace %s: %s", path, error == EBUSY ? "it is a mount point" : strerror(error));
+    cmd_args_fail("cannot replace %s: %s", path,
+                  error == EBUSY ? "it is a mount point" : mesh_permission_strerror(path));
     if (error != EBUSY && error != EROFS && error != EACCES && error != EPERM) {
         return false;
     }

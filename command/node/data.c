@@ -317,7 +317,7 @@ bool cmd_data_create_token_key(const char *dir)
         printf("created %s\n", path);
         ok = true;
     } else {
-        cmd_args_fail("%s: %s", path, strerror(errno));
+        cmd_args_fail("%s: %s", path, mesh_permission_strerror(path));
     }
     mesh_conf_destroy(&conf);
     return ok;
@@ -360,7 +360,7 @@ static char *make(const char *dir, const char *user, const char *tenant, const c
     mesh_buf key = { 0 };
     mesh_err err = edge_jwt_read_key(path, &key);
     if (err != MESH_OK) {
-        cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
+        cmd_args_fail("%s: %s", path, err == MESH_IO ? mesh_permission_strerror(path) : edge_jwt_key_error(err));
     } else if (!mesh_id_user_valid(user)) {
         cmd_args_fail("invalid user ID '%s': use " MESH_USER_ID_RULE, user);
     } else {

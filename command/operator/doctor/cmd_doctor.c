@@ -61,7 +61,8 @@ int cmd_doctor_run(int argc, char **argv)
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "json", NULL, "print the findings as JSON", &json },
-        { "strict", NULL, "also exit with status 1 if there is a warning, except about paths or the web app", &strict },
+        { "strict", NULL, "also exit with status 1 after a warning, except about disk reads, paths or the web app",
+          &strict },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
