@@ -2,6 +2,7 @@
 #include "mesh/permission.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -11,6 +12,8 @@
 #include <sys/stat.h>
 
 #include "mesh/utf8.h"
+
+#define SYSTEM_DIRS "/?(etc|home|media|mnt|opt|root|run|srv|usr?(/*)|var?(/+([a-z])))"
 
 static bool is_usable(const struct stat *st, uid_t user)
 {
@@ -52,7 +55,9 @@ const char *mesh_permission_strerror(const char *path)
     }
     if (st.st_uid == user) {
         mesh_utf8_format(fix, sizeof fix, "run `chmod u+rwX %s`", obstacle);
-    } else if (strcmp(obstacle, "/") == 0) {
+    } else if (st.st_uid != 0) { /* chown could lock a running server out of its data */
+        mesh_utf8_format(fix, sizeof fix, "run the command as UID %u", st.st_uid);
+    } else if (fnmatch(SYSTEM_DIRS, obstacle, FNM_EXTMATCH) == 0) {
         mesh_utf8_format(fix, sizeof fix, "choose a directory of that user");
     } else {
         mesh_utf8_format(fix, sizeof fix, "if only parley uses it, run `chown %s%u %s` as root",

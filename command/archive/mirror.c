@@ -13,6 +13,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/num.h"
+#include "mesh/permission.h"
 #include "mesh/utf8.h"
 
 #define HASH_BYTES 12
@@ -100,7 +101,7 @@ static bool belongs(cmd_mirror_kind kind, const char *name)
 
 static mesh_err unreadable(cmd_storage *storage, const char *root, const char *path)
 {
-    return cmd_storage_fail(storage, MESH_CLOSED, "%s/%s: %s", root, path, strerror(errno));
+    return cmd_storage_fail(storage, MESH_CLOSED, "%s/%s: %s", root, path, mesh_permission_strerror(root));
 }
 
 mesh_err mirror_walk(cmd_mirror_kind kind, const char *root, unsigned subdir, cmd_storage *storage, mirror_visit *visit,

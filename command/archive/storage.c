@@ -99,7 +99,7 @@ const cmd_seal_key *cmd_storage_key(const cmd_storage *s)
 /* The job's data is `data`, which keeps its memory from call to call. */
 static mesh_err run(cmd_storage *s, store_cold_job_op op, const char *name, size_t size, mesh_buf *data)
 {
-    store_cold_job job = { .op = op, .size = size, .data = *data };
+    store_cold_job job = { .op = op, .keeps_drafts = cmd_account_lacks_reads(), .size = size, .data = *data };
     snprintf(job.name, sizeof job.name, "%s", name);
     if (op == STORE_COLD_GET || op == STORE_COLD_LIST) {
         cmd_account_begin_read();

@@ -10,6 +10,7 @@
 #include "edge/media/media_damage.h"
 #include "edge/media/media_s3_damage.h"
 #include "mesh/num.h"
+#include "mesh/permission.h"
 #include "mesh/s3/s3_credentials.h"
 
 static void print_damaged(void *arg, const char *id, edge_media_health health)
@@ -82,7 +83,7 @@ bool cmd_media_open(cmd_media *media, const mesh_conf *conf, const char *data)
     }
     edge_media_configure_dir(conf, &media->dir);
     media->dir.fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return media->dir.fd >= 0 || refuse(media, path, strerror(errno));
+    return media->dir.fd >= 0 || refuse(media, path, mesh_permission_strerror(path));
 }
 
 void cmd_media_close(cmd_media *media)

@@ -16,6 +16,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/loop.h"
+#include "mesh/permission.h"
 #include "mesh/text_file.h"
 
 #define RESULT_BYTES_MAX (64u * 1024 * 1024)
@@ -27,7 +28,7 @@ static bool read_key(const load_options *o, mesh_buf *key)
     mesh_err err = edge_jwt_read_key(path, key);
     if (err != MESH_OK) {
         cmd_args_fail("%s: %s (--key names the cluster's token key)", path,
-                      err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
+                      err == MESH_IO ? mesh_permission_strerror(path) : edge_jwt_key_error(err));
     }
     free(path);
     return err == MESH_OK;

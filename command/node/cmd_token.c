@@ -9,6 +9,7 @@
 #include "edge/auth/jwt.h"
 #include "edge/common/unicode.h"
 #include "mesh/alloc.h"
+#include "mesh/permission.h"
 
 static int print_token(const char *path, const char *user, const char *tenant, const char *name, int64_t ttl,
                        unsigned flags)
@@ -17,7 +18,7 @@ static int print_token(const char *path, const char *user, const char *tenant, c
     int code = 0;
     mesh_err err = edge_jwt_read_key(path, &key);
     if (err != MESH_OK) {
-        cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
+        cmd_args_fail("%s: %s", path, err == MESH_IO ? mesh_permission_strerror(path) : edge_jwt_key_error(err));
         code = 1;
     } else {
         char *token = edge_jwt_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl, flags);

@@ -261,18 +261,27 @@ void cmd_data_warn_ineffective(const mesh_conf *conf)
     }
 }
 
+/* Warns about one setting, or about all of them if `setting` is NULL. */
+static void warn_of_working_dir(const mesh_conf *conf, const char *setting)
+{
+    const mesh_note *note;
+    for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_WORKING_DIR, i)) != NULL; i++) {
+        if (setting == NULL || strcmp(note->name, setting) == 0) {
+            fprintf(stderr,
+                    "parley: warning: %s: using %s, which is in the working directory instead of beside %s; write the "
+                    "full path in the config\n",
+                    note->name, note->text, mesh_conf_path(conf));
+        }
+    }
+}
+
 static void warn_notes(const mesh_conf *conf)
 {
     const mesh_note *note;
     for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_IGNORED, i)) != NULL; i++) {
         fprintf(stderr, "parley: warning: %s: ignored: %s\n", note->name, note->text);
     }
-    for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_WORKING_DIR, i)) != NULL; i++) {
-        fprintf(stderr,
-                "parley: warning: %s: using %s, which is in the working directory instead of beside %s; write the "
-                "full path in the config\n",
-                note->name, note->text, mesh_conf_path(conf));
-    }
+    warn_of_working_dir(conf, NULL);
 }
 
 mesh_conf *cmd_data_conf(const char *path)
@@ -345,6 +354,9 @@ char *cmd_data_token_key(const char *dir)
     const bool is_configured = mesh_conf_load_known(conf, conf_path, ignore, NULL, why, sizeof why) == MESH_OK &&
                                cmd_paths_resolve(conf, conf_path) &&
                                is_readable_key(mesh_conf_str(conf, "edge.token_key_file"));
+    if (is_configured) {
+        warn_of_working_dir(conf, "edge.token_key_file");
+    }
     char *path =
         is_configured ? mesh_strdup(mesh_conf_str(conf, "edge.token_key_file")) : cmd_data_path(dir, "token.key");
     mesh_conf_destroy(&conf);

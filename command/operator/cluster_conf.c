@@ -15,6 +15,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/link/link.h"
+#include "mesh/permission.h"
 #include "mesh/text_file.h"
 
 #define FILE_MAX (1024 * 1024)
@@ -83,7 +84,7 @@ char *cmd_cluster_read_conf(const char *path)
     mesh_err err = mesh_text_file_read(path, FILE_MAX, &text);
     cmd_account_allow_reads();
     if (err != MESH_OK) {
-        cmd_args_fail("%s: %s", path, err == MESH_TOO_BIG ? "larger than 1 MiB" : strerror(errno));
+        cmd_args_fail("%s: %s", path, err == MESH_TOO_BIG ? "larger than 1 MiB" : mesh_permission_strerror(path));
         mesh_buf_fini(&text);
         return NULL;
     }
@@ -117,7 +118,7 @@ bool cmd_cluster_write_conf(const char *path, const char *text)
     bool ok = mesh_file_write(draft, 0600, (mesh_slice){ (const uint8_t *)text, strlen(text) }) == MESH_OK &&
               cmd_account_copy_access(path, draft);
     if (!ok) {
-        cmd_args_fail("%s: %s", draft, strerror(errno));
+        cmd_args_fail("%s: %s", draft, mesh_permission_strerror(draft));
     }
     ok = ok && check(draft);
     if (ok && mesh_file_rename(draft, path) != MESH_OK) {
@@ -189,7 +190,7 @@ int cmd_cluster_extend(const char *dir, const mesh_node_conf *node)
         if (access(key, F_OK) == 0) {
             cmd_args_fail("%s already exists", key);
         } else if (mesh_link_make_key(keys, node->name, full.public_key) != MESH_OK) {
-            cmd_args_fail("%s: %s", key, strerror(errno));
+            cmd_args_fail("%s: %s", key, mesh_permission_strerror(key));
         } else if (put_in_place(path, text, &full)) {
             cmd_install_assign(dir, began);
             print_next(dir, &full);

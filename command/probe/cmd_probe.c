@@ -15,6 +15,7 @@
 #include "mesh/conf/pool.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/permission.h"
 #include "mesh/thread.h"
 
 /* The interval between requests for the slot map. Each request opens links to the nodes and closes them again, and the
@@ -224,7 +225,7 @@ static bool load_cluster(prober *p, mesh_buf *key)
     char *path = cmd_data_token_key(p->dir);
     mesh_err err = edge_jwt_read_key(path, key);
     if (err != MESH_OK) {
-        cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
+        cmd_args_fail("%s: %s", path, err == MESH_IO ? mesh_permission_strerror(path) : edge_jwt_key_error(err));
     }
     free(path);
     p->settings.token_key = mesh_buf_slice(key);

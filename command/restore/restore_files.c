@@ -33,13 +33,19 @@ static bool copy(const char *from, const char *to)
     return err == MESH_OK || failed(err == MESH_NOT_FOUND ? from : to);
 }
 
+static bool are_equal(const char *a, const char *b)
+{
+    char ours[STORE_BACKUP_HEX], theirs[STORE_BACKUP_HEX];
+    return cmd_contents_digest(a, ours) && cmd_contents_digest(b, theirs) && strcmp(ours, theirs) == 0;
+}
+
 /* Copies a small file. If a different file already exists at `to`, `keep` leaves it there and skips the copy. Without
  * `keep`, the existing file is first renamed with the suffix .before-restore. */
 static bool place(const char *from, const char *to, bool keep)
 {
-    char ours[STORE_BACKUP_HEX], theirs[STORE_BACKUP_HEX], aside[MESH_FILE_PATH];
+    char aside[MESH_FILE_PATH];
     if (exists(to)) {
-        if (cmd_contents_digest(from, ours) && cmd_contents_digest(to, theirs) && strcmp(ours, theirs) == 0) {
+        if (are_equal(from, to)) {
             return true;
         }
         if (keep) {
@@ -52,6 +58,15 @@ static bool place(const char *from, const char *to, bool keep)
         printf("replaced %s; the previous file is %s\n", to, aside);
     }
     return copy(from, to) && ((mesh_file_sync(to) == MESH_OK && mesh_file_sync_parent(to) == MESH_OK) || failed(to));
+}
+
+/* Once the operator has added the backup's hash key to the config, the next run takes this file for the cluster's. */
+static bool place_secret(const cmd_restore_files *f, const char *from, const char *to)
+{
+    if (f->dry_run && !f->same_cluster && exists(to) && !are_equal(from, to)) {
+        printf("move %s away before you run this command again, or it is kept instead of the backup's\n", to);
+    }
+    return f->dry_run || place(from, to, f->same_cluster);
 }
 
 /* Chooses the path of a setting's file or directory and records it in the config. `fallback` is the name to use if
@@ -100,7 +115,7 @@ static bool write_hook_secret(const cmd_restore_files *f, const mesh_hook_conf *
             printf("the backup's secret of the webhook %s goes to %s\n", hook->name, to);
         }
     }
-    return f->dry_run || place(from, to, f->same_cluster);
+    return place_secret(f, from, to);
 }
 
 static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
@@ -118,7 +133,7 @@ static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
         char value[MESH_SETTING_MAX + 1];
         if (setting->fallback[0] != '\0' && !cmd_conf_text_get((const char *)f->text->data, name, value)) {
             /* The setting uses its default path, so the config needs no line for it. */
-            ok = f->dry_run || place(from, cmd_contents_path(to, "%s/%s", f->home, setting->fallback), f->same_cluster);
+            ok = place_secret(f, from, cmd_contents_path(to, "%s/%s", f->home, setting->fallback));
             continue;
         }
         /* Backends, and commands without a config, expect the token key in a file named token.key. */
@@ -126,7 +141,7 @@ static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
                                : setting->fallback[0] != '\0'           ? setting->fallback
                                                                         : name;
         choose_path(f, name, fallback, to);
-        ok = f->dry_run || place(from, to, f->same_cluster);
+        ok = place_secret(f, from, to);
     }
     for (size_t i = 0; ok && i < mesh_conf_webhooks(conf); i++) {
         ok = write_hook_secret(f, mesh_conf_hook(conf, i));

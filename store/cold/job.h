@@ -49,8 +49,9 @@ typedef struct store_cold_job {
     struct store_cold_job *next; /* for the queue of the job's current owner */
     uint64_t id;
     store_cold_job_op op;
-    bool urgent;   /* a GET that a client waits for; it must not queue behind the other jobs */
-    bool replaces; /* a PUT of an object that exists, unless the volume of cold.dir has just been unmounted */
+    bool urgent;       /* a GET that a client waits for; it must not queue behind the other jobs */
+    bool replaces;     /* a PUT of an object that exists, unless the volume of cold.dir has just been unmounted */
+    bool keeps_drafts; /* a LIST that must not delete the old files of interrupted PUTs */
     char name[STORE_COLD_NAME_MAX + 1];
     uint64_t offset;
     size_t size;

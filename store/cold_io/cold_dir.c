@@ -55,7 +55,7 @@ static bool list_file(int dir, const char *file, store_cold_job *job)
         char name[MESH_FILE_PATH];
         snprintf(name, sizeof name, "%s%s", job->name, file);
         store_cold_job_add_object(job, name, (uint64_t)st.st_size);
-    } else if (suffix != NULL && strcmp(suffix, ".new") == 0 &&
+    } else if (!job->keeps_drafts && suffix != NULL && strcmp(suffix, ".new") == 0 &&
                mesh_clock_now().wall / 1000 - st.st_mtime > DRAFT_KEEP_S) {
         (void)unlinkat(dir, file, 0); /* it never became an object, so the sweep would not find it */
     }

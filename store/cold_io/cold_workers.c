@@ -10,6 +10,7 @@
 #include "mesh/file.h"
 #include "mesh/log.h"
 #include "mesh/owner.h"
+#include "mesh/permission.h"
 #include "mesh/thread.h"
 #include "store/cold_io/cold_dir.h"
 #include "store/cold_io/cold_s3.h"
@@ -160,7 +161,7 @@ mesh_err store_cold_workers_new(const mesh_conf *conf, mesh_loop *loop, store_co
     pthread_mutex_init(&w->lock, NULL);
     pthread_cond_init(&w->wake, NULL);
     if (w->dir[0] != '\0' && (mesh_file_make_dirs(w->dir) != MESH_OK || mesh_file_sync_parent(w->dir) != MESH_OK)) {
-        mesh_log(MESH_WARN, "cold_dir_unusable", "path=%s error=%s", w->dir, strerror(errno));
+        mesh_log(MESH_WARN, "cold_dir_unusable", "path=%s error=%s", w->dir, mesh_permission_strerror(w->dir));
     }
     *workers_p = w;
     return MESH_OK;

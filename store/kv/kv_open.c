@@ -8,6 +8,7 @@
 
 #include "mesh/file.h"
 #include "mesh/num.h"
+#include "mesh/permission.h"
 #include "mesh/system.h"
 #include "store/kv/kv_disk.h"
 #include "store/kv/kv_fault.h"
@@ -106,7 +107,7 @@ static mesh_err check_permissions(const char *path, char *why, size_t why_size)
     mesh_err err = MESH_OK;
     DIR *dir = opendir(path);
     if (dir == NULL && errno != ENOENT) {
-        snprintf(why, why_size, "%s: %s", path, strerror(errno));
+        snprintf(why, why_size, "%s: %s", path, mesh_permission_strerror(path));
         return MESH_IO;
     }
     for (const struct dirent *e; dir != NULL && err == MESH_OK && (e = readdir(dir)) != NULL;) {

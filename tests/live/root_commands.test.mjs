@@ -191,6 +191,10 @@ describe("Docker's owners and capabilities", { skip }, () => {
     blames(`archive init --data ${server.data} --to ${roots}`, roots);
     blames(`restore ${roots}/backup --data ${home}/new`, roots);
     blames(`serve --data ${roots} --port ${await freePort(0)}`, roots);
+    const advice = (words) => runWith(service.wrap.slice(1).join(' '), service.binary, words).text;
+    assert.match(advice(`init --data /etc/no-such-parley`), /\/etc belongs to root .*choose a directory/);
+    chownSync(`${server.data}/token.key`, USER + 1, USER + 1);
+    assert.match(advice(`token ann --data ${server.data}`), new RegExp(`run the command as UID ${USER + 1}$`, 'm'));
     chownSync(`${server.data}/token.key`, 0, 0);
     await server.reload(/token_key_refused.*token\.key belongs to root/);
     chownSync(`${server.data}/cluster.conf`, 0, 0);
