@@ -127,9 +127,14 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
     MESH_MSG(msg, ATTACH, attach, &attach);
     mesh_fault refused;
     edge_request *r = edge_pending_send(turn, core, s, 0, &msg, s->user, MESH__MSG__BODY_ATTACHED, &refused);
+    if (r == NULL && refused == FAULT_BUSY) {
+        /* An earlier attach that timed out here may still succeed, so s->router must get the detach. */
+        retry_in(turn, core, s, next_pause(core, s));
+        return;
+    }
     if (r == NULL) {
         s->router = MESH_NO_PEER;
-        retry_in(turn, core, s, refused == FAULT_BUSY ? next_pause(core, s) : EDGE_ROUTER_WAIT_MS);
+        retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);

@@ -20,6 +20,7 @@ typedef struct shard {
     mesh_ms heard_at;
     bool slow; /* the last response took longer than EDGE_LOAD_SHED_SLOW */
     mesh_ms loaded_until;
+    mesh_ms crowded_until; /* no login is admitted before this time */
 } shard;
 
 struct edge_load_shed {
@@ -76,20 +77,26 @@ static size_t limit_of(const edge_load_shed *shed, const shard *s)
     return mesh_max(mesh_max(s->served, s->served_before), shed->minimum);
 }
 
-bool edge_load_shed_open(edge_load_shed *shed, uint32_t number, mesh_ms now)
+/* Returns true if the shard is slow, and 1/`parts` of its limit is in use. */
+static bool is_full(edge_load_shed *shed, uint32_t number, size_t parts, mesh_ms now)
 {
-    shard *s = get(shed, number, now);
-    if (edge_load_shed_is_slow(shed, number, now) && s->open >= limit_of(shed, s)) {
+    const shard *s = get(shed, number, now);
+    return edge_load_shed_is_slow(shed, number, now) && parts * s->open >= limit_of(shed, s);
+}
+
+bool edge_load_shed_open(edge_load_shed *shed, uint32_t number, bool is_list, mesh_ms now)
+{
+    if (is_full(shed, number, is_list ? 2 : 1, now)) {
+        find(shed, number)->crowded_until = now + EDGE_LOAD_SHED_MS;
         return false;
     }
     edge_load_shed_add(shed, number, now);
     return true;
 }
 
-bool edge_load_shed_is_half_full(edge_load_shed *shed, uint32_t number, mesh_ms now)
+bool edge_load_shed_admits_login(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
-    const shard *s = get(shed, number, now);
-    return edge_load_shed_is_slow(shed, number, now) && 2 * s->open >= limit_of(shed, s);
+    return now >= find(shed, number)->crowded_until && !is_full(shed, number, 2, now);
 }
 
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t number, mesh_ms now)

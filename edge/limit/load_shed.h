@@ -32,11 +32,12 @@ edge_load_shed *edge_load_shed_new(size_t shards);
 void edge_load_shed_destroy(edge_load_shed **shed_p);
 /* Sets this edge's share of EDGE_LOAD_SHED_MIN_TOTAL. Call it at startup and whenever the node list changes. */
 void edge_load_shed_count_edges(edge_load_shed *shed, const mesh_conf *conf);
-/* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. */
-bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, mesh_ms now);
-/* Returns true if the shard is slow and half of its limit is in use. Logins and chat lists are then rejected, which
- * leaves the other half to the users who are online. */
-bool edge_load_shed_is_half_full(edge_load_shed *shed, uint32_t shard, mesh_ms now);
+/* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. Chat lists may use
+ * only half of the limit, which leaves the rest to the users who are online. */
+bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, bool is_list, mesh_ms now);
+/* Returns false if a chat list would be rejected, or a request has just been. Logins do not count toward the limit, so
+ * they would otherwise overtake the retries of users who are already logged in. */
+bool edge_load_shed_admits_login(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* Returns true if requests to the shard are queueing. This is an early signal: it can be true while edge_load_shed_open
  * still accepts requests. */
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t shard, mesh_ms now);

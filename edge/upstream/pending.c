@@ -180,12 +180,11 @@ static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_req
  * That of a running session is never rejected, because the session can do nothing without one. */
 static bool admit(const mesh_turn *turn, edge_core *core, uint32_t shard, const Mesh__Msg *msg)
 {
-    bool is_attach = msg->body_case == MESH__MSG__BODY_ATTACH;
-    bool starts_visit = is_attach ? msg->attach->fresh : msg->body_case == MESH__MSG__BODY_CHATS && !msg->follow_up;
-    if (starts_visit && edge_load_shed_is_half_full(core->load_shed, shard, turn->now.mono)) {
-        return false;
+    if (msg->body_case == MESH__MSG__BODY_ATTACH) {
+        return !msg->attach->fresh || edge_load_shed_admits_login(core->load_shed, shard, turn->now.mono);
     }
-    return is_attach || edge_load_shed_open(core->load_shed, shard, turn->now.mono);
+    bool is_list = msg->body_case == MESH__MSG__BODY_CHATS && !msg->follow_up;
+    return edge_load_shed_open(core->load_shed, shard, is_list, turn->now.mono);
 }
 
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,

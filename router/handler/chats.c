@@ -76,6 +76,7 @@ void router_chats_for_session(const mesh_turn *turn, router_core *core, router_s
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
     const Mesh__Msg *origin = unpack_own(turn->arena, &mesh__msg__descriptor, attach->packed, attach->packed_size);
     ask.payer = origin->payer;
+    ask.follow_up = origin->payer == NULL; /* exempts it from load shedding, as a payer's `login` does */
     ask.corr = attach->from_corr;
     ask.trace = attach->trace;
     router_request *req = request_rows(turn, core, &ask, attach->from);

@@ -622,7 +622,10 @@ size_t store_message_type_extra_count(const Mesh__Msg *msg)
 store_priority store_message_type_priority(const Mesh__Msg *msg)
 {
     bool is_running_session = msg->body_case == MESH__MSG__BODY_ATTACH && !msg->attach->fresh;
-    return is_running_session ? STORE_PRIORITY_ESSENTIAL : store_message_type_of(msg)->priority;
+    /* Forwarding, drafts and downloads look up one message. */
+    bool is_lookup =
+        msg->body_case == MESH__MSG__BODY_HISTORY && msg->history->limit == 1 && msg->history->query[0] == '\0';
+    return is_running_session || is_lookup ? STORE_PRIORITY_ESSENTIAL : store_message_type_of(msg)->priority;
 }
 
 void store_message_type_predict(store_prediction *p, const Mesh__Msg *msg)

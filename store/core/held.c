@@ -7,6 +7,7 @@
 #include "store/core/held.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +16,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 #include "store/kv/kv_warm.h"
+
+#define QUEUE_NAME_SIZE (MESH_QID_MAX + 2)
 
 typedef enum item_state { WARMING, READY, BLOCKED } item_state;
 
@@ -26,6 +29,7 @@ typedef struct item {
     store_held_resume *resume;
     mesh_peer from;
     uint64_t corr;
+    uint64_t work; /* of its warming; charged after it has run, so that the charge cannot make it fail */
     size_t size;
     uint8_t packed[];
 } item;
@@ -73,11 +77,18 @@ static const char *requester(const Mesh__Msg *msg)
     if (msg->payer != NULL) {
         return msg->payer->user;
     }
-    if (msg->body_case == MESH__MSG__BODY_APPEND) {
-        return msg->append->entry->chat;
-    }
     const char *user = mesh_msg_body_text(msg, "user");
     return user[0] != '\0' && msg->api_key == NULL ? user : msg->key;
+}
+
+/* Appends keep their order by chat. A batch of notices has a user's ID there, but must not delay that user. */
+static mesh_slice queue_name(const Mesh__Msg *msg, char name[QUEUE_NAME_SIZE])
+{
+    if (msg->body_case != MESH__MSG__BODY_APPEND) {
+        return mesh_table_str(requester(msg));
+    }
+    (void)snprintf(name, QUEUE_NAME_SIZE, "/%s", msg->append->entry->chat);
+    return mesh_table_str(name);
 }
 
 static size_t size_of(const item *it)
@@ -148,7 +159,7 @@ static void run_round(store_core *core, item *it, const Mesh__Msg *msg)
     store_prediction p = store_warming_round(core->warming, &it->task);
     store_message_type_predict(&p, msg);
     store_warming_submit(core->warming, &it->task, &p);
-    store_allowance_charge(core->allowance, msg, p.work, core->now.mono);
+    it->work += p.work;
 }
 
 static item *item_new(store_held *held, const store_request *request, store_held_resume *resume)
@@ -179,7 +190,8 @@ mesh_err store_held_admit(store_held *held, const store_request *request, store_
     if (has_time && held->n == 0 && !store_kv_warm_is_on(core->kv)) {
         return MESH_OK;
     }
-    const mesh_slice user = mesh_table_str(requester(request->msg));
+    char name[QUEUE_NAME_SIZE];
+    const mesh_slice user = queue_name(request->msg, name);
     queue *q = mesh_table_get(held->queues, user);
     if (held->bytes >= STORE_HELD_MAX || (q != NULL && q->bytes >= STORE_HELD_MAX / 4) ||
         store_warming_jobs(core->warming) >= STORE_HELD_JOBS_MAX) {
@@ -235,6 +247,7 @@ static void step(store_held *held, item *it)
         mesh_stats_add(core->stats, STORE_M_GIVEN_UP, 1);
     } else {
         it->resume(core, &(store_request){ it->from, msg, { it->packed, it->size }, it->task.until });
+        store_allowance_charge(core->allowance, msg, it->work, core->now.mono);
     }
     item_free(held, it);
 }

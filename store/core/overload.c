@@ -30,7 +30,7 @@ void store_overload_spend(store_overload *overload, store_cost cost, uint64_t be
 {
     const uint64_t us = store_clock_us(overload->clock) - began_us;
     const uint64_t sample_ns = mesh_min(us * 1000 / n, ITEM_MAX_US * 1000);
-    overload->cost_ns[cost] = mesh_average(overload->cost_ns[cost], sample_ns, ITEMS_AVERAGED);
+    overload->cost_ns[cost] = mesh_average(overload->cost_ns[cost], sample_ns, mesh_max(ITEMS_AVERAGED / n, 1));
     if (cost != STORE_COST_APPLY) { /* STORE_DELIVER_MAX limits that work */
         overload->phase_us += us;
     }
@@ -111,7 +111,12 @@ bool store_overload_admit(store_core *core, mesh_peer from, const Mesh__Msg *msg
         mesh_conf_node(core->conf, from)->role != MESH_ROUTER) {
         return true;
     }
-    if (store_overload_backlog_ms(core) > limit_ms(priority, msg)) {
+    const bool is_login = priority == STORE_PRIORITY_LOGIN;
+    if (store_overload_backlog_ms(core) > limit_ms(priority, msg) ||
+        (is_login && core->now.mono < core->overload.crowded_until)) {
+        if (!is_login) {
+            core->overload.crowded_until = core->now.mono + STORE_OVERLOAD_LIST_MS;
+        }
         reject(core, from, msg, priority);
         return false;
     }

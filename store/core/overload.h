@@ -29,6 +29,7 @@ typedef struct store_overload {
     /* The logins and chat lists that were admitted in the window that ends at window_end, and in the one before. */
     size_t starts, earlier_starts;
     mesh_ms window_end;
+    mesh_ms crowded_until; /* after a rejected read, new logins must not overtake its retry */
     mesh_ms contended_until;
 } store_overload;
 

@@ -1,5 +1,6 @@
 /* Tests requests in flight at the edge core: timeouts, unexpected responses and tracing in the log. */
 #include "edge/limit/load_shed.h"
+#include "edge/upstream/pending.h"
 #include "tests/fixtures/capture.h"
 #include "tests/fixtures/edge/edge.h"
 
@@ -55,6 +56,24 @@ EDGE_TEST(added_edges_lower_the_load_shedding_minimum)
     assert_int_equal(edge_collect(w), MINIMUM / 2);
     send_json(w, id, "{\"type\":\"send\",\"id\":4,\"to\":\"bob\",\"client_msg_id\":\"last\",\"body\":\"hi\"}");
     assert_error(w, id, 4, FAULT_BUSY);
+}
+
+/* The router may still complete the attach that has timed out at the edge. */
+EDGE_TEST(a_session_whose_attach_retry_was_shed_is_detached)
+{
+    world *w = *state;
+    edge_session_id busy = login(w), late = open_socket(w, EDGE_JSON, w->token);
+    send_json(w, late, "{\"type\":\"hello\",\"device\":\"tablet\"}");
+    edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
+    for (int i = 0; i < EDGE_LOAD_SHED_MIN / 2; i++) {
+        send_json(w, busy, "{\"type\":\"chats\",\"id\":1}");
+    }
+    assert_int_equal(edge_collect(w), EDGE_LOAD_SHED_MIN / 2);
+    advance_clock(w, EDGE_ATTACH_MS + 1);
+    advance_clock(w, 1);
+    assert_mesh_idle(w);
+    edge_core_closed(w->core, late, w->now, w->out);
+    edge_only(w, ROUTER1, MESH__MSG__BODY_DETACH);
 }
 
 EDGE_TEST(response_latency_is_recorded)

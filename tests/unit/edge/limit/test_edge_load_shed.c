@@ -14,7 +14,7 @@
 static unsigned fill(edge_load_shed *w, uint32_t shard, mesh_ms now)
 {
     unsigned n = 0;
-    while (n < BURST && edge_load_shed_open(w, shard, now)) {
+    while (n < BURST && edge_load_shed_open(w, shard, false, now)) {
         n++;
     }
     return n;
@@ -64,14 +64,14 @@ TEST(unresponsive_shard_is_limited_to_its_earlier_throughput)
     assert_int_equal(fill(w, 0, now), BURST);
     serve(w, 0, BURST, now, now + 1);
     for (unsigned i = 0; i < 500; i++) {
-        assert_true(edge_load_shed_open(w, 0, now + 2));
+        assert_true(edge_load_shed_open(w, 0, false, now + 2));
     }
     now += 2 + EDGE_LOAD_SHED_SLOW + 1;
     assert_int_equal(fill(w, 0, now), BURST - 500);
     for (unsigned i = 0; i < BURST; i++) {
         edge_load_shed_close(w, 0); /* closed without a response */
     }
-    assert_true(edge_load_shed_open(w, 0, now));
+    assert_true(edge_load_shed_open(w, 0, false, now));
     now += 20 * EDGE_LOAD_SHED_MS;
     assert_int_equal(fill(w, 0, now), EDGE_LOAD_SHED_MIN - 1);
     edge_load_shed_close(w, 0);
@@ -83,10 +83,10 @@ TEST(shard_counts_as_slow_before_requests_are_rejected)
 {
     edge_load_shed *w = edge_load_shed_new(1);
     mesh_ms now = 100000, later = now + EDGE_LOAD_SHED_SLOW + 1;
-    assert_true(edge_load_shed_open(w, 0, now));
+    assert_true(edge_load_shed_open(w, 0, false, now));
     assert_false(edge_load_shed_is_slow(w, 0, now));
     assert_true(edge_load_shed_is_slow(w, 0, later));
-    assert_true(edge_load_shed_open(w, 0, later));
+    assert_true(edge_load_shed_open(w, 0, false, later));
     serve(w, 0, 2, now, later);
     assert_false(edge_load_shed_is_slow(w, 0, later)); /* a shard with no requests in flight is not slow */
     edge_load_shed_destroy(&w);
@@ -103,7 +103,7 @@ static unsigned minimum_with(unsigned edges)
     }
     edge_load_shed *w = edge_load_shed_new(1);
     edge_load_shed_count_edges(w, conf);
-    assert_true(edge_load_shed_open(w, 0, 100000));
+    assert_true(edge_load_shed_open(w, 0, false, 100000));
     unsigned n = 1 + fill(w, 0, 100000 + EDGE_LOAD_SHED_SLOW + 1);
     edge_load_shed_destroy(&w);
     mesh_conf_destroy(&conf);
@@ -116,4 +116,20 @@ TEST(many_edges_share_the_minimum)
     assert_int_equal(minimum_with(8), EDGE_LOAD_SHED_MIN);
     assert_int_equal(128 * minimum_with(128), EDGE_LOAD_SHED_MIN_TOTAL);
     assert_in_range(250 * minimum_with(250), 250, EDGE_LOAD_SHED_MIN_TOTAL);
+}
+
+TEST(logins_wait_until_rejected_requests_have_had_their_retry)
+{
+    edge_load_shed *w = edge_load_shed_new(1);
+    const mesh_ms now = 1000 + EDGE_LOAD_SHED_SLOW + 1;
+    for (unsigned i = 0; i < EDGE_LOAD_SHED_MIN / 2; i++) {
+        assert_true(edge_load_shed_open(w, 0, true, 1000));
+    }
+    assert_true(edge_load_shed_admits_login(w, 0, 1000));
+    assert_false(edge_load_shed_admits_login(w, 0, now));
+    assert_false(edge_load_shed_open(w, 0, true, now));
+    edge_load_shed_close(w, 0);
+    assert_false(edge_load_shed_admits_login(w, 0, now + EDGE_LOAD_SHED_MS - 1));
+    assert_true(edge_load_shed_admits_login(w, 0, now + EDGE_LOAD_SHED_MS));
+    edge_load_shed_destroy(&w);
 }
