@@ -1,7 +1,7 @@
 // Measures a store whose data does not fit in memory. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/disk.mjs [--only NAME,...] [--base BINARY] [--users N] [--seconds N] [--dir DIR]
 import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { RATIO_ROUNDS, withRange } from '../../scripts/bench/figures.mjs';
@@ -38,11 +38,11 @@ function tableBytes(data) {
 
 // Runs `work` against a server with a copy of the filled data. The older build fills it, so that both can open it.
 async function withServer(binary, { replicas = 1, readUs = 0, iops = 0, settings }, work) {
-  const source = join(root, `${Object.keys(builds)[0]}-${count}-users-${replicas}-replicas`);
-  const users = await filled(source, { binary: Object.values(builds)[0], replicas, count });
+  const [[build, filler]] = Object.entries(builds);
+  const { data: source, users } = await filled({ prefix: join(root, build), binary: filler, replicas, count });
   const data = join(root, 'copy');
   rmSync(data, { recursive: true, force: true });
-  cpSync(source, data, { recursive: true });
+  execFileSync('cp', ['-a', source, data]); // cpSync rejects sockets
   execFileSync('sync', ['-f', data]);
   const pages = Math.ceil((tableBytes(data) * CACHED_SHARE) / 4096);
   const disk = [`SLOW_DISK_READ_US=${readUs}`, `SLOW_DISK_IOPS=${iops}`, `SLOW_DISK_CACHE_PAGES=${pages}`];

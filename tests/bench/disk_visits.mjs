@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Client } from '../lib/client.mjs';
 import { now, sleep, within } from '../lib/cluster.mjs';
-import { ircLines } from '../lib/cold.mjs';
+import { attempt, ircLines } from '../lib/cold.mjs';
 import { startServer } from '../lib/server.mjs';
 
 export const SETTINGS = { EDGE_ADDRESS_HELLOS: 0, STORE_BLOCK_CACHE_MIB: 16 };
@@ -108,10 +108,16 @@ export class Users {
   }
 }
 
-async function fill(data, { binary, replicas, count }) {
-  rmSync(data, { recursive: true, force: true });
-  mkdirSync(data, { recursive: true });
-  if (replicas > 1) execFileSync(binary, ['init', '--data', data, '--edges', 1, '--routers', 1, '--replicas', replicas]);
+// Restarting writes the memtable to a table, which may start a compaction.
+async function settleAndStop(server) {
+  for (let i = 0; i < 2; i++) {
+    await server.restart();
+    await sleep(5000);
+  }
+  await server.stop();
+}
+
+async function fill(data, { binary, count }) {
   const server = await startServer({ data, binary, settings: SETTINGS });
   const users = new Users(Array.from({ length: count }));
   await users.everybody(server, () => {});
@@ -123,17 +129,32 @@ async function fill(data, { binary, replicas, count }) {
     const { chats } = await device.request('chats');
     await Promise.all(chats.map(({ chat, last }) => device.request('read', { chat, seq: last.seq })));
   });
-  for (let i = 0; i < 2; i++) {
-    await server.restart(); // writes the memtable to a table, which may start a compaction
-    await sleep(5000);
-  }
-  await server.stop();
+  await settleAndStop(server);
   return users.cursors;
 }
 
-/** Fills the directory `data` unless an earlier run has, and resolves with its users. */
-export async function filled(data, options) {
-  const file = join(data, 'cursors.json');
-  if (!existsSync(file)) writeFileSync(file, JSON.stringify(await fill(data, options)));
-  return new Users(JSON.parse(readFileSync(file, 'utf8')));
+async function replicate(data, options) {
+  const single = await filled({ ...options, replicas: 1 });
+  execFileSync('cp', ['-a', single.data, data]);
+  const store = (n) =>
+    `    store${n}\n        role = store\n        endpoint = "inproc://store${n}"\n        shard = 0\n`;
+  const stores = Array.from({ length: options.replicas - 1 }, (_, i) => store(i + 2)).join('');
+  const conf = join(data, 'cluster.conf');
+  writeFileSync(conf, readFileSync(conf, 'utf8').replace('    router1\n', `${stores}$&`));
+  const server = await startServer({ data, binary: options.binary, settings: SETTINGS });
+  await server.until('the new replicas vote', async () => (await attempt(server, 'cluster', 'status')).code === 0);
+  await settleAndStop(server);
+  return single.users.cursors;
+}
+
+/** Fills a directory whose name starts with `prefix`, unless an earlier run has. Resolves with it and its users. */
+export async function filled(options) {
+  const data = `${options.prefix}-${options.count}-users-${options.replicas}-replicas`;
+  const file = `${data}.json`;
+  if (!existsSync(file)) {
+    rmSync(data, { recursive: true, force: true });
+    mkdirSync(dirname(data), { recursive: true });
+    writeFileSync(file, JSON.stringify(await (options.replicas > 1 ? replicate : fill)(data, options)));
+  }
+  return { data, users: new Users(JSON.parse(readFileSync(file, 'utf8'))) };
 }
