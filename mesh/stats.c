@@ -69,7 +69,7 @@ static int metric_size(const mesh_stat_info *info)
 
 void mesh_stats_print(const mesh_stats *stats, const char *node, mesh_buf *out)
 {
-    static const char *const types[] = { "counter", "gauge", "histogram" };
+    static const char *const types[] = { "counter", "gauge", "histogram", "gauge" };
     const mesh_stat_info *last = NULL;
     for (unsigned i = 0; i < stats->n; i++) {
         const mesh_stat_info *info = &stats->infos[i];
@@ -80,7 +80,11 @@ void mesh_stats_print(const mesh_stats *stats, const char *node, mesh_buf *out)
             last = info;
         }
         bool more = info->labels != NULL && info->labels[0] != '\0';
-        mesh_buf_printf(out, "%s{node=\"%s\"%s%s} %" PRIu64 "\n", info->name, node, more ? "," : "",
-                        more ? info->labels : "", stats->values[i]);
+        mesh_buf_printf(out, "%s{node=\"%s\"%s%s} ", info->name, node, more ? "," : "", more ? info->labels : "");
+        if (info->type == MESH_GAUGE_US) {
+            mesh_buf_printf(out, "%" PRIu64 ".%06" PRIu64 "\n", stats->values[i] / 1000000, stats->values[i] % 1000000);
+        } else {
+            mesh_buf_printf(out, "%" PRIu64 "\n", stats->values[i]);
+        }
     }
 }

@@ -67,3 +67,9 @@ uint64_t cmd_metrics_sum(const char *text, const char *name, const char *label)
     }
     return sum;
 }
+
+double cmd_metrics_real(const char *text, const char *name)
+{
+    cmd_sample sample;
+    return cmd_metrics_next(&text, name, &sample) ? strtod(sample.labels + sample.size + 1, NULL) : 0;
+}

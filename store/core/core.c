@@ -517,7 +517,7 @@ static void count(store_core *core)
     }
     mesh_stats_set(core->stats, STORE_M_GATHERED_BYTES, store_batch_bytes(core->batch));
     mesh_stats_set(core->stats, STORE_M_HELD, store_held_count(core->held));
-    mesh_stats_set(core->stats, STORE_M_BACKLOG_MS, store_overload_backlog_ms(core));
+    mesh_stats_set(core->stats, STORE_M_BACKLOG_US, store_overload_backlog_ms(core) * 1000);
     mesh_stats_set(core->stats, STORE_M_RING_EPOCH, mesh_ring_epoch(core->fsm->ring));
     mesh_stats_set(core->stats, STORE_M_CLUSTER_LEVEL, mesh_ring_level(core->fsm->ring));
     mesh_stats_set(core->stats, STORE_M_RING_ROUTERS, routers);

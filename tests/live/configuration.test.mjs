@@ -294,9 +294,11 @@ test('restore prints the lines that a mounted config needs', { skip: noMounts },
   must(['backup', '--data', data, '--to', backup]);
   const conf = put(volume, 'cluster.conf', SINGLE);
   const words = ['restore', backup, '--data', volume];
+  put(volume, 'cluster.conf', SINGLE.replace('0001', 'ffff')); // the config of another cluster
   must(['init', '--token-key', '--data', volume]);
   assert.match(command(words, mounted(conf)).stdout, /^move \S+token\.key away before/m);
   fs.rmSync(join(volume, 'token.key'));
+  put(volume, 'cluster.conf', SINGLE);
   follow(conf, refused(words, conf, [volume]));
   assert.match(must(words, mounted(conf)), /^restore done/m);
   assert.deepEqual(fs.readFileSync(join(volume, 'media/key')), fs.readFileSync(join(data, 'media/key')));

@@ -1,6 +1,7 @@
 /* A storm of logins and chat lists: a shard is offered three times the visits that its disk or its CPU allows. */
 #include "mesh/num.h"
 #include "scenario.h"
+#include "store/core/overload.h"
 
 #define CHATS 6 /* per user */
 #define SECONDS 4
@@ -206,6 +207,6 @@ TEST(a_leader_that_is_cut_off_sheds_nothing)
         sim_run(t.s, 2);
     }
     assert_int_equal(scenario_store_metric(t.s, t.leader, "parley_store_leader"), 1);
-    assert_int_equal(scenario_store_metric(t.s, t.leader, "parley_store_backlog_ms"), 0);
+    assert_int_equal(store_overload_backlog_ms(sim_store_at(t.s, t.leader)), 0);
     storm_end(&t);
 }

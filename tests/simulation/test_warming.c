@@ -241,7 +241,7 @@ TEST(without_threads_the_loop_reads_the_disk)
     scenario_end(&w.s);
 }
 
-/* ---- who waits for whom ---- */
+/* ---- isolation and order ---- */
 
 TEST(a_request_that_waits_for_the_disk_delays_no_other_user)
 {

@@ -81,13 +81,13 @@ static bool warn_of_reopens(cmd_diagnosis *d, size_t node)
 
 static bool warn_of_slow_reads(cmd_diagnosis *d, size_t node)
 {
-    int64_t us = metric(d, node, "parley_store_disk_read_microseconds");
-    if (metric(d, node, "parley_store_disk_bound") == 0 || us <= CMD_DIAGNOSIS_READ_WARN_MS * 1000) {
+    double ms = 1000 * cmd_metrics_real(d->in->metrics[node], "parley_store_disk_read_seconds");
+    if (metric(d, node, "parley_store_disk_bound") == 0 || ms <= CMD_DIAGNOSIS_READ_WARN_MS) {
         return false;
     }
     cmd_diagnosis_add(d, CMD_WARNING,
                       "%s waits %.1f ms for each disk read, more than %d ms. Use a disk with more IOPS, or add memory.",
-                      cmd_diagnosis_node(d, node), (double)us / 1000, CMD_DIAGNOSIS_READ_WARN_MS);
+                      cmd_diagnosis_node(d, node), ms, CMD_DIAGNOSIS_READ_WARN_MS);
     return true;
 }
 

@@ -191,11 +191,11 @@ TEST_WITH(reopened_table_files_are_a_warning_while_the_limit_is_too_low, setup, 
 TEST_WITH(slow_reads_are_a_warning_while_the_store_is_disk_bound, setup, teardown)
 {
     world *w = *state;
-    w->metrics[0] = "parley_store_disk_bound{} 1\nparley_store_disk_read_microseconds{} 10000\n";
+    w->metrics[0] = "parley_store_disk_bound{} 1\nparley_store_disk_read_seconds{} 0.010000\n";
     expect(w, CMD_OK, "no store waits more than 10 ms for a disk read");
-    w->metrics[0] = "parley_store_disk_bound{} 1\nparley_store_disk_read_microseconds{} 10100\n";
+    w->metrics[0] = "parley_store_disk_bound{} 1\nparley_store_disk_read_seconds{} 0.010100\n";
     expect(w, CMD_OK, "warning  disk reads   e0 waits 10.1 ms for each disk read");
-    w->metrics[0] = "parley_store_disk_bound{} 0\nparley_store_disk_read_microseconds{} 10100\n";
+    w->metrics[0] = "parley_store_disk_bound{} 0\nparley_store_disk_read_seconds{} 0.010100\n";
     expect(w, CMD_OK, "0 warnings");
 }
 
