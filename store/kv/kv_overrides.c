@@ -3,6 +3,7 @@
  *
  * The linker redirects LevelDB's calls of some functions to the functions below (see LEVELDB_WRAP in the Makefile). */
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <sys/mman.h>
 
@@ -38,6 +39,7 @@ __attribute__((weak)) void real_filter_reader(void *reader, const void *policy,
 __attribute__((weak)) size_t real_memtable_usage(void *memtable) __asm__("__real_" MEMTABLE_USAGE);
 __attribute__((weak)) void real_detach(pthread_t *thread) __asm__("__real_" THREAD_DETACH);
 
+static _Atomic pthread_t compaction_thread; /* LevelDB has one per process */
 static _Thread_local uint64_t memtable_factor = 1;
 static _Thread_local uint64_t tables_opened;
 
@@ -77,7 +79,7 @@ int store_kv_overrides_level_of_new_table(void *version, const void *smallest_ke
 uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n)
 {
     if (before == 0) { /* not a record of the write-ahead log */
-        store_kv_read_ahead_block(bytes, n);
+        store_kv_read_ahead_block(bytes, n, pthread_equal(pthread_self(), compaction_thread) != 0);
     }
     return store_kv_crc_of(before, bytes, n);
 }
@@ -100,6 +102,7 @@ size_t store_kv_overrides_memtable_usage(void *memtable)
 void store_kv_overrides_detach(pthread_t *thread)
 {
     (void)pthread_setname_np(*thread, "store-leveldb");
+    compaction_thread = *thread;
     real_detach(thread);
 }
 

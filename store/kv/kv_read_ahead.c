@@ -2,7 +2,6 @@
 #include "store/kv/kv_read_ahead.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -99,13 +98,14 @@ static run *run_of(span block)
 }
 
 /* The window grows with the run, so a run that ends has wasted at most as many bytes as it has used. The next request
- * starts when half of the window is left, so that the disk works while the thread does. */
-static void continue_run(run *r, span block)
+ * starts when half of the window is left, so that the disk works while the thread does. A compaction reads its
+ * inputs to their ends, so it gets the whole window at once. */
+static void continue_run(run *r, span block, bool is_compaction)
 {
-    const bool forward = block.from > r->origin;
+    const bool forward = block.from >= r->origin;
     const size_t length = forward ? block.from - r->origin : r->origin - block.from;
-    const size_t window = mesh_min(length, WINDOW_MAX);
-    if (length < RUN_MIN) {
+    const size_t window = is_compaction ? WINDOW_MAX : mesh_min(length, WINDOW_MAX);
+    if (window < RUN_MIN) {
         return;
     }
     if (forward && r->requested.to < block.to + window / 2) {
@@ -117,7 +117,7 @@ static void continue_run(run *r, span block)
     }
 }
 
-void store_kv_read_ahead_block(const void *bytes, size_t size)
+void store_kv_read_ahead_block(const void *bytes, size_t size, bool is_compaction)
 {
     const span block = { (uintptr_t)bytes, (uintptr_t)bytes + size };
     if (size >= LARGE_BLOCK) {
@@ -126,5 +126,5 @@ void store_kv_read_ahead_block(const void *bytes, size_t size)
     run *r = run_of(block);
     r->last = block;
     r->used = ++blocks;
-    continue_run(r, block);
+    continue_run(r, block, is_compaction);
 }

@@ -11,11 +11,12 @@
 #ifndef STORE_KV_READ_AHEAD_H
 #define STORE_KV_READ_AHEAD_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 void store_kv_read_ahead_mapped(const void *table, size_t size);
 void store_kv_read_ahead_unmapped(const void *address); /* ignores an address that is not a table's */
 /* Call before the calling thread reads a block. Ignores bytes that are not in a mapped table. */
-void store_kv_read_ahead_block(const void *block, size_t size);
+void store_kv_read_ahead_block(const void *block, size_t size, bool is_compaction);
 
 #endif

@@ -28,7 +28,7 @@ const builds = options.base ? { base: resolve(options.base), new: parley } : { n
 const isWanted = (name) => options.only?.split(',').includes(name) ?? true;
 const root = resolve(options.dir ?? 'build/disk');
 const library = join(tempDir('disk'), 'slow_disk.so');
-execFileSync('gcc', ['-O2', '-shared', '-fPIC', '-o', library, 'tests/lib/slow_disk.c']);
+execFileSync('gcc', ['-O2', '-D_GNU_SOURCE', '-shared', '-fPIC', '-o', library, 'tests/lib/slow_disk.c']);
 
 function tableBytes(data) {
   const stores = readdirSync(data).filter((name) => /^store\d+$/.test(name));

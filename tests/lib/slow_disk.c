@@ -7,7 +7,6 @@
  * SLOW_DISK_IOPS per second, and getrusage reports them as major faults. The model is optimistic in three ways: the
  * page after a thread's latest read is free, the end of a table with its index and filter is always cached, and writes
  * take no extra time. */
-#define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
