@@ -284,6 +284,9 @@ void sim_cold_start_offload(sim *s, mesh_ms ms)
 void sim_cold_offload_all(sim *s)
 {
     if (s->conf.bucket) {
+        if (s->conf.bucket->waits_for_devices) {
+            sim_settle(s); /* a device that an earlier check has disconnected may have new entries */
+        }
         sim_cold_result result = sim_cold_command(s, MESH__COLD_OP__COLD_OFFLOAD, "");
         if (result.sum.cold_owner == MESH_OWNER(DISPUTED)) {
             sim_violation(s, "the cluster disputes its own cold store");
