@@ -292,6 +292,9 @@ const mesh_setting mesh_conf_settings[] = {
         "more than half of it is unused."),
     INT("cold.verify_days", STORE, 0, "30", 0, 3650,
         "Days in which the daily passes read and decrypt every block of cold storage once. 0 turns this off."),
+    INT("cold.pass_rate", STORE, LOCAL, "4000", 100, 200000,
+        "Messages per second that the daily pass of cold storage examines while clients are writing. It is five times "
+        "as fast on an idle shard."),
     INT("cold.recall_all", STORE, 0, "0", 0, 1, "1 moves all messages from cold storage back into the stores."),
     INT("cold.segment_min_kib", STORE, 0, "256", 0, 8192,
         "Minimum size of a segment in cold storage, in KiB. Old messages stay in the store until their slot has this "
@@ -465,6 +468,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "backup.interval_s", "1.1.0" },
     { "store.search_index", "1.1.0" },
     { "media.s3_part_mib", "1.1.0" },
+    { "cold.pass_rate", "1.2.0" },
     { "store.read_threads", "1.2.0" },
     { NULL, NULL },
 };

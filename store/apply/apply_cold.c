@@ -5,9 +5,10 @@
 #include "mesh/version.h"
 #include "store/apply/chat/cold_jobs.h"
 #include "store/apply/chat/cold_select.h"
-#include "store/apply/cold/cold_cache.h"
-#include "store/apply/cold/cold_ids.h"
+#include "store/apply/cold/cold_block.h"
 #include "store/apply/cold/cold_index.h"
+#include "store/apply/common/cold_due.h"
+#include "store/apply/common/cold_ids.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/common/search_index.h"
@@ -37,6 +38,11 @@ bool store_apply_cold_validate_sweep(const Mesh__Msg *msg)
     const Mesh__ColdSweep *m = msg->cold_sweep;
     bool of_slot = m->op == MESH__COLD_SWEEP_OP__COLD_SWEEP_ADOPT || m->op == MESH__COLD_SWEEP_OP__COLD_SWEEP_VERIFIED;
     return m->slot < MESH_SLOTS && (of_slot || is_segment(m->segment));
+}
+
+uint32_t store_apply_cold_offload_level(const Mesh__Msg *msg)
+{
+    return store_cold_block_is_pack(msg->cold_offload->first_seq) ? STORE_GROUP_LEVEL_V1_3 : 0;
 }
 
 uint32_t store_apply_cold_sweep_level(const Mesh__Msg *msg)
@@ -186,33 +192,17 @@ static bool must_stay(store_fsm *fsm, const store_chat *chat, const Mesh__ColdOf
            store_cold_select_is_referenced(fsm, chat, ask->head_seq, range);
 }
 
-static void add_to_index(store_fsm *fsm, store_chat *chat, const Mesh__ColdOffload *ask, Mesh__Entry *const *entries)
-{
-    store_key key;
-    Store__ColdBlockRow row = STORE__COLD_BLOCK_ROW__INIT;
-    row.first_seq = ask->first_seq;
-    row.last_seq = ask->last_seq;
-    row.segment = ask->segment;
-    row.offset = ask->offset;
-    row.size = ask->size;
-    row.key = ask->key;
-    row.stored_ms = store_retention_rules_stored_ms(entries[0]);
-    store_cold_index_summarize(fsm, &row, entries, row.last_seq - row.first_seq + 1);
-    store_key_cold_block(&key, chat->slot, chat->id, row.first_seq);
-    store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    chat->cold_seq = mesh_max(chat->cold_seq, row.last_seq);
-}
-
 static void remove_row(store_fsm *fsm, const store_key *key, size_t value_size)
 {
     store_rows_remove(fsm->rows, key);
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + value_size);
 }
 
-static bool offload(store_fsm *fsm, store_chat *chat, const Mesh__ColdOffload *ask)
+/* Deletes the rows of the block's entries, and completes `row`. Returns false if they must stay local. */
+static bool offload_entries(store_fsm *fsm, store_chat *chat, const Mesh__ColdOffload *ask,
+                            const Store__ColdBlock *block, Store__ColdBlockRow *row)
 {
-    const Store__ColdBlock *block = store_cold_select_allows(fsm, chat) ? matching_block(fsm, chat, ask) : NULL;
-    Mesh__Entry **entries = block != NULL ? unpack_entries(fsm, block) : NULL;
+    Mesh__Entry **entries = unpack_entries(fsm, block);
     if (entries == NULL || must_stay(fsm, chat, ask, entries)) {
         return false;
     }
@@ -223,10 +213,39 @@ static bool offload(store_fsm *fsm, store_chat *chat, const Mesh__ColdOffload *a
         if (block->hashes[i] != 0) {
             store_key_dedupe(&key, chat->slot, chat->id, entries[i]->sender, entries[i]->client_msg_id);
             remove_row(fsm, &key, sizeof block->hashes[i]);
-            store_cold_ids_add(fsm, chat, entries[i]);
         }
     }
-    add_to_index(fsm, chat, ask, entries);
+    store_cold_ids_add(fsm, chat, row, block, entries);
+    row->stored_ms = store_retention_rules_stored_ms(entries[0]);
+    store_cold_index_summarize(fsm, row, entries, block->n_entries);
+    if (row->last_seq > chat->cold_seq) {
+        chat->cold_seq = row->last_seq;
+        store_cold_due_offloaded(fsm, chat);
+    }
+    return true;
+}
+
+static bool offload(store_fsm *fsm, store_chat *chat, const Mesh__ColdOffload *ask)
+{
+    const Store__ColdBlock *block = store_cold_select_allows(fsm, chat) ? matching_block(fsm, chat, ask) : NULL;
+    if (block == NULL) {
+        return false;
+    }
+    Store__ColdBlockRow row = STORE__COLD_BLOCK_ROW__INIT;
+    row.first_seq = ask->first_seq;
+    row.last_seq = ask->last_seq;
+    row.segment = ask->segment;
+    row.offset = ask->offset;
+    row.size = ask->size;
+    row.key = ask->key;
+    if (store_cold_block_is_pack(row.first_seq)) {
+        store_search_index_offload(fsm, chat, &row);
+    } else if (!offload_entries(fsm, chat, ask, block, &row)) {
+        return false;
+    }
+    store_key key;
+    store_key_cold_block(&key, chat->slot, chat->id, row.first_seq);
+    store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     store_chat_save(chat, fsm->rows);
     list_era(fsm, chat->slot, false);
     forget_unused(fsm, chat->slot, ask->segment);
@@ -235,10 +254,10 @@ static bool offload(store_fsm *fsm, store_chat *chat, const Mesh__ColdOffload *a
 
 /* ---- recall ---- */
 
-static bool restore_entries(store_fsm *fsm, store_chat *chat, const Store__ColdBlockRow *row, mesh_slice sealed)
+static bool restore_entries(store_fsm *fsm, store_chat *chat, const Store__ColdBlockRow *row,
+                            const Store__ColdBlock *block)
 {
-    const Store__ColdBlock *block = store_cold_block_decode(row, sealed, fsm->arena);
-    Mesh__Entry **entries = block != NULL ? unpack_entries(fsm, block) : NULL;
+    Mesh__Entry **entries = unpack_entries(fsm, block);
     if (entries == NULL) {
         return false;
     }
@@ -249,10 +268,29 @@ static bool restore_entries(store_fsm *fsm, store_chat *chat, const Store__ColdB
         store_entry_save(fsm, chat, entry);
         if (block->hashes[i] != 0) {
             store_entry_dedupe_save(fsm, chat->id, entry->sender, entry->client_msg_id, block->hashes[i], entry->seq);
-            store_cold_ids_remove(fsm, chat, entry);
         }
     }
+    store_cold_ids_remove(fsm, chat, row, block, entries);
     store_chat_save(chat, fsm->rows);
+    return true;
+}
+
+/* Returns false if the sealed block is unusable. */
+static bool restore(store_fsm *fsm, store_chat *chat, const Store__ColdBlockRow *row, const Mesh__ColdRecall *ask)
+{
+    const mesh_slice sealed = { ask->sealed.data, ask->sealed.len };
+    const Store__ColdBlock *block = ask->lost ? NULL : store_cold_block_decode(row, sealed, fsm->arena);
+    if (block == NULL && !ask->lost) {
+        return false;
+    }
+    if (store_cold_block_is_pack(row->first_seq)) {
+        store_search_index_restore(fsm, chat, row, block);
+    } else if (ask->lost) { /* a cold block is no longer than a block of the search index */
+        store_search_index_changed(fsm, chat, row->first_seq);
+        store_search_index_changed(fsm, chat, row->last_seq);
+    } else {
+        return restore_entries(fsm, chat, row, block);
+    }
     return true;
 }
 
@@ -267,16 +305,10 @@ static bool recall(store_fsm *fsm, store_chat *chat, const Mesh__ColdRecall *ask
     if (row == NULL || chat->deleted || strcmp(row->segment, ask->segment) != 0 || row->offset != ask->offset) {
         return false;
     }
-    if (!ask->lost && !restore_entries(fsm, chat, row, (mesh_slice){ ask->sealed.data, ask->sealed.len })) {
+    if (!restore(fsm, chat, row, ask)) {
         return false;
     }
-    if (ask->lost) { /* a cold block is no longer than a block of the search index */
-        store_search_index_changed(fsm, chat, row->first_seq);
-        store_search_index_changed(fsm, chat, row->last_seq);
-    }
-    store_rows_remove(fsm->rows, &key);
-    store_cold_cache_remove(fsm->cold_cache, row);
-    fsm->entry.needs_purge = true;
+    store_cold_index_remove(fsm, chat, row);
     return true;
 }
 

@@ -27,6 +27,7 @@ store_fsm_handler store_apply_cold_block; /* queues a ColdOffload or ColdRecall 
 store_fsm_handler store_apply_cold_sweep;
 store_field_validator store_apply_cold_validate_offload, store_apply_cold_validate_recall,
     store_apply_cold_validate_sweep;
+uint32_t store_apply_cold_offload_level(const Mesh__Msg *msg);
 uint32_t store_apply_cold_sweep_level(const Mesh__Msg *msg);
 
 /* Runs the queued operations. Call it after everything else in the log entry that reads chat entries, because a lookup

@@ -566,7 +566,8 @@ static const store_message_type types[] = {
         .apply = store_notices_apply_pass, .keyed = true, .validate = store_validate_channel_pass,
         .level = STORE_GROUP_LEVEL_CHANNELS, .predict = store_predict_chat_pass },
     [MESH__MSG__BODY_COLD_OFFLOAD] = {
-        .apply = store_apply_cold_block, .validate = store_apply_cold_validate_offload, .level = STORE_GROUP_LEVEL_V1 },
+        .apply = store_apply_cold_block, .validate = store_apply_cold_validate_offload, .level = STORE_GROUP_LEVEL_V1,
+        .body_level = store_apply_cold_offload_level },
     [MESH__MSG__BODY_COLD_RECALL] = {
         .apply = store_apply_cold_block, .validate = store_apply_cold_validate_recall, .level = STORE_GROUP_LEVEL_V1 },
     [MESH__MSG__BODY_COLD_SWEEP] = {

@@ -3,6 +3,7 @@
 #include "store/apply/slot_cleanup.h"
 
 #include "mesh/version.h"
+#include "store/apply/cold/cold_block.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/names.h"
@@ -54,10 +55,11 @@ static size_t keep_block(store_fsm *fsm, const store_key *key, mesh_slice value)
         fsm->error = MESH_CORRUPT;
         return 0;
     }
-    for (uint64_t seq = block->first_seq; seq <= block->last_seq; seq++) {
-        store_copy_mark_cold(fsm, chat, seq);
+    const size_t n = store_cold_block_entries(block->first_seq, block->last_seq);
+    for (size_t i = 0; i < n; i++) {
+        store_copy_mark_cold(fsm, chat, block->first_seq + i);
     }
-    return block->last_seq - block->first_seq + 1;
+    return n;
 }
 
 /* Positions the iterator at its first key above `after`. */

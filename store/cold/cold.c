@@ -18,7 +18,8 @@
 #include "store/cold/segment.h"
 
 #define WAITING_STEP_MS 100 /* interval between steps of the scan for waiting jobs */
-#define ABANDONED_MS 5000   /* a command that is not polled for this long gives way to the next one */
+#define WAITING_STEP_ROWS 200
+#define ABANDONED_MS 5000 /* a command that is not polled for this long gives way to the next one */
 
 struct store_cold {
     store_cold_context cx;
@@ -129,10 +130,21 @@ static void fetch_missed(store_cold *cold, mesh_time now, store_cold_need need, 
     }
 }
 
+static void fetch_ahead(store_cold *cold, const Mesh__Msg *msg)
+{
+    const store_cold_miss *miss = &cold->cx.fsm->cold_miss;
+    for (size_t i = 0; i < miss->n_ahead; i++) {
+        if (store_cold_fetch_ahead(cold->fetcher, miss->chat, miss->ahead[i], msg->payer)) {
+            store_fsm_expect_work(cold->cx.fsm, STORE_WORK_COLD_MISS);
+        }
+    }
+}
+
 void store_cold_after_read(store_cold *cold, mesh_time now, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     if (cold->cx.fsm->cold_miss.first_seq != 0) {
         fetch_missed(cold, now, STORE_COLD_READ, msg, answer);
+        fetch_ahead(cold, msg);
     }
 }
 
@@ -176,6 +188,9 @@ void store_cold_after_entry(store_cold *cold)
         if (op->applied && cold->command != NULL) {
             store_cold_pass_offloaded(cold->command, op->msg->cold_offload);
         }
+        if (op->applied && cold->daily != NULL) {
+            store_cold_pass_offloaded(cold->daily, op->msg->cold_offload);
+        }
     }
     cold->rows_read = cold->rows_read && !fsm->entry.slots_changed;
     if (fsm->entry.cold_job_added || fsm->entry.slots_changed) {
@@ -190,7 +205,7 @@ static void scan_waiting(store_cold *cold)
 {
     store_fsm *fsm = cold->cx.fsm;
     bool any = cold->waiting_cursor.size > 0;
-    store_scan scan = store_scan_resume(fsm->kv, STORE_TABLE_COLD_JOB, &cold->waiting_cursor, STORE_COLD_PASS_ROWS);
+    store_scan scan = store_scan_resume(fsm->kv, STORE_TABLE_COLD_JOB, &cold->waiting_cursor, WAITING_STEP_ROWS);
     while (store_scan_next(&scan)) {
         mesh_arena_reset(fsm->row_arena);
         const Store__ColdJobRow *job = store_scan_unpack(&scan, &store__cold_job_row__descriptor, fsm->row_arena);

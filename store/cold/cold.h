@@ -17,7 +17,8 @@ store_cold *store_cold_new(store_fsm *fsm, const store_cold_conf *conf, uint64_t
 void store_cold_destroy(store_cold **cold_p);
 
 /* Call these two after a read, and after each applied message of this leader, before the response is sent. They start
- * the fetch of a missed block. If that is pointless, they add FAULT_DETAIL_COLD to a FAULT_COLD. */
+ * the fetch of a missed block. If that is pointless, they add FAULT_DETAIL_COLD to a FAULT_COLD. The blocks that a
+ * search fetches ahead add to the work of the read. */
 void store_cold_after_read(store_cold *cold, mesh_time now, const Mesh__Msg *msg, Mesh__Msg *answer);
 void store_cold_after_write(store_cold *cold, mesh_time now, const Mesh__Msg *msg, Mesh__Msg *answer);
 void store_cold_after_entry(store_cold *cold); /* call after applying a log entry of this leader */

@@ -9,6 +9,7 @@
 #include "mesh/num.h"
 #include "mesh/suspects.h"
 #include "store/apply/cold/cold_cache.h"
+#include "store/apply/cold/cold_pack.h"
 #include "store/apply/model/metrics.h"
 #include "store/cold/damage.h"
 
@@ -172,25 +173,74 @@ static void start(store_cold_context *cx, fetch *f)
     }
 }
 
+static uint64_t user_of(const Mesh__Payer *payer)
+{
+    return payer != NULL ? mesh_suspects_id(payer->user) : 0;
+}
+
+/* Starts a fetch, unless `limit` fetches are active or the user has used up their share. */
+static bool add(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need, uint64_t user,
+                size_t limit)
+{
+    fetch *f = allocate(fetcher, limit);
+    if (f == NULL || !has_share(fetcher, user)) {
+        return false;
+    }
+    *f = (fetch){ .need = need, .user = user, .since = fetcher->cx->now.mono, .first_seq = first_seq };
+    snprintf(f->chat, sizeof f->chat, "%s", chat);
+    start(fetcher->cx, f);
+    return true;
+}
+
+static bool want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need, uint64_t user)
+{
+    fetch *f = find(fetcher, chat, first_seq);
+    if (f != NULL) {
+        f->need = need > f->need ? need : f->need;
+        return f->state != FAILED && f->state != PROBING;
+    }
+    const size_t limit = need == STORE_COLD_WAITING_JOB ? STORE_COLD_JOB_FETCHES : STORE_COLD_FETCHES_MAX;
+    (void)add(fetcher, chat, first_seq, need, user, limit);
+    return true;
+}
+
+/* A block from before feature level 13 can end in the next pack. */
+static void want_packs(store_cold_fetcher *fetcher, const char *id, uint64_t first_seq, store_cold_need need,
+                       uint64_t user)
+{
+    store_cold_context *cx = fetcher->cx;
+    store_chat *chat;
+    if (store_chats_get(cx->fsm->chats, id, &chat) != MESH_OK || chat->deleted || first_seq > chat->packed_seq) {
+        return;
+    }
+    mesh_arena_reset(cx->arena);
+    const Store__ColdBlockRow *block = store_cold_context_block(cx, id, first_seq);
+    const uint64_t ends[] = { first_seq, block != NULL ? block->last_seq : first_seq };
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
+        const Store__ColdBlockRow *pack = store_cold_pack_find(cx->fsm, chat, ends[i]);
+        if (pack != NULL) {
+            (void)want(fetcher, id, pack->first_seq, need, user);
+        }
+    }
+}
+
 bool store_cold_fetch_want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need,
                            const Mesh__Payer *payer)
 {
     if (store_cold_fetch_is_down(fetcher)) {
         return false;
     }
-    fetch *f = find(fetcher, chat, first_seq);
-    if (f != NULL) {
-        f->need = need > f->need ? need : f->need;
-        return f->state != FAILED && f->state != PROBING;
+    const fetch *f = find(fetcher, chat, first_seq);
+    if (need != STORE_COLD_READ && (f == NULL || f->need == STORE_COLD_READ)) {
+        want_packs(fetcher, chat, first_seq, need, user_of(payer));
     }
-    const uint64_t user = payer != NULL ? mesh_suspects_id(payer->user) : 0;
-    f = allocate(fetcher, need == STORE_COLD_WAITING_JOB ? STORE_COLD_JOB_FETCHES : STORE_COLD_FETCHES_MAX);
-    if (f != NULL && has_share(fetcher, user)) {
-        *f = (fetch){ .need = need, .user = user, .since = fetcher->cx->now.mono, .first_seq = first_seq };
-        snprintf(f->chat, sizeof f->chat, "%s", chat);
-        start(fetcher->cx, f);
-    }
-    return true;
+    return want(fetcher, chat, first_seq, need, user_of(payer));
+}
+
+bool store_cold_fetch_ahead(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, const Mesh__Payer *payer)
+{
+    return fetcher->failures == 0 && find(fetcher, chat, first_seq) == NULL &&
+           add(fetcher, chat, first_seq, STORE_COLD_READ, user_of(payer), STORE_COLD_AHEAD_FETCHES);
 }
 
 /* ---- finishing a fetch ---- */
@@ -276,6 +326,23 @@ void store_cold_fetch_recalled(store_cold_fetcher *fetcher, const Mesh__ColdReca
     }
 }
 
+/* Returns true if the fetch can be recalled now. A block waits for the packs of its chat, except for much later ones.
+ */
+static bool is_ready(const store_cold_fetcher *fetcher, const fetch *f)
+{
+    if (f->state != VERIFIED || store_cold_block_is_pack(f->first_seq)) {
+        return f->state == VERIFIED;
+    }
+    for (const fetch *pack = fetcher->fetches; pack < fetcher->fetches + fetcher->n; pack++) {
+        if ((pack->state == READING || pack->state == VERIFIED) && pack->need != STORE_COLD_READ &&
+            store_cold_block_is_pack(pack->first_seq) && pack->since <= f->since + STORE_COLD_FETCH_MS &&
+            strcmp(pack->chat, f->chat) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool precedes(const fetch *a, const fetch *b)
 {
     return a->need != b->need ? a->need > b->need : a->since < b->since;
@@ -288,7 +355,11 @@ mesh_ms store_cold_fetch_turn(store_cold_fetcher *fetcher)
     fetch *first = NULL;
     for (fetch *f = fetcher->fetches; f < fetcher->fetches + fetcher->n; f++) {
         next = mesh_earlier(next, advance(fetcher, f));
-        first = f->state == VERIFIED && (first == NULL || precedes(f, first)) ? f : first;
+    }
+    for (fetch *f = fetcher->fetches; f < fetcher->fetches + fetcher->n; f++) {
+        if (is_ready(fetcher, f) && (first == NULL || precedes(f, first))) {
+            first = f;
+        }
     }
     if (first != NULL && !store_kv_full(cx->fsm->kv)) {
         if (cx->now.mono >= cx->recall_at) {

@@ -7,6 +7,7 @@
 #include "store/apply/cold/cold_block.h"
 #include "store/cold/range.h"
 #include "store/cold/segment.h"
+#include "store/cold/sweep.h"
 
 #define BLOCK_ROWS 16 /* what applying a block costs in addition to its entries */
 
@@ -54,7 +55,6 @@ static void write_segment(store_cold_visit *v, store_cold_offload *o)
     o->size = o->bytes.size;
     move_bytes(&job->data, &o->bytes);
     store_cold_visit_start(v, &job, STORE_COLD_MUST_REACH);
-    v->changed = true;
     o->outbox_to = 0;
     o->phase = WRITING;
 }
@@ -79,6 +79,7 @@ static void read_back(store_cold_visit *v, store_cold_offload *o)
 {
     store_cold_job *job = store_cold_job_new(STORE_COLD_GET, o->name);
     job->size = o->size;
+    store_cold_sweep_add_object(v, o->name, o->size);
     store_cold_visit_start(v, &job, STORE_COLD_MUST_REACH);
     o->phase = READING;
 }
@@ -186,7 +187,9 @@ bool store_cold_offload_step(store_cold_visit *v)
 void store_cold_offload_applied(store_cold_visit *v, const Mesh__ColdOffload *offload)
 {
     if (v->offload != NULL && strcmp(offload->segment, v->offload->name) == 0) {
-        store_cold_visit_count(v, offload->last_seq - offload->first_seq + 1, offload->size);
+        const uint32_t entries = store_cold_block_entries(offload->first_seq, offload->last_seq);
+        store_cold_visit_count(v, entries, offload->size);
+        store_cold_sweep_add_block(v, offload->segment, offload->offset, offload->size, entries);
     }
 }
 

@@ -11,6 +11,7 @@
 #include "store/cold/offload.h"
 #include "store/cold/review.h"
 #include "store/cold/segment.h"
+#include "store/cold/verify.h"
 
 /* ---- the stages ---- */
 
@@ -58,6 +59,7 @@ static const struct {
     { store_cold_sweep_adopt, adopts },
     { store_cold_sweep_read_trash, sweeps },
     { store_cold_sweep_collect, sweeps },
+    { store_cold_verify_step, store_cold_verify_is_needed },
     { store_cold_review_step, store_cold_review_is_needed },
     { store_cold_offload_step, offloads },
     { store_cold_sweep_list, has_changed },
@@ -150,6 +152,7 @@ static void leave_slot(store_cold_pass *pass)
 {
     store_cold_visit *v = &pass->visit;
     store_cold_sweep_clear(v);
+    store_cold_verify_clear(v);
     store_cold_offload_clear(v);
     store_cold_job_destroy(&v->failed_read);
     store_cold_job_destroy(&v->result);
@@ -243,7 +246,7 @@ mesh_ms store_cold_pass_turn(store_cold_pass *pass)
         check_visit(v);
     }
     if (v->rows <= 0 && cx->now.mono >= pass->step_at) {
-        v->rows += STORE_COLD_PASS_ROWS;
+        v->rows += (long)mesh_conf_int(cx->fsm->conf, "cold.pass_rate") * STORE_COLD_PASS_BUSY_MS / 1000;
         pass->step_at = cx->now.mono + (cx->busy ? STORE_COLD_PASS_BUSY_MS : STORE_COLD_PASS_STEP_MS);
         cx->busy = false;
     }

@@ -7,7 +7,7 @@
 #include "store/cold/owner.h"
 #include "store/cold/sweep.h"
 
-#define STORE_COLD_PASS_ROWS 200   /* the budget of one step; a KiB of text counts as one more row */
+/* Each step has a budget of rows, which follows from cold.pass_rate. A KiB of text counts as one more row. */
 #define STORE_COLD_PASS_STEP_MS 10 /* interval between steps */
 #define STORE_COLD_PASS_BUSY_MS 50 /* that interval while clients are writing */
 #define STORE_COLD_PASS_FAILURES 5 /* consecutive failed visits that end a pass */

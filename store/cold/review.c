@@ -4,12 +4,10 @@
 #include <inttypes.h>
 
 #include "mesh/num.h"
-#include "mesh/version.h"
-#include "store/apply/cold/cold_block.h"
+#include "store/apply/cold/cold_pack.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/model/metrics.h"
 #include "store/cold/segment.h"
-#include "store/cold/sweep.h"
 
 /* ---- selecting segments ---- */
 
@@ -37,26 +35,16 @@ static bool is_recalled(const store_cold_visit *v, const store_cold_segment *seg
 
 static bool is_selected(const store_cold_visit *v, const store_cold_segment *segment)
 {
-    if (segment == NULL || segment->entries == 0) {
+    if (segment == NULL || segment->blocks == 0) {
         return false;
     }
     bool may_be_repaired = segment->recorded && !segment->damaged;
-    return (segment->listed && (v->verifies || may_be_repaired)) || is_named(v, segment) || is_recalled(v, segment);
-}
-
-/* The slots take turns, so that each day has an equal share. A slot that has missed its day stays due. */
-static bool is_verification_due(store_cold_visit *v)
-{
-    uint32_t days = v->cx->conf->verify_days;
-    uint64_t today = (uint64_t)v->cx->now.wall / STORE_COLD_DAY_MS;
-    return days > 0 && v->cx->fsm->level >= STORE_GROUP_LEVEL_V1_1 && v->task->reads < STORE_COLD_REVIEW_DAILY_MAX &&
-           (store_cold_sweep_verified_ms(v) / STORE_COLD_DAY_MS + v->slot) / days != (today + v->slot) / days;
+    bool is_in_doubt = (v->verifies || may_be_repaired) && segment->verification != STORE_COLD_INTACT;
+    return (segment->listed && is_in_doubt) || is_named(v, segment) || is_recalled(v, segment);
 }
 
 bool store_cold_review_is_needed(store_cold_visit *v)
 {
-    v->verifies = v->task->daily ? is_verification_due(v)
-                                 : v->task->op == MESH__COLD_OP__COLD_CHECK && v->task->segment[0] == '\0';
     const store_cold_segment *segment = mesh_table_first(v->segments);
     while (segment != NULL && !is_selected(v, segment)) {
         segment = mesh_table_next(v->segments);
@@ -68,14 +56,12 @@ bool store_cold_review_is_needed(store_cold_visit *v)
 
 static uint64_t entries_of(const Store__ColdBlockRow *block)
 {
-    return block->last_seq - block->first_seq + 1;
+    return store_cold_block_entries(block->first_seq, block->last_seq);
 }
 
 static void on_intact(store_cold_visit *v, char *chat, const Store__ColdBlockRow *block)
 {
-    if (v->task->op == MESH__COLD_OP__COLD_CHECK) {
-        store_cold_visit_count(v, entries_of(block), block->size);
-    }
+    store_cold_visit_checked(v, entries_of(block), block->size);
     if (!is_recalled(v, v->current)) {
         return;
     }
@@ -98,6 +84,17 @@ static bool is_lost(const store_cold_visit *v, const Store__ColdBlockRow *block)
                            : v->failed_read->err == MESH_NOT_FOUND;
 }
 
+static void describe_loss(mesh_buf *lost, const char *chat, const Store__ColdBlockRow *block)
+{
+    const bool is_pack = store_cold_block_is_pack(block->first_seq);
+    const store_span seqs = is_pack ? store_cold_pack_seqs(block->first_seq, block->last_seq)
+                                    : (store_span){ block->first_seq, block->last_seq };
+    if (lost->size < STORE_COLD_LOST_MAX) {
+        mesh_buf_printf(lost, "%s seq %" PRIu64 " to %" PRIu64 "%s\n", chat, seqs.from, seqs.to,
+                        is_pack ? " (only search filters, which are built again)" : "");
+    }
+}
+
 static void on_unreadable(store_cold_visit *v, char *chat, const Store__ColdBlockRow *block)
 {
     store_cold_task *task = v->task;
@@ -111,10 +108,7 @@ static void on_unreadable(store_cold_visit *v, char *chat, const Store__ColdBloc
     store_cold_visit_damaged(v, v->current, store_cold_job_why(v->failed_read));
     if (named && lost) {
         task->lost_entries += entries_of(block);
-        if (task->lost.size < STORE_COLD_LOST_MAX) {
-            mesh_buf_printf(&task->lost, "%s seq %" PRIu64 " to %" PRIu64 "\n", chat, block->first_seq,
-                            block->last_seq);
-        }
+        describe_loss(&task->lost, chat, block);
     } else if (named) {
         store_cold_visit_fail(v, store_cold_job_why(v->failed_read));
     } else if (!lost && task->op == MESH__COLD_OP__COLD_CHECK && task->segment[0] == '\0') {
@@ -155,8 +149,7 @@ bool store_cold_review_step(store_cold_visit *v)
         receive(v);
         return false;
     }
-    if (v->cx->now.mono < mesh_later(v->cx->recall_at, v->task->read_at)) {
-        v->rows = 0;
+    if (!store_cold_visit_may_read(v)) {
         return false;
     }
     const Store__ColdBlockRow *block;
@@ -165,9 +158,7 @@ bool store_cold_review_step(store_cold_visit *v)
         v->current = mesh_table_get(v->segments, mesh_table_str(block->segment));
         if (is_selected(v, v->current)) {
             store_cold_job *job = store_cold_context_read_job(block);
-            store_cold_visit_start(v, &job, STORE_COLD_MAY_FAIL);
-            v->task->reads++;
-            v->task->read_at = v->task->daily ? v->cx->now.mono + STORE_COLD_REVIEW_READ_MS : 0;
+            store_cold_visit_read(v, &job);
             break;
         }
     }

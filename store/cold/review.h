@@ -1,6 +1,6 @@
 /* The stage that reads a slot's blocks back from the cold store, one at a time.
  *
- * - `parley cold check` decrypts every block. The daily pass does that for each slot once in `cold.verify_days`.
+ * - It examines the segments that have failed their verification (store/cold/verify.h).
  * - Every pass tries the segments that are on record as damaged, in case they have been repaired.
  * - `parley cold drop` recalls the readable blocks of one segment, and drops only the others.
  * - The daily pass recalls the blocks of segments that are less than half live, or partly dead and older than
@@ -10,10 +10,7 @@
 
 #include "store/cold/visit.h"
 
-#define STORE_COLD_REVIEW_READ_MS 20        /* minimum interval between the reads of the daily pass */
-#define STORE_COLD_REVIEW_DAILY_MAX 1000000 /* after this many, it verifies no further slot */
-
-bool store_cold_review_is_needed(store_cold_visit *v); /* also sets v->verifies */
+bool store_cold_review_is_needed(store_cold_visit *v);
 store_cold_stage store_cold_review_step;
 
 #endif

@@ -7,6 +7,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/cold/cold_block.h"
 #include "store/cold/segment.h"
 
 /* ---- the inventory ---- */
@@ -27,10 +28,28 @@ void store_cold_sweep_clear(store_cold_visit *v)
 {
     if (v->segments != NULL) {
         while (mesh_table_size(v->segments) > 0) {
-            free(mesh_table_take(v->segments));
+            store_cold_segment *segment = mesh_table_take(v->segments);
+            mesh_buf_fini(&segment->keys);
+            free(segment);
         }
         mesh_table_destroy(&v->segments);
     }
+}
+
+void store_cold_sweep_add_object(store_cold_visit *v, const char *name, uint64_t size)
+{
+    store_cold_segment *segment = segment_of(v, mesh_table_str(name));
+    segment->listed = true;
+    segment->size = size;
+}
+
+void store_cold_sweep_add_block(store_cold_visit *v, const char *name, uint32_t offset, uint32_t size, uint32_t entries)
+{
+    store_cold_segment *segment = segment_of(v, mesh_table_str(name));
+    segment->blocks++;
+    segment->live_bytes += size;
+    segment->entries += entries;
+    segment->end = mesh_max(segment->end, (size_t)offset + size);
 }
 
 bool store_cold_sweep_list(store_cold_visit *v)
@@ -44,14 +63,12 @@ bool store_cold_sweep_list(store_cold_visit *v)
     v->segments = v->segments != NULL ? v->segments : mesh_table_new(v->cx->fsm->hash_key);
     for (store_cold_segment *s = mesh_table_first(v->segments); s != NULL; s = mesh_table_next(v->segments)) {
         s->listed = false; /* a second inventory keeps only what is known about damage */
-        s->size = s->live_bytes = s->entries = s->end = 0;
+        s->size = s->blocks = s->live_bytes = s->entries = s->end = 0;
     }
     store_cold_object object;
     for (size_t at = 0; at < v->result->data.size; at += sizeof object) {
         memcpy(&object, v->result->data.data + at, sizeof object);
-        store_cold_segment *segment = segment_of(v, mesh_table_str(object.name));
-        segment->listed = true;
-        segment->size = object.size;
+        store_cold_sweep_add_object(v, object.name, object.size);
     }
     return true;
 }
@@ -62,10 +79,8 @@ bool store_cold_sweep_read_index(store_cold_visit *v)
     const Store__ColdBlockRow *block;
     store_scan scan = store_cold_visit_scan(v, STORE_TABLE_COLD_BLOCK);
     while (store_cold_visit_next(v, &scan) && (block = store_cold_visit_block(v, &scan)) != NULL) {
-        store_cold_segment *segment = segment_of(v, mesh_table_str(block->segment));
-        segment->live_bytes += block->size;
-        segment->entries += block->last_seq - block->first_seq + 1;
-        segment->end = mesh_max(segment->end, (size_t)block->offset + block->size);
+        store_cold_sweep_add_block(v, block->segment, block->offset, block->size,
+                                   store_cold_block_entries(block->first_seq, block->last_seq));
     }
     return store_cold_visit_close(v, &scan);
 }
@@ -169,7 +184,7 @@ static store_cold_segment *next_segment(store_cold_visit *v)
 
 static void collect(store_cold_visit *v, store_cold_segment *segment)
 {
-    if (segment->entries > 0 || !segment->listed || !is_own(v, load_eras(v), segment->name)) {
+    if (segment->blocks > 0 || !segment->listed || !is_own(v, load_eras(v), segment->name)) {
         if (segment->trash_days > 0) {
             log_sweep(v, MESH__COLD_SWEEP_OP__COLD_SWEEP_FORGET, segment);
         }
@@ -206,7 +221,7 @@ uint64_t store_cold_sweep_verified_ms(store_cold_visit *v)
     uint64_t oldest = UINT64_MAX; /* an offload reads its segment back */
     store_cold_segment_id id;
     for (store_cold_segment *s = mesh_table_first(v->segments); s != NULL; s = mesh_table_next(v->segments)) {
-        oldest = s->entries > 0 && store_cold_segment_parse(s->name, &id) ? mesh_min(oldest, id.created_ms) : oldest;
+        oldest = s->blocks > 0 && store_cold_segment_parse(s->name, &id) ? mesh_min(oldest, id.created_ms) : oldest;
     }
     const Store__ColdErasRow *eras = oldest != UINT64_MAX ? load_eras(v) : NULL;
     return eras != NULL ? mesh_max(oldest, eras->verified_ms) : 0;
@@ -221,7 +236,7 @@ bool store_cold_sweep_record(store_cold_visit *v)
         }
     } else if (is_missing(s)) {
         store_cold_visit_damaged(v, s, "the object is missing or too short");
-    } else if (s->recorded && (s->entries == 0 || !s->damaged)) {
+    } else if (s->recorded && (s->blocks == 0 || !s->damaged)) {
         store_cold_damage_verified(v->cx, s->name, STORE_COLD_WHOLE_SEGMENT);
     }
     return s == NULL;
@@ -233,7 +248,7 @@ store_cold_usage store_cold_sweep_usage(store_cold_visit *v)
     store_cold_usage usage = { .slots_to_adopt = awaits_adoption(v, eras) ? 1 : 0 };
     usage.verified_ms = store_cold_sweep_verified_ms(v);
     for (store_cold_segment *s = mesh_table_first(v->segments); s != NULL; s = mesh_table_next(v->segments)) {
-        if (s->entries > 0) {
+        if (s->blocks > 0) {
             usage.dead_bytes += is_missing(s) ? 0 : s->size - s->live_bytes;
         } else if (is_own(v, eras, s->name)) {
             usage.trash_bytes += s->size;
@@ -242,8 +257,8 @@ store_cold_usage store_cold_sweep_usage(store_cold_visit *v)
         }
         usage.entries += s->entries;
         usage.live_bytes += s->live_bytes;
-        usage.segments += s->entries > 0 ? 1 : 0;
-        usage.missing_segments += s->damaged && s->entries > 0 ? 1 : 0;
+        usage.segments += s->blocks > 0 ? 1 : 0;
+        usage.missing_segments += s->damaged && s->blocks > 0 ? 1 : 0;
     }
     return usage;
 }

@@ -19,6 +19,10 @@ typedef struct store_cold_usage { /* see ColdReport in proto/mesh.proto */
 /* These four stages build v->segments, in this order. */
 store_cold_stage store_cold_sweep_list, store_cold_sweep_read_index, store_cold_sweep_read_damage,
     store_cold_sweep_read_trash;
+/* These two functions add to v->segments what the visit itself has written. */
+void store_cold_sweep_add_object(store_cold_visit *v, const char *name, uint64_t size);
+void store_cold_sweep_add_block(store_cold_visit *v, const char *name, uint32_t offset, uint32_t size,
+                                uint32_t entries);
 store_cold_stage store_cold_sweep_collect; /* counts and deletes the unreferenced segments */
 store_cold_stage store_cold_sweep_adopt;
 store_cold_stage store_cold_sweep_record; /* after the review: records what is missing, repaired and verified */

@@ -4,7 +4,11 @@
 #include <stdio.h>
 
 #include "mesh/log.h"
+#include "mesh/num.h"
 #include "store/apply/cold/cold_index.h"
+
+#define SCAN_ROWS 64    /* per call of a stage, so that the pass can yield while the disk is slow */
+#define ROWS_PER_UNIT 8 /* this many adjacent rows cost about as much as one lookup */
 
 store_scan store_cold_visit_scan(store_cold_visit *v, char table)
 {
@@ -17,11 +21,13 @@ store_scan store_cold_visit_scan(store_cold_visit *v, char table)
 
 bool store_cold_visit_next(store_cold_visit *v, store_scan *scan)
 {
-    return store_scan_next(scan) && v->rows-- > 0;
+    return store_scan_next(scan) && v->scanned++ < SCAN_ROWS;
 }
 
 bool store_cold_visit_close(store_cold_visit *v, store_scan *scan)
 {
+    v->rows -= v->scanned / ROWS_PER_UNIT;
+    v->scanned = 0;
     store_key_from(&v->cursor, scan->key);
     return store_fsm_close_scan(v->cx->fsm, scan);
 }
@@ -45,6 +51,27 @@ void store_cold_visit_probe(store_cold_visit *v)
 {
     store_cold_job *job = store_cold_context_owner_job(v->cx, STORE_COLD_GET, MESH_OWNER_CLAIM);
     store_cold_visit_start(v, &job, STORE_COLD_PROBE);
+}
+
+bool store_cold_visit_may_read(store_cold_visit *v)
+{
+    const bool may_read = v->cx->now.mono >= mesh_later(v->cx->recall_at, v->task->read_at);
+    if (!may_read) {
+        v->rows = 0;
+    }
+    return may_read;
+}
+
+void store_cold_visit_read(store_cold_visit *v, store_cold_job **job_p)
+{
+    const uint64_t size = (*job_p)->size;
+    store_cold_visit_start(v, job_p, STORE_COLD_MAY_FAIL);
+    v->task->reads++;
+    v->task->read_bytes += size;
+    if (v->task->daily) {
+        v->task->read_at =
+            v->cx->now.mono + mesh_later(STORE_COLD_READ_MS, (mesh_ms)(1000 * size / STORE_COLD_READ_BYTES_PER_S));
+    }
 }
 
 void store_cold_visit_note(store_cold_visit *v, const char *why)
@@ -80,4 +107,11 @@ void store_cold_visit_count(store_cold_visit *v, uint64_t entries, uint64_t byte
     v->task->blocks++;
     v->task->entries += entries;
     v->task->bytes += bytes;
+}
+
+void store_cold_visit_checked(store_cold_visit *v, uint64_t entries, uint64_t bytes)
+{
+    if (v->task->op == MESH__COLD_OP__COLD_CHECK) {
+        store_cold_visit_count(v, entries, bytes);
+    }
 }

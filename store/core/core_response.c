@@ -168,9 +168,9 @@ void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     Mesh__Msg answer = MESH__MSG__INIT;
     uint64_t work = store_fsm_work(core->fsm);
     store_fsm_read(core->fsm, core->arena, msg, (uint64_t)core->now.wall, &answer);
+    store_cold_after_read(core->cold, core->now, msg, &answer);
     store_allowance_charge(core->allowance, msg, store_fsm_work(core->fsm) - work, core->now.mono);
     mesh_stats_add(core->stats, STORE_M_READS, 1);
-    store_cold_after_read(core->cold, core->now, msg, &answer);
     store_core_response(core, from, msg, msg->corr, &answer);
     store_fsm_evict(core->fsm);
 }

@@ -10,6 +10,7 @@
 #include "mesh/msg/stream_entry.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/cold/cold_pack.h"
 #include "store/apply/common/block_users.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/entry_cursor.h"
@@ -129,13 +130,14 @@ static void log_filter(store_search_indexer *x, mesh_slice bits)
     x->build.seq = 0;
 }
 
-/* Starts to build the block's filter, unless it is current. Returns false if the block cannot have one. */
-static bool visit(store_search_indexer *x, const char *id, uint64_t first_seq)
+/* Starts to build the block's filter, unless it is current. Returns the first seq that this has covered, which is lower
+ * in a current pack. Returns 0 if the block cannot have a filter. */
+static uint64_t visit(store_search_indexer *x, const char *id, uint64_t first_seq)
 {
     x->effort += BLOCK_EFFORT;
     const store_chat *chat = chat_of(x, id, first_seq);
     if (chat == NULL) {
-        return false;
+        return 0;
     }
     const Store__SearchFilterRow row = store_search_index_load(x->fsm, chat, first_seq);
     if (row.format != (x->enabled ? store_search_filter_format() : 0)) {
@@ -144,8 +146,10 @@ static bool visit(store_search_indexer *x, const char *id, uint64_t first_seq)
         if (!x->enabled) {
             log_filter(x, (mesh_slice){ 0 });
         }
+        return first_seq;
     }
-    return true;
+    const Store__ColdBlockRow *pack = store_cold_pack_find(x->fsm, chat, first_seq);
+    return pack != NULL ? store_cold_pack_seqs(pack->first_seq, pack->last_seq).from : first_seq;
 }
 
 /* Returns false if the entry's text is about to change. That change will queue the block again. */
@@ -257,8 +261,8 @@ static void continue_pass(store_search_indexer *x)
         *p = (pass){ .running = true, .due = MESH_NEVER };
         enter_next_chat(x);
     } else if (p->first_seq != 0) {
-        bool has_older = visit(x, p->chat, p->first_seq) && p->first_seq > 1;
-        p->first_seq = has_older ? p->first_seq - STORE_SEARCH_INDEX_ENTRIES : 0;
+        const uint64_t covered = visit(x, p->chat, p->first_seq);
+        p->first_seq = covered > 1 ? covered - STORE_SEARCH_INDEX_ENTRIES : 0;
     } else if (p->cursor.size > 0) {
         enter_next_chat(x);
     } else {

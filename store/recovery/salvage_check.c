@@ -18,6 +18,7 @@
 #include "mesh/table.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/cold/cold_block.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/model/slot_move_state.h"
 #include "store/consensus/consensus_log.h"
@@ -197,6 +198,9 @@ static mesh_err check_entry(checker *c, const row_key *at, const ProtobufCMessag
     (void)row;
     const char *chat = at->id;
     uint64_t seq = at->number;
+    if (store_cold_block_is_pack(seq)) {
+        return MESH_OK;
+    }
     uint64_t gone = ((const noted *)mesh_table_get(c->chats, mesh_table_str(chat)))->gone;
     uint64_t before = seq > gone + 1 ? mesh_max(present_upto(c, at->slot, chat, seq - 1), gone) : gone;
     if (before + 1 < seq) {

@@ -1,8 +1,9 @@
-/* Fuzzes the decoders of a cold block, of its index row and of the name of its segment. */
+/* Fuzzes the decoders of a cold block, of its index row, of the name of its segment, and of the time in an ID. */
 #include <assert.h>
 
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
+#include "store/apply/common/id_time.h"
 #include "store/cold/segment.h"
 #include "store/recovery/backup.h"
 #include "tests/fuzz/fuzz.h"
@@ -48,14 +49,25 @@ static void check_name(const uint8_t *data, size_t size)
     assert(!valid || (id.slot < MESH_SLOTS && name[strspn(name, "0123456789abcdef/-")] == '\0'));
 }
 
+static void check_id(const uint8_t *data, size_t size)
+{
+    char id[MESH_ID_MAX + 1] = "";
+    for (size_t i = 0; i < size && i < MESH_ID_MAX; i++) {
+        id[i] = (char)data[i];
+    }
+    assert(store_id_time_ms(id) >> 48 == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     mesh_arena *arena = mesh_arena_new();
     check_plaintext((mesh_slice){ data, size }, arena);
     check_name(data, size);
+    check_id(data, size);
     const Store__ColdBlockRow *row = store_cold_index_unpack((mesh_slice){ data, size }, arena);
     if (row != NULL) {
-        assert(store_cold_index_count(row, row->last_seq) - row->count < STORE_COLD_BLOCK_ENTRIES);
+        assert(store_cold_block_is_pack(row->first_seq) ||
+               store_cold_index_count(row, row->last_seq) - row->count < STORE_COLD_BLOCK_ENTRIES);
         (void)store_backup_has_block(fuzz_file((mesh_slice){ data, size }), row, arena);
     }
     mesh_arena_destroy(&arena);

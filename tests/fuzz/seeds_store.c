@@ -289,5 +289,9 @@ void seeds_cold_blocks(const char *dir)
     row.counted = (ProtobufCBinaryData){ 2, bytes };
     mesh_wire_pack(&row, &out);
     seeds_put_buf(&out);
+    mesh_buf_puts(&out, "01JGFJJZ00ABCDEFGHJKMNPQRS");
+    seeds_put_buf(&out);
+    mesh_buf_puts(&out, "01941f29-7c00-7abc-9def-0123456789ab");
+    seeds_put_buf(&out);
     mesh_buf_fini(&out);
 }

@@ -385,6 +385,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     current_seed = seed;
     p.bucket = asked_cold || seed / 8 % COLD_ONE_IN == 1 ? sim_bucket_new(seed) : NULL;
     if (p.bucket) {
+        p.bucket->timed_ids = true;
         p.bucket->waits_for_devices = modelled; /* the models need the whole inbox of each connected device */
     }
     p.archives = asked_archive || seed / 3 % ARCHIVE_ONE_IN == 0;

@@ -5,7 +5,8 @@
 #include "store/cold/cold.h"
 #include "store/cold/fetch.h"
 #include "store/cold/owner.h"
-#include "store/cold/review.h"
+#include "store/cold/range.h"
+#include "store/core/core_state.h"
 #include "tests/simulation/scenario.h"
 #include "tests/simulator/cold.h"
 #include "tests/simulator/impl.h"
@@ -46,11 +47,13 @@ static world start(sim_conf conf, unsigned messages)
     return w;
 }
 
-/* Adds a segment with one block. */
+/* Adds a segment with one block, or with two where its entries cross a multiple of 128. */
 static void add_segment(const world *w)
 {
     talk(w, 4);
-    assert_int_equal(sim_cold_command(w->s, OFFLOAD, "").sum.blocks, 1);
+    const sim_cold_result result = sim_cold_command(w->s, OFFLOAD, "");
+    const uint64_t last = result.sum.cold_entries + 1, first = last + 1 - result.sum.entries;
+    assert_int_equal(result.sum.blocks, last > store_cold_block_end(first) ? 2 : 1);
 }
 
 static void end(world *w)
@@ -106,18 +109,67 @@ static const sim_op *search(const world *w, const char *chat)
 
 /* ---- offloading ---- */
 
-TEST(daily_pass_offloads_full_blocks_after_35_days_and_the_rest_after_a_year)
+TEST(daily_pass_offloads_full_blocks_after_35_days_and_the_rest_after_90_days)
 {
     world w = start((sim_conf){ .seed = 1 }, 150);
     pass_days(&w, 34);
     assert_int_equal(w.bucket->jobs[STORE_COLD_PUT], 0);
     pass_days(&w, 3);
-    assert_int_equal(sim_cold_command(w.s, STATUS, "").sum.cold_entries, 128);
+    assert_int_equal(sim_cold_command(w.s, STATUS, "").sum.cold_entries, 127);
     assert_int_equal(metric(&w, STORE_M_COLD_LIVE), w.bucket->objects->bytes.size);
-    pass_days(&w, 330);
+    pass_days(&w, STORE_COLD_RANGE_WAIT_DAYS - 38);
+    assert_int_equal(sim_cold_command(w.s, STATUS, "").sum.cold_entries, 127);
+    pass_days(&w, STORE_COLD_RANGE_ALL_DAYS + 2);
     assert_int_equal(sim_cold_command(w.s, STATUS, "").sum.cold_entries, 149);
     sim_settle(w.s);
     sim_check(w.s);
+    end(&w);
+}
+
+static uint64_t work_of_day(const world *w)
+{
+    const store_work *work = store_kv_work(sim_store(w->s)->kv);
+    const uint64_t before = work->done;
+    sim_age(w->s, 1);
+    sim_run(w->s, 300);
+    return work->done - before;
+}
+
+TEST(entries_that_fill_no_block_are_read_only_once_a_week)
+{
+    world w = start((sim_conf){ .seed = 1 }, 120);
+    pass_days(&w, 40);
+    sim_bye(w.ann);
+    sim_bye(w.bob);
+    uint64_t days[STORE_COLD_RANGE_ALL_DAYS], least = UINT64_MAX;
+    for (size_t i = 0; i < STORE_COLD_RANGE_ALL_DAYS; i++) {
+        days[i] = work_of_day(&w);
+        least = days[i] < least ? days[i] : least;
+    }
+    unsigned long_days = 0;
+    for (size_t i = 0; i < STORE_COLD_RANGE_ALL_DAYS; i++) {
+        long_days += days[i] >= least + 120;
+    }
+    assert_int_equal(long_days, 1);
+    end(&w);
+}
+
+TEST(each_full_block_is_offloaded_on_its_own_day)
+{
+    world w = start((sim_conf){ .seed = 1 }, 130);
+    for (unsigned i = 1; i < STORE_COLD_RANGE_ALL_DAYS; i++) {
+        pass_days(&w, 1);
+        WITHIN(w.s, 2000, sim_live(w.ann) && sim_live(w.bob));
+        talk(&w, STORE_COLD_BLOCK_ENTRIES);
+    }
+    pass_days(&w, 36 - STORE_COLD_RANGE_ALL_DAYS);
+    const uint64_t first = sim_cold_command(w.s, STATUS, "").sum.cold_entries;
+    assert_in_range(first, 0, 127);
+    for (unsigned i = 1; i < STORE_COLD_RANGE_ALL_DAYS; i++) {
+        pass_days(&w, 1);
+        const uint64_t entries = sim_cold_command(w.s, STATUS, "").sum.cold_entries;
+        assert_int_equal(entries, first + i * STORE_COLD_BLOCK_ENTRIES - (first == 0));
+    }
     end(&w);
 }
 
@@ -178,7 +230,7 @@ TEST(segment_is_rewritten_when_half_dead_or_after_rewrite_days)
     for (unsigned mostly_dead = 0; mostly_dead < 2; mostly_dead++) {
         sim_bucket *bucket = sim_bucket_new(6);
         bucket->conf.rewrite_days = 10;
-        world w = start((sim_conf){ .seed = 6, .bucket = bucket }, 140);
+        world w = start((sim_conf){ .seed = 6, .bucket = bucket, .no_search_index = true }, 140);
         sim_cold_offload_all(w.s);
         recall_entry(&w, mostly_dead ? 2 : 135);
         assert_true(sim_cold_command(w.s, STATUS, "").sum.dead_bytes > 0);
@@ -332,7 +384,7 @@ TEST(only_a_search_of_all_chats_skips_unreadable_blocks)
 
 TEST(damaged_segment_is_named_and_drop_loses_only_its_unreadable_blocks)
 {
-    world w = start((sim_conf){ .seed = 10, .replicas = 3 }, 140);
+    world w = start((sim_conf){ .seed = 10, .replicas = 3, .no_search_index = true }, 140);
     sim_cold_offload_all(w.s);
     sim_object *segment = w.bucket->objects;
     segment->bytes.data[segment->bytes.size - 1] ^= 1;
@@ -347,10 +399,10 @@ TEST(damaged_segment_is_named_and_drop_loses_only_its_unreadable_blocks)
     w.bucket->faults.failing = 100;
     assert_int_equal(sim_cold_command(w.s, DROP, segment->name).sum.entries, 0);
     w.bucket->faults.failing = 0;
-    assert_int_equal(sim_cold_command(w.s, CHECK, segment->name).sum.lost_entries, 11);
-    assert_int_equal(sim_cold_command(w.s, DROP, segment->name).sum.entries, 11);
+    assert_int_equal(sim_cold_command(w.s, CHECK, segment->name).sum.lost_entries, 12);
+    assert_int_equal(sim_cold_command(w.s, DROP, segment->name).sum.entries, 12);
     assert_int_equal(metric(&w, STORE_M_COLD_MISSING), 0);
-    assert_int_equal(answered(sim_history(w.ann, w.chat, 0, 0, true, 200))->answer->page->n_messages, 145 - 11);
+    assert_int_equal(answered(sim_history(w.ann, w.chat, 0, 0, true, 200))->answer->page->n_messages, 145 - 12);
     assert_int_equal(sim_disk_quarantines_at(w.s, sim_leader(w.s, 0)), 0);
     end(&w);
 }
@@ -403,7 +455,20 @@ TEST(daily_verification_finds_damage_and_notices_the_repair)
     end(&w);
 }
 
-TEST(daily_verification_pauses_between_blocks)
+TEST(verification_reads_a_segment_once_and_counts_all_its_blocks)
+{
+    world w = start((sim_conf){ .seed = 37 }, 4 * STORE_COLD_BLOCK_ENTRIES);
+    const sim_cold_result offloaded = sim_cold_command(w.s, OFFLOAD, "");
+    const unsigned gets = w.bucket->jobs[STORE_COLD_GET];
+    const sim_cold_result checked = sim_cold_command(w.s, CHECK, "");
+    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets + 1);
+    assert_int_equal(checked.sum.blocks, 4 + 1); /* and a filter pack */
+    assert_int_equal(checked.sum.entries, 4 * STORE_COLD_BLOCK_ENTRIES - 1);
+    assert_int_equal(offloaded.sum.cold_entries, checked.sum.cold_entries);
+    end(&w);
+}
+
+TEST(daily_verification_pauses_between_segments)
 {
     sim_bucket *bucket = sim_bucket_new(38);
     bucket->conf.verify_days = 1;
@@ -415,7 +480,7 @@ TEST(daily_verification_pauses_between_blocks)
     sim_age(w.s, 1);
     for (unsigned i = 0; i < 30; i++) {
         unsigned gets = bucket->jobs[STORE_COLD_GET];
-        sim_run(w.s, STORE_COLD_REVIEW_READ_MS - 2);
+        sim_run(w.s, STORE_COLD_READ_MS - 2);
         assert_in_range(bucket->jobs[STORE_COLD_GET], gets, gets + 1);
     }
     assert_int_equal(bucket->jobs[STORE_COLD_GET], 3);
@@ -577,7 +642,7 @@ TEST(restored_and_unrelated_clusters_delete_nothing_until_adoption)
     assert_int_equal(sim_cold_command(w.s, ADOPT, "").sum.slots_to_adopt, 0);
     pass_days(&w, 40);
     assert_int_equal(w.bucket->jobs[STORE_COLD_DELETE], 2);
-    assert_int_equal(sim_cold_command(w.s, CHECK, "").sum.blocks, 1);
+    assert_int_equal(sim_cold_command(w.s, CHECK, "").sum.blocks, 2); /* the recalled entries are cold again */
     assert_int_equal(sim_cold_command(other.s, CHECK, "").sum.blocks, 1);
     sim_destroy(&other.s);
     end(&w);

@@ -32,6 +32,7 @@ struct sim_bucket {
     /* Delays each write until all devices but the checker's have received everything, as they would have after 35
      * days. These devices must then never resync. */
     bool waits_for_devices;
+    bool timed_ids;                /* most client_msg_ids are ULIDs, of which some come from a wrong clock */
     sim_object *objects;           /* the segments, newest first */
     sim_object *owners;            /* the owner objects */
     sim_object *strays;            /* what was written while `unmounted` */

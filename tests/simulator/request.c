@@ -202,10 +202,26 @@ const char *sim_chat(const sim_op *op)
 
 /* ---- one function per request type ---- */
 
-static char *new_id(sim_client *c, char out[32])
+char *sim_ulid(uint64_t ms, uint64_t number, char id[32])
 {
-    snprintf(out, 32, "m%" PRIu64, ++c->s->n_msg_ids);
-    return out;
+    for (unsigned i = 0; i < 10; i++) {
+        id[i] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"[ms >> (45 - 5 * i) & 31];
+    }
+    snprintf(id + 10, 22, "%016" PRIX64, number);
+    return id;
+}
+
+char *sim_new_id(sim_client *c, char id[32])
+{
+    /* Some of these are just inside and just outside of STORE_COLD_IDS_PUNCTUAL_MS. */
+    static const mesh_ms clock_errors[] = { 0, 0, 0, 0, 0, 0, -700, -599990, 600010, -86400000, 31536000000 };
+    const uint64_t number = ++c->s->n_msg_ids;
+    if (c->s->conf.bucket != NULL && c->s->conf.bucket->timed_ids && number % 6 != 0) {
+        const mesh_ms error = clock_errors[number % (sizeof clock_errors / sizeof *clock_errors)];
+        return sim_ulid((uint64_t)(sim_time(c->s).wall + error), number, id);
+    }
+    snprintf(id, 32, "m%" PRIu64, number);
+    return id;
 }
 
 static sim_op *text(sim_client *c, const char *chat, const char *to, const char *body)
@@ -216,7 +232,7 @@ static sim_op *text(sim_client *c, const char *chat, const char *to, const char 
     send.chat = (char *)chat;
     send.to = (char *)to;
     send.body = (char *)body;
-    send.client_msg_id = new_id(c, id);
+    send.client_msg_id = sim_new_id(c, id);
     request.body_case = CLIENT__REQUEST__BODY_SEND;
     request.send = &send;
     return sim_ask(c, &request, true);
@@ -255,7 +271,7 @@ sim_op *sim_create_timed(sim_client *c, const char *name, const char *members, b
     char id[32], buf[2048], *list[MEMBERS_MAX];
     Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
-    create.client_msg_id = new_id(c, id);
+    create.client_msg_id = sim_new_id(c, id);
     create.name = (char *)name;
     create.members = list;
     create.n_members = split(members, buf, sizeof buf, list);
@@ -272,7 +288,7 @@ sim_op *sim_add(sim_client *c, const char *chat, const char *members)
     Client__ChatAdd add = CLIENT__CHAT_ADD__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     add.chat = (char *)chat;
-    add.client_msg_id = new_id(c, id);
+    add.client_msg_id = sim_new_id(c, id);
     add.members = list;
     add.n_members = split(members, buf, sizeof buf, list);
     request.body_case = CLIENT__REQUEST__BODY_CHAT_ADD;
@@ -286,7 +302,7 @@ sim_op *sim_remove(sim_client *c, const char *chat, const char *members)
     Client__ChatRemove removal = CLIENT__CHAT_REMOVE__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     removal.chat = (char *)chat;
-    removal.client_msg_id = new_id(c, id);
+    removal.client_msg_id = sim_new_id(c, id);
     removal.members = list;
     removal.n_members = split(members, buf, sizeof buf, list);
     request.body_case = CLIENT__REQUEST__BODY_CHAT_REMOVE;
@@ -300,7 +316,7 @@ sim_op *sim_leave(sim_client *c, const char *chat)
     Client__ChatLeave leave = CLIENT__CHAT_LEAVE__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     leave.chat = (char *)chat;
-    leave.client_msg_id = new_id(c, id);
+    leave.client_msg_id = sim_new_id(c, id);
     request.body_case = CLIENT__REQUEST__BODY_CHAT_LEAVE;
     request.chat_leave = &leave;
     return sim_ask(c, &request, true);
@@ -312,7 +328,7 @@ sim_op *sim_rename(sim_client *c, const char *chat, const char *name)
     Client__ChatUpdate update = CLIENT__CHAT_UPDATE__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     update.chat = (char *)chat;
-    update.client_msg_id = new_id(c, id);
+    update.client_msg_id = sim_new_id(c, id);
     update.name = (char *)name;
     request.body_case = CLIENT__REQUEST__BODY_CHAT_UPDATE;
     request.chat_update = &update;

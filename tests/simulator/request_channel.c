@@ -4,18 +4,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static char *new_id(sim_client *c, char out[32])
-{
-    snprintf(out, 32, "m%" PRIu64, ++c->s->n_msg_ids);
-    return out;
-}
-
 sim_op *sim_create_channel(sim_client *c, const char *name)
 {
     char id[32];
     Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
-    create.client_msg_id = new_id(c, id);
+    create.client_msg_id = sim_new_id(c, id);
     create.name = (char *)name;
     create.channel = true;
     request.body_case = CLIENT__REQUEST__BODY_CHAT_CREATE;
@@ -29,7 +23,7 @@ sim_op *sim_convert(sim_client *c, const char *chat, bool channel)
     Client__ChatConvert convert = CLIENT__CHAT_CONVERT__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     convert.chat = (char *)chat;
-    convert.client_msg_id = new_id(c, id);
+    convert.client_msg_id = sim_new_id(c, id);
     convert.channel = channel;
     request.body_case = CLIENT__REQUEST__BODY_CHAT_CONVERT;
     request.chat_convert = &convert;
@@ -53,7 +47,7 @@ sim_op *sim_join(sim_client *c, const char *invite)
     Client__ChatJoin join = CLIENT__CHAT_JOIN__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     join.invite = (char *)invite;
-    join.client_msg_id = new_id(c, id);
+    join.client_msg_id = sim_new_id(c, id);
     request.body_case = CLIENT__REQUEST__BODY_CHAT_JOIN;
     request.chat_join = &join;
     return sim_ask(c, &request, true);
@@ -65,7 +59,7 @@ sim_op *sim_ban(sim_client *c, const char *chat, const char *user, bool off)
     Client__ChatBan ban = CLIENT__CHAT_BAN__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     ban.chat = (char *)chat;
-    ban.client_msg_id = new_id(c, id);
+    ban.client_msg_id = sim_new_id(c, id);
     ban.user = (char *)user;
     ban.off = off;
     request.body_case = CLIENT__REQUEST__BODY_CHAT_BAN;

@@ -5,19 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-static char *new_id(sim_client *c, char out[32])
-{
-    snprintf(out, 32, "m%" PRIu64, ++c->s->n_msg_ids);
-    return out;
-}
-
 static sim_op *edit(sim_client *c, const char *chat, uint64_t seq, const char *text)
 {
     char id[32];
     Client__MessageEdit body = CLIENT__MESSAGE_EDIT__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     body.chat = (char *)chat;
-    body.client_msg_id = new_id(c, id);
+    body.client_msg_id = sim_new_id(c, id);
     body.seq = seq;
     body.body = (char *)text;
     request.body_case = CLIENT__REQUEST__BODY_MESSAGE_EDIT;
@@ -31,7 +25,7 @@ static sim_op *drop(sim_client *c, const char *chat, uint64_t seq, bool for_me)
     Client__MessageDelete body = CLIENT__MESSAGE_DELETE__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     body.chat = (char *)chat;
-    body.client_msg_id = new_id(c, id);
+    body.client_msg_id = sim_new_id(c, id);
     body.seq = seq;
     body.for_me = for_me;
     request.body_case = CLIENT__REQUEST__BODY_MESSAGE_DELETE;
@@ -45,7 +39,7 @@ static sim_op *react(sim_client *c, const char *chat, uint64_t seq, const char *
     Client__MessageReact body = CLIENT__MESSAGE_REACT__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     body.chat = (char *)chat;
-    body.client_msg_id = new_id(c, id);
+    body.client_msg_id = sim_new_id(c, id);
     body.seq = seq;
     body.reaction = (char *)reaction;
     body.off = off;
@@ -60,7 +54,7 @@ static sim_op *pin(sim_client *c, const char *chat, uint64_t seq)
     Client__MessagePin body = CLIENT__MESSAGE_PIN__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     body.chat = (char *)chat;
-    body.client_msg_id = new_id(c, id);
+    body.client_msg_id = sim_new_id(c, id);
     body.seq = seq;
     request.body_case = CLIENT__REQUEST__BODY_MESSAGE_PIN;
     request.message_pin = &body;
@@ -90,7 +84,7 @@ sim_op *sim_reply(sim_client *c, const char *chat, uint64_t to, const char *text
     Client__Request request = CLIENT__REQUEST__INIT;
     send.chat = (char *)chat;
     send.body = (char *)text;
-    send.client_msg_id = new_id(c, id);
+    send.client_msg_id = sim_new_id(c, id);
     send.reply_to = to;
     request.body_case = CLIENT__REQUEST__BODY_SEND;
     request.send = &send;
@@ -106,7 +100,7 @@ sim_op *sim_forward(sim_client *c, const char *to_user, const char *chat, uint64
     at.chat = (char *)chat;
     at.seq = seq;
     send.to = (char *)to_user;
-    send.client_msg_id = new_id(c, id);
+    send.client_msg_id = sim_new_id(c, id);
     send.forward = &at;
     request.body_case = CLIENT__REQUEST__BODY_SEND;
     request.send = &send;
@@ -124,7 +118,7 @@ sim_op *sim_mention(sim_client *c, const char *chat, const char *users, const ch
     }
     send.chat = (char *)chat;
     send.body = (char *)text;
-    send.client_msg_id = new_id(c, id);
+    send.client_msg_id = sim_new_id(c, id);
     send.mentions = list;
     send.mention_all = send.n_mentions == 0;
     request.body_case = CLIENT__REQUEST__BODY_SEND;
@@ -137,7 +131,7 @@ sim_op *sim_rules(sim_client *c, const char *chat, Client__ChatRules rules)
     char id[32];
     Client__Request request = CLIENT__REQUEST__INIT;
     rules.chat = (char *)chat;
-    rules.client_msg_id = new_id(c, id);
+    rules.client_msg_id = sim_new_id(c, id);
     request.body_case = CLIENT__REQUEST__BODY_CHAT_RULES;
     request.chat_rules = &rules;
     return sim_ask(c, &request, true);
@@ -149,7 +143,7 @@ sim_op *sim_role(sim_client *c, const char *chat, const char *user, Client__Role
     Client__ChatRole body = CLIENT__CHAT_ROLE__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     body.chat = (char *)chat;
-    body.client_msg_id = new_id(c, id);
+    body.client_msg_id = sim_new_id(c, id);
     body.user = (char *)user;
     body.role = role;
     request.body_case = CLIENT__REQUEST__BODY_CHAT_ROLE;
@@ -163,7 +157,7 @@ sim_op *sim_post_silent(sim_client *c, const char *chat, const char *text)
     Client__Send send = CLIENT__SEND__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     send.chat = (char *)chat;
-    send.client_msg_id = new_id(c, id);
+    send.client_msg_id = sim_new_id(c, id);
     send.body = (char *)text;
     send.silent = true;
     request.body_case = CLIENT__REQUEST__BODY_SEND;
@@ -178,7 +172,7 @@ sim_op *sim_patch(sim_client *c, const char *chat, uint64_t seq, const char *pat
     Client__ChatUpdate update = CLIENT__CHAT_UPDATE__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     message.chat = update.chat = (char *)chat;
-    message.client_msg_id = update.client_msg_id = new_id(c, id);
+    message.client_msg_id = update.client_msg_id = sim_new_id(c, id);
     message.metadata_patch = update.metadata_patch = (char *)patch;
     message.if_metadata = update.if_metadata = (char *)expected;
     message.seq = seq;

@@ -7,8 +7,8 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/reports.h"
-#include "store/apply/cold/cold_ids.h"
 #include "store/apply/common/bans.h"
+#include "store/apply/common/cold_ids.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/admin.h"
@@ -117,11 +117,10 @@ static bool is_locked(store_fsm *fsm, mesh_arena *arena, request r, uint32_t loc
     return (lock == MESH_LOCK_LEAVING && !by->left) || !is_retry(fsm, arena, chat, r);
 }
 
-bool store_restrictions_allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms,
-                              Mesh__Msg *answer)
+static bool allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, request r, uint64_t now_ms,
+                  Mesh__Msg *answer)
 {
     store_chat *chat;
-    request r = request_of(msg);
     if (is_locked(fsm, arena, r, lock_of(msg))) {
         store_entry_respond_detail(arena, answer, FAULT_DENIED, FAULT_DETAIL_LOCKED);
         return false;
@@ -142,6 +141,19 @@ bool store_restrictions_allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg
                ? store_apply_ban_allow_change(arena, chat, by,
                                               store_bans_current(fsm, chat, msg->ban_set->ban->user, now_ms), answer)
                : store_bans_allow_write(fsm, arena, chat, r.user, now_ms, answer);
+}
+
+bool store_restrictions_allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms,
+                              Mesh__Msg *answer)
+{
+    const request r = request_of(msg);
+    if (allow(fsm, arena, msg, r, now_ms, answer)) {
+        return true;
+    }
+    if (r.client_msg_id != NULL) { /* the request waits for a recall if that may prove it to be a retry */
+        (void)store_entry_dedupe_exists(fsm, r.chat, r.user, r.client_msg_id);
+    }
+    return false;
 }
 
 bool store_restrictions_allow_logging(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms,

@@ -12,6 +12,7 @@
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_rules.h"
+#include "store/apply/common/search_index.h"
 
 /* Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define NEW_ENTRIES_MAX 1024 /* entries that store_cold_select_is_referenced examines */
@@ -195,6 +196,9 @@ bool store_cold_select_pack(store_fsm *fsm, const store_chat *chat, uint64_t fir
     Store__ColdBlock block = STORE__COLD_BLOCK__INIT;
     block.entries = entries;
     block.hashes = hashes;
+    if (store_cold_block_is_pack(first)) {
+        return store_search_index_pack(fsm, chat, first, last, plain);
+    }
     if (!store_cold_block_range_is_valid(first, last)) {
         return false;
     }

@@ -34,7 +34,7 @@ bool store_cold_select_is_referenced(store_fsm *fsm, const store_chat *chat, uin
 
 /* Replaces the contents of `plain` with the plaintext block of the entries from `first` to `last`. Returns false if one
  * of them is not local, or if they exceed the limits of a block. Resets fsm->row_arena. An unreadable row sets
- * fsm->error. */
+ * fsm->error. With the numbers of a filter pack, it builds that pack. */
 MESH_MUST bool store_cold_select_pack(store_fsm *fsm, const store_chat *chat, uint64_t first, uint64_t last,
                                       mesh_buf *plain);
 

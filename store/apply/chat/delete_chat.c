@@ -103,6 +103,7 @@ static void close_chat(store_fsm *fsm, store_chat *chat)
 {
     store_key key;
     chat->deleted = true;
+    chat->deleted_timed_ms = chat->cold_timed_ms;
     chat->expired_seq = chat->head_seq - 1;
     chat->expired_count = chat->head_count;
     chat->channel = false;

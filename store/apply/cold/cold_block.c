@@ -55,18 +55,25 @@ void store_cold_block_seal(mesh_slice plain, const uint8_t key[STORE_COLD_KEY_SI
     free(compressed);
 }
 
-bool store_cold_block_open(mesh_slice sealed, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *plain)
+bool store_cold_block_decrypt(mesh_slice sealed, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *compressed)
 {
-    mesh_buf_clear(plain);
+    mesh_buf_clear(compressed);
     if (sealed.size <= crypto_secretbox_MACBYTES || sealed.size > STORE_COLD_SEALED_MAX) {
         return false;
     }
+    uint8_t *to = mesh_buf_grow(compressed, sealed.size - crypto_secretbox_MACBYTES);
+    return crypto_secretbox_open_easy(to, sealed.data, sealed.size, nonce, key) == 0;
+}
+
+bool store_cold_block_open(mesh_slice sealed, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *plain)
+{
+    mesh_buf compressed = { 0 };
     uLongf size = STORE_COLD_PLAIN_MAX;
+    mesh_buf_clear(plain);
     mesh_buf_reserve(plain, size);
-    uint8_t *compressed = mesh_alloc(sealed.size);
-    bool ok = crypto_secretbox_open_easy(compressed, sealed.data, sealed.size, nonce, key) == 0 &&
-              zlib_ok(uncompress(plain->data, &size, compressed, sealed.size - crypto_secretbox_MACBYTES));
-    free(compressed);
+    bool ok = store_cold_block_decrypt(sealed, key, &compressed) &&
+              zlib_ok(uncompress(plain->data, &size, compressed.data, compressed.size));
+    mesh_buf_fini(&compressed);
     plain->size = ok ? size : 0;
     return ok;
 }

@@ -16,6 +16,24 @@
 #define STORE_COLD_SEALED_MAX (STORE_COLD_PLAIN_MAX + 1024)
 #define STORE_COLD_KEY_SIZE 32
 #define STORE_COLD_HASH_SIZE 32
+#define STORE_COLD_PACK_BASE (UINT64_C(1) << 62) /* higher "seqs" number filters; see store/apply/cold/cold_pack.h */
+
+static inline bool store_cold_block_is_pack(uint64_t first_seq)
+{
+    return first_seq >= STORE_COLD_PACK_BASE;
+}
+
+/* Returns the number of chat entries in a block. A filter pack has none. */
+static inline uint32_t store_cold_block_entries(uint64_t first_seq, uint64_t last_seq)
+{
+    return store_cold_block_is_pack(first_seq) ? 0 : (uint32_t)(last_seq - first_seq + 1);
+}
+
+/* Returns the last seq of the longest new block that can contain `seq`. Blocks of the search index end there too. */
+static inline uint64_t store_cold_block_end(uint64_t seq)
+{
+    return (seq + STORE_COLD_BLOCK_ENTRIES - 1) / STORE_COLD_BLOCK_ENTRIES * STORE_COLD_BLOCK_ENTRIES;
+}
 
 static inline bool store_cold_block_range_is_valid(uint64_t first_seq, uint64_t last_seq)
 {
@@ -36,7 +54,11 @@ void store_cold_block_hash(mesh_slice plain, uint8_t hash[STORE_COLD_HASH_SIZE])
 
 /* Appends the sealed block to `segment`. Danger: the nonce is constant, so a key must never seal a second block. */
 void store_cold_block_seal(mesh_slice plain, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *segment);
-/* Replaces the contents of `plain` with the plaintext. Returns false if the block is damaged or the key is wrong. */
+/* Replaces the contents of `compressed` with the decrypted block. Returns false if the block is damaged or the key is
+ * wrong. */
+MESH_MUST bool store_cold_block_decrypt(mesh_slice sealed, const uint8_t key[STORE_COLD_KEY_SIZE],
+                                        mesh_buf *compressed);
+/* Like store_cold_block_decrypt, and also decompresses the result. */
 MESH_MUST bool store_cold_block_open(mesh_slice sealed, const uint8_t key[STORE_COLD_KEY_SIZE], mesh_buf *plain);
 /* Opens and unpacks the block that `row` describes. Returns NULL if it is damaged. */
 Store__ColdBlock *store_cold_block_decode(const Store__ColdBlockRow *row, mesh_slice sealed, mesh_arena *arena);

@@ -1,7 +1,8 @@
 /* Finds cold blocks, and builds and reads the summaries in their rows. */
 #include "store/apply/cold/cold_index.h"
 
-#include "store/apply/cold/cold_block.h"
+#include "mesh/num.h"
+#include "store/apply/cold/cold_cache.h"
 
 #define USER_HASH_SIZE 2
 
@@ -9,12 +10,14 @@ Store__ColdBlockRow *store_cold_index_unpack(mesh_slice value, mesh_arena *arena
 {
     Store__ColdBlockRow *row = store_row_unpack(value, &store__cold_block_row__descriptor, arena);
     bool valid = row != NULL && store_cold_block_range_is_valid(row->first_seq, row->last_seq) &&
-                 row->key.len == STORE_COLD_KEY_SIZE && row->counted.len > (row->last_seq - row->first_seq) / 8;
+                 row->key.len == STORE_COLD_KEY_SIZE &&
+                 8 * row->counted.len >= store_cold_block_entries(row->first_seq, row->last_seq);
     return valid ? row : NULL;
 }
 
-mesh_err store_cold_index_seek(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq, bool up,
-                               Store__ColdBlockRow **row_p)
+/* Like store_cold_index_seek, but also finds filter packs. */
+static mesh_err seek_row(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq, bool up,
+                         Store__ColdBlockRow **row_p)
 {
     store_key key;
     store_key_cold_blocks(&key, slot, chat);
@@ -30,10 +33,21 @@ mesh_err store_cold_index_seek(store_kv *kv, mesh_arena *arena, mesh_slot slot, 
     return err == MESH_OK && row == NULL ? MESH_NOT_FOUND : err;
 }
 
+mesh_err store_cold_index_seek(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq, bool up,
+                               Store__ColdBlockRow **row_p)
+{
+    mesh_err err = seek_row(kv, arena, slot, chat, mesh_min(seq, STORE_COLD_PACK_BASE - 1), up, row_p);
+    if (err == MESH_OK && store_cold_block_is_pack((*row_p)->first_seq)) {
+        *row_p = NULL;
+        return MESH_NOT_FOUND;
+    }
+    return err;
+}
+
 mesh_err store_cold_index_get(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                               Store__ColdBlockRow **row_p)
 {
-    mesh_err err = store_cold_index_seek(kv, arena, slot, chat, seq, false, row_p);
+    mesh_err err = seek_row(kv, arena, slot, chat, seq, false, row_p);
     if (err == MESH_OK && (*row_p)->last_seq < seq) {
         *row_p = NULL;
         return MESH_NOT_FOUND;
@@ -70,6 +84,15 @@ const Store__ColdBlockRow *store_cold_index_find(store_fsm *fsm, const char *cha
 const Store__ColdBlockRow *store_cold_index_nearest(store_fsm *fsm, const store_chat *chat, uint64_t seq, bool up)
 {
     return chat->cold_seq <= chat->expired_seq || (up && seq > chat->cold_seq) ? NULL : seek(fsm, chat->id, seq, up);
+}
+
+void store_cold_index_remove(store_fsm *fsm, const store_chat *chat, const Store__ColdBlockRow *row)
+{
+    store_key key;
+    store_key_cold_block(&key, chat->slot, chat->id, row->first_seq);
+    store_rows_remove(fsm->rows, &key);
+    store_cold_cache_remove(fsm->cold_cache, row);
+    fsm->entry.needs_purge = true;
 }
 
 /* ---- summaries ---- */

@@ -1,4 +1,6 @@
-/* The index of a chat's cold blocks (table 'C'). An entry is either local or in exactly one block of the index. */
+/* The index of a chat's cold blocks (table 'C'). An entry is either local or in exactly one block of the index.
+ * The table also holds the chat's filter packs (store/apply/cold/cold_pack.h), which only store_cold_index_get finds.
+ */
 #ifndef STORE_COLD_INDEX_H
 #define STORE_COLD_INDEX_H
 
@@ -12,7 +14,7 @@ Store__ColdBlockRow *store_cold_index_unpack(mesh_slice value, mesh_arena *arena
  * MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_cold_index_seek(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat,
                                          uint64_t seq, bool up, Store__ColdBlockRow **row_p);
-/* Like store_cold_index_seek, but finds only the block that contains seq. */
+/* Like store_cold_index_seek, but finds only the block that contains seq, or the pack with that number. */
 MESH_MUST mesh_err store_cold_index_get(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                                         Store__ColdBlockRow **row_p);
 /* Returns the block that contains the entry, or NULL if the entry is not cold. The result is valid until the next
@@ -20,6 +22,8 @@ MESH_MUST mesh_err store_cold_index_get(store_kv *kv, mesh_arena *arena, mesh_sl
 const Store__ColdBlockRow *store_cold_index_find(store_fsm *fsm, const char *chat, uint64_t seq);
 /* Like store_cold_index_find, but selects the block as store_cold_index_seek does. */
 const Store__ColdBlockRow *store_cold_index_nearest(store_fsm *fsm, const store_chat *chat, uint64_t seq, bool up);
+/* Deletes the row of a block or a pack, and has the purge destroy its key. */
+void store_cold_index_remove(store_fsm *fsm, const store_chat *chat, const Store__ColdBlockRow *row);
 
 /* Sets the counts and user hashes of `row` from the block's entries. Allocates from fsm->arena. */
 void store_cold_index_summarize(store_fsm *fsm, Store__ColdBlockRow *row, Mesh__Entry *const *entries, size_t n);

@@ -99,9 +99,20 @@ bool store_block_users_lacks(store_fsm *fsm, const store_chat *chat, uint64_t fi
     return excludes(&row, hash_of(fsm, first_seq, user));
 }
 
-bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const char *user)
+static Store__SearchFilterRow load_for_read(store_fsm *fsm, const store_chat *chat, store_cold_pack_reader *packs,
+                                            uint64_t first_seq)
 {
-    const Store__SearchFilterRow row = load(fsm, chat, first_seq);
+    if (!store_search_index_covers(chat, first_seq) || !store_cold_pack_enter(packs, fsm, chat, first_seq)) {
+        return load(fsm, chat, first_seq);
+    }
+    const Store__SearchFilterRow *row = store_cold_pack_filter(packs, fsm, first_seq);
+    return row != NULL ? *row : (Store__SearchFilterRow)STORE__SEARCH_FILTER_ROW__INIT;
+}
+
+bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, store_cold_pack_reader *packs,
+                                    uint64_t first_seq, const char *user)
+{
+    const Store__SearchFilterRow row = load_for_read(fsm, chat, packs, first_seq);
     if (!excludes(&row, hash_of(fsm, first_seq, user)) || row.n_targets > STORE_SEARCH_INDEX_TARGETS) {
         return false;
     }
@@ -110,7 +121,11 @@ bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, uint
         back[i] = (uint64_t)row.targets[i] * STORE_SEARCH_INDEX_ENTRIES;
     }
     for (size_t i = 0; i < row.n_targets; i++) {
-        if (back[i] >= first_seq || !store_block_users_lacks(fsm, chat, first_seq - back[i], user)) {
+        if (back[i] >= first_seq) {
+            return false;
+        }
+        const Store__SearchFilterRow target = load_for_read(fsm, chat, packs, first_seq - back[i]);
+        if (!excludes(&target, hash_of(fsm, first_seq - back[i], user))) {
             return false;
         }
     }

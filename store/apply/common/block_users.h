@@ -3,6 +3,7 @@
 #ifndef STORE_BLOCK_USERS_H
 #define STORE_BLOCK_USERS_H
 
+#include "store/apply/cold/cold_pack.h"
 #include "store/apply/common/search_index.h"
 
 typedef struct store_block_users { /* a summary that is being built; start with all fields zero */
@@ -18,9 +19,12 @@ void store_block_users_add(const store_fsm *fsm, store_block_users *users, uint6
 void store_block_users_finish(store_block_users *users, Mesh__SearchFilter *filter);
 
 /* Returns true if no entry of the block is by the user, is forwarded from the user, mentions the user or changes the
- * user's membership. Resets fsm->row_arena. An unreadable row sets fsm->error. */
+ * user's membership. Does not read packs, so applying a log entry may call it. Resets fsm->row_arena. An unreadable row
+ * sets fsm->error. */
 bool store_block_users_lacks(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const char *user);
-/* Like store_block_users_lacks, and the same holds for each message that an entry of the block quotes or changes. */
-bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const char *user);
+/* Like store_block_users_lacks, and the same holds for each message that an entry of the block quotes or changes. It
+ * also reads the packs that are cached, so only read requests may call it. */
+bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, store_cold_pack_reader *packs,
+                                    uint64_t first_seq, const char *user);
 
 #endif

@@ -8,9 +8,10 @@
 #include "mesh/log.h"
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
-#include "store/apply/cold/cold_ids.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/cold/cold_miss.h"
+#include "store/apply/common/cold_due.h"
+#include "store/apply/common/cold_ids.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
@@ -83,7 +84,7 @@ uint64_t store_entry_dedupe_deleted(store_fsm *fsm, const char *chat_id, const c
     return seq <= chat->deleted_seq ? seq : 0;
 }
 
-/* Returns true, and fails the request, if its dedupe row is in a cold block. */
+/* Returns true, and fails the request, if its dedupe row may be in a cold block. */
 static bool dedupe_is_cold(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
                            Mesh__Msg *answer)
 {
@@ -92,7 +93,8 @@ static bool dedupe_is_cold(store_fsm *fsm, const char *chat, const char *user, c
         store_entry_respond_detail(fsm->arena, answer, FAULT_CONFLICT, FAULT_DETAIL_OLD_ID);
         return true;
     }
-    if (id.seq == 0 || !store_cold_miss_require(fsm, chat, id.seq)) {
+    const uint64_t seq = id.seq != 0 ? id.seq : id.possible_seq;
+    if (seq == 0 || !store_cold_miss_require(fsm, chat, seq)) {
         return false;
     }
     store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
@@ -147,8 +149,12 @@ bool store_entry_dedupe_exists(store_fsm *fsm, const char *chat, const char *use
     store_key key;
     store_key_dedupe(&key, fsm->slot, chat, user, client_msg_id);
     const Store__DedupeRow *row = store_row_load(fsm, &key, &store__dedupe_row__descriptor, fsm->arena);
-    uint64_t seq = row != NULL ? row->seq : store_cold_ids_find(fsm, chat, user, client_msg_id).seq;
-    return seq != 0 && !store_retention_rules_is_expired(fsm, chat, seq);
+    const store_cold_id id =
+        row != NULL ? (store_cold_id){ .seq = row->seq } : store_cold_ids_find(fsm, chat, user, client_msg_id);
+    if (id.possible_seq != 0) {
+        (void)store_cold_miss_require(fsm, chat, id.possible_seq);
+    }
+    return id.seq != 0 && !store_retention_rules_is_expired(fsm, chat, id.seq);
 }
 
 void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
@@ -376,6 +382,7 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     entry->shared = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && chat->n_members >= STORE_COPY_USERS;
     store_entry_save(fsm, chat, entry);
     store_search_index_appended(fsm, chat);
+    store_cold_due_appended(fsm, chat);
     if (in_room) {
         chat->last_seq = entry->seq;
         chat->last_by = store_chat_member(chat, entry->sender);

@@ -49,7 +49,8 @@ uint64_t store_entry_dedupe_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const
 bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
                               uint64_t hash, Mesh__Msg *answer);
 
-/* Returns true if the chat has a request with this ID from the user. A cold one needs no recall. */
+/* Returns true if the chat has a request with this ID from the user. If only a recall can tell, records a miss and
+ * returns false, so the caller must then fail the request. */
 bool store_entry_dedupe_exists(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id);
 
 /* Writes the dedupe row of a request. A retry of the request is acknowledged with the entry `seq`. */

@@ -2,7 +2,10 @@
  *
  * Applying a log entry never reads or computes a filter's bits, because they depend on the version of a library. The
  * leader builds each filter and logs it (store/leader/search_indexer.h). A change of text removes the filter of its
- * block and counts the change, so that a filter that was built before the change is rejected. */
+ * block and counts the change, so that a filter that was built before the change is rejected.
+ *
+ * The rows of cold history move into packs (store/apply/cold/cold_pack.h). Whatever would change or delete such a row
+ * first *drops* its pack: that destroys the pack's key, and leaves rows without filters for the leader to rebuild. */
 #ifndef STORE_SEARCH_INDEX_H
 #define STORE_SEARCH_INDEX_H
 
@@ -25,7 +28,8 @@ typedef struct store_search_block { /* a block that the current log entry has fi
 uint64_t store_search_index_block_of(uint64_t seq);
 /* Returns true if the block may have a row: it is full, and none of its entries has expired. */
 bool store_search_index_covers(const store_chat *chat, uint64_t first_seq);
-/* Returns the block's row, or an empty one. It borrows from fsm->row_arena. An unreadable row sets fsm->error. */
+/* Returns the block's row, or an empty one. Of a row in a pack, it has only `changes` and `format`. It borrows from
+ * fsm->row_arena. An unreadable row sets fsm->error. */
 Store__SearchFilterRow store_search_index_load(store_fsm *fsm, const store_chat *chat, uint64_t first_seq);
 
 void store_search_index_appended(store_fsm *fsm, const store_chat *chat); /* call after each new entry */
@@ -33,6 +37,16 @@ void store_search_index_appended(store_fsm *fsm, const store_chat *chat); /* cal
 void store_search_index_changed(store_fsm *fsm, const store_chat *chat, uint64_t seq);
 /* Call before chat->expired_seq rises to seq. */
 void store_search_index_expire(store_fsm *fsm, const store_chat *chat, uint64_t seq);
+
+/* Replaces the contents of `plain` with the plaintext pack of the filters with the numbers from `first` to `last`.
+ * Returns false unless all are local and have the same format. Resets fsm->row_arena. */
+MESH_MUST bool store_search_index_pack(store_fsm *fsm, const store_chat *chat, uint64_t first, uint64_t last,
+                                       mesh_buf *plain);
+/* Deletes the rows of such a pack, and sets `changes` and `format` in its row. The caller saves the chat. */
+void store_search_index_offload(store_fsm *fsm, store_chat *chat, Store__ColdBlockRow *row);
+/* Writes the rows of a pack again. A filter is rebuilt if it is malformed, or if `pack` is NULL. */
+void store_search_index_restore(store_fsm *fsm, const store_chat *chat, const Store__ColdBlockRow *row,
+                                const Store__ColdBlock *pack);
 
 bool store_search_index_validate(const Mesh__Msg *msg);
 store_fsm_handler store_search_index_apply; /* handles a SearchFilter */

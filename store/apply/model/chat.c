@@ -241,6 +241,32 @@ static void load_channel(store_chat *chat, const Store__ChatRow *row)
     }
 }
 
+static void save_cold(const store_chat *chat, Store__ChatRow *row)
+{
+    row->cold_seq = chat->cold_seq;
+    row->cold_ids = chat->cold_ids;
+    row->cold_buckets = chat->cold_buckets;
+    row->cold_hashed_ms = chat->cold_hashed_ms;
+    row->cold_timed_ms = chat->cold_timed_ms;
+    row->deleted_timed_ms = chat->deleted_timed_ms;
+    row->cold_periods = chat->cold_periods;
+    row->packed_seq = chat->packed_seq;
+    row->filled_ms = chat->filled_ms;
+}
+
+static void load_cold(store_chat *chat, const Store__ChatRow *row)
+{
+    chat->cold_seq = row->cold_seq;
+    chat->cold_ids = row->cold_ids;
+    chat->cold_buckets = row->cold_buckets;
+    chat->cold_hashed_ms = row->cold_hashed_ms;
+    chat->cold_timed_ms = row->cold_timed_ms;
+    chat->deleted_timed_ms = row->deleted_timed_ms;
+    chat->cold_periods = row->cold_periods;
+    chat->packed_seq = row->packed_seq;
+    chat->filled_ms = row->filled_ms;
+}
+
 void store_chat_save(const store_chat *chat, store_rows *rows)
 {
     Store__ChatRow row = STORE__CHAT_ROW__INIT;
@@ -271,9 +297,7 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.epoch = chat->epoch;
     row.redelivered = chat->redelivered;
     row.redelivery_seq = chat->redelivery_seq;
-    row.cold_seq = chat->cold_seq;
-    row.cold_ids = chat->cold_ids;
-    row.cold_buckets = chat->cold_buckets;
+    save_cold(chat, &row);
     row.expired_seq = chat->expired_seq;
     row.expired_count = chat->expired_count;
     row.picture_seq = chat->picture_seq;
@@ -319,9 +343,7 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->epoch = row->epoch;
     chat->redelivered = row->redelivered;
     chat->redelivery_seq = row->redelivery_seq;
-    chat->cold_seq = row->cold_seq;
-    chat->cold_ids = row->cold_ids;
-    chat->cold_buckets = row->cold_buckets;
+    load_cold(chat, row);
     chat->expired_seq = row->expired_seq;
     chat->expired_count = row->expired_count;
     load_channel(chat, row);
@@ -356,11 +378,13 @@ static mesh_err load_head(store_chats *chats, store_chat *chat, const char **sen
 /* The head is never offloaded, but a salvage can lose it. New entries must then not reuse the seqs of a cold block. */
 static mesh_err load_cold_head(store_chats *chats, store_chat *chat)
 {
-    store_key prefix;
-    store_key_cold_blocks(&prefix, chat->slot, chat->id);
-    store_scan scan = store_scan_prefix(chats->kv, &prefix);
-    const Store__ColdBlockRow *block =
-        store_scan_prev(&scan) ? store_scan_unpack(&scan, &store__cold_block_row__descriptor, chats->arena) : NULL;
+    store_key key;
+    store_key_cold_blocks(&key, chat->slot, chat->id);
+    store_scan scan = store_scan_prefix(chats->kv, &key);
+    store_key_cold_block(&key, chat->slot, chat->id, chat->cold_seq); /* filter packs follow the last block */
+    const Store__ColdBlockRow *block = store_scan_seek_back(&scan, store_key_slice(&key))
+                                           ? store_scan_unpack(&scan, &store__cold_block_row__descriptor, chats->arena)
+                                           : NULL;
     if (block != NULL && block->last_seq > chat->head_seq) {
         chat->head_seq = block->last_seq;
         chat->head_count = block->count;

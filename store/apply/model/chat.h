@@ -116,7 +116,8 @@ typedef struct store_chat {
     bool redelivered;
     uint64_t redelivery_seq; /* the seq at which the redelivery scan continues */
     /* Cold storage; see ChatRow in proto/store.proto. */
-    uint64_t cold_seq, cold_ids, cold_buckets;
+    uint64_t cold_seq, cold_ids, cold_buckets, cold_hashed_ms, cold_timed_ms, deleted_timed_ms, packed_seq, filled_ms;
+    uint32_t cold_periods;
     /* Channels; see ChatRow in proto/store.proto. */
     bool channel;
     uint32_t subscribers;

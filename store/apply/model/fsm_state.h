@@ -120,11 +120,15 @@ typedef struct store_charge {
     uint64_t units;
 } store_charge;
 
+#define STORE_COLD_MISS_AHEAD 10 /* blocks that a search fetches before it needs them */
+
 /* The cold block that a request needs; see store/apply/cold/cold_miss.h. */
 typedef struct store_cold_miss {
     uint64_t first_seq; /* 0 if there is none */
     char chat[MESH_QID_MAX + 1];
     bool handled; /* the response is valid without the block, but the next request will need it */
+    uint64_t ahead[STORE_COLD_MISS_AHEAD]; /* first seqs of the chat's blocks that later requests will need */
+    size_t n_ahead;
 } store_cold_miss;
 
 /* The state that store_fsm_apply resets before each log entry. It stays valid until the next entry. */

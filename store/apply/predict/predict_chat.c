@@ -3,7 +3,8 @@
 
 #include "mesh/num.h"
 #include "store/apply/channel/notice_queue.h"
-#include "store/apply/cold/cold_ids.h"
+#include "store/apply/cold/cold_pack.h"
+#include "store/apply/common/cold_ids.h"
 #include "store/apply/common/search_index.h"
 #include "store/apply/predict/predict_member.h"
 
@@ -20,8 +21,7 @@ static void dedupe(store_prediction *p, const char *id, const char *user, const 
     if (chat == NULL) {
         store_key_dedupe(&key, slot, id, user, client_msg_id);
         store_prediction_row(p, &key);
-    } else if (chat->cold_ids > 0) {
-        store_cold_ids_key(&key, p->fsm, chat, user, client_msg_id);
+    } else if (store_cold_ids_key(&key, p->fsm, chat, user, client_msg_id)) {
         store_prediction_row(p, &key);
     }
 }
@@ -67,6 +67,10 @@ static void search_filter(store_prediction *p, const store_chat *chat, uint64_t 
         store_key key;
         store_key_search_filter(&key, chat->slot, chat->id, store_search_index_block_of(seq));
         store_prediction_row(p, &key);
+        if (seq <= chat->packed_seq) {
+            store_key_cold_block(&key, chat->slot, chat->id, store_cold_pack_number(seq));
+            store_prediction_scan(p, &key, STORE_KV_BACKWARD, 1);
+        }
     }
 }
 

@@ -147,14 +147,19 @@ static void search_blocks(const reader *r, const store_search_text *text, uint64
 {
     store_key key;
     store_key_search_filter(&key, r->chat->slot, r->chat->id, store_search_index_block_of(seq));
-    if (!store_prediction_await(r->p, store_prediction_scan(r->p, &key, STORE_KV_BACKWARD, STORE_SEARCH_BLOCKS + 2))) {
+    bool is_warm = store_prediction_scan(r->p, &key, STORE_KV_BACKWARD, STORE_SEARCH_BLOCKS + 2);
+    if (r->chat->packed_seq != 0) {
+        store_key_cold_block(&key, r->chat->slot, r->chat->id, store_cold_pack_number(seq));
+        is_warm &= store_prediction_scan(r->p, &key, STORE_KV_BACKWARD, STORE_COLD_MISS_AHEAD + 2);
+    }
+    if (!store_prediction_await(r->p, is_warm)) {
         return;
     }
     store_search_skipper skipper = store_search_skipper_open(r->p->fsm, r->chat, text);
     uint64_t left = STORE_SEARCH_ENTRIES;
     for (size_t skipped = 0; seq > r->chat->expired_seq && left > 0 && skipped < STORE_SEARCH_BLOCKS;) {
         const uint64_t first = store_search_index_block_of(seq), n = mesh_min(seq - first + 1, left);
-        if (store_search_skipper_excludes(&skipper, first)) {
+        if (store_search_skipper_test(&skipper, first) == STORE_SEARCH_EXCLUDED) {
             skipped++;
         } else {
             page(r, seq, false, n);

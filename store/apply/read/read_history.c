@@ -27,7 +27,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/message_finder.h"
 #include "store/apply/read/read.h"
-#include "store/apply/read/search_skipper.h"
+#include "store/apply/read/search_ahead.h"
 #include "store/apply/read/search_text.h"
 
 #define STORE_EXPORT_BLOCKS 256 /* blocks that one page of an export may skip */
@@ -46,6 +46,8 @@ typedef struct view { /* the part of a chat that one user may see */
     bool names;
     uint64_t tested_block; /* for exports: first seq of the last block that was looked up in the search index */
     unsigned skipped_blocks;
+    store_cold_pack_reader packs;
+    uint64_t missing_pack; /* the filter pack that an export or a search needs before it can continue; or 0 */
     bool hides_subscribers;
     bool hides_quotes; /* for the export of a non-member, who must not see later edits of other users' messages */
     bool saw_deletion; /* the user received the entry chat->deleted_seq, which lists the members of the deleted chat */
@@ -171,7 +173,10 @@ static uint64_t skip_unrelated(view *v, uint64_t seq)
 {
     while (seq != 0 && store_search_index_block_of(seq) != v->tested_block && v->skipped_blocks < STORE_EXPORT_BLOCKS) {
         v->tested_block = store_search_index_block_of(seq);
-        if (store_block_users_is_unrelated(v->fsm, v->chat, v->tested_block, v->user)) {
+        if (store_search_index_covers(v->chat, v->tested_block) &&
+            store_cold_pack_enter(&v->packs, v->fsm, v->chat, seq) && v->packs.cached == NULL) {
+            v->missing_pack = v->packs.first;
+        } else if (store_block_users_is_unrelated(v->fsm, v->chat, &v->packs, v->tested_block, v->user)) {
             v->skipped_blocks++;
             seq = visible_from(v, v->tested_block + STORE_SEARCH_INDEX_ENTRIES);
         }
@@ -274,8 +279,9 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
     uint64_t misses = v->fsm->cold_misses;
     while (n < limit && (seq = seek_visible(v, &cursor, v->names && up ? skip_unrelated(v, seq) : seq, up)) != 0) {
         v->on_cold = v->bytes > 0 ? STORE_ON_COLD_END_PAGE : STORE_ON_COLD_FAIL;
-        if (cursor.uncached) {
-            store_cold_miss_record(v->fsm, v->chat->id, cursor.block.from, v->on_cold);
+        if (v->missing_pack != 0 || cursor.uncached) {
+            store_cold_miss_record(v->fsm, v->chat->id, v->missing_pack != 0 ? v->missing_pack : cursor.block.from,
+                                   v->on_cold);
             break;
         }
         Mesh__Entry *entry;
@@ -407,14 +413,17 @@ typedef struct filters {
 } filters;
 
 /* Returns the last visible seq up to `seq` that the search index does not rule out, or at which the read must stop. */
-static uint64_t skip_blocks(const view *v, filters *f, uint64_t seq, Mesh__Page *page)
+static uint64_t skip_blocks(view *v, filters *f, uint64_t seq, Mesh__Page *page)
 {
     seq = shown_upto(v, seq);
     while (seq != 0 && store_search_index_block_of(seq) != f->tested && page->skipped_blocks < STORE_SEARCH_BLOCKS) {
         f->tested = store_search_index_block_of(seq);
-        if (store_search_skipper_excludes(&f->skipper, f->tested)) {
+        const store_search_verdict verdict = store_search_skipper_test(&f->skipper, f->tested);
+        if (verdict == STORE_SEARCH_EXCLUDED) {
             page->skipped_blocks++;
             seq = shown_upto(v, f->tested - 1);
+        } else if (verdict == STORE_SEARCH_NEEDS_PACK && !v->skips_cold) {
+            v->missing_pack = f->skipper.pack.first;
         }
     }
     return seq;
@@ -440,6 +449,10 @@ static mesh_err search_entries(view *v, store_search_text *search, filters *f, c
     size_t n = 0;
     for (; err == MESH_OK && seq != 0 && page->n_entries < limit && has_budget(v, search, page, n); n++) {
         v->on_cold = v->skips_cold ? STORE_ON_COLD_SKIP : n > 0 ? STORE_ON_COLD_END_PAGE : STORE_ON_COLD_FAIL;
+        if (v->missing_pack != 0) {
+            store_cold_miss_record(v->fsm, v->chat->id, v->missing_pack, v->on_cold);
+            break;
+        }
         uint64_t at = store_entry_cursor_seek(&cursor, seq, false);
         if (at == seq && !cursor.uncached) {
             err = search_row(v, search, seq, cursor.value, page);
@@ -473,6 +486,9 @@ static mesh_err fill_matches(view *v, const Mesh__History *history, Mesh__Page *
     if (store_search_text_init(&search, history->query)) {
         filters f = { .skipper = store_search_skipper_open(v->fsm, v->chat, &search) };
         err = search_entries(v, &search, &f, history, page);
+        if (err == MESH_OK && v->fsm->cold_miss.first_seq != 0 && page->next_before != 0) {
+            store_search_ahead_plan(&f.skipper, (store_span){ page->oldest_available, page->next_before - 1 });
+        }
         err = store_search_skipper_close(&f.skipper, err);
     }
     mesh_stats_add(v->fsm->stats, STORE_M_SEARCH_SKIPPED, page->skipped_blocks);

@@ -13,7 +13,7 @@
 #define GRAM_SEED UINT64_C(0x84222325cbf29ce4)
 #define PROBES 3      /* bits per key */
 #define PROBE_BITS 21 /* hash bits per probe */
-#define SPARSE_PERCENT 20
+#define SPARSE_PERCENT 40
 
 typedef void key_sink(void *arg, uint64_t key);
 

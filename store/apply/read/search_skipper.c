@@ -17,11 +17,8 @@ mesh_err store_search_skipper_close(store_search_skipper *skipper, mesh_err err)
     return store_scan_close(&skipper->scan, err);
 }
 
-bool store_search_skipper_excludes(store_search_skipper *s, uint64_t first_seq)
+static const Store__SearchFilterRow *read_local(store_search_skipper *s, uint64_t first_seq)
 {
-    if (!store_search_index_covers(s->chat, first_seq)) {
-        return false;
-    }
     if (s->scan.valid && store_key_number(s->scan.key) == first_seq + STORE_SEARCH_INDEX_ENTRIES) {
         store_scan_prev(&s->scan);
     } else {
@@ -33,11 +30,26 @@ bool store_search_skipper_excludes(store_search_skipper *s, uint64_t first_seq)
     store_work *work = store_kv_work(s->fsm->kv);
     work->done = work->done - s->scan.value.size / STORE_WORK_BYTES + STORE_WORK_STEP;
     if (!s->scan.valid || store_key_number(s->scan.key) != first_seq) {
-        return false;
+        return NULL;
     }
     mesh_arena_reset(s->fsm->row_arena);
+    return store_scan_unpack(&s->scan, &store__search_filter_row__descriptor, s->fsm->row_arena);
+}
+
+store_search_verdict store_search_skipper_test(store_search_skipper *s, uint64_t first_seq)
+{
+    if (!store_search_index_covers(s->chat, first_seq) || s->query.n_keys == 0) {
+        return STORE_SEARCH_MAY_MATCH;
+    }
+    /* Try the pack first. Scanning for a packed row would step over the tombstones of all its neighbors. */
+    const bool is_packed = store_cold_pack_enter(&s->pack, s->fsm, s->chat, first_seq);
+    if (is_packed && s->pack.cached == NULL) {
+        return STORE_SEARCH_NEEDS_PACK;
+    }
     const Store__SearchFilterRow *row =
-        store_scan_unpack(&s->scan, &store__search_filter_row__descriptor, s->fsm->row_arena);
-    return row != NULL && row->format == s->format && row->bits.len > 0 &&
-           store_search_filter_excludes(&s->query, first_seq, (mesh_slice){ row->bits.data, row->bits.len });
+        is_packed ? store_cold_pack_filter(&s->pack, s->fsm, first_seq) : read_local(s, first_seq);
+    const bool is_excluded =
+        row != NULL && row->format == s->format && row->bits.len > 0 &&
+        store_search_filter_excludes(&s->query, first_seq, (mesh_slice){ row->bits.data, row->bits.len });
+    return is_excluded ? STORE_SEARCH_EXCLUDED : STORE_SEARCH_MAY_MATCH;
 }

@@ -2,6 +2,7 @@
 #ifndef STORE_SEARCH_SKIPPER_H
 #define STORE_SEARCH_SKIPPER_H
 
+#include "store/apply/cold/cold_pack.h"
 #include "store/apply/read/search_filter.h"
 
 typedef struct store_search_skipper {
@@ -10,13 +11,20 @@ typedef struct store_search_skipper {
     store_search_filter_query query;
     uint32_t format;
     store_scan scan;
+    store_cold_pack_reader pack; /* the last one that a test has entered */
 } store_search_skipper;
+
+typedef enum store_search_verdict {
+    STORE_SEARCH_MAY_MATCH,
+    STORE_SEARCH_EXCLUDED,  /* no entry of the block can match */
+    STORE_SEARCH_NEEDS_PACK /* its filter is in skipper->pack, which is not cached */
+} store_search_verdict;
 
 /* Borrows fsm and chat. Close the skipper before returning to the event loop. */
 store_search_skipper store_search_skipper_open(store_fsm *fsm, const store_chat *chat, const store_search_text *search);
 /* Returns err, or the error of reading the index if err is MESH_OK. Errors: MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_search_skipper_close(store_search_skipper *skipper, mesh_err err);
-/* Returns true if no entry in the block at first_seq can match. Resets fsm->row_arena. */
-bool store_search_skipper_excludes(store_search_skipper *skipper, uint64_t first_seq);
+/* Tests the filter of the block at first_seq. Resets fsm->row_arena. */
+store_search_verdict store_search_skipper_test(store_search_skipper *skipper, uint64_t first_seq);
 
 #endif

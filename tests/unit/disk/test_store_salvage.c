@@ -3,6 +3,7 @@
  * closed database whose newest log file is truncated or garbled after the last sync. */
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/cold/cold_block.h"
 #include "store/consensus/consensus.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"
@@ -44,7 +45,7 @@ static uint64_t last_record(const char *file)
     return found.good_end;
 }
 
-TEST(cold_entries_count_as_present)
+TEST(cold_entries_count_as_present_and_filter_packs_do_not)
 {
     char why[512];
     store_kv *kv;
@@ -57,6 +58,7 @@ TEST(cold_entries_count_as_present)
         store_kv_batch_delete(batch, store_key_slice(&key));
     }
     cold_block_put_row(batch, ROOM_SLOT, "default/room", (store_span){ 10, 20 }, 0);
+    cold_block_put_row(batch, ROOM_SLOT, "default/room", (store_span){ STORE_COLD_PACK_BASE, STORE_COLD_PACK_BASE }, 0);
     assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
     store_kv_close(&kv);
