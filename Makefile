@@ -204,6 +204,7 @@ upgrade:
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade_serve.test.mjs
+	PARLEY=$(B)/parley node --test tests/live/long/upgrade_cold.test.mjs
 
 # ---- tiers and areas: scripts/check.sh runs these targets, and scripts/tiers.mjs selects their Node files ----
 # The linters' findings depend on their versions, so lint is part of these checks only on Debian 12.

@@ -27,6 +27,7 @@ bench-peers: $(B)/parley
 bench-cold: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/cold.mjs
+	PARLEY=$(B)/parley node tests/bench/cold_search.mjs
 
 # Prints how a store behaves whose data does not fit in memory. DISK_ARGS passes options to the script.
 bench-disk: $(B)/parley

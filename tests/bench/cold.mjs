@@ -8,6 +8,7 @@ import { Client } from '../lib/client.mjs';
 import { now, sleep, tempDir } from '../lib/cluster.mjs';
 import { Api, command, figure, ircLines, offload, UNLIMITED } from '../lib/cold.mjs';
 import { startServer } from '../lib/server.mjs';
+import { newUlid } from '../lib/ulid.mjs';
 import { put } from './results.mjs';
 
 const CHATS = Number(process.argv[2] ?? 4); // of the small history; the large one has ten times as many
@@ -26,7 +27,7 @@ async function importChat(api, name) {
   const { chat } = await api.call('chat.create', { client_msg_id: name, kind: 'group', name, members: MEMBERS });
   const messages = lines.map(({ nick, body }, i) => ({
     as: MEMBERS[hash(nick)[0] % MEMBERS.length],
-    client_msg_id: hash(`${name}/${i}`).toString('base64url', 0, 16),
+    client_msg_id: newUlid(),
     ts_ms: 1.5e12 + 65536 * i + hash(body).readUInt16LE(),
     body,
   }));
