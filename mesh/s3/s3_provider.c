@@ -16,6 +16,7 @@
 #include "mesh/text_file.h"
 #include "mesh/utf8.h"
 
+#define ECS_AGENT "169.254.170.2"
 #define ATTEMPTS 3
 #define PAUSE_MS 200 /* between attempts */
 
@@ -61,7 +62,7 @@ static bool init_web_identity(mesh_s3_provider *p, const char *region, char *why
  * parley sends the token to no other host without TLS. */
 static bool is_local(const char *rest)
 {
-    static const char *const hosts[] = { "localhost", "[::1]", "169.254.170.23", "[fd00:ec2::23]", "169.254.170.2" };
+    static const char *const hosts[] = { "localhost", "[::1]", "169.254.170.23", "[fd00:ec2::23]", ECS_AGENT };
     char host[64];
     struct in_addr address;
     const size_t n = rest[0] == '[' ? strcspn(rest, "]") + 1 : strcspn(rest, ":/");
@@ -73,13 +74,27 @@ static bool is_local(const char *rest)
     return is_listed && memchr(rest, '@', strcspn(rest, "/")) == NULL; /* before an @, it would be a user name */
 }
 
+/* A path cannot change the host, as a value such as ".example" or "@example" would. */
+static bool set_ecs_url(mesh_s3_provider *p, const char *path, char *why)
+{
+    if (path[0] != '/' || (size_t)snprintf(p->url, sizeof p->url, "http://" ECS_AGENT "%s", path) >= sizeof p->url) {
+        return FAIL(why, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI must be a path that starts with /");
+    }
+    return true;
+}
+
 static bool init_container(mesh_s3_provider *p, char *why)
 {
     const char *url = variable("AWS_CONTAINER_CREDENTIALS_FULL_URI", NULL);
+    const char *path = variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", NULL);
     p->token_file = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", NULL);
     p->token = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN", NULL);
+    if (url == NULL && path != NULL) {
+        return set_ecs_url(p, path, why);
+    }
     if (url == NULL) {
-        return FAIL(why, "AWS_CONTAINER_CREDENTIALS_FULL_URI is not set");
+        return FAIL(why,
+                    "AWS_CONTAINER_CREDENTIALS_FULL_URI is not set, nor is AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
     }
     if (!set_url(p, url) || (strncmp(url, "http://", 7) == 0 && !is_local(url + 7))) {
         return FAIL(why, "AWS_CONTAINER_CREDENTIALS_FULL_URI must use https://, or http:// with a loopback address or "

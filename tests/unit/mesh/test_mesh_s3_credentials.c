@@ -73,6 +73,24 @@ TEST(the_sts_endpoint_is_regional)
     clearenv();
 }
 
+/* Compares strings only, as above. No test may request credentials while the relative URI is set. */
+TEST(a_relative_uri_is_a_path_of_the_ecs_agent)
+{
+    mesh_s3_provider provider;
+    char why[MESH_S3_PROVIDER_WHY];
+    clearenv();
+    setenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/credentials/task", 1);
+    assert_true(mesh_s3_provider_init(&provider, MESH_S3_CONTAINER, "", why));
+    assert_string_equal(provider.url, "http://169.254.170.2/v2/credentials/task");
+    setenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", ".example/v2", 1);
+    assert_false(mesh_s3_provider_init(&provider, MESH_S3_CONTAINER, "", why));
+    assert_non_null(strstr(why, "must be a path"));
+    setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", "https://credentials.example/", 1);
+    assert_true(mesh_s3_provider_init(&provider, MESH_S3_CONTAINER, "", why));
+    assert_string_equal(provider.url, "https://credentials.example/");
+    clearenv();
+}
+
 /* Listens on loopback, and makes that address the only provider in the environment. */
 static int listen_as_provider(void)
 {
