@@ -43,13 +43,17 @@ static bool includes(mesh_slice recorded, const cmd_damage *damage)
 mesh_err cmd_damage_record(const cmd_damage *damage, cmd_storage *storage, uint64_t now_ms)
 {
     mesh_slice recorded;
-    mesh_err err = cmd_storage_get_message(storage, CMD_CATALOG_DAMAGE, NULL, NULL, NULL, &recorded);
-    if (err == MESH_IO || (damage->n == 0 ? err == MESH_NOT_FOUND : err == MESH_OK && includes(recorded, damage))) {
-        return err == MESH_IO ? err : MESH_OK;
+    const mesh_err err = cmd_storage_get_message(storage, CMD_CATALOG_DAMAGE, NULL, NULL, NULL, &recorded);
+    if (err == MESH_IO) {
+        return err;
+    }
+    if (damage->n == 0) {
+        return err == MESH_NOT_FOUND ? MESH_OK : cmd_storage_delete(storage, CMD_CATALOG_DAMAGE);
+    }
+    if (err == MESH_OK && includes(recorded, damage)) {
+        return MESH_OK;
     }
     Store__ArchiveDamage header = STORE__ARCHIVE_DAMAGE__INIT;
     header.found_ms = now_ms;
-    return damage->n == 0
-               ? cmd_storage_delete(storage, CMD_CATALOG_DAMAGE)
-               : cmd_storage_put_message(storage, CMD_CATALOG_DAMAGE, &header, mesh_buf_slice(&damage->texts));
+    return cmd_storage_put_message(storage, CMD_CATALOG_DAMAGE, &header, mesh_buf_slice(&damage->texts));
 }

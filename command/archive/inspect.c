@@ -60,7 +60,9 @@ static cmd_rebuild *prepare_replay(void *arg, uint64_t from_ms)
     mesh_buf rows = { 0 };
     mesh_err err = cmd_rebuild_close(&in->rebuild);
     mesh_conf_destroy(&in->archived);
-    err = err == MESH_OK ? cmd_config_copy_find(in->storage, &search, &rows) : err;
+    if (err == MESH_OK) {
+        err = cmd_config_copy_find(in->storage, &search, &rows);
+    }
     if (err == MESH_NOT_FOUND) {
         on_damaged(in, cmd_storage_why(in->storage));
     }
@@ -90,7 +92,9 @@ static mesh_err inspect_shards(inspection *in)
             printf("shard %" PRIu32 "  has no complete base, and cannot be restored\n", in->shard);
             in->is_incomplete = true;
         }
-        err = err == MESH_OK ? cmd_rebuild_close(&in->rebuild) : err;
+        if (err == MESH_OK) {
+            err = cmd_rebuild_close(&in->rebuild);
+        }
         if (in->checks) {
             (void)cmd_backup_files_remove(store_backup_path(path, in->dir, in->shard));
         }
@@ -184,14 +188,22 @@ static int inspect(const cmd_inspect *options, bool checks)
     inspection in = { .options = options, .checks = checks, .storage = cmd_storage_new(options->conf, NULL) };
     in.rebuild.storage = in.storage;
     mesh_err err = cmd_storage_read_key(in.storage);
-    err = err == MESH_OK ? cmd_catalog_open(&in.catalog, in.storage) : err;
+    if (err == MESH_OK) {
+        err = cmd_catalog_open(&in.catalog, in.storage);
+    }
     if (err == MESH_OK && in.catalog.n_runs == 0) {
         err = cmd_storage_fail(in.storage, MESH_NOT_FOUND, "%s contains no archive yet",
                                cmd_storage_location(in.storage));
     }
-    err = err == MESH_OK && checks ? make_temp(&in) : err;
-    err = err == MESH_OK ? inspect_shards(&in) : err;
-    err = err == MESH_OK ? check_rest(&in) : err;
+    if (err == MESH_OK && checks) {
+        err = make_temp(&in);
+    }
+    if (err == MESH_OK) {
+        err = inspect_shards(&in);
+    }
+    if (err == MESH_OK) {
+        err = check_rest(&in);
+    }
     const int code = conclude(&in, err);
     if (cmd_rebuild_close(&in.rebuild) != MESH_OK || in.dir[0] != '\0') {
         (void)cmd_backup_files_remove(in.dir);

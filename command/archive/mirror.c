@@ -123,10 +123,14 @@ mesh_err mirror_walk(cmd_mirror_kind kind, const char *root, unsigned subdir, cm
             mesh_utf8_format(file.path, sizeof file.path, "%s/%s", name, entry->d_name);
             mirror_stem(kind, storage, subdir % kinds[kind].shelves, file.path, file.stem);
             const mesh_err err = visit(arg, &file);
-            last = err != MESH_OK ? err : last;
+            if (err != MESH_OK) {
+                last = err;
+            }
         }
     }
-    last = last == MESH_OK && errno != 0 ? unreadable(storage, root, name) : last;
+    if (last == MESH_OK && errno != 0) {
+        last = unreadable(storage, root, name);
+    }
     (void)closedir(dir);
     return last;
 }
@@ -206,7 +210,9 @@ mesh_err mirror_read(const mirror_archived *file, cmd_storage *storage, mirror_p
         mesh_slice bytes;
         err = cmd_storage_get_message(storage, mirror_part_name(file->stem, file->size, part).s,
                                       &store__archive_file__descriptor, arena, &header, &bytes);
-        err = err == MESH_OK && visit != NULL ? visit(arg, header, bytes) : err;
+        if (err == MESH_OK && visit != NULL) {
+            err = visit(arg, header, bytes);
+        }
         mesh_arena_reset(arena);
     }
     mesh_arena_destroy(&arena);
@@ -267,7 +273,9 @@ static mesh_err copy_if_new(void *arg, const mirror_source *file)
         return MESH_OK;
     }
     mesh_err err = cmd_storage_probe(m->storage, last.s);
-    err = err == MESH_NOT_FOUND ? mirror_copy(m->root, file, m->storage) : err;
+    if (err == MESH_NOT_FOUND) {
+        err = mirror_copy(m->root, file, m->storage);
+    }
     m->recent[hash % RECENT] = err == MESH_OK ? hash : 0;
     return err;
 }
@@ -306,7 +314,9 @@ mesh_err cmd_mirror_update(cmd_mirror *m, cmd_storage *storage, const atomic_boo
     mesh_err last = MESH_OK;
     for (unsigned i = 0; i < kinds[m->kind].subdirs && last != MESH_IO; i++) {
         const mesh_err err = update_subdir(m, root, i);
-        last = err != MESH_OK ? err : last;
+        if (err != MESH_OK) {
+            last = err;
+        }
     }
     (void)close(root);
     return last;

@@ -170,7 +170,9 @@ mesh_err cmd_mirror_review_shelf(cmd_mirror_review *r, cmd_storage *storage, uns
         entry *e = &s.entries[i];
         const bool is_expiring = e->file.gone_at != 0 && !e->is_needed;
         err = e->file.is_complete && !e->is_checked && !is_expiring ? report(&s, check(&s, e)) : MESH_OK;
-        err = err == MESH_OK ? settle(&s, e) : err;
+        if (err == MESH_OK) {
+            err = settle(&s, e);
+        }
     }
     free(s.entries);
     free(listing.objects);

@@ -31,8 +31,9 @@ static mesh_err report(const walk *w, mesh_err err)
 static mesh_err check_base(walk *w, cmd_catalog_run *run, unsigned one_in)
 {
     mesh_err err = cmd_catalog_read_base(w->catalog, run);
-    err = err == MESH_OK ? cmd_rebuild_check_base(w->catalog->storage, run, one_in, w->v->phase, &w->window.base_bytes)
-                         : err;
+    if (err == MESH_OK) {
+        err = cmd_rebuild_check_base(w->catalog->storage, run, one_in, w->v->phase, &w->window.base_bytes);
+    }
     w->window.bases += err == MESH_OK;
     return report(w, err);
 }
@@ -63,7 +64,9 @@ static mesh_err replay_step(walk *w, const cmd_catalog_step *step, cmd_catalog_r
         if (err == MESH_AGAIN || (err == MESH_OK && is_there)) {
             const mesh_err compared = report(w, cmd_rebuild_compare(w->rebuild, *due_p));
             w->window.compared += compared == MESH_OK;
-            err = compared == MESH_CLOSED ? compared : err;
+            if (compared == MESH_CLOSED) {
+                err = compared;
+            }
             *due_p = NULL;
         }
     }
@@ -122,7 +125,9 @@ static mesh_err walk_window(walk *w)
         w->rebuild = w->v->replay(w->v->arg, w->first->base->time_ms);
         err = w->rebuild != NULL ? report(w, cmd_rebuild_load(w->rebuild, w->first)) : MESH_CLOSED;
     }
-    err = err == MESH_OK ? walk_path(w, &n) : err;
+    if (err == MESH_OK) {
+        err = walk_path(w, &n);
+    }
     if (err == MESH_OK && w->path.damage[0] != '\0') {
         w->is_cut_short = true;
         w->v->damaged(w->v->arg, w->path.damage);
@@ -133,7 +138,9 @@ static mesh_err walk_window(walk *w)
         err = next_base(w, w->path.last, &run);
     }
     const Store__ArchiveOwner *owner = w->catalog->owner;
-    err = err == MESH_OK && w->rebuild != NULL && owner != NULL && owner->has_cold ? check_segments(w) : err;
+    if (err == MESH_OK && w->rebuild != NULL && owner != NULL && owner->has_cold) {
+        err = check_segments(w);
+    }
     if (err == MESH_OK && w->v->window != NULL) {
         w->v->window(w->v->arg, &w->window);
     }
@@ -191,7 +198,9 @@ mesh_err cmd_verify_shard(const cmd_verify *verify, uint32_t shard)
     while (err == MESH_OK && w.next < w.end) {
         w.window = (cmd_verify_window){ 0 };
         err = next_base(&w, w.end - 1, &w.first);
-        err = err == MESH_OK && w.first != NULL ? walk_window(&w) : err;
+        if (err == MESH_OK && w.first != NULL) {
+            err = walk_window(&w);
+        }
     }
     for (size_t i = 0; i < n && err == MESH_OK && verify->one_in == 1; i++) {
         err = check_remaining(&w, &runs[i]);

@@ -26,12 +26,18 @@ static void take_report(store_core *core, const Mesh__ArchiveReport *report)
     /* It will need the same entries as the previous one, unless the archive turns out to be foreign. */
     const bool keeps_hold =
         report->hold == 0 && report->problem != MESH__ARCHIVE_PROBLEM__ARCHIVE_FOREIGN && is_running(core);
-    a->held_at = report->hold != 0 ? core->now.mono : a->held_at;
+    if (!keeps_hold) {
+        a->hold = report->hold;
+        a->gap_ms = report->gap_ms;
+    }
+    if (report->hold != 0) {
+        a->held_at = core->now.mono;
+    }
+    if (report->archived_ms != 0) {
+        a->archived_ms = report->archived_ms;
+    }
     a->reported = true;
     a->reported_at = core->now.mono;
-    a->hold = keeps_hold ? a->hold : report->hold;
-    a->archived_ms = report->archived_ms != 0 ? report->archived_ms : a->archived_ms;
-    a->gap_ms = keeps_hold ? a->gap_ms : report->gap_ms;
     a->problem = report->problem;
 }
 
