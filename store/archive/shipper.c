@@ -34,11 +34,18 @@ typedef struct base_attempt {
     mesh_ms retry_at;
 } base_attempt;
 
+typedef enum reading {
+    FOLLOWING,
+    FINISHING, /* until a response reaches the end of the log, and there is a base */
+    FINISHED
+} reading;
+
 struct store_shipper {
     store_shipper_conf conf;
     mesh_rand rand;
     bool is_passive, is_unproven;
     store_shipper_verdict verdict;
+    reading reading;
     store_shipper_state read, stored; /* including what is only in memory, and without it */
     /* The log lane. */
     mesh_buf entries; /* the body of the next log object */
@@ -137,10 +144,14 @@ static bool is_lane_empty(const store_shipper *s)
     return s->queue == NULL && !s->is_out[STORE_SHIPPER_LOG];
 }
 
+static bool has_news(const store_shipper *s)
+{
+    return s->entries.size > 0 || s->read.through_ms != s->stored.through_ms;
+}
+
 void store_shipper_flush(store_shipper *s)
 {
-    const bool has_news = s->entries.size > 0 || s->read.through_ms != s->stored.through_ms;
-    if (s->verdict == STORE_SHIPPER_OWN && is_lane_empty(s) && has_news) {
+    if (s->verdict == STORE_SHIPPER_OWN && is_lane_empty(s) && has_news(s)) {
         cut_object(s);
     }
 }
@@ -323,6 +334,9 @@ static void on_response(store_shipper *s, size_t store, const Mesh__Msg *msg, me
         s->short_responses = 0;
         take_source(s, body->source);
         s->is_behind = !s->is_passive && on_entries(s, body);
+        if (s->reading == FINISHING && !s->is_behind && s->verdict == STORE_SHIPPER_OWN && store_shipper_has_base(s)) {
+            s->reading = FINISHED;
+        }
     }
     s->ask_at = now.mono + (s->is_behind ? 0 : STORE_SHIPPER_POLL_MS);
 }
@@ -371,7 +385,9 @@ static void begin_base(store_shipper *s, mesh_time now)
     if (s->base.wanted == 0 && (s->base.run == s->read.run || s->read.objects > 0)) {
         open_run(s, true);
     }
-    s->base.wanted = s->base.wanted != 0 ? s->base.wanted : s->entries_after;
+    if (s->base.wanted == 0) {
+        s->base.wanted = s->entries_after;
+    }
     if (s->stored.run != s->read.run) {
         return;
     }
@@ -474,6 +490,23 @@ bool store_shipper_has_entries(const store_shipper *s)
     return s->read.index != s->stored.index;
 }
 
+void store_shipper_finish(store_shipper *s)
+{
+    s->reading = FINISHING;
+    s->corr = 0; /* the pending response may have been sent before the last commit */
+    s->ask_at = 0;
+}
+
+bool store_shipper_has_finished(const store_shipper *s)
+{
+    return s->reading == FINISHED && is_lane_empty(s) && !has_news(s);
+}
+
+bool store_shipper_has_base(const store_shipper *s)
+{
+    return s->read.base_ms != 0;
+}
+
 bool store_shipper_is_busy(const store_shipper *s)
 {
     return s->is_behind || s->base.copy != NULL;
@@ -512,11 +545,11 @@ static void ask(const store_shipper *s, size_t store, uint64_t after, uint64_t c
 
 mesh_ms store_shipper_turn(store_shipper *s, mesh_time now, mesh_out *out)
 {
-    if (s->entries.size >= s->conf.object_bytes) {
+    if (s->entries.size >= s->conf.object_bytes || s->reading != FOLLOWING) {
         store_shipper_flush(s);
     }
     const bool reads = s->entries.size < s->conf.object_bytes && s->verdict != STORE_SHIPPER_FOREIGN &&
-                       (s->queue == NULL || s->queue->next == NULL);
+                       s->reading != FINISHED && (s->queue == NULL || s->queue->next == NULL);
     s->must_verify = s->must_verify || !reads; /* a pause can hide that the store was replaced */
     if (reads && now.mono >= s->ask_at) {
         if (s->corr != 0) { /* a timeout */
@@ -534,7 +567,10 @@ mesh_ms store_shipper_turn(store_shipper *s, mesh_time now, mesh_out *out)
             ask(s, i, 0, 0, out);
         }
     }
-    const mesh_ms next = s->verdict == STORE_SHIPPER_OWN ? base_turn(s, now, out) : MESH_NEVER;
+    mesh_ms next = MESH_NEVER;
+    if (s->verdict == STORE_SHIPPER_OWN && (s->reading == FOLLOWING || !store_shipper_has_base(s))) {
+        next = base_turn(s, now, out);
+    }
     return mesh_earlier(mesh_earlier(next, s->report_at), reads ? s->ask_at : MESH_NEVER);
 }
 

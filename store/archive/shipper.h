@@ -57,6 +57,12 @@ bool store_shipper_has_entries(const store_shipper *shipper);                   
 store_archive_object *store_shipper_take(store_shipper *shipper, store_shipper_lane lane); /* NULL if none is ready */
 void store_shipper_stored(store_shipper *shipper, store_shipper_lane lane, store_archive_object **object_p);
 
+/* Makes the shipper read all that the leader has committed by now, cut it into objects, and then read no more. Without
+ * a base, it first completes one. It has finished once all of that is stored. */
+void store_shipper_finish(store_shipper *shipper);
+bool store_shipper_has_finished(const store_shipper *shipper);
+bool store_shipper_has_base(const store_shipper *shipper); /* from which the log leads to the present */
+
 /* Sets what the stores are told. The reported time is at most `through_max_ms`. With ARCHIVE_FINE, the shipper reports
  * its own problem, if it has one. */
 void store_shipper_report(store_shipper *shipper, Mesh__ArchiveProblem problem, uint64_t through_max_ms);

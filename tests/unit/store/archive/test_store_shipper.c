@@ -288,3 +288,41 @@ TEST(shipper_stops_reading_while_nothing_is_stored)
     run(w, 10000);
     world_end(w, STORE_SHIPPER_OWN, 1000);
 }
+
+TEST(finishing_stores_the_log_up_to_that_moment_and_no_more)
+{
+    world *w = world_new(STORES);
+    w->stores[0].applied = 40;
+    store_shipper_finish(w->shipper);
+    assert_false(store_shipper_has_finished(w->shipper));
+    run(w, STORE_SHIPPER_POLL_MS / 2);
+    assert_true(store_shipper_has_finished(w->shipper));
+    w->stores[0].applied = 50;
+    run(w, 1000);
+    world_end(w, STORE_SHIPPER_OWN, 40);
+}
+
+TEST(finishing_needs_a_leader_the_archive_and_a_base)
+{
+    world *w = world_new(STORES);
+    w->stores[0].leads = false;
+    store_shipper_finish(w->shipper);
+    run(w, 1000);
+    assert_false(store_shipper_has_finished(w->shipper));
+
+    w->stores[1] = (fake_store){ .leads = true, .era = 7, .generation = 1, .applied = 22 };
+    w->is_away = true;
+    run(w, 2000);
+    assert_false(store_shipper_has_finished(w->shipper));
+    w->is_away = false;
+    run(w, 1000);
+    assert_true(store_shipper_has_finished(w->shipper));
+
+    w->end.base_ms = 0;
+    restart(w);
+    store_shipper_finish(w->shipper);
+    run(w, 2000);
+    assert_true(w->bases > 0);
+    assert_false(store_shipper_has_finished(w->shipper));
+    world_end(w, STORE_SHIPPER_OWN, 22);
+}
